@@ -139,7 +139,7 @@ export const migrateVolume = describeAction(
   },
 )
 
-/** Moves a service and its local volumes to another node, along with the services that share those volumes. */
+/** Moves a service and its local data to another node, along with the services that share that data. */
 export const moveService = describeAction(
   z.object({
     kind: z.literal('service.move'),

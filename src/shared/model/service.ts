@@ -75,7 +75,7 @@ export const volumeNames = ({ localVolumes, shares }: ServiceData): readonly str
  * Whether the UI offers to move the service with its data. The preview of `service.move` runs further checks.
  */
 export const hasMovableData = ({ mode, data }: Service): boolean =>
-  mode.kind === 'replicated' && data.localVolumes.length > 0
+  mode.kind === 'replicated' && localData(data).length > 0
 
 /** Docker's state for the last update, or `none` if the service was never updated. */
 export const updateState = z.enum([

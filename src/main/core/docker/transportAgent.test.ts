@@ -4,6 +4,7 @@ import net from 'node:net'
 import type { Duplex } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
 import { expect, test, vi } from 'vitest'
+import { AppError } from '../../../shared/errors.ts'
 import { createDockerClient } from './dockerClient.ts'
 import { engineRequest } from './engineRequest.ts'
 import { TransportAgent } from './transportAgent.ts'
@@ -16,24 +17,40 @@ async function createAgent(server: http.Server): Promise<TransportAgent> {
   return new TransportAgent(() => net.connect(port, '127.0.0.1'), 4)
 }
 
+function upgrade(agent: TransportAgent): Promise<Duplex> {
+  const request = http.request({ agent, headers: { Connection: 'Upgrade', Upgrade: 'tcp' } }).end()
+  return new Promise((resolve) => request.once('upgrade', (_response, socket) => resolve(socket)))
+}
+
 test('an upgraded socket marks the agent as in use and counts toward the socket limit', async () => {
   const server = http.createServer((_request, response) => response.end('ok'))
   server.on('upgrade', (_request, socket) =>
     socket.write('HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n'),
   )
   const agent = await createAgent(server)
-  const upgrade = (): Promise<Duplex> => {
-    const request = http.request({ agent, headers: { Connection: 'Upgrade', Upgrade: 'tcp' } }).end()
-    return new Promise((resolve) => request.once('upgrade', (_response, socket) => resolve(socket)))
-  }
-  const first = await upgrade()
+  const first = await upgrade(agent)
   expect([agent.inUse, agent.hasCapacity, agent.maxSockets]).toEqual([true, true, 3])
-  await upgrade()
+  await upgrade(agent)
   expect([agent.hasCapacity, agent.maxSockets]).toEqual([false, 2])
   first.destroy()
   await vi.waitFor(() => expect([agent.hasCapacity, agent.maxSockets]).toEqual([true, 3]))
   agent.destroy()
   await vi.waitFor(() => expect(agent.inUse).toBe(false))
+  server.close()
+})
+
+test('ending the requests fails an upgraded stream, but not a terminal', async () => {
+  const server = http.createServer()
+  server.on('upgrade', (_request, socket) =>
+    socket.write('HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n'),
+  )
+  const agent = await createAgent(server)
+  const [stream, terminal] = [await upgrade(agent), await upgrade(agent)]
+  terminal.on('silent', () => {})
+  const reason = new AppError('link.lost', 'The host is not responding.')
+  agent.endRequests(reason)
+  expect([stream.errored, terminal.destroyed]).toEqual([reason, false])
+  agent.destroy()
   server.close()
 })
 

@@ -106,8 +106,11 @@ export class TransportAgent extends http.Agent {
     return idle.find(({ destroyed }) => !destroyed)?.destroy() !== undefined
   }
 
+  /** Fails all requests and upgraded streams, except for terminals, which show the outage to their user. */
   endRequests(reason: AppError): void {
     for (const request of this.#activeRequests) request.destroy(reason)
+    for (const socket of this.#upgradedSockets)
+      if (socket.listenerCount('silent') === 0) socket.destroy(reason)
   }
 
   // Docker closes a socket after five idle minutes. Over SSH, this only half-closes the channel, which would

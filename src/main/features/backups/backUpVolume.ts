@@ -4,12 +4,12 @@ import { isIdleRunOnce, type Service } from '../../../shared/model/service.ts'
 import type { NodeVolume } from '../../../shared/model/volume.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { runToEnd } from '../../core/actions/steps.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import {
   listVolumeContainers,
+  type GetManager,
   restartServicesStep,
   stopServiceStep,
   type VolumeContainer,
@@ -93,7 +93,7 @@ export async function backUpVolume(
       await runToEnd(stopServiceStep(service, tools.replicaJournal).run(steps, signal))
       signal.throwIfAborted()
     }
-    await waitUntilStopped(item.uses, stoppedServices, tools, signal)
+    await waitUntilStopped(item.uses, stoppedServices, context, signal)
     progress.setStatus(null)
     backup = await readFromAnyNode(item, context, progress, signal)
     return backup
@@ -134,15 +134,19 @@ async function restartServices(
 async function waitUntilStopped(
   uses: readonly VolumeUse[],
   stoppedServices: readonly StoppedService[],
-  tools: ActionTools,
+  { tools, steps }: BackupContext,
   signal: AbortSignal,
 ): Promise<void> {
+  const manager: GetManager = (each) => steps.engine(each)
   const deadline = Date.now() + STOP_TIMEOUT_MS
   const isStopping = ({ name, task }: VolumeContainer): boolean =>
     task && stoppedServices.some((service) => name.startsWith(`${service.name}.`))
   for (const { volume, on } of uses) {
     const host = await tools.nodeHost(on.nodeId, signal)
-    while (Date.now() < deadline && (await listRunningContainers(host, volume, signal)).some(isStopping))
+    while (
+      Date.now() < deadline &&
+      (await listRunningContainers(host, volume, signal, manager)).some(isStopping)
+    )
       await pause(POLL_INTERVAL_MS, signal)
   }
 }
@@ -151,8 +155,9 @@ const listRunningContainers = async (
   host: Host,
   volume: string,
   signal: AbortSignal,
+  manager?: GetManager,
 ): Promise<VolumeContainer[]> =>
-  (await listVolumeContainers(await host.engine(signal), volume, signal)).filter(
+  (await listVolumeContainers(await host.engine(signal), volume, signal, manager)).filter(
     (container) => container.running && container.readOnly !== true && !isScratch(container),
   )
 

@@ -172,7 +172,8 @@ async function releaseVolume(
       const engine = await host.engine(timeout)
       for (const id of paused) await unpauseContainer(engine, id, timeout)
       onPaused([])
-      return await removeContainer(engine, helperId, timeout)
+      // After a lost connection, the unfinished read can block the removal until the node notices the loss.
+      return await removeContainer(engine, helperId, AbortSignal.timeout(REMOVE_TIMEOUT_MS)).catch(() => {})
     } catch (error) {
       if (paused.length === 0) return
       setStatus(

@@ -12,6 +12,7 @@ import { waitUntil } from '../../core/jobs/waitUntil.ts'
 import {
   createVolume,
   listVolumeContainers,
+  type GetManager,
   removeVolume,
   restartServicesStep,
   suspendRecovery,
@@ -129,14 +130,22 @@ export class VolumeRestore {
     const { backup, node, volume, isInPlace } = this.#plan
     return {
       title: `Load the backup of ${backup.name} ${isInPlace ? 'next to' : 'into'} ${volume} on ${node.hostname}`,
-      run: (_, signal) => this.#unlessStopped(this.#load(signal), signal),
+      run: (steps, signal) =>
+        this.#unlessStopped(
+          this.#load((each) => steps.engine(each), signal),
+          signal,
+        ),
     }
   }
 
   replaceStep(): Step {
     return {
       title: `Replace the data of ${this.#plan.volume}`,
-      run: (_, signal) => this.#unlessStopped(this.#replace(signal), signal),
+      run: (steps, signal) =>
+        this.#unlessStopped(
+          this.#replace((each) => steps.engine(each), signal),
+          signal,
+        ),
     }
   }
 
@@ -172,7 +181,7 @@ export class VolumeRestore {
     }
   }
 
-  async *#load(signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+  async *#load(manager: GetManager, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
     const { backup, node, volume, hostPath, server, database, isInPlace } = this.#plan
     const { copies, logins } = this.#tools
     const host = await this.#tools.nodeHost(node.id, signal)
@@ -218,7 +227,7 @@ export class VolumeRestore {
       if (staging !== null) {
         if (!staging.isShare) await this.#createNewVolume(host, signal)
         if (hostPath !== undefined && this.#hasPreviousData)
-          await waitUntilUnused(host, hostPath.path, signal)
+          await waitUntilUnused(host, hostPath.path, manager, signal)
         await this.#swap(host, staging)
       }
       this.#isPartial = false
@@ -297,13 +306,13 @@ export class VolumeRestore {
     this.#isPartial = true
   }
 
-  async *#replace(signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+  async *#replace(manager: GetManager, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
     const { node, volume, mounted } = this.#plan
     const [staging, before] = [this.#staging, this.#previousDataName]
     if (staging === null || before === null) throw new AppError('internal', 'The backup was not loaded.')
     yield { detail: `Waiting until ${volume} is no longer in use` }
     for (const each of mounted)
-      await waitUntilUnused(await this.#tools.nodeHost(each.nodeId, signal), each.volume, signal)
+      await waitUntilUnused(await this.#tools.nodeHost(each.nodeId, signal), each.volume, manager, signal)
     const host = await this.#tools.nodeHost(node.id, signal)
     signal.throwIfAborted()
     if (
@@ -433,11 +442,16 @@ export class VolumeRestore {
 }
 
 /** Throws AppError `volume.inUse` if a container still uses the volume after `STOP_TIMEOUT_MS`. */
-async function waitUntilUnused(host: Host, volume: string, signal: AbortSignal): Promise<void> {
+async function waitUntilUnused(
+  host: Host,
+  volume: string,
+  manager: GetManager,
+  signal: AbortSignal,
+): Promise<void> {
   const listBlockingContainers = async (): Promise<string[]> => {
     const engine = await host.engine(signal)
     const names: string[] = []
-    for (const container of await listVolumeContainers(engine, volume, signal)) {
+    for (const container of await listVolumeContainers(engine, volume, signal, manager)) {
       // `running` is also true for a container that was created but never started. Such a container blocks
       // the restore in only two cases:
       // - It belongs to a task, so it may be about to start.

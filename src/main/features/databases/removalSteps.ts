@@ -81,7 +81,10 @@ export const removeVolumeStep = (
     yield { detail: '' }
     await assertNotMounted(await tools.engine(signal), [volume], signal)
     const engine = await engineOn(node.id, nodeAccess, signal)
-    const existed = await retryWhileInUse(() => removeVolume(engine, volume, true, signal), signal)
+    const existed = await retryWhileInUse(
+      () => removeVolume(engine, volume, true, signal, (each) => tools.engine(each)),
+      signal,
+    )
     return { state: 'done', detail: existed ? 'The volume and its data were removed' : 'Already removed' }
   },
 })

@@ -12,12 +12,13 @@ export { createVolumeWithFiles, type FillVolumeOptions } from './createVolumeWit
 export { withStackFiles } from './migrationPreview.ts'
 export { mountAt, mountedSpec, mountsOf, withMounts, type RawMount } from './mountVolume.ts'
 export { createMoveFeature } from './moveService/moveFeature.ts'
-export { moveNeedsPin, MOVE_HELPER_PREFIX, type VolumeRelocation } from './moveService/moveJournalEntry.ts'
+export { moveNeedsPin, type VolumeRelocation } from './moveService/moveJournalEntry.ts'
 export {
   cleanUpScratch,
   createScratchName,
   isAbandoned,
   isScratch,
+  MOVE_HELPER_PREFIX,
   pauseContainer,
   scratchLabel,
   scratchLabels,
@@ -88,6 +89,7 @@ export {
   listVolumeContainers,
   removeVolume,
   inspectVolume,
+  type GetManager,
   type VolumeContainer,
   type VolumeSpec,
 } from './volumeApi.ts'

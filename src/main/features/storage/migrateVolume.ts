@@ -13,6 +13,7 @@ import { stallError, TASK_STOP_TIMEOUT_MS } from '../../core/actions/timeouts.ts
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
 import { runSteps, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
+import { whileNodesRespond } from '../../core/actions/whileNodesRespond.ts'
 import { forEachConcurrent as forEachLimited } from '../../core/jobs/forEachConcurrent.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
 import { copyVolumeData } from './copyVolumeData.ts'
@@ -171,6 +172,7 @@ async function waitForExit(
   { usage: context, stops }: MigrationPlan,
   volume: string,
   tools: Pick<ActionTools, 'nodeHost'>,
+  steps: StepTools,
   signal: AbortSignal,
 ): Promise<void> {
   const isWriting = ({ name, running, task }: VolumeContainer): boolean =>
@@ -178,7 +180,7 @@ async function waitForExit(
   for (const { node } of context.instances) {
     const engine = await (await tools.nodeHost(node.id, signal)).engine(signal)
     await waitUntil({
-      read: () => listVolumeContainers(engine, volume, signal),
+      read: () => listVolumeContainers(engine, volume, signal, (each) => steps.engine(each)),
       isDone: (holders) => !holders.some(isWriting),
       intervalMs: POLL_INTERVAL_MS,
       timeoutMs: TASK_STOP_TIMEOUT_MS,
@@ -220,21 +222,30 @@ function copySteps(
   const { copies, newVolume: to, keepRunning, stops } = plan
   const createdOn: NodeRef[] = []
   const mode = keepRunning.length === 0 ? 'verify' : 'copy'
+  async function* copyOn(
+    node: NodeRef,
+    steps: StepTools,
+    signal: AbortSignal,
+  ): AsyncGenerator<StepProgress, void> {
+    if (createdOn.length === 0 && stops.length > 0) {
+      yield { detail: 'Waiting for the containers to exit' }
+      await waitForExit(plan, from, tools, steps, signal)
+    }
+    yield { detail: `Creating ${to.name}` }
+    const host = await tools.nodeHost(node.id, signal)
+    const isNew = await createVolume(await host.engine(signal), to, signal)
+    if (!isNew) throw volumeExistsError(to.name, [node.hostname])
+    createdOn.push(node)
+    yield { detail: `Copying ${from} to ${to.name}` }
+    yield* copyVolumeData(host, { from, to, mode, image, logins: tools.logins }, signal)
+  }
   return copies.map(({ node }) => ({
     title: `Copy on ${node.hostname}`,
-    async *run(_: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+    async *run(steps: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       try {
-        if (createdOn.length === 0 && stops.length > 0) {
-          yield { detail: 'Waiting for the containers to exit' }
-          await waitForExit(plan, from, tools, signal)
-        }
-        yield { detail: `Creating ${to.name}` }
-        const host = await tools.nodeHost(node.id, signal)
-        const isNew = await createVolume(await host.engine(signal), to, signal)
-        if (!isNew) throw volumeExistsError(to.name, [node.hostname])
-        createdOn.push(node)
-        yield { detail: `Copying ${from} to ${to.name}` }
-        yield* copyVolumeData(host, { from, to, mode, image, logins: tools.logins }, signal)
+        yield* whileNodesRespond(stops.length > 0 ? [node] : [], tools, steps, signal, (each) =>
+          copyOn(node, steps, each),
+        )
       } catch (error) {
         await removeCreated()
         if (signal.aborted) return { state: 'stopped' }

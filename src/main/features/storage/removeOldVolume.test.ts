@@ -10,6 +10,7 @@ beforeAll(startFastClock)
 const signal = new AbortController().signal
 let fake: FakeEngine
 let mounted: string
+let taskState: string
 /** The state of the only container that uses the volume. */
 let container: { State: string; ExitCode: number; Error: string }
 let labels: Readonly<Record<string, string>>
@@ -20,6 +21,7 @@ beforeEach(async () => {
   labels = { 'com.docker.swarm.task.id': 't1' }
   fake = await fakeEngine(({ method, path }) => {
     if (method === 'DELETE') return { body: {} }
+    if (path === '/tasks/t1') return { body: { Status: { State: taskState } } }
     if (path === '/services') {
       const Mounts = [{ Type: 'volume', Source: mounted, Target: '/data' }]
       return { body: [{ ID: 's1', Spec: { Name: 'app', TaskTemplate: { ContainerSpec: { Mounts } } } }] }
@@ -74,11 +76,19 @@ describe('a volume with a created but unstarted container', () => {
   })
 
   it('is kept even with force, because the container is about to start', async () => {
-    await expect(removeVolume(fake.engine, 'old', true, signal)).rejects.toMatchObject({
+    taskState = 'ready'
+    await expect(
+      removeVolume(fake.engine, 'old', true, signal, async () => fake.engine),
+    ).rejects.toMatchObject({
       code: 'volume.inUse',
       message: 'old cannot be removed: containers use it (app.1).',
     })
     expect(removed()).toEqual([])
+  })
+
+  it('can be force-removed if Swarm shut the task down before its start', async () => {
+    taskState = 'shutdown'
+    expect(await removeVolume(fake.engine, 'old', true, signal, async () => fake.engine)).toBe(true)
   })
 
   it('is kept during any copy, and can be force-removed afterward', async () => {

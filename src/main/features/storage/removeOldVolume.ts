@@ -26,7 +26,9 @@ export const removeOldVolumeStep = (
       if ((yield* retryRequest(cluster, signal, checkUnmounted)) === null) return { state: 'stopped' }
       try {
         const host = await tools.nodeHost(node.id, signal)
-        const wasRemoved = await removeVolume(await host.engine(signal), volume, true, signal)
+        const wasRemoved = await removeVolume(await host.engine(signal), volume, true, signal, (each) =>
+          cluster.engine(each),
+        )
         return wasRemoved
           ? { state: 'done', detail: 'Removed' }
           : { state: 'skipped', detail: 'Already removed' }

@@ -35,7 +35,13 @@ export async function removeVolumes(
     title: `Remove ${name} from ${node.hostname}`,
     run: async (stepSignal: AbortSignal) => {
       const host = await tools.nodeHost(node.id, stepSignal)
-      const wasRemoved = await removeVolume(await host.engine(stepSignal), name, action.force, stepSignal)
+      const wasRemoved = await removeVolume(
+        await host.engine(stepSignal),
+        name,
+        action.force,
+        stepSignal,
+        async () => engine,
+      )
       return wasRemoved
         ? ({ state: 'done', detail: 'Removed' } as const)
         : ({ state: 'skipped', detail: 'Already removed' } as const)

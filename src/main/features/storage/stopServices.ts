@@ -185,6 +185,7 @@ export function restartServicesStep(
         for (const { id } of stoppedServices) {
           try {
             if (journal.pins) yield* returnToNode(id, journal.pins, tools, signal)
+            yield* retryRequest(tools, signal, (engine, each) => replacePreviousSpec(engine, id, each))
           } catch (error) {
             errors.push(error)
           }
@@ -200,6 +201,26 @@ export function restartServicesStep(
             detail: `${formatList(restarted)} ${restarted.length === 1 ? 'is' : 'are'} running again`,
           }
     },
+  }
+}
+
+/**
+ * Repeats the current spec if a rollback would otherwise return to a temporary one. This restarts no tasks.
+ * @param isTemporary by default, a spec with 0 replicas is temporary
+ */
+export async function replacePreviousSpec(
+  engine: Engine,
+  id: string,
+  signal: AbortSignal,
+  isTemporary = (previous: RawSpec, current: RawSpec): boolean =>
+    replicasOf(previous) === 0 && replicasOf(current) !== 0,
+): Promise<void> {
+  try {
+    const { Spec, PreviousSpec } = await readService(engine, id, signal)
+    if (PreviousSpec && isTemporary(PreviousSpec, Spec))
+      await updateServiceSpec(engine, id, { apply: (service) => service.Spec }, signal)
+  } catch (error) {
+    if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
   }
 }
 

@@ -8,7 +8,11 @@ import { finishRequest } from '../../core/docker/finishRequestAfterAbort.ts'
 import { copyLabel } from './copyVolumeData.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { cleanPath, isHostPath } from '../../../shared/storage/hostPaths.ts'
+import { isScratch } from './replaceData/scratchContainers.ts'
 import { listBoundVolumes, usesPath } from './hostMounts.ts'
+
+/** Returns the engine of a manager. */
+export type GetManager = (signal: AbortSignal) => Promise<Engine>
 
 export interface VolumeSpec {
   readonly name: string
@@ -141,11 +145,30 @@ async function willNeverStart(
   }
 }
 
-/** @param volume a volume name, or a host path. For a path, containers with overlapping mounts count too. */
+const taskRecord = z.object({ Status: z.object({ State: text }) })
+const ENDED_TASK_STATES = new Set(['complete', 'shutdown', 'failed', 'rejected', 'remove', 'orphaned'])
+
+async function hasTaskEnded(manager: Engine, id: string, signal: AbortSignal): Promise<boolean> {
+  const request = { method: 'GET', path: `/tasks/${encodeURIComponent(id)}`, about: 'a task' } as const
+  try {
+    const { Status } = parseRecord(taskRecord, await engineRequest(manager, request, signal), request.about)
+    return ENDED_TASK_STATES.has(Status.State)
+  } catch (error) {
+    if (error instanceof AppError && error.code === 'engine.notFound') return true
+    throw error
+  }
+}
+
+/**
+ * @param volume a volume name, or a host path. For a path, containers with overlapping mounts count too.
+ * @param manager needed to recognize the container of a task that Swarm shut down before its start. Docker keeps
+ * that container in the state `created`.
+ */
 export async function listVolumeContainers(
   engine: Engine,
   volume: string,
   signal: AbortSignal,
+  manager?: GetManager,
 ): Promise<VolumeContainer[]> {
   const subject = `the containers that use volume ${volume}`
   const response = await engineRequest(
@@ -173,16 +196,23 @@ export async function listVolumeContainers(
   return Promise.all(
     containers.map(async ({ Id, Names, State, Labels, access }) => {
       const copy = Labels?.[copyLabel] !== undefined
+      const taskId = Labels?.['com.docker.swarm.task.id']
+      const name = (Names[0] ?? Id.slice(0, 12)).replace(/^\//, '')
+      // Inspecting a backup's container blocks while Docker reads its files, even for a client that is gone.
+      const isBackup = !copy && isScratch({ name })
       const hasExited =
-        State === 'created'
-          ? await willNeverStart(engine, Id, copy, signal)
+        State === 'created' && !isBackup
+          ? (await willNeverStart(engine, Id, copy, signal)) ||
+            (manager !== undefined &&
+              taskId !== undefined &&
+              (await hasTaskEnded(await manager(signal), taskId, signal)))
           : ['exited', 'dead'].includes(State)
       return {
         id: Id,
-        name: (Names[0] ?? Id.slice(0, 12)).replace(/^\//, ''),
+        name,
         running: !hasExited,
         ...(State === 'removing' && { isRemoving: true }),
-        task: ['com.docker.swarm.task.id', copyLabel].some((label) => Labels?.[label] !== undefined),
+        task: taskId !== undefined || copy,
         copy,
         ...access,
       }
@@ -195,14 +225,16 @@ export async function listVolumeContainers(
  * them in the error.
  * @param removeStopped if true, first removes the stopped task containers that use the volume. This
  * deletes their logs.
+ * @param manager see `listVolumeContainers`
  */
 export async function removeVolume(
   engine: Engine,
   name: string,
   removeStopped: boolean,
   signal: AbortSignal,
+  manager?: GetManager,
 ): Promise<boolean> {
-  const containers = await listVolumeContainers(engine, name, signal)
+  const containers = await listVolumeContainers(engine, name, signal, manager)
   const removable = containers.filter(({ running, task }) => task && !running)
   const blockingContainers = removeStopped
     ? containers.filter((each) => !removable.includes(each))

@@ -10,7 +10,7 @@ import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { operationStatus } from '../operations/operationStatus.ts'
 
 interface Moves {
-  /** The services that have local volumes on the nodes. */
+  /** The services that have local volumes or host folders on the nodes. */
   readonly services: readonly Service[]
   readonly operations: readonly Operation[]
   readonly isRunning: boolean
@@ -53,7 +53,7 @@ export function MoveDataBeforeDrain({ services, operations, isRunning, onMove }:
       {remaining.length > 0 && (
         <AttentionNotice
           tone="warn"
-          title="A drain does not move volumes"
+          title="A drain does not move data"
           actions={remaining.map(({ id, name }) => (
             <Button key={id} size="xs" variant="default" onClick={() => onMove(name)}>
               Move {name}…

@@ -1,4 +1,4 @@
-// A dialog that moves a service and its local volumes to another node.
+// A dialog that moves a service and its local data to another node.
 import { Group, Select, TextInput } from '@mantine/core'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { ClusterContext, nodeOf, serviceOf, useCluster, useLiveCluster } from '../../api/clusterHooks.ts'

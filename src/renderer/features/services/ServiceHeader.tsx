@@ -16,7 +16,7 @@ import {
 import { useNavigate } from 'react-router'
 import { hasMovableData, type Service } from '../../../shared/model/service.ts'
 import { address } from '../../api/pageUrls.ts'
-import { useTasksOfService } from '../../api/clusterHooks.ts'
+import { useOperations, useTasksOfService } from '../../api/clusterHooks.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { DetailHeader } from '../../ui/DetailHeader.tsx'
 import { Pill } from '../../ui/Pill.tsx'
@@ -48,9 +48,14 @@ export interface ServiceHeaderProps {
 }
 
 export function ServiceHeader({ service, connectionId }: ServiceHeaderProps) {
+  const isMoving = useOperations().some(
+    ({ action, state, target }) =>
+      action.kind === 'service.move' && state === 'running' && target.id === service.id,
+  )
+  const movingReason = isMoving ? 'The service is being moved' : null
   const handleKey = useServiceShortcuts()
-  usePageShortcuts(['l', 's', 't', 'r', 'e'], (key) => handleKey(key, service))
-  const { status, word } = serviceStatus(service)
+  usePageShortcuts(isMoving ? ['l', 't'] : ['l', 's', 't', 'r', 'e'], (key) => handleKey(key, service))
+  const { status, word } = isMoving ? ({ status: 'busy', word: 'Moving' } as const) : serviceStatus(service)
   // The time at which the crash loop or the update started, if known.
   const since = service.crashLoop?.since ?? (status === 'busy' ? service.update.startedAt : null)
   return (
@@ -58,22 +63,27 @@ export function ServiceHeader({ service, connectionId }: ServiceHeaderProps) {
       crumb={{ label: 'Services', to: address.services(connectionId) }}
       title={service.name}
       pill={<Pill status={status}>{word}</Pill>}
-      note={since === null ? undefined : <RelativeTime at={since} prefix="for" />}
+      note={since === null || isMoving ? undefined : <RelativeTime at={since} prefix="for" />}
       actions={
         <>
-          <EditButton to={address.editService(connectionId, service.name)} />
+          <EditButton to={address.editService(connectionId, service.name)} disabledReason={movingReason} />
           <ActionButton
             action={toScaleAction(service)}
             icon={<IconArrowsDiagonal size={15} stroke={1.6} aria-hidden />}
-            disabledReason={getScaleDisabledReason(service)}
+            disabledReason={movingReason ?? getScaleDisabledReason(service)}
           >
             Scale
           </ActionButton>
-          <ActionButton action={toImageAction(service)} icon={<IconTag size={15} stroke={1.6} aria-hidden />}>
+          <ActionButton
+            action={toImageAction(service)}
+            disabledReason={movingReason}
+            icon={<IconTag size={15} stroke={1.6} aria-hidden />}
+          >
             Change image
           </ActionButton>
           <ActionButton
             action={toRestartAction(service)}
+            disabledReason={movingReason}
             icon={<IconRefresh size={15} stroke={1.6} aria-hidden />}
           >
             Restart
@@ -81,7 +91,7 @@ export function ServiceHeader({ service, connectionId }: ServiceHeaderProps) {
           <ActionButton
             action={toRollbackAction(service)}
             icon={<IconArrowBackUp size={15} stroke={1.6} aria-hidden />}
-            disabledReason={getRollbackDisabledReason(service)}
+            disabledReason={movingReason ?? getRollbackDisabledReason(service)}
           >
             Roll back
           </ActionButton>
@@ -93,11 +103,11 @@ export function ServiceHeader({ service, connectionId }: ServiceHeaderProps) {
   )
 }
 
-function EditButton({ to }: { readonly to: string }) {
+function EditButton({ to, disabledReason }: { readonly to: string; readonly disabledReason: string | null }) {
   const navigate = useNavigate()
   const blocked = useDisabledReason()
   return (
-    <DisabledReason reason={blocked}>
+    <DisabledReason reason={blocked ?? disabledReason}>
       <Button
         variant="default"
         leftSection={<IconPencil size={15} stroke={1.6} aria-hidden />}

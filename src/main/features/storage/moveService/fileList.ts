@@ -2,6 +2,7 @@
 // may not be valid UTF-8.
 import { posix } from 'node:path'
 import { AppError } from '../../../../shared/errors.ts'
+import { SHARE_BEFORE_PREFIX, SHARE_STAGING_PREFIX } from '../replaceData/replaceShareContents.ts'
 
 export interface FileEntry {
   /** `.`, or a path that starts with `./`. */
@@ -26,9 +27,9 @@ const KINDS: Readonly<Record<number, FileEntry['kind']>> = { 4: 'folder', 8: 'fi
 
 /**
  * Each record ends with two slashes, which never occur in a path. Sockets are excluded, because they
- * cannot be copied.
+ * cannot be copied. So are the hidden folders of restores and earlier moves.
  */
-export const LIST_SCRIPT = `find . ! -type s -exec stat -c '%f %u:%g %s %Y %Z %d:%i %t:%T %n//' {} +`
+export const LIST_SCRIPT = `find . \\( -name '${SHARE_BEFORE_PREFIX}*' -o -name '${SHARE_STAGING_PREFIX}*' \\) -prune -o ! -type s -exec stat -c '%f %u:%g %s %Y %Z %d:%i %t:%T %n//' {} +`
 
 export function parseFileList(output: string): FileList {
   const records = output.split('//\n').slice(0, -1)

@@ -1,6 +1,7 @@
 // Finishes moving a service to another node, after success, failure, cancellation or a crash. If the move
 // reached the `committed` phase, it is completed. Otherwise, it is reverted.
 import { AppError } from '../../../../shared/errors.ts'
+import { isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
@@ -15,7 +16,7 @@ import {
 } from '../../../core/state/read/rawService.ts'
 import { updateServiceSpec } from '../../services/index.ts'
 import { removePinCommand } from '../temporaryConstraints.ts'
-import { returnToNode, scaledTo } from '../stopServices.ts'
+import { replacePreviousSpec, returnToNode, scaledTo } from '../stopServices.ts'
 import { inspectVolume, listVolumeContainers, removeVolume } from '../volumeApi.ts'
 import {
   helperName,
@@ -23,8 +24,10 @@ import {
   specForSide,
   type Move,
   type MovedService,
+  type MoveRecord,
   type Side,
 } from './moveJournalEntry.ts'
+import { removeStagedCopy } from './stagedCopies.ts'
 import { isOnTarget, requestOrThrow, switchService, type Progress } from './stopAndReassignServices.ts'
 
 const CLEANUP_TIMEOUT_MS = 30_000
@@ -68,11 +71,20 @@ async function* resumeServices(move: Move, tools: StepTools, signal: AbortSignal
       if (isOnTarget(spec, service) !== (side === 'target'))
         yield* switchService(move, service, side, tools, signal)
   }
+  const changed = [...specs.keys()].filter((service) => phase !== 'copying' || move.stopped.has(service))
   for (const service of move.stopped) {
     if (specs.has(service)) yield* startService(move, service, tools, signal)
     else move.tools.replicaJournal.forget(service.id)
   }
   move.result = side
+  for (const service of changed) {
+    const isTemporary = (previous: RawSpec, current: RawSpec): boolean =>
+      (replicasOf(previous) === 0 && replicasOf(current) !== 0) ||
+      isOnTarget(previous, service) !== isOnTarget(current, service)
+    yield* requestOrThrow(tools, signal, (engine, each) =>
+      replacePreviousSpec(engine, service.id, each, isTemporary),
+    )
+  }
   if (side === 'target') yield* updateReferences(move, specs, tools, signal)
 }
 
@@ -115,6 +127,15 @@ export async function* startService(
   move.stopped.delete(service)
 }
 
+/** The volumes and host paths that the services no longer use on the source node. */
+function listRelocated({ volumes, paths = [], boundVolumes = [], sameStorage = [] }: MoveRecord) {
+  const left = paths.flatMap(({ path, isLeft }) =>
+    isLeft && !sameStorage.some((folder) => isWithin(path, folder)) ? path : [],
+  )
+  const bound = boundVolumes.flatMap(({ name, path }) => (left.includes(path) ? name : []))
+  return [...volumes, ...[...left, ...bound].map((data) => ({ source: data, target: data }))]
+}
+
 /** Updates backup rules, the backup history and stack files. */
 async function* updateReferences(
   { record, tools, warnings }: Move,
@@ -122,8 +143,8 @@ async function* updateReferences(
   steps: StepTools,
   signal: AbortSignal,
 ): Progress {
-  const { nodes, volumes, stackFile } = record
-  for (const { source, target } of volumes) {
+  const { nodes, stackFile } = record
+  for (const { source, target } of listRelocated(record)) {
     tools.moves.moveBackupHistory({
       services: record.services.map(({ name }) => name),
       source: { ...nodes.source, volume: source },
@@ -168,15 +189,19 @@ async function cleanUp(move: Move): Promise<void> {
   const results = await Promise.allSettled([cleanUpNode(move, 'source'), cleanUpTarget(move)])
   if (results.every(({ status }) => status === 'fulfilled')) move.tools.moves.save(move.operationId, null)
   else move.warnings.add('Swarmdeck will finish the cleanup when both nodes are reachable')
-  const { hasAbandonedCopy, volumes, nodes } = move.record
+  const { hasAbandonedCopy, nodes } = move.record
   if (hasAbandonedCopy === true)
     move.warnings.add(
-      `Until the cleanup finishes, the service can run only on ${nodes.source.hostname}. The data copied to ${nodes.target.hostname} (${formatList(volumes.map(({ target }) => target))}) may be incomplete`,
+      `Until the cleanup finishes, the service can run only on ${nodes.source.hostname}. The data copied to ${nodes.target.hostname} may be incomplete`,
     )
 }
 
 async function cleanUpTarget(move: Move): Promise<void> {
   await cleanUpNode(move, 'target')
+  const { staged = [], hasAbandonedCopy, nodes } = move.record
+  for (const { target, state, isReadOnly } of hasAbandonedCopy === true ? staged : [])
+    if (state !== 'staged' && !isReadOnly)
+      makePinsPermanent(move, `${target} on ${nodes.target.hostname} keeps the copied data`)
   move.save({ hasAbandonedCopy: false })
 }
 
@@ -185,40 +210,51 @@ async function cleanUpTarget(move: Move): Promise<void> {
  * copy. The journal lists the constraints to remove later, so taking a constraint off that list makes it
  * permanent.
  */
-function makePinsPermanent({ record, tools, warnings }: Move, volume: string): void {
+function makePinsPermanent({ record, tools, warnings }: Move, reason: string): void {
   const { pins } = tools.replicaJournal
-  warnings.add(
-    `The copied volume ${volume} was not removed from ${record.nodes.target.hostname}, because a container may have used it`,
-  )
+  warnings.add(reason)
   for (const { id } of record.services) {
     const pin = pins?.get(id)
     if (!pin || pin.constraints.length === 0) continue
     pins?.remove(id)
     warnings.add(
-      `${pin.name} is still restricted to its current node. To lift this restriction, remove the copied volume, then run: ${removePinCommand(pin)}`,
+      `${pin.name} is still restricted to its current node. To lift this restriction, remove the copy, then run: ${removePinCommand(pin)}`,
     )
   }
 }
 
 async function cleanUpNode(move: Move, side: Side): Promise<void> {
-  const { id, volumes, nodes, keepsCopies, hasAbandonedCopy } = move.record
+  const {
+    id,
+    volumes,
+    paths = [],
+    boundVolumes = [],
+    staged = [],
+    nodes,
+    keepsCopies,
+    hasAbandonedCopy,
+  } = move.record
   const signal = AbortSignal.timeout(CLEANUP_TIMEOUT_MS)
   if (!(await move.tools.clusterState(signal)).nodes.has(nodes[side].id)) return
   const engine = await move.connect(side, signal)
   if (side === 'target' && hasAbandonedCopy === true && !keepsCopies)
     await waitForTaskDeletion(move, engine, signal)
-  for (const { [side]: volume } of volumes) {
-    await removeContainer(engine, helperName(id, volume), signal)
-    if (side === 'source' || hasAbandonedCopy !== true) continue
+  const names = volumes.map((each) => each[side])
+  for (const data of [...names, ...paths.map(({ path }) => path), ''])
+    await removeContainer(engine, helperName(id, data), signal)
+  if (side === 'source') return
+  for (const volume of hasAbandonedCopy === true ? [...names, ...boundVolumes.map(({ name }) => name)] : []) {
+    const reason = `The copied volume ${volume} was not removed from ${nodes.target.hostname}, because a container may have used it`
     if ((await inspectVolume(engine, volume, signal))?.Labels?.[MOVE_LABEL] !== id) continue
     try {
-      if (keepsCopies) makePinsPermanent(move, volume)
+      if (keepsCopies) makePinsPermanent(move, reason)
       else await removeVolume(engine, volume, false, signal)
     } catch (error) {
       if (!(error instanceof AppError) || error.code !== 'volume.inUse') throw error
-      makePinsPermanent(move, volume)
+      makePinsPermanent(move, reason)
     }
   }
+  for (const copy of staged) await removeStagedCopy(move, copy, AbortSignal.timeout(CLEANUP_TIMEOUT_MS))
 }
 
 /**
@@ -226,8 +262,12 @@ async function cleanUpNode(move: Move, side: Side): Promise<void> {
  * remove their volumes. A timeout is not an error, because the caller handles volumes that are still in use.
  */
 async function waitForTaskDeletion({ record }: Move, engine: Engine, signal: AbortSignal): Promise<void> {
+  const { volumes, boundVolumes = [], staged = [] } = record
+  const names = [...volumes.map(({ target }) => target), ...boundVolumes.map(({ name }) => name)].filter(
+    (name) => !staged.some(({ target }) => target === name),
+  )
   await waitUntil({
-    read: () => Promise.all(record.volumes.map(({ target }) => listVolumeContainers(engine, target, signal))),
+    read: () => Promise.all(names.map((name) => listVolumeContainers(engine, name, signal))),
     isDone: (containers) =>
       !containers
         .flat()

@@ -101,14 +101,14 @@ describe.skipIf(!canStartLab)('moving a service, on the lab', { timeout: 600_000
       `trap 'echo $NODE | dd of=/data/hard bs=1 seek=2000000 conv=notrunc; exit' TERM`,
       '30s',
     )
-    const describeOld = (node: string) =>
+    const describeOld = (node: string, volume = 'files') =>
       docker(
         node,
         'run',
         '--rm',
         '--network=none',
         '-v',
-        'files:/data',
+        `${volume}:/data`,
         `${REGISTRY}/web:1.0`,
         'sh',
         '-c',
@@ -118,11 +118,18 @@ describe.skipIf(!canStartLab)('moving a service, on the lab', { timeout: 600_000
     const first = await describeOld('node1')
     await expectRunning('node2', first)
 
-    await move('node1')
+    const { detail } = await move('node1')
     const second = await describeOld('node2')
     expect(second).not.toBe(first)
     await expectRunning('node1', second)
-    expect(await describeOld('node1')).toBe(first)
+    expect(await inspect('TaskTemplate.ContainerSpec.Mounts')).toMatch(/ files \/data /)
+    const [, setAside = ''] = /had in files is in (files-before-[\d-]+)/.exec(detail) ?? []
+    expect((await volumesOn('node1')).split('\n')).toEqual(['files', setAside])
+    expect(await describeOld('node1', setAside)).toBe(first)
+
+    const task = await docker('node1', 'ps', '-q', '--filter', 'name=^files.1')
+    await docker('node1', 'service', 'rollback', service)
+    expect(await docker('node1', 'ps', '-q', '--filter', 'name=^files.1')).toBe(task)
   })
 
   it('copies an app’s image to the new node if the image is not in a registry', async () => {
@@ -142,6 +149,18 @@ describe.skipIf(!canStartLab)('moving a service, on the lab', { timeout: 600_000
     await eventually(async () =>
       expect(await inTask('node2', 'cat', '/data/file', '/www/page.txt')).toBe('saved\nsecond'),
     )
+  })
+
+  it('does not wait for the container of a task that Swarm skipped', async () => {
+    const files = await createWithFiles('skipped', ':', '8s')
+    const listCreated = () =>
+      docker('node1', 'ps', '-q', '--filter', 'status=created', '--filter', 'name=^skipped')
+    await docker('node1', 'service', 'update', '--detach', '--force', service)
+    await eventually(async () => expect(await listCreated()).not.toBe(''))
+    await docker('node1', 'service', 'update', '--force', service)
+    expect(await listCreated()).not.toBe('')
+    await move('node2')
+    await expectRunning('node2', files)
   })
 
   it('stops nothing if the new node has too little space', async () => {

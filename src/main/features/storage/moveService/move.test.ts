@@ -58,7 +58,8 @@ it('updates stack files, rules and backups after each move, and rejects outdated
   const actions = [{ ...backup, sources: [...backup.sources, unrelated] }]
   await client.automation.add({ connectionId, name: 'Nightly', on: false, when, actions })
 
-  async function moveTo(node: string, volume: string): Promise<void> {
+  async function moveTo(node: string, left: string): Promise<void> {
+    const volume = 'm_data'
     const move = { kind: 'service.move', service: 'm_app', node } as const
     expect(JSON.stringify(await demo.preview(move))).toContain('m_worker will also move')
     const { detail } = await runToSuccess(demo, move)
@@ -68,12 +69,15 @@ it('updates stack files, rules and backups after each move, and rejects outdated
     expect(await client.backups.newest({ connectionId })).toMatchObject([
       { dataId: `volume:${volume}@${node}` },
     ])
+    expect(JSON.stringify(await demo.preview({ kind: 'service.rollback', service: 'm_app' }))).toContain(
+      'has the same settings',
+    )
     await expect(demo.preview(move)).rejects.toMatchObject({ field: 'node' })
-    for (const constraint of ['node.hostname == demo-node1', ''])
+    for (const constraint of [`node.hostname == ${left}`, ''])
       await expect(deploy('m', constraint)).rejects.toMatchObject({ code: 'data.atRisk' })
   }
-  await moveTo('demo-node2', 'm_data')
-  await moveTo('demo-node1', 'm_data-2')
+  await moveTo('demo-node2', 'demo-node1')
+  await moveTo('demo-node1', 'demo-node2')
 }, 120_000)
 
 it('keeps stopped services stopped, and prevents an outdated stack file from starting them on old data', async () => {
@@ -86,9 +90,25 @@ it('keeps stopped services stopped, and prevents an outdated stack file from sta
   await expect(deploy('s', 'node.hostname == demo-node1')).rejects.toMatchObject({ code: 'data.atRisk' })
 }, 120_000)
 
-it('refuses to leave a writable host path behind', async () => {
-  await deploy('b', 'node.hostname == demo-node1', 'data:/data, /srv/files:/files')
-  await expect(demo.preview({ kind: 'service.move', service: 'b_app', node: 'demo-node2' })).rejects.toThrow(
-    '/srv/files',
+it('moves the backup rules of a host folder, and names the folder in the preview', async () => {
+  const { connectionId } = demo
+  const client = clientOf(demo)
+  await deploy('b', 'node.hostname == demo-node1', '/srv/files:/files')
+  const when = { kind: 'schedule', words: 'daily at 03:00', cron: '0 3 * * *', timeZone: 'UTC' } as const
+  const source = { kind: 'volume', volume: '/srv/files', node: 'demo-node1' } as const
+  const actions = [{ kind: 'backup.create' as const, destination: 'disk', sources: [source] }]
+  await client.automation.add({ connectionId, name: 'Folder', on: false, when, actions })
+  const move = { kind: 'service.move', service: 'b_app', node: 'demo-node2' } as const
+  expect(JSON.stringify(await demo.preview(move))).toMatch(
+    /b_worker will also move.*data in \/srv\/files will be copied/,
   )
+  await runToSuccess(demo, move)
+  const { value } = await client.automation.watch({ connectionId })[Symbol.asyncIterator]().next()
+  expect(value).toMatchObject({
+    rules: expect.arrayContaining([
+      expect.objectContaining({
+        actions: [expect.objectContaining({ sources: [{ ...source, node: 'demo-node2' }] })],
+      }),
+    ]),
+  })
 }, 120_000)

@@ -1,6 +1,9 @@
 // The journal entry for moving services to another node. It omits service specs, because they can contain
 // secrets.
+import { hash } from 'node:crypto'
 import { z } from 'zod'
+import { keptPath } from '../../../../shared/model/backup.ts'
+import { isHostPath } from '../../../../shared/storage/hostPaths.ts'
 import { readAppRecord, toAppRecordLabel } from '../../../../shared/apps/appStateLabels.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
@@ -8,10 +11,38 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import { labelMap } from '../../../core/docker/fieldSchemas.ts'
 import type { RawSpec } from '../../../core/state/read/rawService.ts'
 import { mountsOf, withMounts } from '../mountVolume.ts'
+import { hostTarget } from '../replaceData/replaceHostPath.ts'
+import { MOVE_HELPER_PREFIX } from '../replaceData/scratchContainers.ts'
 import { withConstraints } from '../temporaryConstraints.ts'
 
 export type Side = 'source' | 'target'
 const bySide = <T extends z.ZodType>(value: T) => z.object({ source: value, target: value })
+
+/**
+ * `write`: The path is copied.
+ * `read`: The path is copied if the target node lacks it.
+ * `disposable`: An empty folder is created if the target node lacks it.
+ * `shared`, `system`: The path is left alone.
+ */
+const pathUse = z.enum(['write', 'read', 'disposable', 'shared', 'system'])
+export type PathUse = z.infer<typeof pathUse>
+
+const stagedCopy = z.object({
+  /** A volume name or a host path. */
+  target: z.string(),
+  staging: z.string(),
+  /** The volume or folder that receives the existing data. Null if there is no such data. */
+  before: z.string().nullable(),
+  /** Absent for a volume. */
+  host: hostTarget.optional(),
+  keep: z.array(keptPath).optional(),
+  /** The image that runs the scripts on the target node. */
+  image: z.string(),
+  /** True if no service writes to the data. */
+  isReadOnly: z.boolean(),
+  state: z.enum(['staged', 'swapping', 'swapped']),
+})
+export type StagedCopy = z.infer<typeof stagedCopy>
 
 export const moveRecord = z.object({
   kind: z.literal('service.move'),
@@ -31,7 +62,15 @@ export const moveRecord = z.object({
   stackFile: z.boolean(),
   /** `reference` identifies the node in backup rules: its hostname, or its ID if the hostname is not unique. */
   nodes: bySide(z.object({ id: z.string(), hostname: z.string(), reference: z.string() })),
+  /** The plain local volumes. The two names differ only in entries that earlier releases wrote. */
   volumes: z.array(bySide(z.string())),
+  /** `isLeft` is true if no service uses the path on the source node after the move. */
+  paths: z.array(z.object({ path: z.string(), use: pathUse, isLeft: z.boolean() })).optional(),
+  /** The volumes that bind one of `paths`. */
+  boundVolumes: z.array(z.object({ name: z.string(), path: z.string() })).optional(),
+  /** The paths that turned out to be the same storage on both nodes. */
+  sameStorage: z.array(z.string()).optional(),
+  staged: z.array(stagedCopy).optional(),
   services: z.array(
     z.object({
       id: z.string(),
@@ -105,7 +144,11 @@ export class Move {
     this.tools = tools
   }
 
-  save(change: Partial<Pick<MoveRecord, 'phase' | 'keepsCopies' | 'hasAbandonedCopy'>>): void {
+  save(
+    change: Partial<
+      Pick<MoveRecord, 'phase' | 'keepsCopies' | 'hasAbandonedCopy' | 'sameStorage' | 'staged'>
+    >,
+  ): void {
     const record = { ...this.record, ...change }
     this.tools.moves.save(this.operationId, record)
     this.record = record
@@ -119,9 +162,11 @@ export class Move {
 
 /** Marks the volumes that a move creates. The label's value is the ID of the move. */
 export const MOVE_LABEL = 'swarmdeck.move'
-export const MOVE_HELPER_PREFIX = 'swarmdeck-move-'
-export const helperName = (moveId: string, volume: string): string =>
-  `${MOVE_HELPER_PREFIX}${moveId}-${volume}`
+/** @param data a volume name, a host path, or an empty string for the container that tests the image */
+export const helperName = (moveId: string, data: string): string =>
+  `${MOVE_HELPER_PREFIX}${moveId}-${isHostPath(data) ? hash('sha256', data).slice(0, 16) : data}`
+export const isHelperOf = (moveId: string, container: string): boolean =>
+  container.startsWith(helperName(moveId, ''))
 
 /** Returns the spec with the placement constraints and volume names for the source node or the target node. */
 export function specForSide(

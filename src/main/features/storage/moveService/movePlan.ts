@@ -1,15 +1,16 @@
-// Finds the services and volumes that must move to another node together. Rejects a move that would leave
+// Finds the services, volumes and host paths that must move to another node together. Rejects a move that would leave
 // data behind.
 import { randomBytes } from 'node:crypto'
 import type { ActionOf } from '../../../../shared/actions/index.ts'
 import { isImageConstraint } from '../../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
-import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
+import { localData } from '../../../../shared/model/service.ts'
+import { isHostPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { meetsConstraints } from '../../../../shared/swarm/constraintMatch.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
-import type { Engine } from '../../../core/docker/engine.ts'
+import { inspectHostPaths } from '../../../core/hosts/inspectHostPaths.ts'
+import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { getNode } from '../../../core/state/read/nodes.ts'
 import { readService, replicasOf, type RawService } from '../../../core/state/read/rawService.ts'
@@ -23,16 +24,15 @@ import {
   proposeStops,
 } from '../../services/index.ts'
 import { constraintsWithoutPin, withConstraints } from '../temporaryConstraints.ts'
-import { readServiceMounts } from '../serviceMounts.ts'
-import { inspectVolume, listVolumeContainers } from '../volumeApi.ts'
-import { compareLocations } from '../volumeLocation.ts'
+import { findOverlapping, listBoundVolumes, readDataMounts } from '../hostMounts.ts'
 import {
-  helperName,
-  type MovedService,
-  type MoveRecord,
-  type MoveTools,
-  type Side,
-} from './moveJournalEntry.ts'
+  assertNoOtherWriters,
+  assertNotMoving,
+  assertUnusedOnTarget,
+  usedOnTargetError,
+} from './checkDataUsers.ts'
+import type { MovedService, MoveRecord, MoveTools, Side } from './moveJournalEntry.ts'
+import { conflictError, mergePaths, planData, type PlannedPath } from './planData.ts'
 
 export type MoveAction = ActionOf<'service.move'>
 type Context = ActionContext<MoveTools>
@@ -42,34 +42,33 @@ export interface MovePlan {
   readonly requested: RawService
   readonly services: ReadonlyArray<{ readonly raw: RawService; readonly moved: MovedService }>
   readonly nodes: Readonly<Record<Side, SwarmNode>>
+  /** The volumes that the target node already has. Their data is set aside. */
+  readonly staleVolumes: readonly string[]
+  readonly paths: readonly PlannedPath[]
 }
 
-const conflictError = (message: string, hint: string): AppError =>
-  new AppError('engine.conflict', message, { hint })
+const MAX_PARALLEL_INSPECTIONS = 8
+
 const nodeError = (message: string): AppError =>
   new AppError('input.invalid', message, { field: 'node', hint: 'Choose another node.' })
 
-/**
- * @param running set this to recheck a move that is in progress. The move keeps its target volume names and
- * is not reported as a conflict with itself.
- */
+/** @param id the ID of a move in progress, to recheck that move without reporting a conflict with itself */
 export async function planMove(
   action: MoveAction,
   context: Context,
-  running?: MoveRecord,
+  id = randomBytes(6).toString('hex'),
 ): Promise<MovePlan> {
   const { engine, tools, signal } = context
   const [state, requested, target, mounts] = await Promise.all([
     tools.clusterState(signal),
     readService(engine, action.service, signal),
     getNode(engine, action.node, signal),
-    readServiceMounts(engine, signal),
+    readDataMounts(engine, signal),
   ])
-  const id = running?.id ?? randomBytes(6).toString('hex')
   const { Name: name } = requested.Spec
-  if (summarizeSpec(requested.Spec).localVolumes.length === 0) throw noVolumeError(name)
+  if (listData(requested).length === 0) throw noDataError(name)
   assertMovable(requested, state)
-  const source = await locateService(requested, state, context)
+  const source = getOnlyNode(name, await findDataNodes(requested, state, context), state)
   if (source.id === target.id) throw nodeError(`${name}’s data is already on ${target.hostname}.`)
   if (source.state === 'down')
     throw conflictError(
@@ -79,30 +78,45 @@ export async function planMove(
   const nodes = { source, target }
   const describe = (raw: RawService) => ({ raw, moved: describeService(raw, nodes, state, tools) })
   const services = new Map([[requested.ID, describe(requested)]])
-  const connect = async (node: SwarmNode) => (await tools.nodeHost(node.id, signal)).engine(signal)
-  const engines = { source: await connect(source), target: await connect(target) }
+  const hosts = {
+    source: await tools.nodeHost(source.id, signal),
+    target: await tools.nodeHost(target.id, signal),
+  }
+  const engines = { source: await hosts.source.engine(signal), target: await hosts.target.engine(signal) }
+  const bound: Partial<Record<Side, ReadonlyMap<string, string>>> = {}
+  const findUsers = async (side: Side, { path, info }: PlannedPath) => {
+    const boundVolumes = (bound[side] ??= await listBoundVolumes(engines[side], signal))
+    return [...new Set([path, info[side].realPath])].flatMap((folder) =>
+      [...findOverlapping(folder, mounts, boundVolumes)].flatMap(([data, users]) =>
+        users.map((user) => ({ ...user, isInside: isWithin(boundVolumes.get(data) ?? data, folder) })),
+      ),
+    )
+  }
+  const located = new Map<string, { raw: RawService; nodeIds: readonly string[] }>()
+  const locate = async (serviceId: string) => {
+    const known = located.get(serviceId)
+    if (known !== undefined) return known
+    const raw = await readService(engine, serviceId, signal)
+    const found = { raw, nodeIds: await findDataNodes(raw, state, context) }
+    located.set(serviceId, found)
+    return found
+  }
 
-  const volumes: MoveRecord['volumes'] = []
-  const isReserved = (volume: string): boolean =>
-    mounts.has(volume) || volumes.some((each) => each.target === volume)
-  // Services that share a volume must move together. The loop adds such services to `services`, so that later
-  // iterations check their volumes too.
+  const volumes = new Set<string>()
+  const staleVolumes = new Set<string>()
+  const mountedPaths: PlannedPath[] = []
+  // Services that share data must move together. The loop adds such services to `services`, so that later
+  // iterations check their data too.
   for (const { raw } of services.values()) {
-    for (const volume of summarizeSpec(raw.Spec).localVolumes) {
-      if (
-        volumes.some((each) => each.source === volume) ||
-        !(await needsCopy(volume, engines, nodes, signal))
-      )
-        continue
-      const chosen = running?.volumes.find((each) => each.source === volume)
-      volumes.push(
-        chosen ?? { source: volume, target: await findFreeName(engines.target, volume, isReserved, signal) },
-      )
+    const data = await planData(raw, { nodes, hosts }, signal)
+    for (const volume of data.staleVolumes) staleVolumes.add(volume)
+    for (const volume of data.volumes) {
+      volumes.add(volume)
       for (const user of mounts.get(volume) ?? []) {
         if (services.has(user.id)) continue
-        const other = await readService(engine, user.id, signal)
+        const { raw: other, nodeIds } = await locate(user.id)
         assertMovable(other, state)
-        const node = await locateService(other, state, context)
+        const node = getOnlyNode(user.name, nodeIds, state)
         if (node.id !== source.id)
           throw conflictError(
             `Another volume named ${volume} exists on ${node.hostname}, and the service ${user.name} uses it.`,
@@ -111,8 +125,36 @@ export async function planMove(
         services.set(user.id, describe(other))
       }
     }
+    mountedPaths.push(...data.paths)
+    for (const path of data.paths.filter(({ use }) => use === 'write' || use === 'read')) {
+      for (const user of await findUsers('source', path)) {
+        // A service that only reads a folder would miss the changes of a writer that stays behind.
+        if (services.has(user.id) || (path.use === 'read' && (user.readOnly || !user.isInside))) continue
+        const { raw: other, nodeIds } = await locate(user.id)
+        if (!nodeIds.includes(source.id) || (path.use === 'read' && !other.Spec.Mode.Replicated)) continue
+        assertMovable(other, state, ` It also uses ${path.path}.`)
+        getOnlyNode(user.name, nodeIds, state)
+        services.set(user.id, describe(other))
+      }
+    }
   }
-  if (volumes.length === 0) throw noVolumeError(name)
+  if (volumes.size + mountedPaths.length === 0) throw noDataError(name)
+  const paths = mergePaths(mountedPaths, nodes)
+  const written = paths.filter(({ use }) => use === 'write')
+  for (const path of written)
+    for (const user of await findUsers('target', path))
+      if (!services.has(user.id) && (await locate(user.id)).nodeIds.includes(target.id))
+        throw usedOnTargetError(`The service ${user.name}`, path.path, target.hostname)
+  const recordedPaths: MoveRecord['paths'] = []
+  for (const each of paths) {
+    const { path, use } = each
+    const isOnlyUser =
+      use === 'read' && (await findUsers('source', each)).every((user) => services.has(user.id))
+    recordedPaths.push({ path, use, isLeft: use === 'write' || isOnlyUser })
+  }
+  const boundPaths = new Map(
+    mountedPaths.flatMap(({ volume, path }) => (volume === null ? [] : [[volume, path]])),
+  )
   const record: MoveRecord = {
     kind: 'service.move',
     id,
@@ -120,45 +162,52 @@ export async function planMove(
     keepsCopies: false,
     stackFile: action.stackFile,
     nodes: { source: describeNode(source, state), target: describeNode(target, state) },
-    volumes,
+    volumes: [...volumes].map((volume) => ({ source: volume, target: volume })),
+    paths: recordedPaths,
+    boundVolumes: [...boundPaths].map(([volume, path]) => ({ name: volume, path })),
     services: [...services.values()].map(({ moved }) => moved),
   }
   assertNotMoving(record, tools)
-  await assertNoOtherUsers(engines.source, record, signal)
+  await assertNoOtherWriters(engines.source, record, signal)
+  await assertUnusedOnTarget(
+    engines.target,
+    record,
+    [...staleVolumes, ...written.flatMap(({ path, info }) => [path, info.target.realPath])],
+    async () => engine,
+    signal,
+  )
   await tools.preflight(await proposeStops([...services.keys()], context), context)
-  return { record, requested, services: [...services.values()], nodes }
+  return {
+    record,
+    requested,
+    services: [...services.values()],
+    nodes,
+    staleVolumes: [...staleVolumes],
+    paths,
+  }
 }
 
-const noVolumeError = (service: string): AppError =>
+/** The volumes and host paths that may need to move with the service. */
+function listData({ Spec }: RawService): string[] {
+  const summary = summarizeSpec(Spec)
+  return [...localData(summary), ...(summary.readOnlyPaths ?? []), ...summary.written.filter(isHostPath)]
+}
+
+const noDataError = (service: string): AppError =>
   conflictError(
-    `${service} has no local volume to move.`,
+    `${service} has no local volume or host folder to move.`,
     'To run the service on another node, edit its constraints.',
   )
 
-export function assertNotMoving({ id, services }: MoveRecord, { moves }: MoveTools): void {
-  const movingService = moves
-    .list()
-    .flatMap((other) => (other.id === id || other.phase === 'settled' ? [] : other.services))
-    .find((service) => services.some((each) => each.id === service.id))
-  if (movingService !== undefined)
-    throw conflictError(`${movingService.name} is already being moved.`, 'Wait until that move has finished.')
-}
-
-function assertMovable({ ID, Spec, UpdateStatus }: RawService, state: ClusterState): void {
+function assertMovable({ ID, Spec, UpdateStatus }: RawService, state: ClusterState, reason = ''): void {
   const { Name: name } = Spec
   if (!Spec.Mode.Replicated)
     throw conflictError(
-      `${name} is a global service or a job, so it cannot be stopped for the move.`,
-      'Remove that service, or unmount the volume from it.',
+      `${name} is a global service or a job, so it cannot be stopped for the move.${reason}`,
+      'Remove that service, or unmount the data from it.',
     )
   if (UpdateStatus?.State === 'updating' || UpdateStatus?.State === 'rollback_started')
     throw conflictError(`${name} is being updated.`, 'Wait until the update has finished.')
-  const { hostPaths } = summarizeSpec(Spec)
-  if (hostPaths.length > 0)
-    throw conflictError(
-      `${name} writes to the host path ${formatList(hostPaths)}, which cannot be moved.`,
-      'Store the data in a volume instead, or make the mount read-only.',
-    )
   const dataNodes = state.services.get(ID)?.withoutData.map(({ node }) => node) ?? []
   if (dataNodes.length > 0)
     throw conflictError(
@@ -167,31 +216,44 @@ function assertMovable({ ID, Spec, UpdateStatus }: RawService, state: ClusterSta
     )
 }
 
-async function locateService(
-  { ID, Spec }: RawService,
+/** Returns the IDs of the nodes that have, or may have, the service's data. */
+async function findDataNodes(
+  service: RawService,
   { nodes }: ClusterState,
   { engine, tools, signal }: Context,
-): Promise<SwarmNode> {
+): Promise<readonly string[]> {
+  const { ID, Spec } = service
   const tasks = replicasOf(Spec) === 0 ? [] : await readMountedTasks(engine, { service: [ID] }, signal)
-  let ids = locateData(tasks)?.nodes
-  if (ids === undefined) {
-    const { constraints, localVolumes } = summarizeSpec(Spec)
-    const allowed = [...nodes.values()]
-      .filter((node) => meetsConstraints(node, constraints))
-      .map(({ id }) => id)
+  const ids = locateData(tasks)?.nodes
+  if (ids !== undefined) return ids
+  const { constraints, localVolumes } = summarizeSpec(Spec)
+  const allowed = [...nodes.values()]
+    .filter((node) => meetsConstraints(node, constraints))
+    .map(({ id }) => id)
+  // A node that did not respond stays in the list, because it may have the data.
+  if (localVolumes.length > 0) {
     const found = await tools.findVolumes(localVolumes, allowed, signal)
-    // A node that did not respond stays in the list, because it may have the data.
-    ids = allowed.filter((id) => found.get(id)?.some(({ name }) => localVolumes.includes(name)) ?? true)
+    return allowed.filter((id) => found.get(id)?.some(({ name }) => localVolumes.includes(name)) ?? true)
   }
+  const withoutData = new Set<string>()
+  await forEachConcurrent(allowed.length > 1 ? allowed : [], MAX_PARALLEL_INSPECTIONS, async (id) => {
+    const host = await tools.nodeHost(id, signal).catch(() => null)
+    const found = host && [...(await inspectHostPaths(host, listData(service), signal)).values()]
+    if (found?.some(({ kind }) => kind === 'missing') === true) withoutData.add(id)
+  })
+  return allowed.filter((id) => !withoutData.has(id))
+}
+
+function getOnlyNode(name: string, ids: readonly string[], { nodes }: ClusterState): SwarmNode {
   if (ids.length > 1)
     throw conflictError(
-      `${Spec.Name} may have data on ${nodeNames(ids, nodes)}. Volumes from different nodes cannot be merged.`,
+      `${name} may have data on ${nodeNames(ids, nodes)}. Data from different nodes cannot be merged.`,
       'Add a placement constraint that restricts the service to the node with the current data. Then move the service.',
     )
   const node = nodes.get(ids[0] ?? '')
   if (node !== undefined) return node
   throw conflictError(
-    `${Spec.Name}’s data was not found on any node that the service is allowed to run on.`,
+    `${name}’s data was not found on any node that the service is allowed to run on.`,
     'Check the service’s constraints, or restore a backup.',
   )
 }
@@ -229,74 +291,4 @@ function describeService(
 function describeNode({ id, hostname }: SwarmNode, { nodes }: ClusterState): MoveRecord['nodes'][Side] {
   const isUnique = [...nodes.values()].every((other) => other.id === id || other.hostname !== hostname)
   return { id, hostname, reference: isUnique ? hostname : id }
-}
-
-/**
- * Whether the volume's data must be copied to the target node. This function inspects the volume instead of
- * the service spec, because the spec does not show whether an external volume is a network share.
- */
-async function needsCopy(
-  name: string,
-  engines: Readonly<Record<Side, Engine>>,
-  { source, target }: MovePlan['nodes'],
-  signal: AbortSignal,
-): Promise<boolean> {
-  const volume = await inspectVolume(engines.source, name, signal)
-  if (volume === null)
-    throw conflictError(
-      `${source.hostname} has no volume named ${name}.`,
-      'Start the service so that Docker creates the volume, or unmount the volume.',
-    )
-  const { Driver: driver, Options: options } = volume
-  if (driver === 'local' && Object.keys(options).length === 0) return true
-  const kind = volumeKind(driver, options)
-  if (kind === 'tmpfs') return false
-  if (kind !== 'nfs' && kind !== 'cifs')
-    throw conflictError(
-      `${name} uses a host folder, a device or a plugin, so it cannot be moved.`,
-      'Migrate the data to a plain local volume first.',
-    )
-  const other = await inspectVolume(engines.target, name, signal)
-  if (
-    other !== null &&
-    compareLocations({ driver, options }, { driver: other.Driver, options: other.Options }) === 'same'
-  )
-    return false
-  throw conflictError(
-    `The share ${name} is not set up on ${target.hostname}.`,
-    'Create a volume with the same name and options on that node.',
-  )
-}
-
-/**
- * Returns the volume's current name if it is free on the target node. Otherwise, adds a number, as in
- * `data-2` or `data-3`.
- */
-async function findFreeName(
-  engine: Engine,
-  volume: string,
-  isReserved: (name: string) => boolean,
-  signal: AbortSignal,
-): Promise<string> {
-  for (let number = 1; ; number += 1) {
-    const name = number === 1 ? volume : `${volume}-${number}`
-    if ((number === 1 || !isReserved(name)) && (await inspectVolume(engine, name, signal)) === null)
-      return name
-  }
-}
-
-async function assertNoOtherUsers(
-  engine: Engine,
-  { id, volumes }: MoveRecord,
-  signal: AbortSignal,
-): Promise<void> {
-  for (const { source: volume } of volumes) {
-    const other = (await listVolumeContainers(engine, volume, signal)).find(
-      ({ name, running, task, copy }) => running && (copy || !task) && name !== helperName(id, volume),
-    )
-    if (other !== undefined)
-      throw new AppError('volume.inUse', `The container ${other.name} also uses ${volume}.`, {
-        hint: 'Stop that container, or wait until it has finished.',
-      })
-  }
 }

@@ -1,11 +1,13 @@
 import { readDatabaseRecord } from '../../../../shared/databases/databaseStateLabels.ts'
 import type { Consequence } from '../../../../shared/model/operation.ts'
+import { isNetworkFileSystem } from '../../../../shared/storage/classifyMount.ts'
+import { isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import { consequence, formatList } from '../../../core/actions/previewText.ts'
 import type { ActionContext, PreviewBody } from '../../../core/actions/defineAction.ts'
 import { labelMap } from '../../../core/docker/fieldSchemas.ts'
-import { mountsOf } from '../../services/index.ts'
 import { withStackFiles } from '../migrationPreview.ts'
+import { SHARE_BEFORE_PREFIX } from '../replaceData/replaceShareContents.ts'
 import { planMove, type MoveAction, type MovePlan } from './movePlan.ts'
 import { specForSide, type MoveTools } from './moveJournalEntry.ts'
 
@@ -19,7 +21,7 @@ export async function previewMove(
     title: `Move ${requested.Spec.Name} to ${plan.nodes.target.hostname}?`,
     intro:
       'Swarmdeck will copy the data while the service runs, then stop the service to copy the last changes.',
-    consequences: [...describeServices(plan), ...describeData(plan, context.tools)],
+    consequences: [...describeServices(plan), ...describePaths(plan), ...describeData(plan, context.tools)],
     confirm: 'Move',
     destructive: false,
     typedName: null,
@@ -41,12 +43,11 @@ export async function previewMove(
 function describeServices({ services, requested, nodes: { target } }: MovePlan): Consequence[] {
   return services.flatMap(({ raw, moved: { name, replicas, constraints } }) => {
     const removed = constraints.source.filter((each) => !constraints.target.includes(each))
-    const paths = mountsOf(raw.Spec).flatMap(({ Type, Source }) => (Type === 'bind' ? Source : []))
     const otherVersions = readDatabaseRecord(labelMap.parse(raw.Spec['Labels']))?.others ?? []
     return [
       ...(raw === requested
         ? []
-        : [consequence('warn', `${name} will also move, because it uses one of the same volumes.`)]),
+        : [consequence('warn', `${name} will also move, because it uses some of the same data.`)]),
       consequence(
         replicas === 0 ? 'ok' : 'busy',
         replicas === 0
@@ -63,41 +64,96 @@ function describeServices({ services, requested, nodes: { target } }: MovePlan):
             `Switching the database to that version will move ${name} back to ${node}.`,
           ),
         ),
-      ...(paths.length === 0
-        ? []
-        : [
-            consequence(
-              'warn',
-              `${name} mounts ${formatList(paths)}, which must exist on ${target.hostname}.`,
-              'Host paths will not be copied.',
-            ),
-          ]),
     ]
   })
 }
 
-function describeData(
-  { record: { volumes }, nodes: { source, target } }: MovePlan,
-  tools: MoveTools,
-): Consequence[] {
+/** Omits paths that are copied as part of another path. */
+const listCopiedPaths = ({ paths }: MovePlan): MovePlan['paths'] => {
+  const copied = paths.filter(
+    ({ use, info }) => use === 'write' || (use === 'read' && info.target.kind === 'missing'),
+  )
+  return copied.filter((each) => !copied.some((other) => other !== each && isWithin(each.path, other.path)))
+}
+
+function describePaths(plan: MovePlan): Consequence[] {
+  const { source, target } = plan.nodes
+  const copied = listCopiedPaths(plan)
+  return plan.paths.flatMap((each): Consequence[] => {
+    const { path, use, info } = each
+    const exists = info.target.kind !== 'missing'
+    if (use === 'system')
+      return exists
+        ? []
+        : [
+            consequence(
+              'warn',
+              `${target.hostname} lacks ${path}.`,
+              'System paths are not copied, so create it there first.',
+            ),
+          ]
+    if (use === 'shared') {
+      const isLocal =
+        isNetworkFileSystem(info.source.fileSystem) &&
+        info.target.fileSystem !== null &&
+        !isNetworkFileSystem(info.target.fileSystem)
+      return [
+        !exists || isLocal
+          ? consequence(
+              'warn',
+              `The shared folder ${path} is not mounted on ${target.hostname}, and will not be copied.`,
+              'Mount it there first, unless that node is the file server.',
+            )
+          : consequence('ok', `${path} is shared, so it will not be copied.`),
+      ]
+    }
+    if (!copied.includes(each)) {
+      if (copied.some((other) => isWithin(path, other.path))) return []
+      if (use === 'disposable')
+        return [consequence('idle', `${path} will ${exists ? 'not be copied' : 'start empty'}.`)]
+      return [
+        info.target.kind === 'unknown'
+          ? consequence('idle', `The read-only ${path} will be copied only if ${target.hostname} lacks it.`)
+          : consequence('warn', `${target.hostname} has its own ${path}, which will be used as it is.`),
+      ]
+    }
+    const setAside = consequence(
+      info.target.kind === 'unknown' ? 'idle' : 'warn',
+      `Any data that ${target.hostname} has in ${path} will be set aside.`,
+      `It will be kept in a folder named ${SHARE_BEFORE_PREFIX}…, next to that path or, if that is a mount point, inside it.`,
+    )
+    const unknownType = consequence(
+      'warn',
+      `The file system of ${path} on ${source.hostname} is unknown.`,
+      'If both nodes turn out to see the same files, they will not be copied.',
+    )
+    return [...(exists ? [setAside] : []), ...(info.source.fileSystem === null ? [unknownType] : [])]
+  })
+}
+
+function describeData(plan: MovePlan, tools: MoveTools): Consequence[] {
+  const { source, target } = plan.nodes
+  const data = [
+    ...plan.record.volumes.map((each) => each.source),
+    ...listCopiedPaths(plan).map(({ path }) => path),
+  ]
+  if (data.length === 0) return []
   const { diskTotal = null, diskUsed = null } =
     tools.nodeMetrics().find(({ nodeId }) => nodeId === target.id) ?? {}
   return [
     consequence(
       'ok',
-      `The data in ${formatList(volumes.map((each) => each.source))} will be copied and verified by checksum.`,
+      `The data in ${formatList(data)} will be copied and verified by checksum.`,
       'File owners, permissions and links will be preserved.',
     ),
     consequence('idle', 'ACLs, extended attributes and anonymous volumes will not be copied.'),
-    ...volumes
-      .filter((each) => each.source !== each.target)
-      .map((each) =>
-        consequence(
-          'warn',
-          `${target.hostname} already has a volume named ${each.source}, so the copy will be named ${each.target}.`,
-          'The existing volume will not be changed.',
-        ),
+    ...plan.staleVolumes.map((volume) =>
+      consequence(
+        'warn',
+        `The data that ${target.hostname} has in ${volume} will be set aside.`,
+        `It will be kept in a volume named ${volume}-before-….`,
       ),
+    ),
     ...(source.architecture === target.architecture
       ? []
       : [

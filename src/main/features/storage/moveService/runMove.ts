@@ -1,4 +1,4 @@
-// The steps of `service.move`. The old volumes are only ever mounted read-only.
+// The steps of `service.move`. The old data is only ever mounted read-only.
 import { AppError } from '../../../../shared/errors.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
@@ -10,12 +10,16 @@ import { runSteps, watch, type Step } from '../../../core/actions/steps.ts'
 import { PULL_ALLOWANCE_MS } from '../../../core/actions/timeouts.ts'
 import { watchServiceUpdate } from '../../../core/actions/watchServiceUpdate.ts'
 import { withProgress } from '../../../core/actions/withProgress.ts'
+import { whileNodesRespond } from '../../../core/actions/whileNodesRespond.ts'
 import { pinService } from '../temporaryConstraints.ts'
 import { suspendRecovery } from '../stopServices.ts'
+import { assertNotMoving } from './checkDataUsers.ts'
 import { finishMove, startService } from './finishMove.ts'
-import { assertNotMoving, planMove, type MoveAction, type MovePlan } from './movePlan.ts'
-import { Move, type MoveTools } from './moveJournalEntry.ts'
-import { prepareCopy, preloadImages, type PreparedCopy } from './prepareMove.ts'
+import { planMove, type MoveAction, type MovePlan } from './movePlan.ts'
+import { Move, type MoveRecord, type MoveTools } from './moveJournalEntry.ts'
+import { preloadImages } from './preloadImages.ts'
+import { prepareCopy, type PreparedCopy } from './prepareCopy.ts'
+import { describeSetAside, swapStagedCopies } from './stagedCopies.ts'
 import {
   isInUse,
   requestOrThrow,
@@ -28,6 +32,7 @@ const MAX_LIVE_PASSES = 5
 /** If a copy pass sends fewer bytes than this, another pass would not shorten the downtime. */
 const SMALL_PASS_BYTES = 8 * 2 ** 20
 const REPORT_INTERVAL_MS = 1000
+const SWAP_TIMEOUT_MS = 60 * 60_000
 
 export async function runMove(
   action: MoveAction,
@@ -38,24 +43,24 @@ export async function runMove(
   const { ID: id, Spec } = plan.requested
   const { source, target } = plan.record.nodes
   const names = formatList(plan.record.services.map(({ name }) => name))
-  let copy: PreparedCopy = { syncs: [], bytes: 0 }
+  let copy: PreparedCopy = { copies: [], bytes: 0 }
   const steps: Step[] = [
     step(`Prepare ${target.hostname}`, async function* (tools, signal) {
       copy = yield* prepare(move, plan, action, tools, signal)
       return `There is enough space for ${formatPreciseBytes(copy.bytes)}`
     }),
     step('Copy the data', (_, signal) => copyWhileRunning(copy, signal)),
-    step(`Stop ${names}`, async function* (tools, signal) {
-      for (const sync of copy.syncs) sync.prestartPass()
+    watchedStep(move, `Stop ${names}`, async function* (tools, signal) {
+      for (const { sync } of copy.copies) sync.prestartPass()
       const current = { ...context, engine: await tools.engine(signal), signal }
-      const { record } = await planMove({ ...action, service: id, node: target.id }, current, move.record)
-      if (stableStringify(record) !== stableStringify(move.record)) throw changedError(names)
+      const { record } = await planMove({ ...action, service: id, node: target.id }, current, move.record.id)
+      if (toFingerprint(record) !== toFingerprint(move.record)) throw changedError(names)
       yield* stopServices(move, 'source', tools, signal)
       return 'Stopped'
     }),
-    step('Copy the remaining changes', async function* (_, signal) {
+    watchedStep(move, 'Copy the remaining changes', async function* (tools, signal) {
       const bytes = yield* copyPass(copy, 'Copying and verifying the changes', false, signal)
-      if (await isInUse(move, 'source', signal)) throw changedError(names)
+      if (await isInUse(move, 'source', tools, signal)) throw changedError(names)
       return `Copied ${formatPreciseBytes(bytes)}; all checksums match`
     }),
     step(`Start on ${target.hostname}`, (tools, signal) => startOnTarget(move, copy, tools, signal)),
@@ -85,7 +90,7 @@ export async function runMove(
       target: `Moved ${names} to ${target.hostname}. The old data stays on ${source.hostname} until you remove it`,
       unknown: `The move did not finish; check the state of ${names}`,
     }
-    return [results[move.result ?? 'unknown'], ...move.warnings]
+    return [results[move.result ?? 'unknown'], ...describeSetAside(move), ...move.warnings]
       .map((each) => each.replace(/\.$/, ''))
       .join('. ')
   }
@@ -107,8 +112,11 @@ export async function runMove(
   }
 }
 
+const toFingerprint = ({ nodes, services, volumes, paths = [], boundVolumes = [] }: MoveRecord): string =>
+  stableStringify([nodes, services, volumes, paths.map(({ path, use }) => [path, use]), boundVolumes])
+
 const changedError = (names: string): AppError =>
-  new AppError('engine.conflict', `The replicas, volumes or placement of ${names} changed during the copy.`, {
+  new AppError('engine.conflict', `The replicas, mounts or placement of ${names} changed during the copy.`, {
     hint: 'Try the move again.',
   })
 
@@ -123,6 +131,12 @@ const step = (title: string, work: (tools: StepTools, signal: AbortSignal) => Pr
     }
   },
 })
+
+/** A step during which the services are stopped. It fails as soon as one of the nodes is lost. */
+const watchedStep = ({ record, tools }: Move, title: string, work: Parameters<typeof step>[1]): Step =>
+  step(title, (steps, signal) =>
+    whileNodesRespond(Object.values(record.nodes), tools, steps, signal, (each) => work(steps, each)),
+  )
 
 async function* prepare(
   move: Move,
@@ -165,7 +179,7 @@ async function* copyWhileRunning(copy: PreparedCopy, signal: AbortSignal): Progr
 
 /** @returns the number of bytes sent */
 const copyPass = (
-  { syncs }: PreparedCopy,
+  { copies }: PreparedCopy,
   label: string,
   isLive: boolean,
   signal: AbortSignal,
@@ -176,7 +190,7 @@ const copyPass = (
     report(label)
     const timer = setInterval(() => report(`${label}: ${formatPreciseBytes(bytes)} sent`), REPORT_INTERVAL_MS)
     try {
-      for (const sync of syncs) await sync.runPass({ isLive, signal, onBytes })
+      for (const { sync } of copies) await sync.runPass({ isLive, signal, onBytes })
       return bytes
     } finally {
       clearInterval(timer)
@@ -200,6 +214,14 @@ async function* startOnTarget(
 ): Progress<string> {
   const { services, nodes } = move.record
   const started = [...move.stopped]
+  yield* whileNodesRespond([nodes.target], move.tools, tools, AbortSignal.timeout(SWAP_TIMEOUT_MS), (each) =>
+    withProgress(() => swapStagedCopies(move, (stop) => tools.engine(stop), each)),
+  )
+  signal.throwIfAborted()
+  if (tools.state().nodes.get(nodes.target.id)?.state !== 'ready')
+    throw new AppError('engine.conflict', `${nodes.target.hostname} is down.`, {
+      hint: 'Check the node, then try the move again.',
+    })
   beginSwitch(move)
   for (const service of services) yield* switchService(move, service, 'target', tools, signal)
   move.save({ phase: 'committed', keepsCopies: true })
@@ -241,19 +263,20 @@ async function* startOnTarget(
  */
 async function* isCopyUnchanged(
   move: Move,
-  { syncs }: PreparedCopy,
+  { copies }: PreparedCopy,
   tools: StepTools,
   signal: AbortSignal,
 ): Progress<boolean> {
   try {
     yield* stopServices(move, 'target', tools, signal)
     yield { detail: 'Checking the target node for new data' }
-    for (const sync of syncs) if (await sync.hasTargetChanged(signal)) return false
-    return !(await isInUse(move, 'target', signal))
+    for (const { sync, openDestination } of copies)
+      if (await sync.hasTargetChanged(signal, await openDestination?.(signal))) return false
+    return !(await isInUse(move, 'target', tools, signal))
   } catch (error) {
     yield {
       detail: 'Checking the target node for new data',
-      log: [`The volumes could not be compared: ${errorMessage(error)}`],
+      log: [`The data could not be compared: ${errorMessage(error)}`],
     }
     return false
   }

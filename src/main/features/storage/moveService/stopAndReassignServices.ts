@@ -4,6 +4,8 @@ import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import { retryRequest, runToEnd, type StepProgress } from '../../../core/actions/steps.ts'
 import { stallError, TASK_STOP_TIMEOUT_MS } from '../../../core/actions/timeouts.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
+import { parseList } from '../../../core/docker/fieldSchemas.ts'
+import { requestJson } from '../../../core/docker/readRequests.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 import { replicasOf, type RawService, type RawSpec } from '../../../core/state/read/rawService.ts'
 import { updateServiceSpec, readMountedTasks, summarizeSpec } from '../../services/index.ts'
@@ -45,7 +47,7 @@ export async function* stopServices(move: Move, side: Side, tools: StepTools, si
   await waitUntil({
     read: async () => {
       mayStart &&= await runToEnd(hasStartingTask(move, side, tools, signal))
-      return (await isInUse(move, side, signal)) || mayStart
+      return (await isInUse(move, side, tools, signal)) || mayStart
     },
     isDone: (inUse) => !inUse,
     intervalMs: POLL_INTERVAL_MS,
@@ -80,11 +82,28 @@ async function* hasStartingTask(
   )
 }
 
-/** Whether a running task on the given node uses a volume that is being moved. */
-export async function isInUse(move: Move, side: Side, signal: AbortSignal): Promise<boolean> {
+/** Whether a running task on the given node uses the data that is being moved. */
+export async function isInUse(
+  move: Move,
+  side: Side,
+  tools: StepTools,
+  signal: AbortSignal,
+): Promise<boolean> {
   const engine = await move.connect(side, signal)
+  // Other services may keep reading a host path, so look for the containers of the moved services instead.
+  for (const { id } of move.record.paths?.length ? move.record.services : []) {
+    const about = 'the containers'
+    const query = { filters: { label: [`com.docker.swarm.service.id=${id}`] } }
+    if (
+      parseList(await requestJson(engine, { path: '/containers/json', query, about }, signal), about).length >
+      0
+    )
+      return true
+  }
   const containers = await Promise.all(
-    move.record.volumes.map((names) => listVolumeContainers(engine, names[side], signal)),
+    move.record.volumes.map((names) =>
+      listVolumeContainers(engine, names[side], signal, (each) => tools.engine(each)),
+    ),
   )
   return containers
     .flat()

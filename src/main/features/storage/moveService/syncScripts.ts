@@ -46,7 +46,8 @@ ${DD} if=/dev/null
 tar -cf /dev/null --numeric-owner --no-recursion .
 echo ready`
 
-export const FLUSH_SCRIPT = 'sync -f . 2>/dev/null || sync'
+/** A single file is mounted as `volume`, so it is on another file system than the working directory. */
+export const FLUSH_SCRIPT = '{ sync -f . && { [ ! -f volume ] || sync -f volume; }; } 2>/dev/null || sync'
 
 export const prepareScript = (obsolete: readonly FileEntry[], changed: readonly FileEntry[]): string =>
   [

@@ -1,4 +1,4 @@
-// Runs scripts in a helper container that mounts a volume. The node needs nothing but Docker.
+// Runs scripts in a helper container that mounts a volume or a host path. The node needs nothing but Docker.
 import { AppError } from '../../../../shared/errors.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { stallError, STALL_TIMEOUT_MS } from '../../../core/actions/timeouts.ts'
@@ -138,32 +138,44 @@ export function prestartScripts(shell: VolumeShell, names: readonly string[]): V
   }
 }
 
-interface HelperOptions {
+export interface HelperMounts {
+  readonly mounts: ReadonlyArray<{ readonly Type: string } & Readonly<Record<string, unknown>>>
+  /** The folder in which the scripts run. */
+  readonly workingDir: string
+}
+
+interface HelperOptions extends HelperMounts {
   readonly name: string
   readonly volume: string
   readonly hostname: string
-  readonly readOnly: boolean
   /** The first image that has the required programs is used. */
   readonly images: readonly string[]
   readonly logins: RegistryAuthProvider
 }
 
-/** Starts a helper container that mounts the volume. The caller must remove the container, using `name`. */
+/** Starts a helper container that mounts the data. The caller must remove the container, using `name`. */
 export async function openVolumeShell(
   connect: (signal: AbortSignal) => Promise<Engine>,
-  { name, volume, hostname, readOnly, images, logins: registryAuth }: HelperOptions,
+  { name, volume, hostname, mounts, workingDir, images, logins: registryAuth }: HelperOptions,
   signal: AbortSignal,
-): Promise<VolumeShell> {
+): Promise<{ readonly shell: VolumeShell; readonly image: string }> {
   const subject = `${volume} on ${hostname}`
   const engine = await connect(signal)
-  const mount = { Type: 'volume', Source: volume, Target: '/volume', ReadOnly: readOnly }
   const body = {
     User: '0',
     Entrypoint: ['sleep', String(HELPER_LIFETIME_SECONDS)],
     Healthcheck: { Test: ['NONE'] },
     Labels: { [copyLabel]: volume },
-    WorkingDir: mount.Target,
-    HostConfig: { NetworkMode: 'none', Mounts: [{ ...mount, VolumeOptions: { NoCopy: true } }] },
+    WorkingDir: workingDir,
+    HostConfig: {
+      NetworkMode: 'none',
+      Mounts: mounts,
+      // Host paths have the node's own owners and SELinux labels.
+      ...(mounts.some(({ Type }) => Type === 'bind') && {
+        UsernsMode: 'host',
+        SecurityOpt: ['label=disable'],
+      }),
+    },
   }
   let reason = ''
   for (const Image of images) {
@@ -183,7 +195,7 @@ export async function openVolumeShell(
         },
       }
       const output = await runScript(shell, { name: 'probe', text: PROBE_SCRIPT, isLive: true }, signal)
-      if (output.endsWith('ready\n')) return shell
+      if (output.endsWith('ready\n')) return { shell, image: Image }
       reason = `The image ${Image} lacks a program that is required to copy the data.`
     } catch (error) {
       signal.throwIfAborted()

@@ -4,6 +4,7 @@ import { posix } from 'node:path'
 import { AppError } from '../../../../shared/errors.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 import { pluralize } from '../../../core/actions/previewText.ts'
+import { isReservedName } from '../replaceData/replaceShareContents.ts'
 import {
   hasSameAttributes,
   isUntouched,
@@ -113,11 +114,15 @@ export class VolumeSync {
   /**
    * Whether the target volume has changed since the last pass. Call this only while nothing writes to either
    * volume.
+   * @param destination the folder that the copy was moved into. Entries such as `lost+found` are not moved.
    */
-  async hasTargetChanged(signal: AbortSignal): Promise<boolean> {
+  async hasTargetChanged(signal: AbortSignal, destination?: VolumeShell): Promise<boolean> {
     const options = { isLive: false, signal }
-    const before = this.#targetFiles
-    const files = [...(await listFiles(this.#target, options)).values()]
+    const shell = destination ?? this.#target
+    const isMoved = ({ path }: FileEntry): boolean =>
+      destination === undefined || !isReservedName(path.split('/')[1] ?? '')
+    const before = new Map([...this.#targetFiles].filter(([, file]) => isMoved(file)))
+    const files = [...(await listFiles(shell, options)).values()].filter(isMoved)
     if (files.length !== before.size || files.some((file) => !hasSameAttributes(file, before.get(file.path))))
       return true
     const lastSecond = [...before.values()].reduce((max, { ctime }) => Math.max(max, ctime), 0)
@@ -126,7 +131,7 @@ export class VolumeSync {
     )
     const [source, target] = await Promise.all([
       hashFiles(this.#source, possiblyChanged, options),
-      hashFiles(this.#target, possiblyChanged, options),
+      hashFiles(shell, possiblyChanged, options),
     ])
     return [...possiblyChanged].some(([file, blocks]) =>
       blocks.some((block) => source(file, block) === null || source(file, block) !== target(file, block)),

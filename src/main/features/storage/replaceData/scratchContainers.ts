@@ -10,7 +10,6 @@ import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import { labelMap, parseList, parseRecord, text, numberOrZero } from '../../../core/docker/fieldSchemas.ts'
 import { removeContainer } from '../../../core/containers/createContainer.ts'
 import { hasInstanceExited, createInstanceId } from '../../../core/store/processInstance.ts'
-import { MOVE_HELPER_PREFIX } from '../moveService/moveJournalEntry.ts'
 
 export const scratchLabel = 'swarmdeck.backup-scratch'
 /**
@@ -26,6 +25,7 @@ export const scratchLabels = (paused: readonly string[] = []): Record<string, st
   ...(paused.length === 0 ? {} : { [pausedLabel]: paused.join(' ') }),
 })
 
+export const MOVE_HELPER_PREFIX = 'swarmdeck-move-'
 const NAME_PREFIX = 'swarmdeck-backup-'
 /** Generates a name for a temporary container. `isScratch` recognizes these containers by the name's prefix. */
 export const createScratchName = (): string => NAME_PREFIX + randomBytes(6).toString('hex')
