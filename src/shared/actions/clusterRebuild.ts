@@ -31,6 +31,10 @@ export const rebuildCluster = describeAction(
      * of `rebuild.propose` to the `path` of an option. An entry that is not listed gets the proposed backup.
      */
     backups: z.record(z.string().max(5000), definitionFields.copy).optional(),
+    /** If no node meets all constraints of a service, drops the constraints that the closest node does not meet. */
+    dropConstraints: z.boolean().optional(),
+    /** If a registry no longer has a service's image digest, uses the current image of the same tag. */
+    useCurrentImages: z.boolean().optional(),
     acceptDataLoss,
   }),
   {

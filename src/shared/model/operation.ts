@@ -66,6 +66,10 @@ export const actionPreview = z.object({
    * risk.
    */
   unattended: z.array(z.object({ text: z.string(), action })).optional(),
+  /** For `cluster.rebuild`, the services that each of these options changes. */
+  rebuildOffers: z
+    .object({ dropConstraints: z.array(z.string()), useCurrentImages: z.array(z.string()) })
+    .optional(),
   ...risks.shape,
   asOf: z.iso.datetime(),
 })

@@ -1,8 +1,13 @@
 // Evaluates placement constraints the same way as SwarmKit's constraint package.
 import type { SwarmNode } from '../model/node.ts'
 
+type NodeFacts = Pick<
+  SwarmNode,
+  'id' | 'hostname' | 'role' | 'os' | 'architecture' | 'labels' | 'engineLabels'
+>
+
 /** Constraints that Swarmdeck cannot evaluate, such as `node.ip`, are treated as met. */
-export const meetsConstraints = (node: SwarmNode, constraints: readonly string[]): boolean =>
+export const meetsConstraints = (node: NodeFacts, constraints: readonly string[]): boolean =>
   constraints.every((constraint) => compileConstraint(constraint)(node))
 
 /** The ready, active nodes that meet every constraint. */
@@ -39,7 +44,7 @@ export function constraintValue(node: SwarmNode, constraint: string): string {
 }
 
 /** Parses a constraint once, so that it can be tested against many nodes. */
-export function compileConstraint(constraint: string): (node: SwarmNode) => boolean {
+export function compileConstraint(constraint: string): (node: NodeFacts) => boolean {
   const parsed = parseConstraint(constraint)
   if (parsed === null) return () => true
   const [key, operator] = parsed
@@ -53,7 +58,7 @@ export function compileConstraint(constraint: string): (node: SwarmNode) => bool
 }
 
 /** Returns the node's value for a constraint key, followed by any aliases. Null if the key is not supported. */
-function valuesOf(node: SwarmNode, key: string): readonly string[] | null {
+function valuesOf(node: NodeFacts, key: string): readonly string[] | null {
   const lower = key.toLowerCase()
   if (lower.startsWith('node.labels.')) return [node.labels[key.slice('node.labels.'.length)] ?? '']
   if (lower.startsWith('engine.labels.')) return [node.engineLabels[key.slice('engine.labels.'.length)] ?? '']

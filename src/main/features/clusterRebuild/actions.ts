@@ -11,6 +11,7 @@ import { dataAtRiskError } from '../preflight/index.ts'
 import { readDefinitionSource } from './planClusterRestore.ts'
 import { readLostNodeSource } from './planLostNodeRestore.ts'
 import { applyChoices, proposeMapping } from './nodeMapping.ts'
+import { describeIncomplete } from './rebuildPlan.ts'
 import type { RebuildAction, RebuildContext, RebuildTools } from './rebuildTools.ts'
 
 /**
@@ -68,17 +69,21 @@ export async function proposeRebuild(scope: RebuildScope, context: RebuildContex
 async function planRebuild(action: RebuildAction, context: RebuildContext) {
   const { source, nodes, proposed } = await readSource(action, context)
   const mapping = applyChoices(proposed, action.nodes, nodes)
-  return { ...(await source.plan(mapping)), mapping, missingSecrets: source.missingSecrets }
+  return { ...(await source.plan(mapping, action)), mapping, missingSecrets: source.missingSecrets }
 }
 
 const rebuild = defineAction<'cluster.rebuild', RebuildTools>({
   preview: async (action, context) => {
-    const { title, intro, consequences, risks } = await planRebuild(action, { ...context, isPreview: true })
+    const { title, intro, consequences, risks, offers } = await planRebuild(action, {
+      ...context,
+      isPreview: true,
+    })
     return {
       title,
       intro,
       consequences: [...consequences],
       ...(risks.length > 0 && { dataRisks: risks }),
+      rebuildOffers: offers,
       confirm: 'Restore',
       destructive: false,
       typedName: null,
@@ -96,6 +101,7 @@ const rebuild = defineAction<'cluster.rebuild', RebuildTools>({
       mapping,
       missingSecrets,
       hasNoEffect,
+      failed,
     } = await planRebuild(request, context)
     if (hasNoEffect === true)
       throw new AppError(
@@ -135,7 +141,7 @@ const rebuild = defineAction<'cluster.rebuild', RebuildTools>({
     const action = { ...request, scope, secrets: {} }
     const summary = {
       done: () => [result, ...outcomes].join('; '),
-      describeState: () => 'The restore is incomplete. Run it again to continue',
+      describeState: () => describeIncomplete(failed),
     }
     return {
       target: {

@@ -7,7 +7,7 @@ import { withObjectIds } from '../../core/compose/convert/secretsAndConfigs.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { imageOf, readService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { prepareStackFileChange, readLiveSwarm, saveChangedFile, type LiveSwarm } from '../stacks/index.ts'
-import { constraintsOf } from '../storage/index.ts'
+import { constraintsOf, withConstraints } from '../storage/index.ts'
 import { journalKey } from './rebuildJournal.ts'
 import type { RebuildTools } from './rebuildTools.ts'
 import type { VolumeRestore } from './restoreVolumes.ts'
@@ -16,9 +16,8 @@ const idsByName = (objects: LiveSwarm['secrets']) =>
   Object.fromEntries(objects.map(({ id, name }) => [name, id]))
 
 /**
- * Returns a function that builds the step to create one service. If constraints were added to pin the service
- * to its restored data, the step also writes them to the stack file. `specs` maps service names to the final
- * specs, including those constraints.
+ * Returns a function that builds the step to create one service. If the plan added or dropped constraints, the
+ * step also changes them in the stack file. `specs` maps service names to the final specs.
  */
 export function createServiceSteps(
   {
@@ -64,18 +63,15 @@ export function createServiceSteps(
       if (stack === null || constraintsOf(spec).join() === constraintsOf(unpinned).join())
         return { state: 'done', detail: '' }
       const { Spec: after } = await readService(engine, spec.Name, signal)
-      const before = {
-        ...after,
-        TaskTemplate: { ...after.TaskTemplate, Placement: unpinned.TaskTemplate.Placement },
-      }
+      const before = withConstraints(after, constraintsOf(unpinned))
       const file = await prepareStackFileChange({ engine, tools, signal }, [before, after])
       if (file instanceof AppError)
         return {
           state: 'done',
-          detail: `Add the service’s new constraints to the stack file. ${file.message}`,
+          detail: `Update the service’s constraints in the stack file. ${file.message}`,
         }
       const { onEnd } = await saveChangedFile(file, tools, [before, after])
-      onEnd('converged', `Pinned ${spec.Name} to the node that has its restored data`)
+      onEnd('converged', `Adapted the constraints of ${spec.Name} to the new nodes`)
       return { state: 'done', detail: 'The new constraints were saved to the stack file' }
     },
   })

@@ -12,7 +12,7 @@ import { describeRestores } from './restoreVolumes.ts'
 export function describePlan(
   plan: DefinitionPlan,
   tools: RebuildTools,
-): Omit<RebuildPlan, 'steps' | 'risks'> {
+): Omit<RebuildPlan, 'steps' | 'risks' | 'failed' | 'offers'> {
   const { definition, services, existing, data, secrets } = plan
   const namesOf = (all: ReadonlyArray<{ readonly name: string }>): string[] => all.map(({ name }) => name)
   const findNames = (matches: (service: DefinitionPlan['services'][number]) => unknown): string[] =>
@@ -39,6 +39,7 @@ export function describePlan(
     intro: `Restores the backup of ${definition.cluster} (created ${formatTime(definition.createdAt)}) to ${tools.connection.name}.`,
     result: `Restored ${pluralize(services.length, 'service')}${restored}${unchanged}`,
     consequences: [
+      ...plan.fit.notes,
       ...describeList(
         'ok',
         'Services',
@@ -50,12 +51,6 @@ export function describePlan(
         'Existing services and their data will not change',
         existing.map(({ Name }) => Name),
         'To overwrite a service’s data with a backup, use the Backups page.',
-      ),
-      ...describeList(
-        'warn',
-        'No node meets the constraints of these services',
-        findNames(({ nodes }) => nodes.length === 0),
-        'Choose other nodes, or change the constraints afterward.',
       ),
       ...definition.gaps
         .filter(({ kind, severity }) => severity === 'missing' && kind !== 'secret')

@@ -1,8 +1,9 @@
 // Maps each node in a backup to a node of the current swarm, and rewrites references to the old nodes.
 import { isImageConstraint, readAppRecord, toAppRecordLabel } from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
+import type { ClusterDefinition } from '../../../shared/model/clusterDefinition.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { eligibleNodes, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
+import { eligibleNodes, labelKeyOf, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { labelsOf } from '../apps/index.ts'
 import { pinConstraints } from '../backups/index.ts'
@@ -12,32 +13,90 @@ export type OldNode = Pick<SwarmNode, 'id' | 'hostname' | 'role' | 'architecture
 export type NodeMapping = ReadonlyArray<{ readonly from: OldNode; readonly to: SwarmNode }>
 type Choices = Readonly<Record<string, string>>
 
+/** An old node with the constraints of each service that depends on it. */
+export type NodeToReplace = OldNode & { readonly needs?: ReadonlyArray<readonly string[]> }
+
+const needsManager = (constraint: string): boolean =>
+  /^\s*node\.role\s*(?:==\s*manager|!=\s*worker)\s*$/i.test(constraint)
+
+/** A service that asks for a manager usually reads the swarm's API, which a worker does not serve. */
+export const mustKeep = (constraint: string, nodes: ReadonlyMap<string, SwarmNode>): boolean =>
+  needsManager(constraint) && eligibleNodes(nodes.values(), [constraint]).length > 0
+
+/** Scores the constraints that the node does not meet. The need for a manager outweighs all others. */
+export const weighUnmet = (node: SwarmNode, constraints: readonly string[]): number =>
+  constraints
+    .filter((each) => !meetsConstraints(node, [each]))
+    .reduce((sum, each) => sum + (needsManager(each) ? 1e6 : /^\s*node\.role/i.test(each) ? 1.5 : 1), 0)
+
+/** Returns the constraints of the services that have data on the node, or that select it by name or label. */
+export function findNodeNeeds(
+  node: OldNode,
+  specs: readonly RawSpec[],
+  { data }: Pick<ClusterDefinition, 'data'>,
+): string[][] {
+  const withData = new Set(
+    data
+      .filter(({ nodeId, dataId }) => nodeId === node.id && !dataId.startsWith('share:'))
+      .flatMap(({ services }) => services),
+  )
+  const identity = { ...node, os: '', engineLabels: {} }
+  return specs.flatMap((spec) => {
+    const constraints = placementOf(spec)
+    const selectors = constraints.filter((each) => /^\s*node\.(?:id|hostname|labels\..+?)\s*==/i.test(each))
+    const isSelected = selectors.length > 0 && meetsConstraints(identity, selectors)
+    return constraints.length > 0 && (isSelected || withData.has(spec.Name)) ? [constraints] : []
+  })
+}
+
 /**
- * Proposes a replacement for each node in the backup. Matches by ID or hostname if possible, and otherwise
- * spreads the old nodes over the nodes with the same architecture and role.
+ * Proposes a replacement for each old node. Of the nodes that best meet its services' constraints, prefers the
+ * same ID or hostname, and otherwise spreads the old nodes over the nodes with the same architecture and role.
  * @param earlier the choices from an unfinished restore, which take precedence
  */
 export function proposeMapping(
-  old: readonly OldNode[],
+  old: readonly NodeToReplace[],
   nodes: Iterable<SwarmNode>,
   earlier: Choices,
 ): NodeMapping {
   const available = eligibleNodes(nodes, []).sort((a, b) => a.hostname.localeCompare(b.hostname))
-  const chosen = old.map(
-    (from) =>
+  const chosen: Array<NodeMapping[number]> = []
+  const replacedBy = (node: SwarmNode): OldNode[] =>
+    chosen.filter(({ to }) => to === node).map(({ from }) => from)
+  const findBestFits = (from: NodeToReplace): SwarmNode[] => {
+    const scores = available.map((to) => {
+      const others = replacedBy(to)
+      const mapping = [from, ...others].map((each) => ({ from: each, to }))
+      const labels = Object.fromEntries([from, ...others, to].flatMap((each) => Object.entries(each.labels)))
+      const constraints = (from.needs ?? []).flat().map((each) => mapConstraints(each, mapping))
+      return weighUnmet({ ...to, labels }, constraints)
+    })
+    const best = Math.min(...scores)
+    return available.filter((_, index) => scores[index] === best)
+  }
+  for (const from of old) {
+    const fits = findBestFits(from)
+    const to =
       available.find(({ id }) => id === earlier[from.id]) ??
-      available.find(({ id }) => id === from.id) ??
-      available.find(({ hostname }) => hostname === from.hostname),
-  )
-  return old.flatMap((from, index) => {
-    const countUses = (node: SwarmNode): number => chosen.filter((each) => each === node).length
-    const to = (chosen[index] ??= available.toSorted(
+      fits.find(({ id }) => id === from.id) ??
+      fits.find(({ hostname }) => hostname === from.hostname)
+    if (to !== undefined) chosen.push({ from, to })
+  }
+  return old.flatMap((from) => {
+    const match = chosen.find((each) => each.from === from)
+    if (match !== undefined) return match
+    // Prefer a node that already has the labels, because the restore cannot add a label that is in use.
+    const labelNeeds = (from.needs ?? []).flat().filter((each) => labelKeyOf(each) !== null)
+    const [to] = findBestFits(from).sort(
       (a, b) =>
         Number(b.architecture === from.architecture) - Number(a.architecture === from.architecture) ||
+        weighUnmet(a, labelNeeds) - weighUnmet(b, labelNeeds) ||
         Number(b.role === from.role) - Number(a.role === from.role) ||
-        countUses(a) - countUses(b),
-    )[0])
-    return to === undefined ? [] : [{ from, to }]
+        replacedBy(a).length - replacedBy(b).length,
+    )
+    if (to === undefined) return []
+    chosen.push({ from, to })
+    return { from, to }
   })
 }
 
@@ -119,8 +178,9 @@ export function mapSpec(spec: RawSpec, mapping: NodeMapping): RawSpec {
 }
 
 /**
- * Restricts a service to the nodes with its data. Constraints have no OR operator, so allowing several
- * nodes requires excluding all the others.
+ * Restricts a service to the nodes with its data. For a single node, drops the constraints that the node does not
+ * meet, except for `mustKeep`. Constraints have no OR operator, so allowing several nodes requires excluding all
+ * the others.
  */
 export function pinSpec(
   spec: RawSpec,
@@ -137,7 +197,9 @@ export function pinSpec(
   if (dataNodes.every(({ id }) => id === first.id))
     return replaceConstraints(spec, [
       ...pinConstraints(first, placementOf(spec), { nodes }),
-      ...constraintsOf(spec).filter(isImageConstraint),
+      ...constraintsOf(spec).filter(
+        (each) => isImageConstraint(each) || (mustKeep(each, nodes) && !meetsConstraints(first, [each])),
+      ),
     ])
   const others = eligibleNodes(nodes.values(), placementOf(spec)).filter(
     ({ id }) => !dataNodes.some((node) => node.id === id),

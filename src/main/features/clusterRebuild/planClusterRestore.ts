@@ -5,7 +5,6 @@ import { isAutomatic, previewSettingsLabel, readPreviewSettings } from '../../..
 import { isApp, readAppRecord, toAppRecordLabel, weightKey } from '../../../shared/apps/appStateLabels.ts'
 import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 import type { ClusterDefinition } from '../../../shared/model/clusterDefinition.ts'
-import { eligibleNodes } from '../../../shared/swarm/constraintMatch.ts'
 import { pluralize } from '../../core/actions/previewText.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import { createBatchReader } from '../../core/actions/watchServiceUpdate.ts'
@@ -18,10 +17,11 @@ import { readLiveSwarm, type LiveSwarm } from '../stacks/index.ts'
 import { checkServiceStep } from './verifyRestoredServices.ts'
 import { createServiceSteps } from './createServices.ts'
 import { describePlan } from './describePlan.ts'
-import { mapSpec, pinSpec, placementOf, type NodeMapping } from './nodeMapping.ts'
+import { fitServices } from './fitServices.ts'
+import { findNodeNeeds, mapSpec, pinSpec, type NodeMapping } from './nodeMapping.ts'
 import { planData } from './planVolumeRestores.ts'
-import { isolateFailures, type RebuildSource } from './rebuildPlan.ts'
 import { createFolderStep, planHostPaths } from './planHostPaths.ts'
+import { isolateFailures, type RebuildOptions, type RebuildSource } from './rebuildPlan.ts'
 import type { RebuildAction, RebuildContext, RebuildTools } from './rebuildTools.ts'
 import { restoreImageStep } from './restoreImages.ts'
 import { planObjects } from './restoreObjects.ts'
@@ -88,6 +88,7 @@ export async function readDefinitionSource(
     nodes: definition.nodes
       .map((node) => ({
         ...node,
+        needs: findNodeNeeds(node, pending, definition),
         data: definition.data.filter(({ nodeId }) => nodeId === node.id).map(({ name }) => name),
       }))
       // A node that rejoined the swarm has two entries with the same hostname. Lookups by hostname use the
@@ -95,8 +96,8 @@ export async function readDefinitionSource(
       .sort((a, b) => a.hostname.localeCompare(b.hostname) || b.data.length - a.data.length),
     missingSecrets,
     choices: saved.items.flatMap(({ choice }) => choice ?? []),
-    plan: async (mapping) => {
-      const plan = await planDefinition(inventory, mapping, context)
+    plan: async (mapping, options) => {
+      const plan = await planDefinition(inventory, mapping, options, context)
       const hasOriginals = definition.services.every(
         (each) => isTemporary(each) || live.services.some(({ id }) => id === each.id),
       )
@@ -104,12 +105,15 @@ export async function readDefinitionSource(
         hasOriginals &&
         plan.objects.count + plan.rules.length + plan.stacks.length + plan.data.restores.length === 0
       const outcomes: string[] = []
+      const failed = new Set<string>()
       return {
         ...describePlan(plan, tools),
         hasNoEffect,
         risks: [...plan.data.risks, ...plan.paths.risks],
         outcomes,
-        steps: createSteps(plan, outcomes, tools),
+        failed,
+        offers: plan.fit.offers,
+        steps: createSteps(plan, outcomes, failed, tools),
       }
     },
   }
@@ -134,13 +138,18 @@ function getManualDeployLabels(spec: RawSpec): Record<string, string> {
   }
 }
 
-async function planDefinition(inventory: Inventory, mapping: NodeMapping, context: RebuildContext) {
+async function planDefinition(
+  inventory: Inventory,
+  mapping: NodeMapping,
+  options: RebuildOptions,
+  context: RebuildContext,
+) {
   const { destination, definition, live, pending } = inventory
   const { tools, signal } = context
   const state = await tools.clusterState(signal)
   const objects = planObjects({ ...inventory, state, mapping }, tools)
   const data = await planData({ ...inventory, mapping }, context)
-  const services = pending.map((saved) => {
+  const pinned = pending.map((saved) => {
     const manualLabels = getManualDeployLabels(saved)
     const mapped = mapSpec({ ...saved, Labels: { ...labelsOf(saved), ...manualLabels } }, mapping)
     const dataNodes = data.findDataNodes(saved.Name)
@@ -150,9 +159,9 @@ async function planDefinition(inventory: Inventory, mapping: NodeMapping, contex
     const shareNodes = objects.volumes
       .filter(({ name }) => localVolumes.includes(name))
       .map(({ node }) => node)
-    const spec = pinSpec(mapped, dataNodes.length > 0 ? dataNodes : shareNodes, objects.nodes)
+    const pinnedTo = dataNodes.length > 0 ? dataNodes : shareNodes
+    const spec = pinSpec(mapped, pinnedTo, objects.nodes)
     const archive = definition.images.find(({ image }) => image === imageOf(saved))?.archive ?? null
-    const nodes = eligibleNodes(objects.nodes.values(), placementOf(spec))
     return {
       name: saved.Name,
       saved,
@@ -160,10 +169,15 @@ async function planDefinition(inventory: Inventory, mapping: NodeMapping, contex
       wasAutomatic: Object.keys(manualLabels).length > 0,
       spec,
       dataNodes,
-      nodes,
+      pinnedTo,
       archive: archive && { ...archive, destination },
     }
   })
+  const { services, ...fit } = await fitServices(
+    pinned,
+    { nodes: objects.nodes, definition, options },
+    context,
+  )
   const swarmId = state.info?.swarmId ?? ''
   // Files are normally not restored for a running stack. The exception is a stack on its original swarm for
   // which Swarmdeck has no files, for example on a new computer.
@@ -184,6 +198,7 @@ async function planDefinition(inventory: Inventory, mapping: NodeMapping, contex
     objects,
     data,
     services,
+    fit,
     stacks,
     paths,
   }
@@ -191,9 +206,14 @@ async function planDefinition(inventory: Inventory, mapping: NodeMapping, contex
 
 export type DefinitionPlan = Awaited<ReturnType<typeof planDefinition>>
 
-function createSteps(plan: DefinitionPlan, outcomes: string[], tools: RebuildTools): Step[] {
+function createSteps(
+  plan: DefinitionPlan,
+  outcomes: string[],
+  failed: Set<string>,
+  tools: RebuildTools,
+): Step[] {
   const { definition, live, services, objects, data, secrets } = plan
-  const isolate = isolateFailures()
+  const isolate = isolateFailures(failed)
   const specs = new Map(services.map(({ name, spec }) => [name, spec]))
   const createStep = createServiceSteps({ definition, restores: data.restores }, specs, tools)
   const read = createBatchReader()

@@ -194,7 +194,8 @@ async function planReplacement(
         return { id, name, before, after, restores: serviceRestores }
       }),
   )
-  const isolate = isolateFailures()
+  const failed = new Set<string>()
+  const isolate = isolateFailures(failed)
   const specs = new Map(moves.map(({ name, after }) => [name, after]))
   const moved = new Set<string>()
   const read = createBatchReader()
@@ -202,6 +203,8 @@ async function planReplacement(
     title: `Restore everything from ${lost.hostname}?`,
     intro: `The newest backups of ${lost.hostname} will be restored to ${node.hostname}, and the services will start there.`,
     result: `Restored ${pluralize(moves.length, 'service')} and ${pluralize(restores.length, 'volume')} on ${node.hostname}`,
+    failed,
+    offers: undefined,
     risks: [
       ...impact.services.flatMap((service) => findRisks(service, impact, node)),
       ...restores

@@ -67,7 +67,7 @@ test('pins a service to the nodes with its data, and keeps the image constraint 
 })
 
 test('a failure skips the later steps of that service only', async () => {
-  const isolate = isolateFailures()
+  const isolate = isolateFailures(new Set())
   const fail = (): never => {
     throw new AppError('backup.damaged', 'The backup is damaged.')
   }

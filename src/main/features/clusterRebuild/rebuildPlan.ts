@@ -2,24 +2,27 @@
 import type { RebuildProposal } from '../../../shared/contract/rebuild.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { DataRisk } from '../../../shared/model/dataRisk.ts'
-import type { Consequence } from '../../../shared/model/operation.ts'
+import type { ActionPreview, Consequence } from '../../../shared/model/operation.ts'
 import { consequence, formatList } from '../../core/actions/previewText.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import type { BackupChoice } from '../backups/index.ts'
-import { placementOf, type NodeMapping, type OldNode } from './nodeMapping.ts'
+import { placementOf, type NodeMapping, type NodeToReplace } from './nodeMapping.ts'
+import type { RebuildAction } from './rebuildTools.ts'
+
+export type RebuildOptions = Pick<RebuildAction, 'dropConstraints' | 'useCurrentImages'>
 
 /**
  * The cluster, stack or node to restore. Call `plan` after the user has chosen a replacement for each old
  * node.
  */
 export interface RebuildSource {
-  readonly nodes: ReadonlyArray<OldNode & { readonly data: string[] }>
+  readonly nodes: ReadonlyArray<NodeToReplace & { readonly data: string[] }>
   readonly missingSecrets: RebuildProposal['secrets']
   /** The results of `chooseBackup`. */
   readonly choices?: readonly BackupChoice[]
-  plan(mapping: NodeMapping): Promise<RebuildPlan>
+  plan(mapping: NodeMapping, options: RebuildOptions): Promise<RebuildPlan>
 }
 
 export interface RebuildPlan {
@@ -34,6 +37,9 @@ export interface RebuildPlan {
   readonly result: string
   /** Messages that the steps add while they run. They are shown after `result`. */
   readonly outcomes?: readonly string[]
+  /** The services for which a step has failed so far. Pass this set to `isolateFailures`. */
+  readonly failed: ReadonlySet<string>
+  readonly offers: ActionPreview['rebuildOffers']
 }
 
 /**
@@ -41,8 +47,7 @@ export interface RebuildPlan {
  * for those services are skipped. The other services are still restored, and the operation fails at the
  * end.
  */
-export function isolateFailures(): (services: readonly string[], step: Step) => Step {
-  const failed = new Set<string>()
+export function isolateFailures(failed: Set<string>): (services: readonly string[], step: Step) => Step {
   return (services, step) => ({
     ...step,
     async *run(tools, signal) {
@@ -59,6 +64,9 @@ export function isolateFailures(): (services: readonly string[], step: Step) => 
     },
   })
 }
+
+export const describeIncomplete = (failed: ReadonlySet<string>): string =>
+  `The restore is incomplete${failed.size === 0 ? '' : ` for ${formatList([...failed], 12)}`}. Run it again to continue`
 
 /** Builds a preview item that lists the names. Returns an empty array if there are no names. */
 export const describeList = (

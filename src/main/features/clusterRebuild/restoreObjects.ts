@@ -5,21 +5,24 @@ import { imageLabelPrefix } from '../../../shared/apps/appStateLabels.ts'
 import type { ClusterDefinition, SavedObject } from '../../../shared/model/clusterDefinition.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
-import { labelKeyOf } from '../../../shared/swarm/constraintMatch.ts'
+import { labelKeyOf, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { getPath, listOf, recordOf, textOf, withPath, type Json } from '../../../shared/util/json.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
+import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { changeNode, isUpdateLabel } from '../nodes/index.ts'
 import { createNetwork, type LiveSwarm } from '../stacks/index.ts'
 import { createVolume } from '../storage/index.ts'
-import type { NodeMapping } from './nodeMapping.ts'
+import { placementOf, type NodeMapping } from './nodeMapping.ts'
 import { describeList } from './rebuildPlan.ts'
 import type { RebuildTools } from './rebuildTools.ts'
 import type { SecretValues } from './secretValues.ts'
 
 interface ObjectsInput {
   readonly definition: ClusterDefinition
+  /** The services that do not exist yet. */
+  readonly pending: readonly RawSpec[]
   readonly live: LiveSwarm
   readonly state: ClusterState
   readonly mapping: NodeMapping
@@ -58,7 +61,7 @@ export function planObjects(input: ObjectsInput, tools: RebuildTools) {
       ),
     ),
   )
-  const { labels, skipped } = planLabels(input)
+  const { labels, skipped, conflicts } = planLabels(input)
   const step: Step = {
     title: 'Restore node labels, networks, configs and secrets',
     async *run(steps, signal) {
@@ -125,6 +128,12 @@ export function planObjects(input: ObjectsInput, tools: RebuildTools) {
     ...describeList('ok', 'Node labels', labelNames),
     ...describeList(
       'warn',
+      'Conflicting node labels will be dropped',
+      conflicts,
+      'A node can have only one value for each label.',
+    ),
+    ...describeList(
+      'warn',
       'Node labels that will not be added',
       skipped,
       'Adding these labels could move existing services to other nodes.',
@@ -164,7 +173,7 @@ export function planObjects(input: ObjectsInput, tools: RebuildTools) {
  * Returns the labels to add, by node ID. Restoring a single stack adds only the labels that its placement
  * rules use.
  */
-function planLabels({ definition, state, mapping }: ObjectsInput) {
+function planLabels({ definition, pending, state, mapping }: ObjectsInput) {
   const placements = JSON.stringify(
     definition.services.map(({ spec }) => getPath(spec, 'TaskTemplate', 'Placement')),
   )
@@ -173,16 +182,36 @@ function planLabels({ definition, state, mapping }: ObjectsInput) {
   const constraintLabelKeys = new Set(
     [...state.services.values()].flatMap(({ constraints }) => constraints.map(labelKeyOf)),
   )
+  const requested = pending
+    .flatMap(placementOf)
+    .filter((each) => labelKeyOf(each) !== null && each.includes('=='))
+  const isRequested = (node: SwarmNode, key: string, value: string): boolean =>
+    requested.some(
+      (each) => labelKeyOf(each) === key && meetsConstraints({ ...node, labels: { [key]: value } }, [each]),
+    )
+  const candidates = mapping.flatMap(({ from, to }) =>
+    Object.entries(from.labels)
+      .filter(([key]) => !key.startsWith(imageLabelPrefix) && !isUpdateLabel(key))
+      .filter(([key]) => definition.stack === null || placements.includes(`node.labels.${key}`))
+      .map(([key, value]) => ({ from, to, key, value, isRequested: isRequested(to, key, value) })),
+  )
   const labels = new Map<string, Record<string, string>>()
   const skipped: string[] = []
-  for (const { from, to } of mapping)
-    for (const [key, value] of Object.entries(from.labels)) {
-      if (key.startsWith(imageLabelPrefix) || isUpdateLabel(key) || Object.hasOwn(to.labels, key)) continue
-      if (definition.stack !== null && !placements.includes(`node.labels.${key}`)) continue
-      if (constraintLabelKeys.has(key)) skipped.push(`${key} on ${to.hostname}`)
-      else labels.set(to.id, { [key]: value, ...labels.get(to.id) })
-    }
-  return { labels, skipped }
+  const conflicts: string[] = []
+  // If several old nodes have different values for a label, prefer a value that a constraint asks for.
+  for (const { from, to, key, value } of candidates.sort(
+    (a, b) => Number(b.isRequested) - Number(a.isRequested),
+  )) {
+    const current = { ...labels.get(to.id), ...to.labels }
+    if (Object.hasOwn(current, key)) {
+      if (current[key] !== value)
+        conflicts.push(
+          `${key}=${value} from ${from.hostname} (${to.hostname} will have ${key}=${current[key]})`,
+        )
+    } else if (constraintLabelKeys.has(key)) skipped.push(`${key} on ${to.hostname}`)
+    else labels.set(to.id, { ...labels.get(to.id), [key]: value })
+  }
+  return { labels, skipped, conflicts }
 }
 
 function overlaps(first: string, second: string): boolean {

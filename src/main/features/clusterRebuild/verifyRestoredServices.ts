@@ -1,19 +1,23 @@
 // Verifies that restored services run, use their restored volumes and accept their new passwords.
 import { AppError } from '../../../shared/errors.ts'
-import type { Service } from '../../../shared/model/service.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { isUpdateInProgress, type Service } from '../../../shared/model/service.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
+import type { ProgressPoller } from '../../core/actions/progressPoller.ts'
 import { watch, type Step } from '../../core/actions/steps.ts'
 import { watchServiceUpdate, type createBatchReader } from '../../core/actions/watchServiceUpdate.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
-import { readService } from '../../core/state/read/rawService.ts'
+import { listNodes } from '../../core/state/read/nodes.ts'
+import { readService, replicasOf } from '../../core/state/read/rawService.ts'
 import { acceptsPassword, verifyServicesStep } from '../backups/index.ts'
-import { mountsOf } from '../services/index.ts'
+import { findUnschedulable, mountsOf } from '../services/index.ts'
 import type { RebuildTools } from './rebuildTools.ts'
 import type { VolumeRestore } from './restoreVolumes.ts'
 import type { ChangedCredentials } from './secretValues.ts'
 
 const POLL_INTERVAL_MS = 1000
 const CHECK_TIMEOUT_MS = 90_000
+const UNSCHEDULABLE_AFTER_MS = 10_000
 
 interface ServiceCheck {
   readonly name: string
@@ -31,9 +35,17 @@ export const checkServiceStep = (
 ): Step => ({
   title: `Check ${name}`,
   async *run(steps, signal) {
-    const { ID: id, Spec: spec } = await readService(await steps.engine(signal), name, signal)
+    const engine = await steps.engine(signal)
+    const { ID: id, Spec: spec } = await readService(engine, name, signal)
+    const findObstacle = (nodes: readonly SwarmNode[]) => findUnschedulable([{ name, spec }], nodes)[0]
+    // The cluster state may not show yet the labels that the restore has added.
+    const obstacle =
+      replicasOf(spec) !== 0 &&
+      findObstacle([...steps.state().nodes.values()]) &&
+      findObstacle(await listNodes(engine, signal))
+    if (obstacle) throw new AppError('operation.failed', obstacle.message, { hint: obstacle.hint })
     yield { detail: 'Waiting for the service’s tasks', isAccepted: !isBlocking }
-    const result = yield* watch(steps, signal, watchServiceUpdate(id, false, { skipJob: true, read }))
+    const result = yield* watch(steps, signal, watchUnlessUnschedulable(id, read))
     if (result === null) return { state: 'stopped' }
     const service = await waitUntil({
       read: async () => steps.state().services.get(id),
@@ -43,9 +55,13 @@ export const checkServiceStep = (
       signal,
     })
     if (result.state !== 'converged' || service === undefined)
-      throw new AppError('operation.failed', `${name} is not running. ${result.detail}.`, {
-        hint: `Check the tasks and logs of ${name}.`,
-      })
+      throw new AppError(
+        'operation.failed',
+        `${name} is not ${result.progress?.done ? 'fully ' : ''}running. ${result.detail}.`,
+        {
+          hint: `Check the tasks and logs of ${name}.`,
+        },
+      )
     for (const restore of restores) {
       const { volume } = restore
       const uses = mountsOf(spec)
@@ -64,6 +80,34 @@ export const checkServiceStep = (
     return { state: 'done', detail: result.detail }
   },
 })
+
+/** Watches the service, but fails early if Docker keeps reporting that a task fits on no node. */
+function watchUnlessUnschedulable(id: string, read: ServiceCheck['read']): ProgressPoller {
+  let pendingSince: number | null = null
+  const poller = watchServiceUpdate(id, false, {
+    skipJob: true,
+    read: async (...request) => {
+      const reading = await read(...request)
+      // During an update, a new task may only be waiting for the old task's port or resources.
+      const isPending =
+        reading !== undefined &&
+        !isUpdateInProgress(reading.service.update.state) &&
+        reading.tasks.some(({ phase, error }) => phase === 'pending' && error?.includes('no suitable node'))
+      pendingSince = isPending ? (pendingSince ?? Date.now()) : null
+      return reading
+    },
+  })
+  return {
+    ...poller,
+    poll: async (...request) => {
+      const status = await poller.poll(...request)
+      const isStuck = pendingSince !== null && Date.now() - pendingSince >= UNSCHEDULABLE_AFTER_MS
+      return isStuck && status.state === 'running'
+        ? { ...status, state: 'failed', detail: status.detail.replace(/^Waiting: /, '') }
+        : status
+    },
+  }
+}
 
 async function checkLogin(
   { id, name, database }: Service,

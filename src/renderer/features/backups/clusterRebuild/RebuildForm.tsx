@@ -14,6 +14,7 @@ import { DraftActionForm } from '../../actions/DraftActionForm.tsx'
 import { BackupChoices } from './BackupChoices.tsx'
 import { MissingSecrets } from './MissingSecrets.tsx'
 import { NodeMapping } from './NodeMapping.tsx'
+import { RebuildOptions, type RebuildOptionValues } from './RebuildOptions.tsx'
 import { UnconnectedNodes } from './UnconnectedNodes.tsx'
 import classes from './Rebuild.module.css'
 
@@ -29,6 +30,7 @@ interface RebuildValues {
   readonly chosenNodes: ReadonlyMap<string, string>
   readonly secretValues: ReadonlyMap<string, string>
   readonly chosenBackups: ReadonlyMap<string, string>
+  readonly options: RebuildOptionValues
 }
 
 export function RebuildForm({ scope, ...props }: RebuildFormProps) {
@@ -42,9 +44,9 @@ export function RebuildForm({ scope, ...props }: RebuildFormProps) {
     gcTime: 0,
   })
   const form = useFormState<RebuildValues>({
-    initial: { chosenNodes: new Map(), secretValues: new Map(), chosenBackups: new Map() },
+    initial: { chosenNodes: new Map(), secretValues: new Map(), chosenBackups: new Map(), options: {} },
   })
-  const { chosenNodes, secretValues, chosenBackups } = form.values
+  const { chosenNodes, secretValues, chosenBackups, options } = form.values
   if (proposal.data === undefined)
     return (
       <div className={classes.form}>
@@ -104,6 +106,7 @@ export function RebuildForm({ scope, ...props }: RebuildFormProps) {
           nodes: Object.fromEntries(mapping),
           secrets: Object.fromEntries(enteredSecrets),
           ...(backups.length > 0 && { backups: backupPaths }),
+          ...options,
         }}
         masked={{ secrets: enteredSecrets.map(([name]) => name) }}
         confirm="Restore"
@@ -111,10 +114,19 @@ export function RebuildForm({ scope, ...props }: RebuildFormProps) {
         isConsentMissing={missingSecretNames.length > 0}
         hasField={false}
       >
-        {missingSecretNames.length > 0 && (
-          <StatusLabel status="warn">
-            Enter a value for {formatList(missingSecretNames, 2)} to continue
-          </StatusLabel>
+        {({ preview }) => (
+          <>
+            <RebuildOptions
+              offers={preview?.rebuildOffers}
+              values={options}
+              onChange={(next) => form.set({ options: next })}
+            />
+            {missingSecretNames.length > 0 && (
+              <StatusLabel status="warn">
+                Enter a value for {formatList(missingSecretNames, 2)} to continue
+              </StatusLabel>
+            )}
+          </>
         )}
       </DraftActionForm>
     </div>
