@@ -2,7 +2,7 @@
 // placement rule. The nodes that come closest to being eligible are listed first.
 import { byName } from '../text/naturalSort.ts'
 import { labelKeyOf, meetsConstraints } from './constraintMatch.ts'
-import { findPinnedNodeReference } from './lostNode.ts'
+import { findPinnedNodeReference, nodeBoundSources } from './lostNode.ts'
 import type { ActionInput } from '../actions/index.ts'
 import type { SwarmNode } from '../model/node.ts'
 import { writtenLocalData, type Service } from '../model/service.ts'
@@ -158,7 +158,7 @@ function suggestRemedies(
   const pinnedNode = findPinnedNodeReference(service)
   const isNodeLost =
     allowed.length === 0 ? pinnedNode !== undefined : allowed.every(({ node }) => node.state === 'down')
-  if (hasData && isNodeLost) {
+  if (mode.kind === 'replicated' && nodeBoundSources(service.data).length > 0 && isNodeLost) {
     const lostNode = allowed[0]?.node.id ?? pinnedNode
     if (allowed.length <= 1 && lostNode !== undefined)
       remedies.push({
@@ -170,11 +170,12 @@ function suggestRemedies(
           does: { kind: 'cluster.rebuild', scope: { kind: 'node', node: lostNode } },
         },
       })
-    remedies.push({
-      title: 'Restore the service’s data on another node',
-      detail: `The data in ${volumes.join(', ')} stays on the original node. Restore a backup on another node to move the service there.`,
-      button: { label: 'Restore on another node…', does: { open: 'restore', name } },
-    })
+    if (hasData)
+      remedies.push({
+        title: 'Restore the service’s data on another node',
+        detail: `The data in ${volumes.join(', ')} stays on the original node. Restore a backup on another node to move the service there.`,
+        button: { label: 'Restore on another node…', does: { open: 'restore', name } },
+      })
   }
 
   const inactive = first('inactive')?.node

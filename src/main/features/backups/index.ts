@@ -23,7 +23,6 @@ export type { StoredBackup } from './backupTypes.ts'
 export { acceptsPassword, type DatabaseCredentials } from './databasePasswords.ts'
 export { restoreIntoNewVolume } from './restoreNewVolume.ts'
 export { pinConstraints, serverFromSpec } from './restorePlan.ts'
-export { findSizeDrops } from './retention.ts'
 export { chooseBackup, describeBackup, type BackupChoice } from './chooseBackup.ts'
 export {
   isTemporary,

@@ -26,7 +26,7 @@ async function readSource(
 ) {
   const { tools, signal } = context
   const source = await (scope.kind === 'node'
-    ? readLostNodeSource(scope.node, context)
+    ? readLostNodeSource(scope.node, backups, context)
     : readDefinitionSource(scope, { secrets, backups }, context))
   const unknown = Object.keys(backups ?? {}).find((id) => !source.choices?.some(({ key }) => key === id))
   if (unknown !== undefined)

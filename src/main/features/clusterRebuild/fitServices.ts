@@ -90,6 +90,13 @@ function dropUnmetConstraints({ spec, pinnedTo }: PlannedService, nodes: Nodes):
   return meetsConstraints(closest, placementOf(relaxed)) ? relaxed : null
 }
 
+interface Shortfall {
+  /** The number of tasks that fit. */
+  readonly placed: number
+  readonly summary: string
+  readonly reason: string
+}
+
 /**
  * Predicts which services will have tasks without a node, if they start in this order. The specs replace any
  * services of the same name.
@@ -97,12 +104,12 @@ function dropUnmetConstraints({ spec, pinnedTo }: PlannedService, nodes: Nodes):
 export function findUnplaced(
   specs: readonly RawSpec[],
   state: Pick<ClusterState, 'nodes' | 'services' | 'tasks'>,
-): Map<string, { readonly summary: string; readonly reason: string }> {
+): Map<string, Shortfall> {
   const names = new Set(specs.map(({ Name }) => Name))
   const others = new Map([...state.services].filter(([, { name }]) => !names.has(name)))
   const loads = loadsOf(state.tasks.values(), others)
   const nodes = [...state.nodes.values()]
-  const unplaced = new Map<string, { readonly summary: string; readonly reason: string }>()
+  const unplaced = new Map<string, Shortfall>()
   for (const spec of specs) {
     const service = { ...toPlaceable(spec.Name, spec), constraints: placementOf(spec) }
     const findFailure = (node: SwarmNode) => findPlacementFailure(node, service, loads.get(node.id))
@@ -123,6 +130,7 @@ export function findUnplaced(
     const eligible = eligibleNodes(nodes, service.constraints)
     const failures = (eligible.length > 0 ? eligible : nodes).flatMap((node) => findFailure(node) ?? [])
     unplaced.set(spec.Name, {
+      placed,
       summary: placed === 0 ? 'no node can run it' : `only ${placed} of its ${count} replicas can run`,
       reason: formatPlacementFailures(failures),
     })

@@ -22,6 +22,7 @@ interface HostPathTarget {
   readonly volume: string
   readonly hostPath: RestoredHostPath
   readonly backup: StoredBackup | undefined
+  readonly ignoredUsers?: readonly string[]
 }
 
 /** Returns null if the node cannot be reached. */
@@ -45,7 +46,7 @@ export async function readHostPathState(
   target: HostPathTarget,
   context: PlanContext,
 ): Promise<{ state: 'absent' | 'restored' | 'occupied' | 'inUse' | 'foreign'; users: string }> {
-  const { node, volume, hostPath, backup } = target
+  const { node, volume, hostPath, backup, ignoredUsers = [] } = target
   const { tools, signal } = context
   const host = await tools.nodeHost(node.id, signal)
   const engine = await host.engine(signal)
@@ -57,9 +58,12 @@ export async function readHostPathState(
     return { state: 'absent', users: '' }
   const entry = tools.rebuildJournal().read().volumes[journalKey(target)]
   if (entry?.isComplete === true && entry.backup === backup?.sha256) return { state: 'restored', users: '' }
-  const services = await findServicesUsing(path, node, context)
+  const services = (await findServicesUsing(path, node, context)).filter(
+    (name) => !ignoredUsers.includes(name),
+  )
+  const isIgnored = (task: string): boolean => ignoredUsers.some((name) => task.startsWith(`${name}.`))
   const containers = (await listVolumeContainers(engine, path, signal)).filter(
-    (each) => !isScratch(each) && (each.running || !each.task),
+    (each) => !isScratch(each) && (!each.task || (each.running && !isIgnored(each.name))),
   )
   const users = services.length > 0 ? services : containers.map(({ name }) => name)
   return { state: users.length > 0 ? 'inUse' : 'occupied', users: formatList(users) }

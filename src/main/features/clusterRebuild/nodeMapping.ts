@@ -16,7 +16,7 @@ type Choices = Readonly<Record<string, string>>
 /** An old node with the constraints of each service that depends on it. */
 export type NodeToReplace = OldNode & { readonly needs?: ReadonlyArray<readonly string[]> }
 
-const needsManager = (constraint: string): boolean =>
+export const needsManager = (constraint: string): boolean =>
   /^\s*node\.role\s*(?:==\s*manager|!=\s*worker)\s*$/i.test(constraint)
 
 /** A service that asks for a manager usually reads the swarm's API, which a worker does not serve. */

@@ -33,7 +33,10 @@ export const journalKey = ({
   readonly hostPath?: { readonly path: string }
 }): string => `${node.id}/${hostPath?.path ?? volume}`
 
-export function createRebuildJournal({ database, secrets }: Core['store'], connectionId: string) {
+export function createRebuildJournal(
+  { database, secrets }: Pick<Core['store'], 'database' | 'secrets'>,
+  connectionId: string,
+) {
   const document = storedDocument(database, `rebuild ${connectionId}`, progressSchema)
   const owner = owners.rebuild(connectionId)
   const read = (): Progress => document.read() ?? { scopes: [], nodes: {}, volumes: {} }

@@ -40,6 +40,8 @@ export interface VolumeRestore {
   readonly hostPath?: RestoredHostPath
   /** Leaves a host path alone if it has content. */
   readonly onlyIfEmpty?: boolean
+  /** The services that may use the host path, because the caller stops them or keeps them off the node. */
+  readonly ignoredUsers?: readonly string[]
   readonly passwords?: readonly DatabaseCredentials[]
 }
 

@@ -60,6 +60,7 @@ export { movedSpec, moveServiceStep, type PrepareFileSave, type VolumeMove } fro
 export {
   checkPin,
   constraintsOf,
+  constraintsWithoutPin,
   createUpdatePin,
   pinService,
   removePin,
