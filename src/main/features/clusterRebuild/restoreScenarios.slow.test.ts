@@ -11,6 +11,7 @@ import { localClient } from '../../../shared/rpc/localClient.ts'
 import { getPath, textOf } from '../../../shared/util/json.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 import { connectTestApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
+import { STALL_TIMEOUT_MS } from '../../core/actions/timeouts.ts'
 import { startWebHost } from '../../server/webServer.ts'
 import { DEMO_PASSPHRASE } from '../backups/demoEncryption.ts'
 
@@ -135,6 +136,37 @@ test('restores an app with its credentials, and without automatic deploys', asyn
   )
   expect(await client().apps.logins()).toEqual([{ server: git.server, username: 'jon' }])
   expect(['registry-secret', 'git-secret'].some((secret) => demo.hasRecorded(secret))).toBe(false)
+})
+
+test('names conflicting labels, and does not wait for services that do not fit on fewer nodes', async () => {
+  const label = (node: string, labels: Record<string, string>) =>
+    succeed({ kind: 'node.labels', node, labels, acceptDataLoss: true })
+  await label('demo-node4', { rack: 'a', tier: 'web' })
+  await label('demo-node5', { rack: 'b', tier: 'web' })
+  await deploy('fit', {
+    services: {
+      a: { image, deploy: { placement: { constraints: ['node.labels.rack==a'] } } },
+      b: { image, deploy: { placement: { constraints: ['node.labels.rack==b'] } } },
+      two: {
+        image,
+        deploy: {
+          replicas: 2,
+          placement: { constraints: ['node.labels.tier==web'], max_replicas_per_node: 1 },
+        },
+      },
+    },
+  })
+  const action = { ...(await backUpAndRemove('fit')).action, nodes: { 'demo-node5': 'demo-node4' } }
+  for (const node of ['demo-node4', 'demo-node5']) await label(node, {})
+
+  expect(await readPreview(action)).toContain(
+    'Conflicting node labels will be dropped: rack=b from demo-node5 (demo-node4 will have rack=a).',
+  )
+  const startedAt = Date.now()
+  const { state, steps, error } = await demo.runToEnd(action)
+  expect(Date.now() - startedAt).toBeLessThan(STALL_TIMEOUT_MS / 2)
+  expect([state, steps.find(({ title }) => title === 'Check fit_a')?.state]).toEqual(['failed', 'done'])
+  expect(error?.message).toContain('The restore is incomplete for fit_b and fit_two')
 })
 
 test('restores a removed node through REST after its data risks are accepted', async () => {
