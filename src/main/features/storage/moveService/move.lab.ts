@@ -155,9 +155,18 @@ describe.skipIf(!canStartLab)('moving a service, on the lab', { timeout: 600_000
     const files = await createWithFiles('skipped', ':', '8s')
     const listCreated = () =>
       docker('node1', 'ps', '-q', '--filter', 'status=created', '--filter', 'name=^skipped')
-    await docker('node1', 'service', 'update', '--detach', '--force', service)
+    const update = () => docker('node1', 'service', 'update', '--detach', '--force', service)
+    const listRunning = () => docker('node1', 'ps', '-q', '--filter', 'name=^skipped')
+    const first = await listRunning()
+    await update()
     await eventually(async () => expect(await listCreated()).not.toBe(''))
-    await docker('node1', 'service', 'update', '--force', service)
+    await update()
+    await eventually(async () => {
+      expect(['', first]).not.toContain(await listRunning())
+      expect(await docker('node1', 'service', 'inspect', '-f', '{{.UpdateStatus.State}}', service)).not.toBe(
+        'updating',
+      )
+    })
     expect(await listCreated()).not.toBe('')
     await move('node2')
     await expectRunning('node2', files)
