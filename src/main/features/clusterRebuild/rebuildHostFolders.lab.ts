@@ -146,7 +146,9 @@ describe.skipIf(!hasLab || !hasS3Server)('rebuilding host folders', { timeout: 2
     expect(test.detail).toMatch(/can be rebuilt from this backup$/)
     const action = { kind: 'cluster.rebuild', scope: { kind: 'cluster', ...source } } as const
     const { consequences } = await lab.preview(action)
-    expect(consequences.filter(({ tone }) => tone === 'bad' || tone === 'warn')).toEqual([])
+    expect
+      .soft(consequences.filter(({ tone }) => tone === 'bad' || tone === 'warn'))
+      .toMatchObject([{ text: 'Stack files outside Swarmdeck will not be updated: shop.' }])
     await succeed(action)
 
     expectRestored()
@@ -156,20 +158,27 @@ describe.skipIf(!hasLab || !hasS3Server)('rebuilding host folders', { timeout: 2
   })
 
   it('prefers a full backup, leaves a folder in use alone, and sets content aside only once', async () => {
-    await backUp()
+    const media = { kind: 'volume', volume: 'shop_media', node: 'node2' } as const
+    await succeed({ kind: 'backup.create', sources: [media], destination })
     inTask('web', 'rm /media/film')
     await backUp()
     await removeStack('shop')
     await eventually(() => void dockerOn(2, 'volume', 'rm', 'shop_uploads'), TIMEOUT_MS)
+    await eventually(
+      () => expect([1, 2].map((node) => dockerOn(node, 'ps', '-q'))).toEqual(['', '']),
+      TIMEOUT_MS,
+    )
     onNode(2, 'echo newer >/srv/media/note')
     const scope = { kind: 'stack', stack: 'shop', ...(await findNewestDefinition()) } as const
     const action = { kind: 'cluster.rebuild', scope } as const
 
     dockerOn(2, 'run', '-d', '--name', 'reader', '-v', '/srv/shop/docs:/docs', 'registry.lab:5000/web:1.0')
-    expect((await lab.preview(action)).dataRisks?.map(({ text }) => text)).toEqual([
-      '/srv/shop on node2 is in use by reader, so its backup will not be restored.',
-      expect.stringContaining('shop_media dropped in size'),
-    ])
+    expect
+      .soft((await lab.preview(action)).dataRisks?.map(({ text }) => text))
+      .toEqual([
+        '/srv/shop on node2 is in use by reader, so its backup will not be restored.',
+        expect.stringContaining('shop_media dropped in size'),
+      ])
     dockerOn(2, 'rm', '-f', 'reader')
     await expect(lab.run(action)).rejects.toMatchObject({ code: 'data.atRisk' })
     expect((await lab.preview(action)).consequences.map(({ text }) => text)).toContainEqual(
