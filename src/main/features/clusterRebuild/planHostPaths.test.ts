@@ -26,16 +26,23 @@ const backupOf = (name: string, node: string, changes: Partial<StoredBackup> = {
 const folder = (path: string, fileSystem = 'ext4') =>
   ({ path, realPath: path, kind: 'folder', fileSystem, attributes: { owner: '33:34', mode: '750' } }) as const
 
-/** Both old nodes map to new1. Both new nodes lack every path, and services may run on either. */
+/** Both old nodes map to new1. Only new2 has a path, /srv/kept, and services may run on either. */
 async function plan(changes: Partial<ClusterDefinition>, backups: StoredBackup[], fileSystem = 'ext4') {
   const definition = definitionWith({ data: backups.map((backup) => savedData(backup)), ...changes })
   const pending = definition.services.map(({ name }) => name)
   const saved = planDefinitionData({ definition, backups, pending })
   vi.spyOn(hostPathState, 'readHostPathState').mockResolvedValue({ state: 'absent', users: '' })
   vi.spyOn(hostPathState, 'inspectOnNode').mockImplementation(
-    async (_, paths) =>
+    async (node, paths) =>
       new Map(
-        paths.map((path): [string, HostPathInfo] => [path, { kind: 'missing', realPath: path, fileSystem }]),
+        paths.map((path): [string, HostPathInfo] => [
+          path,
+          {
+            kind: node === second && path === '/srv/kept' ? 'folder' : 'missing',
+            realPath: path,
+            fileSystem,
+          },
+        ]),
       ),
   )
   const context = {
@@ -99,4 +106,24 @@ test('creates a log folder, and lists the other paths that the nodes lack', asyn
     { text: 'web cannot start on new1 and new2, because /etc/timezone is missing there.' },
     { detail: expect.stringContaining("sudo install -d -o 33 -g 34 -m 750 '/srv/my files'") },
   ])
+})
+
+test('creates an excluded folder only if no node has it', async () => {
+  const names = ['/srv/kept', '/srv/lost']
+  const { paths, risks } = await plan(
+    {
+      services: [
+        savedService(
+          'web',
+          ['a'],
+          names.map((path) => bind(path)),
+        ),
+      ],
+      hostPaths: names.map((path) => folder(path)),
+      gaps: names.map((name) => ({ kind: 'data', name, severity: 'note', message: '', hint: '' })),
+    },
+    [],
+  )
+  expect([risks, paths.folders.map(({ path }) => path)]).toEqual([[], ['/srv/lost', '/srv/lost']])
+  expect(paths.notes[0]?.text).toBe('web cannot start on new1, because /srv/kept is missing there.')
 })

@@ -75,7 +75,10 @@ export async function planHostPaths(input: HostPathsInput, context: PlanContext)
   const lacking: NeededPath[] = []
   const unmounted: NeededPath[] = []
   const readOnlyItems = saved.items.filter(isCopiedEverywhere)
-  for (const needed of await readNeededPaths(input, context)) {
+  const neededPaths = await readNeededPaths(input, context)
+  const existing = new Set(neededPaths.flatMap(({ path, info }) => (info?.kind === 'folder' ? path : [])))
+  const backedUp = new Set(restores.map(({ hostPath }) => hostPath?.path))
+  for (const needed of neededPaths) {
     const { node, path, mounts, services, info } = needed
     if (info === undefined) continue
     const isShare = mounts.some((mount) => mount.isShare)
@@ -94,9 +97,13 @@ export async function planHostPaths(input: HostPathsInput, context: PlanContext)
         (isShare || each.node.id === node.id),
     )
     const item = readOnlyItems.find(({ hostPath }) => hostPath !== null && isWithin(path, hostPath))
+    // If one node has the data, an empty folder on another node would let the service start without it.
+    const isDataElsewhere =
+      mounts.some((mount) => mount.class === 'local') && (existing.has(path) || backedUp.has(path))
+    const isCreatedEmpty = mounts.some(({ isLeftOut }) => isLeftOut) && !isDataElsewhere
     if (!isRestored && item?.volume && item.backup !== undefined)
       copies.push({ ...toRestore(item, item.volume, item.backup, node), onlyIfEmpty: true })
-    else if (original?.kind === 'folder' && original.attributes && mounts.some(({ isLeftOut }) => isLeftOut))
+    else if (original?.kind === 'folder' && original.attributes && isCreatedEmpty)
       folders.push({ node, path, services, attributes: original.attributes })
     else if (!isRestored && info.kind === 'missing') lacking.push(needed)
   }
