@@ -170,7 +170,7 @@ function getLeftDataStatus(
       (backup) => usedIds.has(dataIdOfBackup(backup)),
     ),
   )
-  if (!drop?.full) return null
+  if (drop === undefined) return null
   const { full, small } = drop
   return {
     state: 'undersized',
