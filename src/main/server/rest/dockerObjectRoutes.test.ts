@@ -73,6 +73,7 @@ describe('bad input', () => {
   const subnet = (overrides: object) => ({ name: 'n', subnets: [{ subnet: '10.99.0.0/24', ...overrides }] })
   it.each<[string, string, unknown, number, string, string | undefined]>([
     ['POST', 'secrets', {}, 400, 'input.invalid', 'text'],
+    ['POST', 'secrets', { name: 'a' }, 400, 'input.invalid', 'text'],
     ['POST', 'secrets', { text: 'x' }, 400, 'input.invalid', 'name'],
     ['POST', 'secrets', { name: 'a b', text: 'x' }, 400, 'input.invalid', 'name'],
     ['POST', 'secrets', { name: 'a'.repeat(65), text: 'x' }, 400, 'input.invalid', 'name'],
