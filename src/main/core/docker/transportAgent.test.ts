@@ -8,6 +8,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { createDockerClient } from './dockerClient.ts'
 import { engineRequest } from './engineRequest.ts'
 import { TransportAgent } from './transportAgent.ts'
+import { pause } from '../../../shared/util/pause.ts'
 
 async function createAgent(server: http.Server): Promise<TransportAgent> {
   server.listen(0, '127.0.0.1')
@@ -64,6 +65,22 @@ test('a truncated response fails its request', async () => {
   await expect(engineRequest(engine, pull, new AbortController().signal)).rejects.toMatchObject({
     code: 'link.lost',
   })
+  agent.destroy()
+  server.close()
+})
+
+test('a redirect fails its request, and is not followed', async () => {
+  const paths: unknown[] = []
+  const server = http.createServer(({ url, socket }, response) => {
+    paths.push(url)
+    response.writeHead(301, { Location: `http://127.0.0.1:${socket.localPort}/elsewhere` }).end()
+  })
+  const agent = await createAgent(server)
+  const engine = { docker: createDockerClient(agent, '1.45'), apiVersion: '1.45', engineVersion: '28.0' }
+  const inspect = { method: 'GET', path: '/volumes/%2Fsrv', about: 'a volume' } as const
+  await expect(engineRequest(engine, inspect, new AbortController().signal)).rejects.toThrow(AppError)
+  await pause(100, new AbortController().signal)
+  expect(paths).toHaveLength(1)
   agent.destroy()
   server.close()
 })

@@ -61,7 +61,9 @@ export class TransportAgent extends http.Agent {
       this.#activeRequests.delete(request)
       this.#pendingReads.delete(request)
     })
-    request.once('response', (response) => {
+    request.prependOnceListener('response', (response) => {
+      // docker-modem follows redirects without this agent, so a node could make this computer request any address.
+      delete response.headers.location
       this.#pendingReads.delete(request)
       response.once('error', (error) => {
         if (request.listenerCount('error') > 0) request.emit('error', error)
