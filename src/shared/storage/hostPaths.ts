@@ -25,3 +25,9 @@ export function boundFolderOf(driver: string, options: Readonly<Record<string, s
   const device = options['device'] ?? ''
   return volumeKind(driver, options) === 'bind' && isHostPath(device) ? cleanPath(device) : null
 }
+
+/** The driver and options of a volume that binds the folder. */
+export const bindOptions = (path: string) => ({
+  driver: 'local',
+  options: { type: 'none', o: 'bind', device: path },
+})

@@ -1,7 +1,7 @@
 // Adds bind mounts to a cluster's volumes, as volumes whose name is the host path, and classifies all of them.
 import type { NodeVolume, Volume } from '../../../shared/model/volume.ts'
 import { classifyMount, type HostPathInfo, type MountClass } from '../../../shared/storage/classifyMount.ts'
-import { boundFolderOf, isHostPath, isWithin } from '../../../shared/storage/hostPaths.ts'
+import { boundFolderOf, isHostPath, isWithin, bindOptions } from '../../../shared/storage/hostPaths.ts'
 import { backupLabel } from '../../../shared/databases/databaseStorage.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
@@ -60,8 +60,7 @@ export function listBindMounts(
       .map(({ id, hostname }): NodeVolume => ({
         nodeId: id,
         hostname,
-        driver: 'local',
-        options: { type: 'none', o: 'bind', device: path },
+        ...bindOptions(path),
         labels: {},
         mountpoint: path,
         createdAt: null,

@@ -31,7 +31,7 @@ export {
   type PlannedData,
 } from './clusterDefinitions/planDefinitionData.ts'
 export type { SavedMount } from './clusterDefinitions/savedMounts.ts'
-export { FALLBACK_IMAGE, findScriptImage } from './scriptImage.ts'
+export { findScriptImage } from './scriptImage.ts'
 export { verifyServicesStep } from './verifyRestore.ts'
 export { cleanUpScratch } from '../storage/index.ts'
 export { withTransferProgress } from './transferProgress.ts'

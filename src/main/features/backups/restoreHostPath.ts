@@ -2,7 +2,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { classifyMount } from '../../../shared/storage/classifyMount.ts'
-import { boundFolderOf, isHostPath, isWithin } from '../../../shared/storage/hostPaths.ts'
+import { boundFolderOf, isHostPath, isWithin, bindOptions } from '../../../shared/storage/hostPaths.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { inspectHostPaths } from '../../core/hosts/inspectHostPaths.ts'
@@ -23,11 +23,6 @@ type Context = Pick<ActionContext, 'tools' | 'signal'> & {
   readonly state: ClusterState
   readonly mounts: ServiceMounts
 }
-
-const bindOptions = (path: string) => ({
-  driver: 'local',
-  options: { type: 'none', o: 'bind', device: path },
-})
 
 /**
  * A restore creates a missing path, so every ready node may have it. Throws unless a service mounts the path: a

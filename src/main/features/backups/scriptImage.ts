@@ -3,8 +3,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { pullImage } from '../../core/images/pullImage.ts'
 import { detectImageCapabilities } from '../apps/index.ts'
-
-export const FALLBACK_IMAGE = 'busybox:stable'
+import { FALLBACK_IMAGE } from '../storage/index.ts'
 
 /**
  * Finds an image with a shell. If the node has none, pulls `needed`, because the node needs that image anyway.

@@ -29,6 +29,8 @@ import {
   EXIT_SHARE_HAS_FILES,
   resolveHostTarget,
   setAsideFolder,
+  createStamp,
+  FALLBACK_IMAGE,
 } from '../storage/index.ts'
 import { explainLoadError, loadBackup, type ExpectedFile, type LoadResult } from './loadBackup.ts'
 import { hasStarted, volumeExistsError, type RestorePlan } from './restorePlan.ts'
@@ -44,7 +46,7 @@ import {
 } from './restoreStaging.ts'
 import { verifyVolume } from './verifyRestore.ts'
 import type { BackupTools } from './backupTools.ts'
-import { FALLBACK_IMAGE, findScriptImage } from './scriptImage.ts'
+import { findScriptImage } from './scriptImage.ts'
 import { isWithin } from '../../../shared/storage/hostPaths.ts'
 
 /** A task's container can keep running for a while after its service was scaled to 0. */
@@ -64,7 +66,7 @@ export class VolumeRestore {
   #previousDataName: string | null
   /** False if a host path was missing or empty, so that nothing is moved aside. */
   #hasPreviousData = true
-  readonly #stamp = new Date().toISOString().slice(0, 19).replace('T', '-').replaceAll(':', '')
+  readonly #stamp = createStamp()
   /** True while the new volume contains only part of the backup. */
   #isPartial = false
   #phase: 'unchanged' | 'swapping' | 'restored' = 'unchanged'

@@ -23,6 +23,7 @@ import { readHostPathState, type RestoredHostPath } from './hostPathState.ts'
 import { journalKey } from './rebuildJournal.ts'
 import { formatTime } from './rebuildPlan.ts'
 import type { RebuildContext, RebuildTools } from './rebuildTools.ts'
+import { bindOptions } from '../../../shared/storage/hostPaths.ts'
 
 const REBUILD_LABEL = 'swarmdeck.rebuild'
 
@@ -146,9 +147,8 @@ export function restoreVolumeStep(
           )
         // The paths inside this one are replaced too, so they no longer count as restored.
         if (!isFill) tools.rebuildJournal().forgetHostPath(journalKey(restore))
-        const bind = { driver: 'local', options: { type: 'none', o: 'bind', device: path } }
         const outcome = yield* restoreIntoNewVolume(
-          { ...target, hostPath: path, share: isFill ? { address: path, volume: bind } : null },
+          { ...target, hostPath: path, share: isFill ? { address: path, volume: bindOptions(path) } : null },
           { tools, steps, onRestored: () => record(true) },
           signal,
         )

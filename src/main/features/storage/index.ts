@@ -36,7 +36,9 @@ export {
   shareStagingFolder,
 } from './replaceData/replaceShareContents.ts'
 export {
+  createStamp,
   EXIT_SWAP_NOT_STARTED,
+  FALLBACK_IMAGE,
   describeFileFailure,
   notSwappableError,
   runVolumeScript,

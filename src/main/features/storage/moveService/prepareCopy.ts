@@ -17,7 +17,12 @@ import {
   setAsideFolder,
 } from '../replaceData/replaceHostPath.ts'
 import { shareStagingFolder } from '../replaceData/replaceShareContents.ts'
-import { runScript as runContainerScript, runVolumeScript } from '../replaceData/replaceVolumeContents.ts'
+import {
+  runScript as runContainerScript,
+  runVolumeScript,
+  createStamp,
+  FALLBACK_IMAGE,
+} from '../replaceData/replaceVolumeContents.ts'
 import { createVolume, inspectVolume } from '../volumeApi.ts'
 import { tooLargeError } from './fileList.ts'
 import { helperName, MOVE_LABEL, type Move, type Side, type StagedCopy } from './moveJournalEntry.ts'
@@ -27,7 +32,6 @@ import { assertSucceeded, createScriptJob, saveStagedCopy } from './stagedCopies
 import { openVolumeShell, runScript, type HelperMounts, type VolumeShell } from './volumeShell.ts'
 import { VolumeSync } from './volumeSync.ts'
 
-const FALLBACK_IMAGE = 'busybox:stable'
 /** The target needs 5% extra free space for data that is written during the copy. */
 const SPACE_FACTOR = 1.05
 const MAX_VOLUME_BYTES = 2 * 2 ** 40
@@ -77,7 +81,7 @@ class CopyPreparation {
   readonly #plan: MovePlan
   readonly #images: readonly string[]
   readonly #signal: AbortSignal
-  readonly #stamp = new Date().toISOString().slice(0, 19).replace('T', '-').replaceAll(':', '')
+  readonly #stamp = createStamp()
   readonly #workingImages: Partial<Record<Side, string>> = {}
   readonly #bytesByFileSystem = new Map<string, number>()
   /** The paths that need no further work, including everything inside them. */
