@@ -88,7 +88,9 @@ export async function previewRestore(
       ),
     ),
   ]
-  const kept = (hostPath?.keep ?? []).flatMap(({ path, ifMissing }) => (ifMissing === true ? [] : path))
+  const kept = (hostPath?.keep ?? []).flatMap(({ path, ifMissing }) =>
+    ifMissing === true ? [] : `${hostPath?.path}/${path}`,
+  )
   const replaceConsequences = [
     consequence(
       'bad',

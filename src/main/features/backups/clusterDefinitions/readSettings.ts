@@ -13,6 +13,7 @@ import { gitServerOf } from '../../../core/git/gitAddress.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { owners, type Secrets } from '../../../core/store/secrets.ts'
 import { createBuildSecretStore } from '../../apps/index.ts'
+import { mountsOf } from '../../services/index.ts'
 import { exportRevision, type StackStores } from '../../stacks/index.ts'
 import { noteGap } from './missingDataWarnings.ts'
 import { containerField, type SwarmSnapshot } from './readSwarm.ts'
@@ -100,7 +101,9 @@ function isInScope(action: Action, { stack, swarm }: SettingsRequest): boolean {
   if (stack === null) return true
   const hasService = (reference: string): boolean =>
     swarm.services.some(({ id, name }) => reference === id || reference === name)
-  const hasVolume = (volume: string): boolean => swarm.volumes.some(({ name }) => name === volume)
+  const hasVolume = (volume: string): boolean =>
+    swarm.volumes.some(({ name }) => name === volume) ||
+    swarm.services.some(({ spec }) => mountsOf(spec).some(({ Source }) => Source === volume))
   if (action.kind === 'backup.test') return hasService(action.name) || hasVolume(action.name)
   if (action.kind === 'backup.create')
     return action.sources.length === 0
