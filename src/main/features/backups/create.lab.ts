@@ -127,7 +127,7 @@ describe.skipIf(!hasLab)('making backups, on the lab', () => {
     expect(runningNodes('writer'), formatOperation(operation)).toEqual(['node2'])
     expect(dockerOn(2, 'ps', '--quiet', '--filter', 'name=agent.', '--filter', 'status=running')).toBe(agent)
     expect(newestArchive('notes').includes('the-only-note')).toBe(true)
-    expect(formatOperation(operation)).toContain('writer at /docs')
+    expect(formatOperation(operation)).toContain('Not backed up: /opt')
   })
 
   it("deletes only the previewed manual backups, and none of a rule's", { tags: 'data' }, async () => {
