@@ -56,9 +56,8 @@ it('an app stays on its new node', async () => {
     await expectLocation(app, 'demo-node3', 'notes')
   }
   await run({ kind: 'service.move', service: app, node: 'demo-node2' })
-  await expect(demo.run({ kind: 'service.rollback', service: app })).rejects.toMatchObject({
-    code: 'data.atRisk',
-  })
+  await run({ kind: 'service.rollback', service: app })
+  await expectLocation(app, 'demo-node2', 'notes')
 }, 120_000)
 
 it('a database keeps its dumps, and each of its versions keeps its own volume', async () => {
