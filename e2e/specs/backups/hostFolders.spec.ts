@@ -38,7 +38,7 @@ test(
     await dialog.button('Subfolders of /srv/library').click()
     await dialog.root.getByRole('checkbox', { name: '/srv/library/media' }).uncheck()
     await expect(dialog.root).toContainText(/not be copied: \/srv\/library\/media/, slow)
-    await dialog.confirm('Back up all data')
+    await dialog.confirm('Back up /srv/library')
     await expect(row).toContainText('Backed up', slow)
 
     const [archive = ''] = globSync(join(folder, 'lab/*library/*.tar.zst'))

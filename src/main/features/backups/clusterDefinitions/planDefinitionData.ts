@@ -28,7 +28,7 @@ import { createMountReader, type SavedMount } from './savedMounts.ts'
 export interface DataProblem extends DataRisk {
   /** The name of the data or service. */
   readonly name: string
-  /** False if the data can be restored, but the user must choose between its backups. */
+  /** False if the problem needs only a confirmation, such as the choice between two backups. */
   readonly isMissing: boolean
 }
 
@@ -221,6 +221,8 @@ function planItem(item: SavedData, context: ItemContext): PlannedData | null {
     report(
       `The data in ${name} will not be restored, because it was not in a local volume, a host folder or a share.`,
       'Restore its backup into a new volume afterward.',
+      // Redis without a volume is a cache, so the backup is still complete.
+      item.kind !== 'redis' || volume !== null,
     )
   else if (choice === undefined)
     report(
