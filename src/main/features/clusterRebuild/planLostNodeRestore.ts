@@ -84,11 +84,17 @@ export async function readLostNodeSource(
 async function planMoves({ impact, state, node, options }: Replacement, context: RebuildContext) {
   const { lost } = impact
   const nodes = new Map(state.nodes).set(lost.id, lost)
-  const candidates = await Promise.all(
+  const specs = await Promise.all(
     impact.services
       .toSorted((a, b) => Number(b.database !== undefined) - Number(a.database !== undefined))
       .map(async (service) => {
-        const { Spec: before } = await readService(context.engine, service.id, context.signal)
+        const raw = await readService(context.engine, service.id, context.signal).catch((error: unknown) => {
+          // The cluster state can still list a service that was just removed.
+          if (error instanceof AppError && error.code === 'engine.notFound') return null
+          throw error
+        })
+        if (raw === null) return []
+        const { Spec: before } = raw
         return {
           service,
           before,
@@ -96,6 +102,12 @@ async function planMoves({ impact, state, node, options }: Replacement, context:
         }
       }),
   )
+  const candidates = specs.flat()
+  if (candidates.length === 0)
+    throw new AppError(
+      'engine.notFound',
+      `There is nothing to restore, because the services of ${lost.hostname} were removed.`,
+    )
   const images = await checkDigests(
     candidates.map(({ before }) => before),
     options,
