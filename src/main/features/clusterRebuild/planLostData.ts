@@ -1,4 +1,4 @@
-// Decides where a lost node's data goes on its replacement, and which services cannot start there.
+// Plans the restore of a lost node's data on the replacement node, and finds the services that cannot start there.
 import type { DataRisk } from '../../../shared/model/dataRisk.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { localData, type Service } from '../../../shared/model/service.ts'

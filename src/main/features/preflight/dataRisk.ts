@@ -145,7 +145,7 @@ export function findNodeMoveRisk(
   if (location.isAmbiguous === true) {
     const text = `${name} may start with old data.`
     const detail = `${nodeNames(location.nodes, nodes)} each have a copy of ${names}, and Swarmdeck cannot tell which copy is current. First add a placement constraint for the node that has the current data.`
-    // Docker does not create a host folder, so administrators create it on every node in advance.
+    // Only warn: administrators often create an empty host folder on every node, so these may not be copies.
     return hasOnlyPaths && dataDoubt === undefined
       ? { ...risk(text, detail), isUncertain: true }
       : risk(text, detail)

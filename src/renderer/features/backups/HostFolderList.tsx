@@ -12,7 +12,7 @@ import classes from './HostFolderList.module.css'
 
 interface Selection {
   readonly connectionId: string
-  /** Clean host paths and volume names. */
+  /** Volume names, and host paths normalized with `cleanPath`. */
   readonly exclude: readonly string[]
   readonly onChange: (exclude: readonly string[]) => void
 }

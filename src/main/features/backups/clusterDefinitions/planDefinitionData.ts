@@ -77,7 +77,7 @@ export function isTemporary({ spec }: SavedService): boolean {
 
 export type DefinitionData = ReturnType<typeof planDefinitionData>
 
-/** Of several `items` with the same name, the one that should win a conflict comes first. */
+/** If several nodes had data with the same name, `items` lists the preferred copy first. */
 export function planDefinitionData({ definition, backups, pending, chosen }: DefinitionDataInput) {
   const readMounts = createMountReader(definition)
   const services = definition.services.map((each) => ({ ...each, mounts: readMounts(each.spec) }))
