@@ -1,5 +1,5 @@
-// Enforces the import rules of the main process. To fix a violation, move the shared code into `core`, export it from the
-// feature's `index.ts`, or pass it to the feature's factory in `app.ts`. Tests may import anything.
+// Enforces the import rules. To fix a violation, move the shared code to a lower layer or folder. In the main process, you
+// can also export it from the feature's `index.ts`, or pass it to the feature's factory in `app.ts`. Tests may import anything.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join, posix, sep } from 'node:path'
 import { expect, test } from 'vitest'
@@ -8,15 +8,28 @@ import { root } from './nodeVersion.mjs'
 /** File contents by path, relative to `src`. */
 type Sources = Readonly<Record<string, string>>
 
-/** Ordered from the lowest layer to the highest. A file belongs to the first layer that matches its path. */
-const LAYERS = ['main/core/', 'main/features/', 'main/server/', 'main/']
+/** Each list is ordered from the lowest layer to the highest. A file belongs to the first layer that matches its path. */
+const LAYERS = [
+  ['shared/', 'main/core/', 'main/features/', 'main/server/', 'main/'],
+  ['shared/', 'renderer/theme/', 'renderer/api/', 'renderer/ui/', 'renderer/features/', 'renderer/'],
+]
 /** Matches static, type, side-effect and dynamic imports, and re-exports. */
 const RELATIVE_IMPORT = /\b(?:from|import|import\s*\()\s*['"`](\.[^'"`]+)/g
 
 const isProductCode = (file: string) =>
   /(?<!\.(?:test|lab|vm))\.(?:tsx?|m[jt]s)$/.test(file) && !file.startsWith('testing/')
-const getLayer = (file: string) => LAYERS.findIndex((prefix) => file.startsWith(prefix))
-const getModule = (file: string) => /^main\/((?:features|core)\/[^/]+)\//.exec(file)?.[1]
+const getModule = (file: string) =>
+  /^(main\/(?:features|core)\/[^/]+|renderer\/features\/[^/]+|shared\/[^/]+)\//.exec(file)?.[1]
+
+/** True if `to` is in a higher layer than `from`, or belongs to the other process. */
+function isUpward(from: string, to: string): boolean {
+  const getLayer = (layers: readonly string[], file: string) =>
+    layers.findIndex((prefix) => file.startsWith(prefix))
+  const isLayered = (file: string) => getLayer(LAYERS.flat(), file) >= 0
+  const isAllowed = (layers: readonly string[]) =>
+    getLayer(layers, to) >= 0 && getLayer(layers, to) <= getLayer(layers, from)
+  return isLayered(from) && isLayered(to) && !LAYERS.some(isAllowed)
+}
 
 function findViolations(sources: Sources): string[] {
   const violations: string[] = []
@@ -27,10 +40,10 @@ function findViolations(sources: Sources): string[] {
       const to = posix.join(posix.dirname(from), path)
       const report = (rule: string) => violations.push(`${rule}: ${from} > ${to}`)
       if (to.startsWith('testing/')) report('imports test support')
-      if (from.startsWith('main/') && getLayer(to) > getLayer(from)) report('upward import')
+      if (isUpward(from, to)) report('upward import')
       const [source, target] = [getModule(from), getModule(to)]
       if (target === undefined || target === source) continue
-      if (target.startsWith('features/') && to !== `main/${target}/index.ts`) report('bypasses index.ts')
+      if (target.startsWith('main/features/') && to !== `${target}/index.ts`) report('bypasses index.ts')
       if (source !== undefined) graph.set(source, (graph.get(source) ?? new Set<string>()).add(target))
     }
   }
@@ -73,6 +86,11 @@ test.each([
   ['upward import', 'main/core/ssh/a.ts', 'main/features/b/index.ts'],
   ['upward import', 'main/features/a/a.ts', 'main/server/b.ts'],
   ['upward import', 'main/server/a.ts', 'main/desktop/b.ts'],
+  ['upward import', 'renderer/ui/a.ts', 'renderer/features/b/b.ts'],
+  ['upward import', 'renderer/api/a.ts', 'renderer/ui/b.ts'],
+  ['upward import', 'renderer/features/a/a.ts', 'renderer/routes.tsx'],
+  ['upward import', 'renderer/features/a/a.ts', 'main/core/b.ts'],
+  ['upward import', 'shared/model/a.ts', 'renderer/ui/b.ts'],
   ['bypasses index.ts', 'main/features/a/a.ts', 'main/features/b/b.ts'],
   ['bypasses index.ts', 'main/server/a.ts', 'main/features/b/nested/index.ts'],
   ['imports test support', 'main/core/a.ts', 'testing/b.ts'],
@@ -83,12 +101,15 @@ test.each([
   expect(findViolations({ [from.replace('.ts', '.test.ts')]: text })).toEqual([])
 })
 
-test.each(['features', 'core'])('reports a cycle between folders in %s', (layer) => {
-  const acyclic = {
-    [`main/${layer}/a/a.ts`]: "import '../b/index.ts'\nimport '../c/index.ts'",
-    [`main/${layer}/b/b.ts`]: "await import('../c/index.ts')",
-  }
-  expect(findViolations(acyclic)).toEqual([])
-  const cyclic = { ...acyclic, [`main/${layer}/c/c.ts`]: "import type { A } from '../a/index.ts'" }
-  expect(findViolations(cyclic)).toEqual([`cycle: ${layer}/a > ${layer}/b > ${layer}/c > ${layer}/a`])
-})
+test.each(['main/features', 'main/core', 'renderer/features', 'shared'])(
+  'reports a cycle between folders in %s',
+  (layer) => {
+    const acyclic = {
+      [`${layer}/a/a.ts`]: "import '../b/index.ts'\nimport '../c/index.ts'",
+      [`${layer}/b/b.ts`]: "await import('../c/index.ts')",
+    }
+    expect(findViolations(acyclic)).toEqual([])
+    const cyclic = { ...acyclic, [`${layer}/c/c.ts`]: "import type { A } from '../a/index.ts'" }
+    expect(findViolations(cyclic)).toEqual([`cycle: ${layer}/a > ${layer}/b > ${layer}/c > ${layer}/a`])
+  },
+)

@@ -7,7 +7,7 @@ import { DatabaseSync } from 'node:sqlite'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { HandlerContext } from '../shared/contract/index.ts'
 import { connectionDraft, type ConnectionDraftInput } from '../shared/model/connection.ts'
-import { serviceDraft } from '../shared/model/serviceSpec.ts'
+import { serviceDraft } from '../shared/services/serviceSpec.ts'
 import type { App } from './app.ts'
 import { keychain, testApp } from '../testing/appFixture.ts'
 

@@ -1,7 +1,7 @@
 // Creates all features in dependency order and combines them into the backend. The desktop app and the
 // browser host both use this backend.
 import { contract, type Handlers } from '../shared/contract/index.ts'
-import { NO_CLUSTER } from '../shared/model/alert.ts'
+import { NO_CLUSTER } from '../shared/state/alert.ts'
 import type { Volume } from '../shared/model/volume.ts'
 import { localClient } from '../shared/rpc/localClient.ts'
 import { pause } from '../shared/util/pause.ts'

@@ -110,7 +110,7 @@ const clusterPages: RouteObject[] = [
   },
   {
     path: 'storage/+backups',
-    lazy: async () => ({ Component: (await import('./features/backups/BackupsPage.tsx')).BackupsPage }),
+    lazy: async () => ({ Component: (await import('./features/storage/BackupsPage.tsx')).BackupsPage }),
   },
   {
     path: 'storage/:volume',

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { z } from 'zod'
 import { AppError, appErrorData, hints } from './errors.ts'
-import { labels } from './model/serviceSpec.ts'
+import { labels } from './services/serviceSpec.ts'
 
 it('preserves everything except the cause when serialized', () => {
   const error = new AppError('ssh.hostKeyUnknown', 'Never met.', {

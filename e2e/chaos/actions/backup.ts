@@ -1,5 +1,5 @@
 // The chaos test action that backs up one service or the whole stack on demand.
-import type { DataSource } from '../../../src/shared/model/backup.ts'
+import type { DataSource } from '../../../src/shared/storage/backup.ts'
 import type { Random } from '../random.ts'
 import type { Action, Context } from '../step.ts'
 import { DESTINATION } from '../swarmdeck.ts'

@@ -1,6 +1,6 @@
 import type { AppErrorData } from '../../shared/errors.ts'
-import type { ClusterHealth } from '../../shared/model/cluster.ts'
-import type { Operation } from '../../shared/model/operation.ts'
+import type { ClusterHealth } from '../../shared/state/cluster.ts'
+import type { Operation } from '../../shared/state/operation.ts'
 import type { Service } from '../../shared/model/service.ts'
 import type { StackPlan } from '../../shared/model/stack.ts'
 

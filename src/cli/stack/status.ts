@@ -1,4 +1,4 @@
-import type { HealthReason } from '../../shared/model/cluster.ts'
+import type { HealthReason } from '../../shared/state/cluster.ts'
 import { capitalize, withoutDigest } from '../../shared/text/strings.ts'
 import type { Report } from './report.ts'
 import type { Session } from './session.ts'

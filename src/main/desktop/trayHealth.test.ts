@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { AppError } from '../../shared/errors.ts'
-import type { ConnectionSummary } from '../../shared/model/cluster.ts'
+import type { ConnectionSummary } from '../../shared/state/cluster.ts'
 import type { LinkState } from '../../shared/model/connection.ts'
 import { summarizeHealth } from './trayHealth.ts'
 

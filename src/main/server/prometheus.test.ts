@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { ClusterHealth, ClusterStatistics } from '../../shared/model/cluster.ts'
+import type { ClusterHealth, ClusterStatistics } from '../../shared/state/cluster.ts'
 import type { NetworkTest } from '../../shared/model/networkTest.ts'
 import { sampleNode, sampleService } from '../../testing/state/samples.ts'
 import { runToCompletion } from '../../testing/runToCompletion.ts'

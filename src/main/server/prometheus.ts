@@ -1,6 +1,6 @@
 // GET /metrics: health, statistics and resource usage of the saved connections, in Prometheus text format 0.0.4.
 import type { Client } from '../../shared/contract/index.ts'
-import type { ClusterHealth, ClusterStatistics } from '../../shared/model/cluster.ts'
+import type { ClusterHealth, ClusterStatistics } from '../../shared/state/cluster.ts'
 import { countDirections, CONFIRM_AFTER_TESTS, type NetworkTest } from '../../shared/model/networkTest.ts'
 import { availability, nodeState, type SwarmNode } from '../../shared/model/node.ts'
 import type { MountedShare } from '../../shared/model/networkShare.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { ClusterChange } from '../../shared/model/cluster.ts'
+import type { ClusterChange } from '../../shared/state/cluster.ts'
 import type { Task } from '../../shared/model/task.ts'
 import { allTasks, applyClusterChanges, emptySnapshot } from './applyClusterChanges.ts'
 import { change, node, service, task } from '../../testing/renderer/apiFixtures.ts'

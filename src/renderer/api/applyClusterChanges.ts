@@ -2,7 +2,7 @@
 // if its version is older than that of the stored object.
 import { byName } from '../../shared/text/naturalSort.ts'
 import type { AppErrorData } from '../../shared/errors.ts'
-import type { ClusterChange, ClusterHealth, ClusterInfo } from '../../shared/model/cluster.ts'
+import type { ClusterChange, ClusterHealth, ClusterInfo } from '../../shared/state/cluster.ts'
 import type { LinkState } from '../../shared/model/connection.ts'
 import type { Network } from '../../shared/model/network.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'

@@ -1,7 +1,7 @@
 // React hooks for the current cluster, the saved connections, operations and the backend connection status.
 import { createContext, useContext, useEffect, useMemo, useState, useSyncExternalStore } from 'react'
 import { AppError } from '../../shared/errors.ts'
-import type { Operation } from '../../shared/model/operation.ts'
+import type { Operation } from '../../shared/state/operation.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
 import type { Service } from '../../shared/model/service.ts'
 import type { Task } from '../../shared/model/task.ts'

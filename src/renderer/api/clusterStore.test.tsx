@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { AppError } from '../../shared/errors.ts'
-import type { ClusterChange } from '../../shared/model/cluster.ts'
+import type { ClusterChange } from '../../shared/state/cluster.ts'
 import type { LinkState } from '../../shared/model/connection.ts'
 import { createClusterStore } from './clusterStore.ts'
 import { change, connection, node } from '../../testing/renderer/apiFixtures.ts'

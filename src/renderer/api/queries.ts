@@ -2,8 +2,8 @@
 // The keys of cluster queries include the connection ID, so that clusters never share cached data.
 import { queryOptions } from '@tanstack/react-query'
 import type { Client } from '../../shared/contract/index.ts'
-import { alertRule } from '../../shared/model/alert.ts'
-import { loadTrigger } from '../../shared/model/automation.ts'
+import { alertRule } from '../../shared/state/alert.ts'
+import { loadTrigger } from '../../shared/state/automation.ts'
 import type { MetricsRange, MetricsSubject } from '../../shared/model/metrics.ts'
 
 export const keys = {

@@ -1,7 +1,7 @@
 // The theme provider. Uses the system's color scheme unless the user has chosen one. Mantine saves that choice.
 import { MantineProvider, type MantineColorScheme } from '@mantine/core'
 import type { ReactNode } from 'react'
-import { SharedTooltip } from '../ui/SharedTooltip.tsx'
+import { SharedTooltip } from './SharedTooltip.tsx'
 import { cssVariablesResolver } from './cssVariables.ts'
 import { theme } from './theme.ts'
 

@@ -22,7 +22,7 @@ import {
   Tabs,
   Tooltip,
 } from '@mantine/core'
-import { searchableSelectProps } from '../ui/searchableSelectProps.ts'
+import { searchableSelectProps } from './searchableSelectProps.ts'
 import { variantColorResolver } from './variantColors.ts'
 import classes from './mantine.module.css'
 

@@ -11,7 +11,7 @@ import {
   type ReactNode,
 } from 'react'
 import type { AppErrorData } from '../../shared/errors.ts'
-import type { Consequence } from '../../shared/model/operation.ts'
+import type { Consequence } from '../../shared/state/operation.ts'
 import type { PlanField } from '../../shared/model/stack.ts'
 import { ChangedSettings } from './ChangedSettings.tsx'
 import { CommandLine } from './CommandLine.tsx'

@@ -1,7 +1,6 @@
 // API calls and actions declare which resources they affect, so that access can be checked for stack-scoped
 // tokens. A stack-scoped token cannot use a call or action that has no such declaration.
 import type { ResourceKind } from './access.ts'
-import type { SwarmObject } from '../model/secretOrConfig.ts'
 
 export const stackLabel = 'com.docker.stack.namespace'
 
@@ -64,20 +63,24 @@ export function canUseResource(
   )
 }
 
+interface StackMember {
+  readonly stack: string | null
+}
+
 /**
  * Returns the owners of a resource for access checks: its own stack, plus the stack of each service that uses
  * it.
  */
-export const ownersOf = (
-  resource: { readonly stack: string | null },
-  users: readonly { readonly stack: string | null }[],
-): readonly { readonly stack: string | null }[] => (resource.stack === null ? users : [resource, ...users])
+export const ownersOf = (resource: StackMember, users: readonly StackMember[]): readonly StackMember[] =>
+  resource.stack === null ? users : [resource, ...users]
 
 /**
  * Maps each secret or config name, without its version, to the stacks that own any of its versions. A
  * rotation affects all of those stacks.
  */
-export const ownersByBase = (all: readonly SwarmObject[]) =>
+export const ownersByBase = (
+  all: readonly (StackMember & { readonly base: string; readonly users: readonly StackMember[] })[],
+) =>
   new Map(
     [...Map.groupBy(all, ({ base }) => base)].map(([base, versions]) => [
       base,

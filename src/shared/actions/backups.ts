@@ -1,6 +1,6 @@
 // Actions that create, test and restore volume and database backups.
 import { z } from 'zod'
-import { dataSource, retentionPolicy } from '../model/backup.ts'
+import { dataSource, retentionPolicy } from '../storage/backup.ts'
 import { acceptDataLoss, describeAction, labelsFor, reference } from './describeAction.ts'
 import { volumeName } from './storage.ts'
 

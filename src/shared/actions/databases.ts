@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { databaseEngine, engines, majorOf, missingVersionMessage } from '../databases/databaseEngines.ts'
 import { passwordAs, defaultDatabaseName } from '../databases/databaseStateLabels.ts'
-import { imageReference } from '../model/serviceSpec.ts'
+import { imageReference } from '../services/serviceSpec.ts'
 import { shellLine } from '../text/shellQuote.ts'
 import { appName } from './apps.ts'
 import { acceptDataLoss, describeAction, labelsFor, reference } from './describeAction.ts'

@@ -4,6 +4,7 @@ import type { Role, SourceReference } from '../access/access.ts'
 import type { SwarmNode } from '../model/node.ts'
 import type { Service } from '../model/service.ts'
 import type { StackResources } from '../access/stackScope.ts'
+import { reference } from '../model/reference.ts'
 
 /** The kind of object that an action targets. It determines which page to link to. */
 export const targetKind = z.enum([
@@ -108,8 +109,7 @@ export function describeAction<Schema extends AnyAction>(
   return { schema, forAudit: withoutSecrets, ...description, withoutSecrets }
 }
 
-/** The ID or name of a service, node or other object. */
-export const reference = z.string().trim().min(1).max(256)
+export { reference }
 
 /**
  * Set to true to accept that a service may lose access to its volume data. Otherwise, an action with that

@@ -1,6 +1,6 @@
 // Actions that build, pull and remove images.
 import { z } from 'zod'
-import { imageReference } from '../model/serviceSpec.ts'
+import { imageReference } from '../services/serviceSpec.ts'
 import { shellLine } from '../text/shellQuote.ts'
 import { describeAction, labelsFor } from './describeAction.ts'
 

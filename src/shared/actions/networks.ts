@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { labels } from '../model/serviceSpec.ts'
+import { labels } from '../services/serviceSpec.ts'
 import { shellLine } from '../text/shellQuote.ts'
 import { toStackResources } from '../access/stackScope.ts'
 import { describeAction, labelsFor, reference } from './describeAction.ts'

@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { labelChanges } from '../swarm/labelChanges.ts'
 import { availability, type SwarmNode } from '../model/node.ts'
-import { labels } from '../model/serviceSpec.ts'
+import { labels } from '../services/serviceSpec.ts'
 import { defaultVerifyImage } from '../model/setupChoices.ts'
 import { shellLine } from '../text/shellQuote.ts'
 import { acceptDataLoss, describeAction, labelsFor, reference } from './describeAction.ts'

@@ -1,6 +1,6 @@
 // Actions on secrets and configs. Their contents are passed on stdin, never on a command line.
 import { z } from 'zod'
-import { labels } from '../model/serviceSpec.ts'
+import { labels } from '../services/serviceSpec.ts'
 import { shellLine } from '../text/shellQuote.ts'
 import { toStackResources, stackLabel } from '../access/stackScope.ts'
 import { type ActionLabels, acceptDataLoss, describeAction, labelsFor, reference } from './describeAction.ts'

@@ -1,7 +1,7 @@
 // Actions on volumes. Passwords in driver options are masked wherever they are shown or logged.
 import { z } from 'zod'
 import { hasMovableData } from '../model/service.ts'
-import { containerPath, labels } from '../model/serviceSpec.ts'
+import { containerPath, labels } from '../services/serviceSpec.ts'
 import { csvFlag, shellLine } from '../text/shellQuote.ts'
 import { maskOptions } from '../storage/volumeOptions.ts'
 import { toStackResources } from '../access/stackScope.ts'

@@ -1,7 +1,7 @@
 import type { AppData } from '../model/app.ts'
 import type { SwarmNode } from '../model/node.ts'
 import type { Service } from '../model/service.ts'
-import { isTraefik, readProxySettings } from './proxyService.ts'
+import { isTraefik, readProxySettings } from '../network/proxyService.ts'
 
 const MAX_DEFAULT_REPLICAS = 3
 

@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { canSeeCluster, type Access } from '../access/access.ts'
 import { action, getRequiredAccess, getAffectedResources } from '../actions/index.ts'
-import { actionPreview, operation, withoutCommandOutput, type Operation } from '../model/operation.ts'
+import { actionPreview, operation, withoutCommandOutput, type Operation } from '../state/operation.ts'
 import { auditEntry, auditEntryResources } from '../model/audit.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './defineMethod.ts'

@@ -10,7 +10,7 @@ import {
   channelDraft,
   quietHours,
   rulePreview,
-} from '../model/alert.ts'
+} from '../state/alert.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './defineMethod.ts'
 import { toStackResources } from '../access/stackScope.ts'

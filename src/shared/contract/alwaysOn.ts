@@ -8,7 +8,7 @@ import {
   heartbeatInput,
   movedRule,
   relayMessage,
-} from '../model/alwaysOn.ts'
+} from '../state/alwaysOn.ts'
 import { endpoint } from '../model/connection.ts'
 import { registrySecret, registryServer } from '../model/registry.ts'
 import { command, query, stream } from './defineMethod.ts'

@@ -12,8 +12,8 @@ import {
   schedule,
   type AutomationRun,
   type AutomationState,
-} from '../model/automation.ts'
-import { cronjobProposals } from '../model/cronjob.ts'
+} from '../state/automation.ts'
+import { cronjobProposals } from '../state/cronjob.ts'
 import { highestRole, type Access } from '../access/access.ts'
 import { getRequiredAccess, getAffectedResources, withoutSecrets } from '../actions/index.ts'
 import { onConnection } from './cluster.ts'

@@ -1,7 +1,7 @@
 // The cluster behind one connection.
 import { z } from 'zod'
-import { clusterChange, clusterHealth, clusterInfo, clusterStatistics, swarmEvent } from '../model/cluster.ts'
-import { singlePoint } from '../model/nodeFailure.ts'
+import { clusterChange, clusterHealth, clusterInfo, clusterStatistics, swarmEvent } from '../state/cluster.ts'
+import { singlePoint } from '../state/nodeFailure.ts'
 import { network } from '../model/network.ts'
 import { query, stream } from './defineMethod.ts'
 import { scopedByHandler, stackIndependent } from './stackAccessRules.ts'

@@ -1,7 +1,7 @@
 // Saved connections and their state.
 import { z } from 'zod'
 import { canSeeCluster, type Access } from '../access/access.ts'
-import { connectionSummary } from '../model/cluster.ts'
+import { connectionSummary } from '../state/cluster.ts'
 import {
   connection,
   type Connection,

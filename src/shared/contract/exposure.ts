@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { exposureReview } from '../model/exposure.ts'
+import { exposureReview } from '../state/exposure.ts'
 import { onConnection } from './cluster.ts'
 import { command, query } from './defineMethod.ts'
 

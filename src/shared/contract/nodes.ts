@@ -1,6 +1,6 @@
 // Read access to nodes, and management of the direct connection to each node.
 import { z } from 'zod'
-import { nodeFailure } from '../model/nodeFailure.ts'
+import { nodeFailure } from '../state/nodeFailure.ts'
 import { swarmNode } from '../model/node.ts'
 import { task } from '../model/task.ts'
 import { onConnection } from './cluster.ts'

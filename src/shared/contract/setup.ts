@@ -2,7 +2,7 @@
 // to an existing swarm.
 import { z } from 'zod'
 import { rejectMultilineSudoPassword, SUDO_HOP } from '../model/connection.ts'
-import { operation } from '../model/operation.ts'
+import { operation } from '../state/operation.ts'
 import { setup, setupChoices, setupSummary } from '../model/setup.ts'
 import { command, query, stream } from './defineMethod.ts'
 import { stackIndependent } from './stackAccessRules.ts'

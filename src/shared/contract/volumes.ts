@@ -1,6 +1,6 @@
 // Volumes on all reachable nodes, and the network shares behind them. Volumes are changed through actions.
 import { z } from 'zod'
-import { imageReference } from '../model/serviceSpec.ts'
+import { imageReference } from '../services/serviceSpec.ts'
 import {
   exportList,
   mountedShare,

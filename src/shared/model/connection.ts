@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { role } from '../access/access.ts'
 import { appErrorData } from '../errors.ts'
-import { hostName as host, sshUser as user, portNumber as port } from '../network/sshAddress.ts'
+import { hostName as host, sshUser as user, portNumber as port } from '../text/sshAddress.ts'
 
 /** Secrets are write-only: they go into the secret store and are never returned. */
 export const sshAuth = z.discriminatedUnion('kind', [

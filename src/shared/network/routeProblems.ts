@@ -1,6 +1,6 @@
 // Finds the Traefik mistakes that service specs show. A check stays silent if its answer depends on
 // configuration that Swarmdeck cannot read.
-import { isTraefik } from '../apps/proxyService.ts'
+import { isTraefik } from './proxyService.ts'
 import type { Network } from '../model/network.ts'
 import type { Service, TraefikSettings } from '../model/service.ts'
 import type { ServiceEdit } from '../model/serviceEdit.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { proxyLabels } from '../apps/proxyService.ts'
+import { proxyLabels } from './proxyService.ts'
 import { proxySettings } from '../model/proxy.ts'
 import { findSiteTargets } from './siteCheckUrls.ts'
 

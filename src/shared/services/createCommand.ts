@@ -1,6 +1,6 @@
 import { mountFlag, publishFlag } from './flagValues.ts'
 import { getPath } from '../util/json.ts'
-import type { ServiceDraft } from '../model/serviceSpec.ts'
+import type { ServiceDraft } from './serviceSpec.ts'
 import { settingFlags, singleFlag } from './settingFlags.ts'
 import { singleFields } from './settings.ts'
 import { csvFlag, shlexJoin } from '../text/shellQuote.ts'

@@ -1,5 +1,5 @@
 // Formats flag values for `docker service create` and `docker service update`.
-import type { PortSetting } from '../model/serviceChange.ts'
+import type { PortSetting } from './serviceChange.ts'
 import { csvFlag } from '../text/shellQuote.ts'
 
 /** For example, `published=80,target=8080`. */

@@ -1,7 +1,7 @@
 // The spec includes fields that the form does not support. Changing one setting must leave all others intact.
 import { describe, expect, it } from 'vitest'
 import { getPath, isRecord, listOf, recordOf, type Json } from '../util/json.ts'
-import { serviceChange } from '../model/serviceChange.ts'
+import { serviceChange } from './serviceChange.ts'
 import { getUneditableFields, withSetting } from './serviceSettings.ts'
 
 const names = {

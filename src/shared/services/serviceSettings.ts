@@ -18,7 +18,7 @@ import type {
   PortSetting,
   ServiceChange,
   SettingField,
-} from '../model/serviceChange.ts'
+} from './serviceChange.ts'
 import { isSingleField, settings, type SingleField } from './settings.ts'
 
 const container = ['TaskTemplate', 'ContainerSpec'] as const

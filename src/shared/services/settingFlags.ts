@@ -1,7 +1,7 @@
 // The flags of `docker service update` for a changed setting.
 import { mountFlag, publishFlag } from './flagValues.ts'
 import { listOf, textOf } from '../util/json.ts'
-import type { FileSetting, ServiceChange } from '../model/serviceChange.ts'
+import type { FileSetting, ServiceChange } from './serviceChange.ts'
 import { isSameValue } from './serviceSettings.ts'
 import { settingKinds } from './settingKinds.ts'
 import { getSettingRow, type SingleField } from './settings.ts'

@@ -2,7 +2,7 @@
 import { pathToFileURL } from 'node:url'
 import type { InputOf, Method } from '../../shared/contract/defineMethod.ts'
 import type { AppContract, Client } from '../../shared/contract/index.ts'
-import type { AlertRule } from '../../shared/model/alert.ts'
+import type { AlertRule } from '../../shared/state/alert.ts'
 import { first, IMAGE, toSource, type MarkedApp, type Target } from './markedApp.ts'
 
 /** `adminOnly` is for methods that need an admin of all clusters. Use a function to create an object first. */

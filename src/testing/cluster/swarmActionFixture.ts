@@ -1,7 +1,7 @@
 // Runs and previews swarm actions against a fake Docker daemon, on a connection named prod.
 import { onTestFinished } from 'vitest'
 import { action, type ActionInput } from '../../shared/actions/index.ts'
-import { type ActionPreview } from '../../shared/model/operation.ts'
+import { type ActionPreview } from '../../shared/state/operation.ts'
 import { sampleState } from '../state/samples.ts'
 import type { AcceptedAction, StepStatus } from '../../main/core/actions/acceptedAction.ts'
 import { toolsWith, type AllTools } from '../actions/actionDepsFixture.ts'

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { expect } from 'vitest'
 import type { ActionInput, ActionOf } from '../../shared/actions/index.ts'
-import type { Operation } from '../../shared/model/operation.ts'
+import type { Operation } from '../../shared/state/operation.ts'
 import { formatOperation, type LabApp } from './labApp.ts'
 
 type DeployOverrides = Partial<ActionOf<'app.deploy'>>

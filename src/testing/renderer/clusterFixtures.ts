@@ -1,5 +1,5 @@
 // Test factories for swarm settings, certificates and backups.
-import type { Operation } from '../../shared/model/operation.ts'
+import type { Operation } from '../../shared/state/operation.ts'
 import { sampleOperation } from '../shared/samples.ts'
 import type { Backup, NodeCertificate, SwarmDetails, SwarmSettings } from '../../shared/model/swarm.ts'
 

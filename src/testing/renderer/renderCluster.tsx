@@ -1,6 +1,5 @@
 // Renders cluster components against a fake client whose responses are validated by the contract.
 import { MantineProvider } from '@mantine/core'
-import { ModalsProvider } from '@mantine/modals'
 import { Notifications, notifications } from '@mantine/notifications'
 import { act, render } from '@testing-library/react'
 import axe from 'axe-core'
@@ -8,7 +7,7 @@ import type { ReactNode } from 'react'
 import { MemoryRouter, useLocation } from 'react-router'
 import { desktopContract } from '../../shared/contract/desktop.ts'
 import { contract } from '../../shared/contract/index.ts'
-import type { Operation } from '../../shared/model/operation.ts'
+import type { Operation } from '../../shared/state/operation.ts'
 import { buildTypedClient } from '../../shared/rpc/dispatch.ts'
 import { ApiProvider } from '../../renderer/api/ApiProvider.tsx'
 import { applyClusterChanges, emptySnapshot } from '../../renderer/api/applyClusterChanges.ts'
@@ -22,7 +21,8 @@ import type { TransportStatus } from '../../renderer/api/transportStatus.ts'
 import { ConnectionDialogs } from '../../renderer/features/connections/ConnectionDialogs.tsx'
 import { cssVariablesResolver } from '../../renderer/theme/cssVariables.ts'
 import { theme } from '../../renderer/theme/theme.ts'
-import { SharedTooltip } from '../../renderer/ui/SharedTooltip.tsx'
+import { SharedTooltip } from '../../renderer/theme/SharedTooltip.tsx'
+import { DialogProvider } from '../../renderer/features/actionDialogs/DialogProvider.tsx'
 
 export interface Call {
   readonly name: string
@@ -172,7 +172,7 @@ export function renderCluster(
         <Notifications />
         <MemoryRouter initialEntries={['/c/c1/cluster']}>
           <Path onPath={(now) => (path = now)} />
-          <ModalsProvider>
+          <DialogProvider>
             <ConnectionDialogs>
               <ClusterContext value={store}>
                 <DesktopContext value={desktop}>
@@ -180,7 +180,7 @@ export function renderCluster(
                 </DesktopContext>
               </ClusterContext>
             </ConnectionDialogs>
-          </ModalsProvider>
+          </DialogProvider>
         </MemoryRouter>
       </ApiProvider>
       <SharedTooltip />

@@ -5,7 +5,7 @@ import type { ReactNode } from 'react'
 import { MemoryRouter } from 'react-router'
 import { cssVariablesResolver } from '../../renderer/theme/cssVariables.ts'
 import { theme } from '../../renderer/theme/theme.ts'
-import { SharedTooltip } from '../../renderer/ui/SharedTooltip.tsx'
+import { SharedTooltip } from '../../renderer/theme/SharedTooltip.tsx'
 
 export interface RenderedPage {
   readonly rerender: (next: ReactNode) => void

@@ -1,6 +1,6 @@
 // Builds sample states of the setup wizard for tests and screenshots.
 import { AppError } from '../../shared/errors.ts'
-import type { Operation } from '../../shared/model/operation.ts'
+import type { Operation } from '../../shared/state/operation.ts'
 import type {
   Finding,
   MachineCheck,

@@ -1,5 +1,5 @@
 // Builders for valid model objects, so that tests specify only the fields that matter.
-import type { Operation } from '../../shared/model/operation.ts'
+import type { Operation } from '../../shared/state/operation.ts'
 import type { Connection } from '../../shared/model/connection.ts'
 import type { Network } from '../../shared/model/network.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'

@@ -1,6 +1,6 @@
 // Deploys and changes a stack through the application's handlers.
 import { action, type ActionInput } from '../../shared/actions/index.ts'
-import type { Operation } from '../../shared/model/operation.ts'
+import type { Operation } from '../../shared/state/operation.ts'
 import { stackSource, type StackPlan, type StackSourceInput } from '../../shared/model/stack.ts'
 import type { TestApp } from '../appFixture.ts'
 

@@ -2,7 +2,7 @@
 // saved stack file.
 import { expect } from 'vitest'
 import type { ActionInput } from '../../shared/actions/index.ts'
-import type { Operation } from '../../shared/model/operation.ts'
+import type { Operation } from '../../shared/state/operation.ts'
 import type { StackPlan } from '../../shared/model/stack.ts'
 import { contract } from '../../shared/contract/index.ts'
 import { localClient } from '../../shared/rpc/localClient.ts'

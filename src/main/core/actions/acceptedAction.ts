@@ -1,6 +1,6 @@
 // The result of an action that Docker accepted: its target, how to track its progress and how to undo it.
 import type { Action } from '../../../shared/actions/index.ts'
-import type { Operation, OperationState, OperationStep } from '../../../shared/model/operation.ts'
+import type { Operation, OperationState, OperationStep } from '../../../shared/state/operation.ts'
 import type { TargetKind } from '../../../shared/actions/describeAction.ts'
 import type { ClusterState } from '../state/clusterState.ts'
 import type { Engine } from '../docker/engine.ts'

@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import type { Operation } from '../../../shared/model/operation.ts'
+import type { Operation } from '../../../shared/state/operation.ts'
 import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { getDrainStatus, watchDrain } from './watchDrain.ts'
 import { getRemovalStatus } from './watchRemoval.ts'

@@ -1,5 +1,5 @@
 // Text helpers for action previews.
-import type { Consequence } from '../../../shared/model/operation.ts'
+import type { Consequence } from '../../../shared/state/operation.ts'
 
 export const consequence = (tone: Consequence['tone'], text: string, detail = ''): Consequence => ({
   tone,

@@ -1,5 +1,5 @@
 // The interface for polling an operation, and the status that each poll returns.
-import type { OperationState } from '../../../shared/model/operation.ts'
+import type { OperationState } from '../../../shared/state/operation.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import type { Engine } from '../docker/engine.ts'

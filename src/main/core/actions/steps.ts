@@ -1,7 +1,7 @@
 // Runs the steps of an action in sequence or in parallel, and reports the state of each step.
 // A step can check whether its work is already done, so running the same steps again resumes the action.
 import { AppError } from '../../../shared/errors.ts'
-import type { OperationStep } from '../../../shared/model/operation.ts'
+import type { OperationStep } from '../../../shared/state/operation.ts'
 import { RETRY_TIMEOUT_MS, unreachableError } from './timeouts.ts'
 import { isTransientError, runPoller } from './pollProgress.ts'
 import type { ProgressPoller, PollStatus } from './progressPoller.ts'

@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import { isTraefik, readProxySettings } from '../../../shared/apps/proxyService.ts'
+import { isTraefik, readProxySettings } from '../../../shared/network/proxyService.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { ActionTools } from '../actions/actionTools.ts'
 import { parseGoDuration } from '../compose/load/units.ts'
@@ -17,7 +17,7 @@ import {
   parseTraefikFile,
   parseTraefikEnv,
   type TraefikOptions,
-} from '../../../shared/apps/traefikOptions.ts'
+} from '../../../shared/network/traefikOptions.ts'
 
 const textList = z
   .array(z.string())

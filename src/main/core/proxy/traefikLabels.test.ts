@@ -1,8 +1,12 @@
 import { expect, test } from 'vitest'
 import { readAppAddress } from '../../../shared/apps/appAddress.ts'
-import { proxyArgs, proxyImage } from '../../../shared/apps/proxyService.ts'
+import { proxyArgs, proxyImage } from '../../../shared/network/proxyService.ts'
 import { parseProxyConfig, getRetryMode, routeLabels } from './traefikLabels.ts'
-import { parseTraefikArgs, parseTraefikFile, parseTraefikEnv } from '../../../shared/apps/traefikOptions.ts'
+import {
+  parseTraefikArgs,
+  parseTraefikFile,
+  parseTraefikEnv,
+} from '../../../shared/network/traefikOptions.ts'
 import { verifiedTraefikLabels } from '../../../testing/apps/verifiedTraefikLabels.ts'
 
 const settings = { node: 'node1', email: 'ops@example.com', staging: true, redirect: true, domain: '' }

@@ -6,7 +6,7 @@ import {
   toRouterRule,
   type AppAddress,
 } from '../../../shared/apps/appAddress.ts'
-import type { TraefikOptions } from '../../../shared/apps/traefikOptions.ts'
+import type { TraefikOptions } from '../../../shared/network/traefikOptions.ts'
 
 export const noAddress: AppAddress = { domains: [], path: '', user: '', headers: {} }
 

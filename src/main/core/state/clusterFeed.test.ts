@@ -1,6 +1,6 @@
 // Tests ClusterFeed against a fake Docker Engine over a real socket.
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import type { ClusterChange } from '../../../shared/model/cluster.ts'
+import type { ClusterChange } from '../../../shared/state/cluster.ts'
 import { ClusterFeed } from './clusterFeed.ts'
 import {
   bodiesByPath,

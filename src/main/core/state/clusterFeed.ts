@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { CoalescedSource } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { ClusterChange, SwarmEvent } from '../../../shared/model/cluster.ts'
+import type { ClusterChange, SwarmEvent } from '../../../shared/state/cluster.ts'
 import type { LinkState } from '../../../shared/model/connection.ts'
 import type { BrokenRoute } from '../../../shared/model/networkTest.ts'
 import type { Service } from '../../../shared/model/service.ts'

@@ -1,7 +1,7 @@
 // Pairs a cluster's connection with the ClusterFeed that keeps its state up to date. The same feed is used
 // across reconnects and failovers, so clients stay subscribed.
 import type { Endpoint, LinkState } from '../../../shared/model/connection.ts'
-import { isOffline } from '../../../shared/model/connectionStatus.ts'
+import { isOffline } from '../../../shared/state/connectionStatus.ts'
 import type { LostAddress } from '../../../shared/model/swarm.ts'
 import { EngineConnection } from '../docker/connection.ts'
 import type { Engine } from '../docker/engine.ts'

@@ -1,6 +1,6 @@
 // The live state of one cluster: an immutable snapshot that is replaced on each change.
 import type { AppErrorData } from '../../../shared/errors.ts'
-import type { ClusterInfo } from '../../../shared/model/cluster.ts'
+import type { ClusterInfo } from '../../../shared/state/cluster.ts'
 import type { LinkState } from '../../../shared/model/connection.ts'
 import type { Network } from '../../../shared/model/network.ts'
 import type { BrokenRoute } from '../../../shared/model/networkTest.ts'

@@ -1,6 +1,6 @@
 // Builds the display text and severity of a swarm event, such as "removed from the swarm".
 import { assertNever } from '../../../shared/errors.ts'
-import type { SwarmEvent } from '../../../shared/model/cluster.ts'
+import type { SwarmEvent } from '../../../shared/state/cluster.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'
 
 type Description = Pick<SwarmEvent, 'text' | 'tone'>

@@ -1,7 +1,7 @@
 // Filters the cluster state for an access token that is limited to some stacks. The result contains all
 // nodes, but only the services, tasks and networks of those stacks.
 import type { Caller, CoalescedSource } from '../../../shared/contract/index.ts'
-import type { ClusterChange } from '../../../shared/model/cluster.ts'
+import type { ClusterChange } from '../../../shared/state/cluster.ts'
 import { volumeNames } from '../../../shared/model/service.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
 import { isInStackScope, type TokenStackScope } from '../../../shared/access/stackScope.ts'

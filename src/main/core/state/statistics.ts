@@ -1,6 +1,6 @@
 // Cluster totals, computed from the cluster state.
 import { isJob } from '../../../shared/model/service.ts'
-import type { ClusterStatistics } from '../../../shared/model/cluster.ts'
+import type { ClusterStatistics } from '../../../shared/state/cluster.ts'
 import type { ClusterState } from './clusterState.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
 import { stackNames } from './stacks.ts'

@@ -1,7 +1,7 @@
 // Streams the list of a cluster's secrets or configs. The list includes the services that use each item, so
 // it is also refreshed when a service changes.
 import { isDeepStrictEqual } from 'node:util'
-import type { SwarmEvent } from '../../../shared/model/cluster.ts'
+import type { SwarmEvent } from '../../../shared/state/cluster.ts'
 import type { ObjectKind, SwarmObject } from '../../../shared/model/secretOrConfig.ts'
 import type { Engine } from '../docker/engine.ts'
 import { WakeableTimer } from '../jobs/wakeableTimer.ts'

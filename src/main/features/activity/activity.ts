@@ -1,6 +1,6 @@
 // The activity history of all clusters. It is recorded while a cluster is connected, and readable at any
 // time.
-import type { SwarmEvent } from '../../../shared/model/cluster.ts'
+import type { SwarmEvent } from '../../../shared/state/cluster.ts'
 import type { MetricsHistory } from '../../../shared/model/metrics.ts'
 import type { Log } from '../../core/deps.ts'
 import type { Engine } from '../../core/docker/engine.ts'

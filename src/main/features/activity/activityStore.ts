@@ -3,7 +3,7 @@
 import type { DatabaseSync, SQLInputValue } from 'node:sqlite'
 import { z } from 'zod'
 import type { MetricsHistory } from '../../../shared/model/metrics.ts'
-import { swarmEvent, type SwarmEvent } from '../../../shared/model/cluster.ts'
+import { swarmEvent, type SwarmEvent } from '../../../shared/state/cluster.ts'
 import { MAX_EXITS, noExits, type Exit, type Exits } from '../../core/state/health/restarts.ts'
 import { withStoreErrors } from '../../core/store/database.ts'
 import { toExitEvent } from './exitEvent.ts'

@@ -2,7 +2,7 @@
 // they cause no requests to Docker.
 import { byName } from '../../../shared/text/naturalSort.ts'
 import type { HandlerContext, Handlers } from '../../../shared/contract/index.ts'
-import type { SwarmEvent } from '../../../shared/model/cluster.ts'
+import type { SwarmEvent } from '../../../shared/state/cluster.ts'
 import { toStackResources, type TokenStackScope } from '../../../shared/access/stackScope.ts'
 import type { ActivityFilter } from './activityStore.ts'
 import type { Activity } from './activity.ts'

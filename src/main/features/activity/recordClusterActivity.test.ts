@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import type { SwarmEvent } from '../../../shared/model/cluster.ts'
+import type { SwarmEvent } from '../../../shared/state/cluster.ts'
 import { ClusterFeed } from '../../core/state/clusterFeed.ts'
 import { bodiesByPath, fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { FakeConnection } from '../../../testing/state/fakeConnection.ts'

@@ -1,6 +1,6 @@
 // Records a cluster's activity while connected. After each reconnect, imports the events that Docker still
 // has.
-import type { SwarmEvent } from '../../../shared/model/cluster.ts'
+import type { SwarmEvent } from '../../../shared/state/cluster.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { getPath, recordOf, textOf } from '../../../shared/util/json.ts'
 import type { Log } from '../../core/deps.ts'

@@ -1,5 +1,5 @@
 // Formats the alerts of one cluster as a message, with text for people and structured data for scripts.
-import { NO_CLUSTER, type Alert } from '../../../shared/model/alert.ts'
+import { NO_CLUSTER, type Alert } from '../../../shared/state/alert.ts'
 
 export interface Message {
   readonly cluster: string

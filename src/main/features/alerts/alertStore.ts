@@ -9,7 +9,7 @@ import {
   NO_CLUSTER,
   type Alert,
   type AlertRule,
-} from '../../../shared/model/alert.ts'
+} from '../../../shared/state/alert.ts'
 import { withStoreErrors } from '../../core/store/database.ts'
 import { FIRST_RELEASE_RULE_IDS, defaultAlertRules, withLegacyName } from './defaultRules.ts'
 

@@ -12,7 +12,7 @@ import {
   UNTIL_RESOLVED,
   type AlertChannel,
   type AlertRule,
-} from '../../../shared/model/alert.ts'
+} from '../../../shared/state/alert.ts'
 import type { NodeMetrics, TaskMetrics } from '../../../shared/model/metrics.ts'
 import { clusterHealth } from '../../core/state/health/health.ts'
 import {

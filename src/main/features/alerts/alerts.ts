@@ -2,15 +2,16 @@
 // share the database, only one of them does this at a time.
 import { randomUUID } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
-import type {
-  Alert,
-  AlertChannel,
-  AlertRule,
-  ChannelChange,
-  ChannelDraft,
-  QuietHours,
-} from '../../../shared/model/alert.ts'
-import { isOpenAndUnmuted, NO_CLUSTER } from '../../../shared/model/alert.ts'
+import {
+  type Alert,
+  type AlertChannel,
+  type AlertRule,
+  type ChannelChange,
+  type ChannelDraft,
+  type QuietHours,
+  isOpenAndUnmuted,
+  NO_CLUSTER,
+} from '../../../shared/state/alert.ts'
 import type { Log } from '../../core/deps.ts'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
 import type { WakeDetector } from '../../core/jobs/wakeDetector.ts'

@@ -1,7 +1,7 @@
 // The default alert rules. Some rules had different names in earlier releases. The old names are still
 // needed, because rule names are stored, sent to webhooks, and compared when rules are copied to the
 // always-on host.
-import type { AlertRule } from '../../../shared/model/alert.ts'
+import type { AlertRule } from '../../../shared/state/alert.ts'
 
 const rule = (id: string, name: string, when: AlertRule['when'], minutes: number, on = true): AlertRule => ({
   id,

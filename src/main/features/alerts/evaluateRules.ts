@@ -1,6 +1,6 @@
 // Evaluates the alert rules against a snapshot of a cluster.
-import type { AlertRule } from '../../../shared/model/alert.ts'
-import type { ClusterHealth } from '../../../shared/model/cluster.ts'
+import type { AlertRule } from '../../../shared/state/alert.ts'
+import type { ClusterHealth } from '../../../shared/state/cluster.ts'
 import type { TaskMetrics } from '../../../shared/model/metrics.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { serviceSeverity } from '../../../shared/services/serviceSeverity.ts'

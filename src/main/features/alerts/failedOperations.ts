@@ -1,7 +1,7 @@
 // Finds operations whose most recent attempt failed. They are reported as alerts, so that users notice when
 // unattended work, such as an automatic deploy, fails.
 import { newCommitOf } from '../../../shared/apps/appStateLabels.ts'
-import type { AlertRule } from '../../../shared/model/alert.ts'
+import type { AlertRule } from '../../../shared/state/alert.ts'
 import type { App, AppCommits } from '../../../shared/model/app.ts'
 import { auditEntryResources, type AuditEntry } from '../../../shared/model/audit.ts'
 import type { StackResources } from '../../../shared/access/stackScope.ts'

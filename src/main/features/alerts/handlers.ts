@@ -1,6 +1,6 @@
 import type { Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { ChannelDraft } from '../../../shared/model/alert.ts'
+import type { ChannelDraft } from '../../../shared/state/alert.ts'
 import type { AppDeps } from '../../core/deps.ts'
 import type { Alerts } from './alerts.ts'
 import { upsertRule, type AlertStore } from './alertStore.ts'

@@ -11,7 +11,7 @@ import { FAILURE_ALERT_DURATION_MS, findFailures, RULE_USER, type Failure } from
 import { alertsHandlers } from './handlers.ts'
 import type { SelfChecks } from './evaluateRules.ts'
 import { trackUnhealthySince } from './unhealthySince.ts'
-import { alertResources } from '../../../shared/model/alert.ts'
+import { alertResources } from '../../../shared/state/alert.ts'
 
 export type { AlertStore } from './alertStore.ts'
 export { splitCredentials } from './deliverMessage.ts'

@@ -2,7 +2,7 @@
 // message is recorded, so a retry sends only the undelivered messages.
 import { setTimeout as pause } from 'node:timers/promises'
 import { AppError } from '../../../shared/errors.ts'
-import type { Alert, AlertChannel, AlertRule, QuietHours } from '../../../shared/model/alert.ts'
+import type { Alert, AlertChannel, AlertRule, QuietHours } from '../../../shared/state/alert.ts'
 import type { Log } from '../../core/deps.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import { owners, type Secrets } from '../../core/store/secrets.ts'

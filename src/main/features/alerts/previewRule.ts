@@ -1,6 +1,6 @@
 // Estimates how often an alert rule would have fired. Metric rules are evaluated against recorded metrics.
 // For other rules, past alerts are counted.
-import { NO_CLUSTER, type AlertRule, type RulePreview } from '../../../shared/model/alert.ts'
+import { NO_CLUSTER, type AlertRule, type RulePreview } from '../../../shared/state/alert.ts'
 import type { MetricsHistory, MetricsSubject } from '../../../shared/model/metrics.ts'
 import type { AlertStore } from './alertStore.ts'
 import {

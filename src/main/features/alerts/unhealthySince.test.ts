@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest'
-import type { Alert } from '../../../shared/model/alert.ts'
-import type { HealthReason } from '../../../shared/model/cluster.ts'
+import type { Alert } from '../../../shared/state/alert.ts'
+import type { HealthReason } from '../../../shared/state/cluster.ts'
 import type { LinkState } from '../../../shared/model/connection.ts'
 import { trackUnhealthySince } from './unhealthySince.ts'
 

@@ -2,7 +2,7 @@
 // after a failure.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import type { AlwaysOnHost } from '../../../shared/model/alwaysOn.ts'
+import type { AlwaysOnHost } from '../../../shared/state/alwaysOn.ts'
 import { endpoint as anyEndpoint, type Endpoint } from '../../../shared/model/connection.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import type { Core } from '../../core/core.ts'

@@ -1,7 +1,7 @@
 // The steps that move a cluster to the always-on host: its connection, credentials, stacks and rules.
 import type { Client } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { AutomationState } from '../../../shared/model/automation.ts'
+import type { AutomationState } from '../../../shared/state/automation.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { pluralize } from '../../core/actions/previewText.ts'

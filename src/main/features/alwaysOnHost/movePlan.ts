@@ -1,8 +1,8 @@
 // Plans which rules, stacks and credentials move to the always-on host, without changing anything.
 import { addressOf } from '../../core/dockerEndpoints/endpoint.ts'
 import { resolveSshRoute, type RouteHop } from '../../core/ssh/sshRoute.ts'
-import type { AlwaysOnMove } from '../../../shared/model/alwaysOn.ts'
-import type { AutomationState } from '../../../shared/model/automation.ts'
+import type { AlwaysOnMove } from '../../../shared/state/alwaysOn.ts'
+import type { AutomationState } from '../../../shared/state/automation.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 import type { RemoteHost } from './remoteHost.ts'
 import { readRules } from './ruleHandover.ts'

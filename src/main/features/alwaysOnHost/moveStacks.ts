@@ -2,8 +2,8 @@
 // them to deploy stacks and apps, and to run rules that update images.
 import { appsOf } from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { TransferredRevision } from '../../../shared/model/alwaysOn.ts'
-import type { AutomationState } from '../../../shared/model/automation.ts'
+import type { TransferredRevision } from '../../../shared/state/alwaysOn.ts'
+import type { AutomationState } from '../../../shared/state/automation.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 import { normalizeRegistry } from '../../../shared/model/registry.ts'
 import { lastReadFromGit } from '../../../shared/model/stack.ts'

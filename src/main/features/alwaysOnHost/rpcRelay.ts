@@ -2,7 +2,7 @@
 // itself.
 import { randomUUID } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
-import type { RelayMessage } from '../../../shared/model/alwaysOn.ts'
+import type { RelayMessage } from '../../../shared/state/alwaysOn.ts'
 import type { RpcTransport } from '../../../shared/rpc/transport.ts'
 import { watchChanges } from '../../core/jobs/watchChanges.ts'
 

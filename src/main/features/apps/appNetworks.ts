@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Network } from '../../../shared/model/network.ts'
-import type { Consequence } from '../../../shared/model/operation.ts'
+import type { Consequence } from '../../../shared/state/operation.ts'
 import { consequence, formatList } from '../../core/actions/previewText.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { listNetworks } from '../../core/state/read/networks.ts'

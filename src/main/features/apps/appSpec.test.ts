@@ -11,7 +11,7 @@ import {
   type Settings,
 } from './appSpec.ts'
 import { parseProxyConfig } from '../../core/proxy/traefikLabels.ts'
-import { parseTraefikArgs } from '../../../shared/apps/traefikOptions.ts'
+import { parseTraefikArgs } from '../../../shared/network/traefikOptions.ts'
 
 const record: AppRecord = {
   source: { url: 'https://git.example/shop', ref: '', path: '' },

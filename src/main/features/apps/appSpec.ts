@@ -10,7 +10,7 @@ import {
 } from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { AppVersion } from '../../../shared/model/app.ts'
-import { serviceDraft } from '../../../shared/model/serviceSpec.ts'
+import { serviceDraft } from '../../../shared/services/serviceSpec.ts'
 import { rawSpec, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { draftToSpec, summarizeSpec } from '../services/index.ts'
 import { attachNetwork, detachNetwork, withNetworks, type ResolvedNetworks } from './appNetworks.ts'

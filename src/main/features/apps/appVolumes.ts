@@ -2,7 +2,7 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { findPinnedNode } from '../../../shared/databases/databaseStateLabels.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
-import type { Consequence } from '../../../shared/model/operation.ts'
+import type { Consequence } from '../../../shared/state/operation.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { consequence } from '../../core/actions/previewText.ts'
 import type { Engine } from '../../core/docker/engine.ts'

@@ -1,6 +1,6 @@
 // Records a finished deploy's outcome, duration and log in the build history.
 import type { AppBuild, BuildLine } from '../../../shared/model/app.ts'
-import type { Operation } from '../../../shared/model/operation.ts'
+import type { Operation } from '../../../shared/state/operation.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { StepStatus } from '../../core/actions/acceptedAction.ts'
 import type { AppStore } from '../../core/store/appStore.ts'

@@ -2,7 +2,7 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { getProxyNetwork } from '../../../shared/apps/appAddress.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { isTraefik } from '../../../shared/apps/proxyService.ts'
+import { isTraefik } from '../../../shared/network/proxyService.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'

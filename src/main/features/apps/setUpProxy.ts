@@ -18,7 +18,7 @@ import {
   proxyPorts,
   proxyVersion,
   readProxySettings,
-} from '../../../shared/apps/proxyService.ts'
+} from '../../../shared/network/proxyService.ts'
 import { shellLine, shlexJoin } from '../../../shared/text/shellQuote.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'

@@ -1,6 +1,6 @@
 // Starts the automation rules that are triggered by an alert.
 import { allNodes } from '../../../shared/actions/images.ts'
-import type { AlertCursor, AutomationRule } from '../../../shared/model/automation.ts'
+import type { AlertCursor, AutomationRule } from '../../../shared/state/automation.ts'
 import { pluralize } from '../../core/actions/previewText.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
 import type { Runner } from './ruleRunner.ts'

@@ -12,7 +12,7 @@ import {
   automationDraft,
   type AutomationDraft,
   type AutomationRun,
-} from '../../../shared/model/automation.ts'
+} from '../../../shared/state/automation.ts'
 import { removeStack } from '../../../testing/lab/labStack.ts'
 
 const registry = 'registry.lab:5000'

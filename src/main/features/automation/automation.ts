@@ -6,7 +6,7 @@ import type {
   AutomationRun,
   AutomationState,
   RuleProblem,
-} from '../../../shared/model/automation.ts'
+} from '../../../shared/state/automation.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { pollChanges } from '../../core/jobs/watchChanges.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'

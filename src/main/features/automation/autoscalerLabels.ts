@@ -1,5 +1,5 @@
 // Reads the `swarm.autoscaler` service labels, which other Swarm autoscalers also use.
-import { loadTrigger } from '../../../shared/model/automation.ts'
+import { loadTrigger } from '../../../shared/state/automation.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { AutoscaledService } from './deps.ts'
 

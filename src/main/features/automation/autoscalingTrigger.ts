@@ -1,5 +1,5 @@
 // Runs autoscaling rules, which change a service's replica count based on its CPU or memory usage.
-import type { AutomationRule, ByLoad } from '../../../shared/model/automation.ts'
+import type { AutomationRule, ByLoad } from '../../../shared/state/automation.ts'
 import { pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
 import { Autoscaler } from './autoscaler.ts'

@@ -1,5 +1,5 @@
 // Deploys new commits for stacks that track a Git branch.
-import type { AutomationRule, AutomationRun } from '../../../shared/model/automation.ts'
+import type { AutomationRule, AutomationRun } from '../../../shared/state/automation.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { FollowedBranch } from '../apps/index.ts'
 import type { StackBranchStatus } from '../stacks/index.ts'

@@ -1,12 +1,12 @@
 // Suggests automation rules based on the `swarm.cronjob.*` labels of services.
 import { AppError } from '../../../shared/errors.ts'
-import type { AutomationRule } from '../../../shared/model/automation.ts'
+import type { AutomationRule } from '../../../shared/state/automation.ts'
 import {
   findSchedulers,
   isTrueLabel,
   type CronjobProposal,
   type CronjobProposals,
-} from '../../../shared/model/cronjob.ts'
+} from '../../../shared/state/cronjob.ts'
 import { runsToCompletion, type Service } from '../../../shared/model/service.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { Engine } from '../../core/docker/engine.ts'

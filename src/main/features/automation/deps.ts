@@ -1,9 +1,9 @@
 // Dependencies of the automation rules, their triggers and the runner.
 import type { Action } from '../../../shared/actions/index.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
-import type { AlertCursor, AutomationRule, ByLoad, RuleProblem } from '../../../shared/model/automation.ts'
-import type { AlertRule } from '../../../shared/model/alert.ts'
-import type { Operation } from '../../../shared/model/operation.ts'
+import type { AlertCursor, AutomationRule, ByLoad, RuleProblem } from '../../../shared/state/automation.ts'
+import type { AlertRule } from '../../../shared/state/alert.ts'
+import type { Operation } from '../../../shared/state/operation.ts'
 import type { Log } from '../../core/deps.ts'
 import type { TokenState } from '../accessTokens/index.ts'
 import type { CapacityEstimate } from '../services/index.ts'

@@ -3,7 +3,7 @@
 // survives restarts and a move to another host. services/imageUpdateGuard.ts interprets the state.
 import type { Action, ActionOf } from '../../../shared/actions/index.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
-import { imageReference } from '../../../shared/model/serviceSpec.ts'
+import { imageReference } from '../../../shared/services/serviceSpec.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { MAX_RUNS_PER_RULE, type RuleStore } from './ruleStore.ts'

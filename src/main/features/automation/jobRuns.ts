@@ -1,7 +1,7 @@
 // Supports rules that run a Swarm job: reports the job's state and removes containers from earlier runs.
 import { z } from 'zod'
 import type { Action } from '../../../shared/actions/index.ts'
-import type { Operation } from '../../../shared/model/operation.ts'
+import type { Operation } from '../../../shared/state/operation.ts'
 import { isJob, runsToCompletion, type Service } from '../../../shared/model/service.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { pluralize } from '../../core/actions/previewText.ts'

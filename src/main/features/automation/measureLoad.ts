@@ -1,5 +1,5 @@
 // Reads a service's load from the latest metrics. If the metrics are unreliable, returns the reason instead.
-import type { ByLoad } from '../../../shared/model/automation.ts'
+import type { ByLoad } from '../../../shared/state/automation.ts'
 import { isLive } from '../../../shared/model/connection.ts'
 import { MAX_METRICS_AGE_MS, getTaskUsagePercent } from '../alerts/index.ts'
 import type { Clusters } from '../../core/state/clusters.ts'

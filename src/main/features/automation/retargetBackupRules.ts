@@ -2,7 +2,7 @@
 // backing up the old volume.
 import type { Action } from '../../../shared/actions/index.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
-import type { DataSource } from '../../../shared/model/backup.ts'
+import type { DataSource } from '../../../shared/storage/backup.ts'
 import type { DataMove } from '../../core/actions/actionTools.ts'
 
 /** Points backup actions at the new volume. Returns the same array if the move affects none of the actions. */

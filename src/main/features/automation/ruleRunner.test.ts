@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { Action } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { AutomationDraft } from '../../../shared/model/automation.ts'
+import type { AutomationDraft } from '../../../shared/state/automation.ts'
 import { MAX_RUNS_PER_RULE } from './ruleStore.ts'
 import { testAutomation, testCaller } from '../../../testing/automation/automationFixture.ts'
 import type { Load, Problem } from './deps.ts'

@@ -1,8 +1,8 @@
 // Runs a rule's actions and records the result. The triggers decide when a rule runs.
 import { getActionLabels } from '../../../shared/actions/index.ts'
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
-import type { AutomationRule } from '../../../shared/model/automation.ts'
-import { commandResults, storedResults, type Operation } from '../../../shared/model/operation.ts'
+import type { AutomationRule } from '../../../shared/state/automation.ts'
+import { commandResults, storedResults, type Operation } from '../../../shared/state/operation.ts'
 import { pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { RunOutcome, RunReason } from './ruleStore.ts'
 import type { AutomationDeps, Problem } from './deps.ts'

@@ -6,7 +6,7 @@ import {
   automationRun,
   type AutomationRule,
   type AutomationRun,
-} from '../../../shared/model/automation.ts'
+} from '../../../shared/state/automation.ts'
 import { withStoreErrors } from '../../core/store/database.ts'
 import { hasInstanceExited, createInstanceId } from '../../core/store/processInstance.ts'
 

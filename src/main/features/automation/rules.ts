@@ -10,7 +10,7 @@ import {
 } from '../../../shared/actions/index.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { AutomationDraft, AutomationRule } from '../../../shared/model/automation.ts'
+import type { AutomationDraft, AutomationRule } from '../../../shared/state/automation.ts'
 import { withLegacyName } from '../alerts/index.ts'
 import { skipPastAlerts } from './alertTrigger.ts'
 import type { StoredRule } from './ruleStore.ts'

@@ -2,7 +2,7 @@
 import type { Action } from '../../../shared/actions/index.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { Operation } from '../../../shared/model/operation.ts'
+import type { Operation } from '../../../shared/state/operation.ts'
 import type { Operations } from '../operations/index.ts'
 
 /** How long a stopped operation may take to clean up. For example, a backup restarts the services it stopped. */

@@ -1,6 +1,6 @@
 // Applies a time zone to a schedule and computes its run times. `parseSchedule.ts` parses the text.
 import { Cron } from 'croner'
-import type { Schedule } from '../../../shared/model/automation.ts'
+import type { Schedule } from '../../../shared/state/automation.ts'
 import { formatTime, invalidSchedule, parseSchedule } from './parseSchedule.ts'
 
 const MINUTE_MS = 60_000

@@ -3,7 +3,7 @@
 //
 // Backups from earlier releases have neither ID. For those backups, the data ID is derived from the manifest,
 // and the swarm is matched by cluster name.
-import type { BackupManifest, ClusterData } from '../../../shared/model/backup.ts'
+import type { BackupManifest, ClusterData } from '../../../shared/storage/backup.ts'
 import { shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
 
 export interface Swarm {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import type { DataSource } from '../../../shared/model/backup.ts'
+import type { DataSource } from '../../../shared/storage/backup.ts'
 import { taskOf } from '../../../testing/services/swarmFixtures.ts'
 import { nameOf, planBackup, type BackupPlan } from './backupPlan.ts'
 import { describeOmissions } from './createBackups.ts'

@@ -6,7 +6,7 @@ import {
   type ClusterData,
   type DataSource,
   type UnsupportedMount,
-} from '../../../shared/model/backup.ts'
+} from '../../../shared/storage/backup.ts'
 import { type Service, localData } from '../../../shared/model/service.ts'
 import type { NodeReadStatus, Volume } from '../../../shared/model/volume.ts'
 import { formatList } from '../../core/actions/previewText.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import type { ClusterData } from '../../../shared/model/backup.ts'
+import type { ClusterData } from '../../../shared/storage/backup.ts'
 import { getBackupStatuses, isInUse, type BackupRule } from './backupStatus.ts'
 import type { StoredBackup } from './backupTypes.ts'
 import { backupAt, LEGACY } from '../../../testing/backups/backupFixture.ts'

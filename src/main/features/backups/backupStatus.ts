@@ -1,7 +1,12 @@
 // Computes the backup status of each volume and database. The status shows whether a backup exists, whether
 // it is recent, and whether it is known to be restorable.
-import { isLeftOut, matchesSource, type ClusterData, type DataSource } from '../../../shared/model/backup.ts'
-import type { DataWithBackups, BackupSummary } from '../../../shared/model/backupOverview.ts'
+import {
+  isLeftOut,
+  matchesSource,
+  type ClusterData,
+  type DataSource,
+} from '../../../shared/storage/backup.ts'
+import type { DataWithBackups, BackupSummary } from '../../../shared/storage/backupOverview.ts'
 import { volumeNames } from '../../../shared/model/service.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'

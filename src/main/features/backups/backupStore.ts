@@ -3,8 +3,8 @@
 // manifest is treated as incomplete.
 import { createHash, randomBytes } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
-import type { BackupManifest, DataKind } from '../../../shared/model/backup.ts'
-import { isAvailable } from '../../../shared/model/backupOverview.ts'
+import type { BackupManifest, DataKind } from '../../../shared/storage/backup.ts'
+import { isAvailable } from '../../../shared/storage/backupOverview.ts'
 import { pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { Log } from '../../core/deps.ts'
 import { withPeriodicGc } from '../../core/platform/garbageCollector.ts'

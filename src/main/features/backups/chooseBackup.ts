@@ -1,7 +1,7 @@
 // Decides which backup a restore of a cluster, stack or lost node loads, if the expected backup is suspiciously
 // small.
 import { AppError } from '../../../shared/errors.ts'
-import { isUsable } from '../../../shared/model/backup.ts'
+import { isUsable } from '../../../shared/storage/backup.ts'
 import type { DataRisk } from '../../../shared/model/dataRisk.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { formatUtcTime } from '../cluster/index.ts'

@@ -1,7 +1,7 @@
 // Determines which services have a backup of their local volumes, and adds the result to the cluster state.
 // Health warnings and the predicted impact of a node failure are based on this result.
-import { isUsable } from '../../../shared/model/backup.ts'
-import type { NewestBackup } from '../../../shared/model/backupOverview.ts'
+import { isUsable } from '../../../shared/storage/backup.ts'
+import type { NewestBackup } from '../../../shared/storage/backupOverview.ts'
 import type { ClusterState, ServiceBackups } from '../../core/state/clusterState.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { BackupStore } from './backupTypes.ts'

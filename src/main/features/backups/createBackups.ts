@@ -1,6 +1,6 @@
 // Backs up volumes and databases one at a time. If one fails, the rest are still backed up.
 import { AppError } from '../../../shared/errors.ts'
-import type { Consequence } from '../../../shared/model/operation.ts'
+import type { Consequence } from '../../../shared/state/operation.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'

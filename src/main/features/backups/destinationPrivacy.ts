@@ -3,7 +3,7 @@
 import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { BackupDestination, BackupLocation } from '../../../shared/model/backupDestination.ts'
-import type { DestinationState } from '../../../shared/model/backupOverview.ts'
+import type { DestinationState } from '../../../shared/storage/backupOverview.ts'
 import { endpoint } from '../../../shared/model/connection.ts'
 import { hopsOf } from '../../core/store/endpointSecrets.ts'
 import { StreamMonitor } from './compression.ts'

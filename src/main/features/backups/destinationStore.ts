@@ -7,9 +7,9 @@ import {
   fileProblem,
   type BackupManifest,
   type FileProblem,
-} from '../../../shared/model/backup.ts'
+} from '../../../shared/storage/backup.ts'
 import { backupDestination } from '../../../shared/model/backupDestination.ts'
-import { destinationState } from '../../../shared/model/backupOverview.ts'
+import { destinationState } from '../../../shared/storage/backupOverview.ts'
 import { storedDocument, withStoreErrors } from '../../core/store/database.ts'
 import { redactTest } from './manifests.ts'
 import { recordedMove, type RecordedMove } from './movedVolumes.ts'

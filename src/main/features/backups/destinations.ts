@@ -7,7 +7,7 @@ import type {
   BackupLocation,
   DestinationDraft,
 } from '../../../shared/model/backupDestination.ts'
-import { isAvailable } from '../../../shared/model/backupOverview.ts'
+import { isAvailable } from '../../../shared/storage/backupOverview.ts'
 import type { Host, OpenHost } from '../../core/hosts/host.ts'
 import { expandPath } from '../../core/platform/paths.ts'
 import { splitEndpoint, findStaleSecretHops, type EndpointSecrets } from '../../core/store/endpointSecrets.ts'

@@ -1,5 +1,5 @@
 // Classifies a cluster's data as databases to dump, volumes to copy as files, or unsupported mounts.
-import type { ClusterData, UnsupportedMount } from '../../../shared/model/backup.ts'
+import type { ClusterData, UnsupportedMount } from '../../../shared/storage/backup.ts'
 import type { DatabaseKind } from '../../../shared/model/databaseStorage.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { NodeReadStatus, NodeVolume, Volume } from '../../../shared/model/volume.ts'

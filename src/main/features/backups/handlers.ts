@@ -1,7 +1,7 @@
 // Handlers for a cluster's backups and for destinations. Changes are written to the audit log.
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { BackupOverview, DestinationState } from '../../../shared/model/backupOverview.ts'
+import type { BackupOverview, DestinationState } from '../../../shared/storage/backupOverview.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { Log } from '../../core/deps.ts'
 import type { Clusters } from '../../core/state/clusters.ts'

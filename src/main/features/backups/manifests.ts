@@ -1,8 +1,8 @@
 // Reads and writes manifests, the JSON files that describe each backup. Manifests are not encrypted, so they
 // must not contain user data.
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
-import { backupManifest, type BackupManifest, type RestoreTest } from '../../../shared/model/backup.ts'
-import type { DefinitionManifest } from '../../../shared/model/clusterDefinitionManifest.ts'
+import { backupManifest, type BackupManifest, type RestoreTest } from '../../../shared/storage/backup.ts'
+import type { DefinitionManifest } from '../../../shared/storage/clusterDefinitionManifest.ts'
 import { isContentPath } from './clusterDefinitions/definitionPaths.ts'
 import { cryptStream } from './encryption.ts'
 import type { BackupStorage } from './storage/storage.ts'

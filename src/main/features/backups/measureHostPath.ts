@@ -1,6 +1,6 @@
 // Measures a host path and its subfolders, so that the user can decide what a backup leaves out.
 import { AppError } from '../../../shared/errors.ts'
-import type { HostPathSize } from '../../../shared/model/backupOverview.ts'
+import type { HostPathSize } from '../../../shared/storage/backupOverview.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { classifyMount, isSystemPath } from '../../../shared/storage/classifyMount.ts'
 import { cleanPath, isWithin } from '../../../shared/storage/hostPaths.ts'

@@ -1,5 +1,5 @@
 import { AppError } from '../../../shared/errors.ts'
-import type { Consequence } from '../../../shared/model/operation.ts'
+import type { Consequence } from '../../../shared/state/operation.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'

@@ -1,4 +1,4 @@
-import type { Consequence } from '../../../shared/model/operation.ts'
+import type { Consequence } from '../../../shared/state/operation.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'
 import { consequence, formatList } from '../../core/actions/previewText.ts'

@@ -1,6 +1,6 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { Consequence } from '../../../shared/model/operation.ts'
+import type { Consequence } from '../../../shared/state/operation.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'

@@ -1,7 +1,7 @@
 // Finds the volume and node that a backup should be restored to.
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { BackupManifest } from '../../../shared/model/backup.ts'
+import type { BackupManifest } from '../../../shared/storage/backup.ts'
 import type { DatabaseStorage } from '../../../shared/model/databaseStorage.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { formatList } from '../../core/actions/previewText.ts'

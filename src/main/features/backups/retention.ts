@@ -5,7 +5,7 @@ import {
   type BackupManifest,
   type RestoreTest,
   type RetentionPolicy,
-} from '../../../shared/model/backup.ts'
+} from '../../../shared/storage/backup.ts'
 import type { StoredBackup } from './backupTypes.ts'
 import { isLegacy, seriesIdOf } from './backupIdentity.ts'
 

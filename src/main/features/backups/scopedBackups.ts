@@ -2,7 +2,7 @@
 // rule. If the caller's token is limited to this cluster, only this swarm's backups are available.
 import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { retentionPolicy, type RetentionPolicy } from '../../../shared/model/backup.ts'
+import { retentionPolicy, type RetentionPolicy } from '../../../shared/storage/backup.ts'
 import type { Log } from '../../core/deps.ts'
 import type { BackupStore, ScopedBackups, BackupRef, StoredBackup } from './backupTypes.ts'
 import { belongsTo, dataIdOfBackup, type Swarm } from './backupIdentity.ts'

@@ -1,5 +1,5 @@
 // Previews for changing autolock and for rotating the unlock key, join tokens and root CA.
-import type { Consequence } from '../../../shared/model/operation.ts'
+import type { Consequence } from '../../../shared/state/operation.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readCaRotation } from '../../core/state/caRotation.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'

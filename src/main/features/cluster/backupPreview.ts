@@ -1,6 +1,6 @@
 // Previews a Raft backup, which briefly stops Docker on a manager and copies the swarm's secrets.
 import { AppError } from '../../../shared/errors.ts'
-import type { Consequence } from '../../../shared/model/operation.ts'
+import type { Consequence } from '../../../shared/state/operation.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'

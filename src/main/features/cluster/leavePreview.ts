@@ -1,6 +1,6 @@
 // Previews what happens to a node's tasks, the quorum and the swarm when the node leaves the swarm.
 import { assertNever } from '../../../shared/errors.ts'
-import type { Consequence } from '../../../shared/model/operation.ts'
+import type { Consequence } from '../../../shared/state/operation.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'

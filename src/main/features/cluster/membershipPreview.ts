@@ -1,7 +1,7 @@
 // Previews for creating and joining a swarm.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import type { Consequence } from '../../../shared/model/operation.ts'
+import type { Consequence } from '../../../shared/state/operation.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
 import { readMembership } from '../../core/docker/swarmMembership.ts'

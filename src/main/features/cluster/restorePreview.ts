@@ -1,6 +1,6 @@
 // Previews how a restore affects the connected node, the other nodes and changes made since the backup.
 import { AppError } from '../../../shared/errors.ts'
-import type { Consequence } from '../../../shared/model/operation.ts'
+import type { Consequence } from '../../../shared/state/operation.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'
 import { readArchiveCertificate } from './backups/archiveCertificate.ts'
 import type { Engine } from '../../core/docker/engine.ts'

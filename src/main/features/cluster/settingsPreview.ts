@@ -1,5 +1,5 @@
 import { assertNever } from '../../../shared/errors.ts'
-import type { Consequence } from '../../../shared/model/operation.ts'
+import type { Consequence } from '../../../shared/state/operation.ts'
 import type { SwarmSettings } from '../../../shared/model/swarm.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { consequence } from '../../core/actions/previewText.ts'

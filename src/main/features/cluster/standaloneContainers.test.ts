@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import type { Consequence } from '../../../shared/model/operation.ts'
+import type { Consequence } from '../../../shared/state/operation.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import { sampleState } from '../../../testing/state/samples.ts'
 import type { FakeRequest } from '../../../testing/engine/fakeEngine.ts'

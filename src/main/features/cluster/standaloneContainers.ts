@@ -1,6 +1,6 @@
 // Previews the effect of a Docker restart on standalone containers, which Swarm does not restart.
 import { z } from 'zod'
-import type { Consequence } from '../../../shared/model/operation.ts'
+import type { Consequence } from '../../../shared/state/operation.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
 import { flag, labelMap, list, parseRecord, text } from '../../core/docker/fieldSchemas.ts'

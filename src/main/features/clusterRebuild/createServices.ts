@@ -1,6 +1,6 @@
 // Recreates services from the specs in a backup.
 import { AppError } from '../../../shared/errors.ts'
-import type { ClusterDefinition } from '../../../shared/model/clusterDefinition.ts'
+import type { ClusterDefinition } from '../../../shared/state/clusterDefinition.ts'
 import { getPath, listOf, recordOf, textOf } from '../../../shared/util/json.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import { withObjectIds } from '../../core/compose/convert/secretsAndConfigs.ts'

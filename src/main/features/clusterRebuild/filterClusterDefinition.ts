@@ -1,6 +1,6 @@
 // Filters a backed-up cluster definition down to the objects that should be restored.
 import { AppError } from '../../../shared/errors.ts'
-import type { ClusterDefinition, SavedObject } from '../../../shared/model/clusterDefinition.ts'
+import type { ClusterDefinition, SavedObject } from '../../../shared/state/clusterDefinition.ts'
 import { getPath, listOf, textOf } from '../../../shared/util/json.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { usedObjects } from '../../core/compose/convert/secretsAndConfigs.ts'

@@ -1,6 +1,6 @@
 // Finds the services that depend on a lost node, and the backups of their data.
 import { AppError } from '../../../shared/errors.ts'
-import { isUsable } from '../../../shared/model/backup.ts'
+import { isUsable } from '../../../shared/storage/backup.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { localData, type Service } from '../../../shared/model/service.ts'
 import { isHostPath, isWithin } from '../../../shared/storage/hostPaths.ts'

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { clusterDefinition } from '../../../shared/model/clusterDefinition.ts'
+import { clusterDefinition } from '../../../shared/state/clusterDefinition.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
 import { errorResponse, fakeEngine } from '../../../testing/engine/fakeEngine.ts'

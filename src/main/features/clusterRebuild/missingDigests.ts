@@ -1,7 +1,7 @@
 // Finds the services whose image digest is no longer in its registry, although the tag is. This happens if the
 // images were built again and pushed to a new registry.
 import { isApp } from '../../../shared/apps/appStateLabels.ts'
-import type { ClusterDefinition } from '../../../shared/model/clusterDefinition.ts'
+import type { ClusterDefinition } from '../../../shared/state/clusterDefinition.ts'
 import { consequence, formatList } from '../../core/actions/previewText.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import { lookUpImage, type ResolvedImage } from '../../core/images/resolveImage.ts'

@@ -1,7 +1,7 @@
 // Maps each node in a backup to a node of the current swarm, and rewrites references to the old nodes.
 import { isImageConstraint, readAppRecord, toAppRecordLabel } from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { ClusterDefinition } from '../../../shared/model/clusterDefinition.ts'
+import type { ClusterDefinition } from '../../../shared/state/clusterDefinition.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { eligibleNodes, labelKeyOf, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'

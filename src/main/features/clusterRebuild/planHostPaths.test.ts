@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest'
-import type { ClusterDefinition } from '../../../shared/model/clusterDefinition.ts'
+import type { ClusterDefinition } from '../../../shared/state/clusterDefinition.ts'
 import type { HostPathInfo } from '../../../shared/storage/classifyMount.ts'
 import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
 import { backupAt } from '../../../testing/backups/backupFixture.ts'

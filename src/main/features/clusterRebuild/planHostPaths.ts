@@ -2,7 +2,7 @@
 // task whose host path is missing.
 import type { DataRisk } from '../../../shared/model/dataRisk.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { Consequence } from '../../../shared/model/operation.ts'
+import type { Consequence } from '../../../shared/state/operation.ts'
 import { isNetworkFileSystem, type HostPathInfo } from '../../../shared/storage/classifyMount.ts'
 import { isWithin } from '../../../shared/storage/hostPaths.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'

@@ -1,6 +1,6 @@
 // Assigns the data of a cluster backup to the new nodes, and checks what those nodes already have.
 import { AppError } from '../../../shared/errors.ts'
-import type { ClusterDefinition } from '../../../shared/model/clusterDefinition.ts'
+import type { ClusterDefinition } from '../../../shared/state/clusterDefinition.ts'
 import type { DataRisk } from '../../../shared/model/dataRisk.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { isNetworkFileSystem } from '../../../shared/storage/classifyMount.ts'

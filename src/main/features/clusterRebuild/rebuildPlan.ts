@@ -2,7 +2,7 @@
 import type { RebuildProposal } from '../../../shared/contract/rebuild.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { DataRisk } from '../../../shared/model/dataRisk.ts'
-import type { ActionPreview, Consequence } from '../../../shared/model/operation.ts'
+import type { ActionPreview, Consequence } from '../../../shared/state/operation.ts'
 import { consequence, formatList } from '../../core/actions/previewText.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'

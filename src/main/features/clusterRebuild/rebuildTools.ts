@@ -1,5 +1,5 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import type { ClusterDefinition } from '../../../shared/model/clusterDefinition.ts'
+import type { ClusterDefinition } from '../../../shared/state/clusterDefinition.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import type { RuleTransfer } from '../alwaysOnHost/index.ts'
 import type { AppTools } from '../apps/index.ts'

@@ -2,7 +2,7 @@
 // Objects that already exist are never overwritten.
 import { BlockList, isIPv6 } from 'node:net'
 import { imageLabelPrefix } from '../../../shared/apps/appStateLabels.ts'
-import type { ClusterDefinition, SavedObject } from '../../../shared/model/clusterDefinition.ts'
+import type { ClusterDefinition, SavedObject } from '../../../shared/state/clusterDefinition.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import { labelKeyOf, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'

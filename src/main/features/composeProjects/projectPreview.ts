@@ -1,7 +1,7 @@
 import { commandLine, type ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ComposeProject } from '../../../shared/contract/standalone.ts'
-import type { ActionPreview, Consequence } from '../../../shared/model/operation.ts'
+import type { ActionPreview, Consequence } from '../../../shared/state/operation.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { formatFileList } from './composeScript.ts'
 import { findCompose, isComposeV1 } from './findCompose.ts'

@@ -1,7 +1,7 @@
 // Manages saved connections. Every change to them is written to the audit log.
 import { canSeeCluster } from '../../../shared/access/access.ts'
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
-import type { ConnectionSummary } from '../../../shared/model/cluster.ts'
+import type { ConnectionSummary } from '../../../shared/state/cluster.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 import type { UnhealthySince } from '../alerts/index.ts'
 import { withProgress } from '../../core/actions/withProgress.ts'

@@ -9,7 +9,7 @@ import {
   type DatabaseRecord,
 } from '../../../shared/databases/databaseStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { Consequence } from '../../../shared/model/operation.ts'
+import type { Consequence } from '../../../shared/state/operation.ts'
 import { consequence, formatList } from '../../core/actions/previewText.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import type { Step } from '../../core/actions/steps.ts'

@@ -10,7 +10,7 @@ import {
   type StoredData,
 } from '../../../shared/databases/databaseStateLabels.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { serviceDraft, type ServiceDraft } from '../../../shared/model/serviceSpec.ts'
+import { serviceDraft, type ServiceDraft } from '../../../shared/services/serviceSpec.ts'
 import {
   buildHealthCheck,
   labelsOf,

@@ -1,10 +1,10 @@
 // Builds security findings from the cluster state and the results of the node checks. Nodes with the same
 // problem share one finding.
 import { isIP } from 'node:net'
-import type { ExposureFinding } from '../../../shared/model/exposure.ts'
+import type { ExposureFinding } from '../../../shared/state/exposure.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { isPrivateAddress, isWithin } from '../../../shared/network/subnets.ts'
-import type { Exposure } from '../../../shared/services/serviceExposure.ts'
+import type { Exposure } from '../../../shared/state/serviceExposure.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { getNodeAddress } from '../../core/nodeConnections/knownNodes.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { contract } from '../../../shared/contract/index.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
-import { findServiceExposures, toExposedService } from '../../../shared/services/serviceExposure.ts'
+import { findServiceExposures, toExposedService } from '../../../shared/state/serviceExposure.ts'
 import { testApp } from '../../../testing/appFixture.ts'
 import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
 import { sampleNetwork, sampleNode, sampleService } from '../../../testing/shared/samples.ts'

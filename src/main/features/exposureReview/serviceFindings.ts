@@ -1,7 +1,7 @@
 // Builds the security findings for running services. A finding about a published port includes an
 // action that unpublishes the port.
 import type { Service } from '../../../shared/model/service.ts'
-import { findServiceExposures, listExposedTargets } from '../../../shared/services/serviceExposure.ts'
+import { findServiceExposures, listExposedTargets } from '../../../shared/state/serviceExposure.ts'
 import { readPorts } from '../../../shared/services/serviceSettings.ts'
 import { getPath, recordOf } from '../../../shared/util/json.ts'
 import type { Engine } from '../../core/docker/engine.ts'

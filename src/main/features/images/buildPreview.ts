@@ -1,6 +1,6 @@
 import { commandLine, withoutSecrets, type ActionOf } from '../../../shared/actions/index.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
-import type { ActionPreview } from '../../../shared/model/operation.ts'
+import type { ActionPreview } from '../../../shared/state/operation.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { applyIgnoreFile } from './buildContext.ts'

@@ -7,7 +7,7 @@ import {
   type SpacePlan,
 } from '../../../shared/storage/prunePlan.ts'
 import type { Image, ImageInventory } from '../../../shared/model/image.ts'
-import type { Consequence } from '../../../shared/model/operation.ts'
+import type { Consequence } from '../../../shared/state/operation.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'

@@ -1,5 +1,5 @@
 // Finds a cluster's fullest disk, for the cluster list.
-import type { ConnectionSummary } from '../../../shared/model/cluster.ts'
+import type { ConnectionSummary } from '../../../shared/state/cluster.ts'
 import type { ClusterMetrics } from '../../../shared/model/metrics.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 

@@ -1,4 +1,4 @@
-import type { Consequence } from '../../../shared/model/operation.ts'
+import type { Consequence } from '../../../shared/state/operation.ts'
 import type { Network } from '../../../shared/model/network.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { findNodeSubnetConflict } from '../../../shared/network/networkValidation.ts'

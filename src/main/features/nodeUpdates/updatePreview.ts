@@ -1,7 +1,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { UNSUPPORTED_REASON, type NodeUpdates } from '../../../shared/model/nodeUpdates.ts'
-import type { Consequence } from '../../../shared/model/operation.ts'
+import type { Consequence } from '../../../shared/state/operation.ts'
 import { consequence, formatList, pluralize } from '../../core/actions/previewText.ts'
 import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
 import type { Engine } from '../../core/docker/engine.ts'

@@ -1,6 +1,6 @@
 // Builds the preview for pausing or activating a node. The previews for draining and removing a node reuse
 // some of the warnings in this file.
-import type { ActionPreview, Consequence } from '../../../shared/model/operation.ts'
+import type { ActionPreview, Consequence } from '../../../shared/state/operation.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'

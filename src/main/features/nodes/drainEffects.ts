@@ -1,5 +1,5 @@
 // Describes the effects of draining a node, for the drain and removal previews.
-import type { Consequence, ServiceRelocation } from '../../../shared/model/operation.ts'
+import type { Consequence, ServiceRelocation } from '../../../shared/state/operation.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { DrainPlan, ServiceMove } from './drainPlan.ts'

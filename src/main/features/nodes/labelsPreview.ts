@@ -1,5 +1,5 @@
 // Previews a label change: which services become eligible for the node, and which have to leave it.
-import type { ActionPreview, Consequence } from '../../../shared/model/operation.ts'
+import type { ActionPreview, Consequence } from '../../../shared/state/operation.ts'
 import { labelChanges } from '../../../shared/swarm/labelChanges.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'

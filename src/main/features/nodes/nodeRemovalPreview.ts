@@ -1,4 +1,4 @@
-import type { Consequence } from '../../../shared/model/operation.ts'
+import type { Consequence } from '../../../shared/state/operation.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { describeLastActiveNodes } from './availabilityPreview.ts'
 import { getNodeReference } from './nodeCommands.ts'

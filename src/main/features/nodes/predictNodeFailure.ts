@@ -1,5 +1,5 @@
 // Predicts what would happen if a node failed now. Reads only the cached cluster state and sends no requests.
-import type { FailureFinding, NodeFailure } from '../../../shared/model/nodeFailure.ts'
+import type { FailureFinding, NodeFailure } from '../../../shared/state/nodeFailure.ts'
 import { localData } from '../../../shared/model/service.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { hostPortsOf } from '../../../shared/swarm/placement.ts'

@@ -1,6 +1,6 @@
 // Describes how a role change affects services with a `node.role` constraint.
 import { eligibleNodes, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import type { Consequence } from '../../../shared/model/operation.ts'
+import type { Consequence } from '../../../shared/state/operation.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'

@@ -1,6 +1,6 @@
 // Finds the nodes whose failure alone would take down a service or break the quorum.
 import { byName } from '../../../shared/text/naturalSort.ts'
-import type { SinglePoint } from '../../../shared/model/nodeFailure.ts'
+import type { SinglePoint } from '../../../shared/state/nodeFailure.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { runInSlices, type SliceableWork } from '../../core/jobs/runInSlices.ts'

@@ -1,7 +1,7 @@
 // Runs the preflight for every action. An action proposes its changes first, so that its preview shows the
 // problems and a refusal leaves everything untouched. Any other write to a service is checked as it is sent.
 import type { Action } from '../../../shared/actions/index.ts'
-import type { ActionPreview } from '../../../shared/model/operation.ts'
+import type { ActionPreview } from '../../../shared/state/operation.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { PinJournal } from '../../core/actions/actionTools.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'

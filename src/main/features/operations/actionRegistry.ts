@@ -1,6 +1,6 @@
 import { commandLine, type Action, type ActionKind, type ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { ActionPreview } from '../../../shared/model/operation.ts'
+import type { ActionPreview } from '../../../shared/state/operation.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionDefinition, ActionTable, ActionContext } from '../../core/actions/defineAction.ts'

@@ -1,7 +1,7 @@
 // Tracks the temporary changes that a multi-step operation makes. On shutdown, Swarmdeck verifies that
 // they were reverted and reports any that remain.
 import { AppError } from '../../../shared/errors.ts'
-import type { Operation } from '../../../shared/model/operation.ts'
+import type { Operation } from '../../../shared/state/operation.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'

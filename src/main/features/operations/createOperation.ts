@@ -7,7 +7,7 @@ import {
   withoutSecrets,
   type Action,
 } from '../../../shared/actions/index.ts'
-import type { Operation } from '../../../shared/model/operation.ts'
+import type { Operation } from '../../../shared/state/operation.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 
 /**

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import type { OperationStep } from '../../../shared/model/operation.ts'
+import type { OperationStep } from '../../../shared/state/operation.ts'
 import { onlyManagerTitle, outsideSwarmDetail, replacedDetail } from '../cluster/journaledStepText.ts'
 import { describeInterruptedRecovery } from './describeInterruptedRecovery.ts'
 

@@ -2,7 +2,7 @@
 // confirms such a change just before the node can become the leader. Without that confirmation, a script on
 // the node rolls the change back (see raftState/dockerRestartScript.ts).
 import { basename, dirname } from 'node:path/posix'
-import type { Operation } from '../../../shared/model/operation.ts'
+import type { Operation } from '../../../shared/state/operation.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import {
   parseOnlyManagerTitle,

@@ -4,7 +4,7 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { readAppRecord } from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { Operation } from '../../../shared/model/operation.ts'
+import type { Operation } from '../../../shared/state/operation.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'

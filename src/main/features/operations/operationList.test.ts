@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { Operation } from '../../../shared/model/operation.ts'
+import type { Operation } from '../../../shared/state/operation.ts'
 import { sampleOperation } from '../../../testing/shared/samples.ts'
 import { OperationList } from './operationList.ts'
 

@@ -7,9 +7,9 @@ import {
   maskForAudit,
 } from '../../../shared/actions/index.ts'
 import type { Caller, CoalescedSource } from '../../../shared/contract/index.ts'
-import { proxyName } from '../../../shared/apps/proxyService.ts'
+import { proxyName } from '../../../shared/network/proxyService.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { Operation } from '../../../shared/model/operation.ts'
+import type { Operation } from '../../../shared/state/operation.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { Log } from '../../core/deps.ts'
 import { createShutdownError, type WorkTracker } from '../../core/jobs/runningWork.ts'

@@ -1,7 +1,7 @@
 // Tracks an action that Docker has accepted until it finishes, and writes its progress to the operation list.
 import { setTimeout as pause } from 'node:timers/promises'
 import { AppError } from '../../../shared/errors.ts'
-import type { Operation } from '../../../shared/model/operation.ts'
+import type { Operation } from '../../../shared/state/operation.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { Log } from '../../core/deps.ts'
 import type { AcceptedAction, FollowPlan, StepStatus } from '../../core/actions/acceptedAction.ts'

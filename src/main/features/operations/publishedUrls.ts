@@ -1,6 +1,6 @@
 // Builds the last log line of a deploy, which lists the URLs at which the deployed services can be reached.
 import type { Action } from '../../../shared/actions/index.ts'
-import type { Operation } from '../../../shared/model/operation.ts'
+import type { Operation } from '../../../shared/state/operation.ts'
 import { publishedPortUrl } from '../../../shared/network/publishedPortUrl.ts'
 import { findRoutes } from '../../../shared/network/siteCheckUrls.ts'
 import { formatList } from '../../core/actions/previewText.ts'

@@ -4,7 +4,7 @@ import {
   findServiceExposures,
   listExposedTargets,
   toExposedService,
-} from '../../../shared/services/serviceExposure.ts'
+} from '../../../shared/state/serviceExposure.ts'
 import { getPath, textOf } from '../../../shared/util/json.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { stripStackPrefix } from '../../core/compose/export/stackFileKeys.ts'

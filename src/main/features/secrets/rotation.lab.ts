@@ -2,7 +2,7 @@
 // interrupted rotation must report which version each service uses, and must work when run again.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
-import type { Operation } from '../../../shared/model/operation.ts'
+import type { Operation } from '../../../shared/state/operation.ts'
 import { killDuringStep } from '../../../testing/lab/killDuringStep.ts'
 import { formatOperation } from '../../../testing/lab/labApp.ts'
 import {

@@ -1,4 +1,4 @@
-import type { Consequence } from '../../../shared/model/operation.ts'
+import type { Consequence } from '../../../shared/state/operation.ts'
 import { isJob, type Service } from '../../../shared/model/service.ts'
 import { pathInContainer } from '../../../shared/model/secretOrConfig.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { action, type ActionInput } from '../../../shared/actions/index.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import { serviceDraft } from '../../../shared/model/serviceSpec.ts'
+import { serviceDraft } from '../../../shared/services/serviceSpec.ts'
 import { rawSpec } from '../../core/state/read/rawService.ts'
 import { byId, nodeOf as node, serviceOf, taskOf as task } from '../../../testing/services/swarmFixtures.ts'
 import { availabilityPreview, type NodeContext } from '../nodes/availabilityPreview.ts'

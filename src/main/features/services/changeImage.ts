@@ -1,5 +1,5 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import type { Consequence } from '../../../shared/model/operation.ts'
+import type { Consequence } from '../../../shared/state/operation.ts'
 import { isJob } from '../../../shared/model/service.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { Engine } from '../../core/docker/engine.ts'

@@ -1,7 +1,7 @@
 // Checks whether Docker would roll a service back if an unattended update failed. If not, it suggests a
 // fix.
 import { getPath, numberOf } from '../../../shared/util/json.ts'
-import type { ActionPreview } from '../../../shared/model/operation.ts'
+import type { ActionPreview } from '../../../shared/state/operation.ts'
 import type { ServiceContext } from './servicePreviewContext.ts'
 import { summarizeSpec } from './specSummary.ts'
 

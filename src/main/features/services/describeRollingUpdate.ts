@@ -1,7 +1,7 @@
 // Describes the effects of a rolling update for previews.
 import { isJob } from '../../../shared/model/service.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { Consequence } from '../../../shared/model/operation.ts'
+import type { Consequence } from '../../../shared/state/operation.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import { liveTasks, formatPublishedPorts, type ServiceContext } from './servicePreviewContext.ts'
 import type { ChangePolicy } from './specSummary.ts'

@@ -4,8 +4,8 @@ import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { stableStringify, withPath } from '../../../shared/util/json.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { Consequence } from '../../../shared/model/operation.ts'
-import { serviceChange, type ServiceChange } from '../../../shared/model/serviceChange.ts'
+import type { Consequence } from '../../../shared/state/operation.ts'
+import { serviceChange, type ServiceChange } from '../../../shared/services/serviceChange.ts'
 import {
   isSameSetting,
   readSetting,

@@ -5,7 +5,7 @@ import { connect, createServer, type Socket } from 'node:net'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import type { ActionInput } from '../../../shared/actions/index.ts'
-import { commandResults, type Operation } from '../../../shared/model/operation.ts'
+import { commandResults, type Operation } from '../../../shared/state/operation.ts'
 import {
   addressOfNode,
   hasLab,

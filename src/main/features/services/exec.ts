@@ -3,7 +3,7 @@
 import { stripVTControlCharacters } from 'node:util'
 import { dockerExecLine, HIDDEN_COMMAND, type ExecAction } from '../../../shared/actions/exec.ts'
 import { AppError, assertNever } from '../../../shared/errors.ts'
-import type { CommandResult, OperationStep } from '../../../shared/model/operation.ts'
+import type { CommandResult, OperationStep } from '../../../shared/state/operation.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import type { AcceptedAction, StepStatus } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'

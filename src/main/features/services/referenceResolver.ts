@@ -1,6 +1,6 @@
 // Looks up the IDs of the networks, secrets and configs that settings refer to by name.
 import { AppError } from '../../../shared/errors.ts'
-import type { ServiceChange } from '../../../shared/model/serviceChange.ts'
+import type { ServiceChange } from '../../../shared/services/serviceChange.ts'
 import type { SpecNames } from '../../../shared/services/serviceSettings.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { listNetworks } from '../../core/state/read/networks.ts'

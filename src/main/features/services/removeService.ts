@@ -1,6 +1,6 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { readDatabaseRecord } from '../../../shared/databases/databaseStateLabels.ts'
-import type { ActionPreview } from '../../../shared/model/operation.ts'
+import type { ActionPreview } from '../../../shared/state/operation.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
@@ -11,10 +11,10 @@ import {
   formatTaskLocation,
   formatPublishedPorts,
   type ServiceContext,
+  previewServiceAction,
 } from './servicePreviewContext.ts'
 import { summarizeSpec } from './specSummary.ts'
 import { defineAction } from '../../core/actions/defineAction.ts'
-import { previewServiceAction } from './servicePreviewContext.ts'
 
 export type RemoveAction = ActionOf<'service.remove'>
 

@@ -1,6 +1,6 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { ActionPreview, Consequence } from '../../../shared/model/operation.ts'
+import type { ActionPreview, Consequence } from '../../../shared/state/operation.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { staleValueError } from './updateServiceSpec.ts'
 import { updateServiceAndStackFile, previewServiceAndStackFile } from './updateServiceAndStackFile.ts'

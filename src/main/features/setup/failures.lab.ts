@@ -2,7 +2,7 @@
 // an exit of Swarmdeck.
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
-import type { Operation } from '../../../shared/model/operation.ts'
+import type { Operation } from '../../../shared/state/operation.ts'
 import { swarmOptions } from '../../../shared/model/setup.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import {

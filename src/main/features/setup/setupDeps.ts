@@ -1,7 +1,7 @@
 import type { Action } from '../../../shared/actions/index.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
-import type { Operation } from '../../../shared/model/operation.ts'
+import type { Operation } from '../../../shared/state/operation.ts'
 import type { Log } from '../../core/deps.ts'
 import type { OpenHost } from '../../core/hosts/host.ts'
 import type { NodeConnections } from '../../core/nodeConnections/nodeConnections.ts'

@@ -2,7 +2,7 @@
 import type { Action } from '../../../shared/actions/index.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { Operation, OperationState } from '../../../shared/model/operation.ts'
+import type { Operation, OperationState } from '../../../shared/state/operation.ts'
 import type { Repair, SetupStep } from '../../../shared/model/setup.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { runSteps, type Step } from '../../core/actions/steps.ts'

@@ -3,7 +3,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import { connectionName, type Endpoint } from '../../../shared/model/connection.ts'
 import { machineEndpoint, type SetupChoices } from '../../../shared/model/setup.ts'
-import { imageReference } from '../../../shared/model/serviceSpec.ts'
+import { imageReference } from '../../../shared/services/serviceSpec.ts'
 import { hopsOf } from '../../core/store/endpointSecrets.ts'
 
 export type ChoicesPatch = Partial<SetupChoices>

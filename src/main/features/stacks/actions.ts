@@ -1,6 +1,6 @@
 // Deploys, restores and removes stacks.
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import type { ActionPreview } from '../../../shared/model/operation.ts'
+import type { ActionPreview } from '../../../shared/state/operation.ts'
 import { defineAction } from '../../core/actions/defineAction.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'

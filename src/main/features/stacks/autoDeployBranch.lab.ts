@@ -1,6 +1,6 @@
 // Tests automatic deploys of new commits on a real swarm. The automation rule polls the branch once a minute.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { AutomationRun } from '../../../shared/model/automation.ts'
+import type { AutomationRun } from '../../../shared/state/automation.ts'
 import { hasLab } from '../../../testing/lab/labMachines.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { dockerOn, labApp, type LabApp } from '../../../testing/lab/labApp.ts'

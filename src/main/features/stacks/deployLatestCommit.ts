@@ -1,7 +1,7 @@
 // Deploys the newest commit from a stack's repository if the deploy plan is safe to apply without review.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { ActionPreview } from '../../../shared/model/operation.ts'
+import type { ActionPreview } from '../../../shared/state/operation.ts'
 import type { MergeConflict, StackPlan } from '../../../shared/model/stack.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { consequence, formatList } from '../../core/actions/previewText.ts'

@@ -1,5 +1,5 @@
 // Summarizes a deploy plan for the confirmation dialog.
-import type { ActionPreview, Consequence } from '../../../shared/model/operation.ts'
+import type { ActionPreview, Consequence } from '../../../shared/state/operation.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { StackPlan } from '../../../shared/model/stack.ts'
 import type { Engine } from '../../core/docker/engine.ts'

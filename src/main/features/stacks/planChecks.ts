@@ -1,6 +1,6 @@
 // Checks a deploy plan for problems with names, service modes, bind mounts and drift. The
 // preflight has the checks that also apply outside a stack.
-import { findSchedulers, isTrueLabel } from '../../../shared/model/cronjob.ts'
+import { findSchedulers, isTrueLabel } from '../../../shared/state/cronjob.ts'
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import type { StackRequests } from '../../core/compose/buildDeployRequests.ts'
 import { formatList } from '../../core/actions/previewText.ts'

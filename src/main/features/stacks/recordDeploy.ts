@@ -1,6 +1,6 @@
 // Records a deploy as a revision, and saves its outcome when it finishes.
 import type { Action } from '../../../shared/actions/index.ts'
-import type { OperationState } from '../../../shared/model/operation.ts'
+import type { OperationState } from '../../../shared/state/operation.ts'
 import { lastReadFromGit, type StackRevision, type StackSource } from '../../../shared/model/stack.ts'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import type { StepStatus } from '../../core/actions/acceptedAction.ts'

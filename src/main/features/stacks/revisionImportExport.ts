@@ -1,7 +1,7 @@
 // Exports and imports stack revisions between Swarmdeck instances. Variables and secret fingerprints are
 // decrypted on export and encrypted again on import.
 import { AppError } from '../../../shared/errors.ts'
-import type { TransferredRevision } from '../../../shared/model/alwaysOn.ts'
+import type { TransferredRevision } from '../../../shared/state/alwaysOn.ts'
 import { revisionDocument, type StoredRevision } from './revisionTable.ts'
 import type { StackTools } from './stackTools.ts'
 

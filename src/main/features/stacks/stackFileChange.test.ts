@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { serviceChange } from '../../../shared/model/serviceChange.ts'
+import { serviceChange } from '../../../shared/services/serviceChange.ts'
 import { withSetting } from '../../../shared/services/serviceSettings.ts'
 import { liveNetwork, liveService } from '../../core/compose/export/deployedObjectSchemas.ts'
 import { stackRequests } from '../../core/compose/buildDeployRequests.ts'

@@ -1,4 +1,4 @@
-import type { ActionPreview } from '../../../shared/model/operation.ts'
+import type { ActionPreview } from '../../../shared/state/operation.ts'
 import { type ActionOf, commandLine } from '../../../shared/actions/index.ts'
 import { isInSwarmRegistry, registryStack } from '../../../shared/apps/swarmRegistry.ts'
 import type { Engine } from '../../core/docker/engine.ts'

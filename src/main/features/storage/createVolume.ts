@@ -1,5 +1,5 @@
 // Creates a volume on each selected node.
-import type { ActionPreview } from '../../../shared/model/operation.ts'
+import type { ActionPreview } from '../../../shared/state/operation.ts'
 import { type ActionOf, commandLine } from '../../../shared/actions/index.ts'
 import { shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'

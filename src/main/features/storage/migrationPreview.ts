@@ -1,4 +1,4 @@
-import type { Consequence } from '../../../shared/model/operation.ts'
+import type { Consequence } from '../../../shared/state/operation.ts'
 import { commandLine } from '../../../shared/actions/index.ts'
 import { shareAddress } from '../../../shared/storage/shareOptions.ts'
 import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'

@@ -1,6 +1,6 @@
 // Removes unused volumes from their nodes.
 import { AppError } from '../../../shared/errors.ts'
-import type { ActionPreview } from '../../../shared/model/operation.ts'
+import type { ActionPreview } from '../../../shared/state/operation.ts'
 import { type ActionOf, commandLine } from '../../../shared/actions/index.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import { readServiceMounts } from './serviceMounts.ts'

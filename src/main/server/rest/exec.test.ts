@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { contract, type Client } from '../../../shared/contract/index.ts'
-import { commandResults, operation, type Operation } from '../../../shared/model/operation.ts'
+import { commandResults, operation, type Operation } from '../../../shared/state/operation.ts'
 import { personDraft, type PersonDraft } from '../../../shared/model/person.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
 import { testApp, type TestApp } from '../../../testing/appFixture.ts'

@@ -3,7 +3,7 @@
 // `handlers/` only if its request or response must be converted.
 import { z } from 'zod'
 import { siteSettings } from '../../../shared/model/site.ts'
-import { heartbeatInput } from '../../../shared/model/alwaysOn.ts'
+import { heartbeatInput } from '../../../shared/state/alwaysOn.ts'
 import { rebuildScope } from '../../../shared/actions/clusterRebuild.ts'
 import { destinationDraft } from '../../../shared/model/backupDestination.ts'
 import { act, call } from './routeMappings.ts'

@@ -1,7 +1,7 @@
 // Tests the HTTP response for each way that an operation can finish.
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import type { Operation } from '../../../shared/model/operation.ts'
+import type { Operation } from '../../../shared/state/operation.ts'
 import { sampleConnection, sampleOperation } from '../../../testing/shared/samples.ts'
 import type { StackPlan } from '../../../shared/model/stack.ts'
 import type { WebHost } from '../webServer.ts'

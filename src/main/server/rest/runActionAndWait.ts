@@ -3,11 +3,11 @@
 import { z } from 'zod'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
-import type { Operation, OperationState } from '../../../shared/model/operation.ts'
+import type { Operation, OperationState } from '../../../shared/state/operation.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
 import { connectionQuery, parseQuery, resolveConnection, type RestRequest } from './request.ts'
 
-export { operation as operationResult } from '../../../shared/model/operation.ts'
+export { operation as operationResult } from '../../../shared/state/operation.ts'
 
 const POLL_INTERVAL_MS = 250
 /** The default `wait` for most routes that wait for their operation to finish. */

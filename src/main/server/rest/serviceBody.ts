@@ -1,6 +1,6 @@
 // Parses the REST shorthand for a service, such as `{"name":"web","image":"nginx","replicas":2}`.
 import { z } from 'zod'
-import { replicaCount, serviceDraft, type ServiceDraft } from '../../../shared/model/serviceSpec.ts'
+import { replicaCount, serviceDraft, type ServiceDraft } from '../../../shared/services/serviceSpec.ts'
 import { parseInput } from './request.ts'
 
 const shorthandSchema = z.looseObject({

@@ -1,10 +1,10 @@
 // Warns about the risks of updating a service from an automation rule, and offers to set up automatic rollback.
 import { Button } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
-import type { ActionPreview } from '../../../shared/model/operation.ts'
+import type { ActionPreview } from '../../../shared/state/operation.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
-import { notifyError } from '../connections/notifyError.ts'
+import { notifyError } from '../../ui/notifyError.ts'
 
 interface UnattendedNoticeProps {
   readonly connectionId: string

@@ -1,5 +1,5 @@
 // Shows a health problem of the current node, service or cluster, and how to fix it.
-import type { HealthReason } from '../../../shared/model/cluster.ts'
+import type { HealthReason } from '../../../shared/state/cluster.ts'
 import { useClusterSelect } from '../../api/clusterHooks.ts'
 import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
 import { ActionButton } from './ActionButton.tsx'

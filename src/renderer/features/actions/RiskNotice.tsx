@@ -5,10 +5,10 @@ import { useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { risks as risksSchema, type DataRisk, type Risks } from '../../../shared/model/dataRisk.ts'
-import type { ServiceChange } from '../../../shared/model/serviceChange.ts'
+import type { ServiceChange } from '../../../shared/services/serviceChange.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
-import { notifyError } from '../connections/notifyError.ts'
+import { notifyError } from '../../ui/notifyError.ts'
 
 type Risk = Omit<DataRisk, 'volumes'> & { readonly isOutage: boolean }
 

@@ -1,12 +1,12 @@
 // A checkbox for also writing a service change to the stack file. The user can expand a diff of the file.
 import { Button, Checkbox } from '@mantine/core'
 import { lazy, Suspense, useState } from 'react'
-import type { ActionPreview } from '../../../shared/model/operation.ts'
+import type { ActionPreview } from '../../../shared/state/operation.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import classes from './UpdateStackFileCheckbox.module.css'
 
 const ChangedLines = lazy(async () => ({
-  default: (await import('../stacks/editor/UnifiedDiff.tsx')).UnifiedDiff,
+  default: (await import('../codeEditor/UnifiedDiff.tsx')).UnifiedDiff,
 }))
 
 export interface StackFileChoiceProps {

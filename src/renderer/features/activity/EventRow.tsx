@@ -1,7 +1,7 @@
 // Shows one cluster event. Links to the affected service, stack or node if it still exists.
 import { useState, type ReactNode } from 'react'
 import { Link } from 'react-router'
-import type { SwarmEvent } from '../../../shared/model/cluster.ts'
+import type { SwarmEvent } from '../../../shared/state/cluster.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useClusterSelect } from '../../api/clusterHooks.ts'
 import { formatClock, shortId } from '../../ui/format.ts'

@@ -1,6 +1,6 @@
 // Merges cluster events and audit entries into one timeline.
 import type { AuditEntry } from '../../../shared/model/audit.ts'
-import type { SwarmEvent } from '../../../shared/model/cluster.ts'
+import type { SwarmEvent } from '../../../shared/state/cluster.ts'
 
 export type TimelineEntry =
   | { readonly kind: 'event'; readonly at: string; readonly event: SwarmEvent }

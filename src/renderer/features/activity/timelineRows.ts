@@ -1,6 +1,6 @@
 // Groups the events of one deploy into a single row. A deploy emits events for each service, config and
 // network, and for the start and end of each update.
-import type { SwarmEvent } from '../../../shared/model/cluster.ts'
+import type { SwarmEvent } from '../../../shared/state/cluster.ts'
 import { formatPlural } from '../../ui/format.ts'
 import type { TimelineEntry } from './timeline.ts'
 

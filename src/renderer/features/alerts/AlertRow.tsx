@@ -1,6 +1,6 @@
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
-import { isOpenAndUnmuted, UNTIL_RESOLVED, type Alert } from '../../../shared/model/alert.ts'
+import { isOpenAndUnmuted, UNTIL_RESOLVED, type Alert } from '../../../shared/state/alert.ts'
 import { address } from '../../api/pageUrls.ts'
 import { formatClock, formatExact } from '../../ui/format.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'

@@ -2,7 +2,7 @@
 import { Button } from '@mantine/core'
 import { IconBellOff, IconPlus } from '@tabler/icons-react'
 import { useState } from 'react'
-import { isOpenAndUnmuted, type AlertChannel, type AlertRule } from '../../../shared/model/alert.ts'
+import { isOpenAndUnmuted, type AlertChannel, type AlertRule } from '../../../shared/state/alert.ts'
 import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
 import { errorData } from '../../api/keepStreamOpen.ts'
 import { useBackgroundJobOwner } from '../../api/useBackgroundJobOwner.ts'
@@ -21,9 +21,10 @@ import { ChannelsPanel } from './ChannelsPanel.tsx'
 import { MuteMenu } from './MuteMenu.tsx'
 import { RuleForm } from './RuleForm.tsx'
 import { RuleRow } from './RuleRow.tsx'
-import { useAlertRules, useAlerts } from './useAlerts.ts'
+import { useAlertRules } from '../../api/useAlertRules.ts'
+import { useAlerts } from './useAlerts.ts'
 import classes from './Alerts.module.css'
-import { useStacksBlock } from '../accessTokens/useStackScope.ts'
+import { useStacksBlock } from '../../api/useStackScope.ts'
 
 /** Limits the list of firing alerts, so that the rules below it stay in view. */
 const MAX_FIRING_SHOWN = 10

@@ -6,7 +6,7 @@ import {
   type AlertChannel,
   type AlertRule,
   type ChannelDraft,
-} from '../../../shared/model/alert.ts'
+} from '../../../shared/state/alert.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { DialogForm } from '../../ui/form/DialogForm.tsx'
 import { plainText } from '../../ui/form/inputProps.ts'

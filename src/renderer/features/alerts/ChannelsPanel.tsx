@@ -1,7 +1,7 @@
 // Lists the notification channels: webhooks and local commands.
 import { Button } from '@mantine/core'
 import { useMutation, useQuery } from '@tanstack/react-query'
-import type { AlertChannel, AlertRule } from '../../../shared/model/alert.ts'
+import type { AlertChannel, AlertRule } from '../../../shared/state/alert.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { appInfoQuery } from '../../api/queries.ts'
 import { errorData } from '../../api/keepStreamOpen.ts'

@@ -1,6 +1,6 @@
 import { Button, Menu } from '@mantine/core'
 import type { ReactNode } from 'react'
-import { UNTIL_RESOLVED, type Alert } from '../../../shared/model/alert.ts'
+import { UNTIL_RESOLVED, type Alert } from '../../../shared/state/alert.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { useRoleBlock } from '../actions/useDisabledReason.ts'
 import { useMute } from './useAlerts.ts'

@@ -1,6 +1,6 @@
 // Sets the daily period in which a channel receives no notifications.
 import { Checkbox, Switch, TextInput } from '@mantine/core'
-import { quietHours, type AlertChannel, type QuietHours } from '../../../shared/model/alert.ts'
+import { quietHours, type AlertChannel, type QuietHours } from '../../../shared/state/alert.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { DialogForm } from '../../ui/form/DialogForm.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'

@@ -1,6 +1,6 @@
 // Edits an alert rule: its condition, duration, scope and channels.
 import { Button, Checkbox, MultiSelect, NumberInput, Select, TagsInput, TextInput } from '@mantine/core'
-import { alertRule, type AlertChannel, type AlertRule } from '../../../shared/model/alert.ts'
+import { alertRule, type AlertChannel, type AlertRule } from '../../../shared/state/alert.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/keepStreamOpen.ts'
 import { DialogForm } from '../../ui/form/DialogForm.tsx'

@@ -2,7 +2,7 @@
 import { useDebouncedValue } from '@mantine/hooks'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
-import type { AlertRule, RulePreview as Preview } from '../../../shared/model/alert.ts'
+import type { AlertRule, RulePreview as Preview } from '../../../shared/state/alert.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { rulePreviewQuery } from '../../api/queries.ts'
 import { errorData } from '../../api/keepStreamOpen.ts'

@@ -1,6 +1,6 @@
 // An alert rule with its status, condition, channels and a timeline of the last week.
 import { Button, Switch } from '@mantine/core'
-import type { Alert, AlertChannel, AlertRule } from '../../../shared/model/alert.ts'
+import type { Alert, AlertChannel, AlertRule } from '../../../shared/state/alert.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { formatExact, formatPlural } from '../../ui/format.ts'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'

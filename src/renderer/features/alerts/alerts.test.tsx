@@ -2,7 +2,7 @@
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { UNTIL_RESOLVED, type Alert, type AlertChannel, type AlertRule } from '../../../shared/model/alert.ts'
+import { UNTIL_RESOLVED, type Alert, type AlertChannel, type AlertRule } from '../../../shared/state/alert.ts'
 import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { AlertsPage } from './AlertsPage.tsx'
 

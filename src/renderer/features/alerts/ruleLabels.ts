@@ -1,5 +1,5 @@
 // Describes the conditions of alert rules.
-import type { AlertRule } from '../../../shared/model/alert.ts'
+import type { AlertRule } from '../../../shared/state/alert.ts'
 
 type Finding = Extract<AlertRule['when'], { kind: 'finding' }>['findings'][number]
 

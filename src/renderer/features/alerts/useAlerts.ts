@@ -1,14 +1,13 @@
 // Hooks for alerts and alert rules. Alerts belong to the current cluster, but alert rules apply to all
 // clusters.
-import { useQuery, useQueryClient, useMutation } from '@tanstack/react-query'
+import { useQueryClient, useMutation } from '@tanstack/react-query'
 import { useCallback } from 'react'
-import type { Alert } from '../../../shared/model/alert.ts'
+import type { Alert } from '../../../shared/state/alert.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/clusterHooks.ts'
-import { alertRulesQuery, keys } from '../../api/queries.ts'
+import { keys } from '../../api/queries.ts'
 import { useLatestStreamItem, type LatestStreamItem } from '../../api/useLatestStreamItem.ts'
-import { notifyError } from '../connections/notifyError.ts'
-import { useStacksBlock } from '../accessTokens/useStackScope.ts'
+import { notifyError } from '../../ui/notifyError.ts'
 
 export function useAlerts(): LatestStreamItem<Alert[]> {
   const client = useClient()
@@ -17,9 +16,6 @@ export function useAlerts(): LatestStreamItem<Alert[]> {
     useCallback((signal) => client.alerts.watch({ connectionId }, { signal }), [client, connectionId]),
   )
 }
-
-export const useAlertRules = () =>
-  useQuery({ ...alertRulesQuery(useClient()), enabled: useStacksBlock() === null })
 
 /** Runs a mutation, then refetches the alert rules and channels. */
 export function useRuleChange<I, O>(change: (input: I) => Promise<O>, onSuccess: () => void = () => {}) {

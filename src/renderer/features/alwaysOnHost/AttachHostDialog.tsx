@@ -1,7 +1,7 @@
 // Configures the always-on host. The connection is tested before it is saved.
 import { Modal } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
-import type { AlwaysOnHost } from '../../../shared/model/alwaysOn.ts'
+import type { AlwaysOnHost } from '../../../shared/state/alwaysOn.ts'
 import type { ConnectionDraft } from '../../../shared/model/connection.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { keys } from '../../api/queries.ts'

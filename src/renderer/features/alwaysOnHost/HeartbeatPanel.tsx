@@ -3,7 +3,7 @@
 import { Button, TextInput } from '@mantine/core'
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
-import type { Heartbeat } from '../../../shared/model/alwaysOn.ts'
+import type { Heartbeat } from '../../../shared/state/alwaysOn.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/keepStreamOpen.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
@@ -12,7 +12,7 @@ import { useFormState } from '../../ui/form/useFormState.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
-import { notifyError } from '../connections/notifyError.ts'
+import { notifyError } from '../../ui/notifyError.ts'
 import classes from './AlwaysOn.module.css'
 
 export const HEARTBEAT_KEY = ['heartbeat'] as const

@@ -3,7 +3,7 @@
 import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
-import type { AlwaysOnMove } from '../../../shared/model/alwaysOn.ts'
+import type { AlwaysOnMove } from '../../../shared/state/alwaysOn.ts'
 import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { RuleHostStatus } from '../automation/RuleHostStatus.tsx'
 import { MoveClustersDialog } from './MoveClustersDialog.tsx'

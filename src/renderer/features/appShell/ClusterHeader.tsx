@@ -1,6 +1,6 @@
 // Shows the current cluster's name, address and connection status.
 import { shallowEqual } from '@mantine/hooks'
-import { linkStatus } from '../../../shared/model/connectionStatus.ts'
+import { linkStatus } from '../../../shared/state/connectionStatus.ts'
 import { useClusterSelect, useTransportStatus } from '../../api/clusterHooks.ts'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { Countdown } from '../connections/Countdown.tsx'

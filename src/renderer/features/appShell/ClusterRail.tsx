@@ -7,7 +7,7 @@ import { useConnections, useTransportStatus, type SavedConnection } from '../../
 import { HexBadge } from '../../ui/HexBadge.tsx'
 import typography from '../../ui/typography.module.css'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
-import { getClusterStatus } from '../../../shared/model/connectionStatus.ts'
+import { getClusterStatus } from '../../../shared/state/connectionStatus.ts'
 import { distinctInitials } from './distinctInitials.ts'
 import classes from './ClusterRail.module.css'
 

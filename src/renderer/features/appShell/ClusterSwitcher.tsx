@@ -7,7 +7,7 @@ import { address } from '../../api/pageUrls.ts'
 import { useClusterSelect, useConnections } from '../../api/clusterHooks.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
-import { getClusterStatus } from '../../../shared/model/connectionStatus.ts'
+import { getClusterStatus } from '../../../shared/state/connectionStatus.ts'
 import classes from './Header.module.css'
 
 const MIN_CLUSTERS_FOR_FILTER = 8

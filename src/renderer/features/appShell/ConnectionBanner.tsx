@@ -3,7 +3,7 @@
 import { Button } from '@mantine/core'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { Failover } from '../../../shared/model/connection.ts'
-import { isOffline } from '../../../shared/model/connectionStatus.ts'
+import { isOffline } from '../../../shared/state/connectionStatus.ts'
 import { useApi } from '../../api/ApiProvider.tsx'
 import { useTransportStatus, type ClusterSnapshot } from '../../api/clusterHooks.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'
@@ -13,9 +13,9 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { ConnectButton } from '../connections/ConnectButton.tsx'
 import { Countdown } from '../connections/Countdown.tsx'
 import { ConnectionFixButtons } from '../connections/ConnectionFixButtons.tsx'
-import { notifyError } from '../connections/notifyError.ts'
+import { notifyError } from '../../ui/notifyError.ts'
 import { OtherManagersButton } from '../cluster/recovery/OtherManagers.tsx'
-import { Banner } from './Banner.tsx'
+import { Banner } from '../../ui/Banner.tsx'
 
 export function ConnectionBanner({ state }: { readonly state: ClusterSnapshot }) {
   const transport = useTransportStatus()

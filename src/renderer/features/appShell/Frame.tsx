@@ -1,5 +1,4 @@
 // The layout around every page: cluster rail, header, sidebar, terminals, operations tray and command palette.
-import { ModalsProvider } from '@mantine/modals'
 import { memo, useEffect, useRef } from 'react'
 import { NavigationType, Outlet, useLocation, useMatch, useNavigationType } from 'react-router'
 import type { AppErrorData } from '../../../shared/errors.ts'
@@ -9,7 +8,7 @@ import { CommandLine } from '../../ui/CommandLine.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import typography from '../../ui/typography.module.css'
 import { HostSwitcherBar } from '../alwaysOnHost/HostSwitcherBar.tsx'
-import { HostUnreachable } from '../alwaysOnHost/HostUnreachable.tsx'
+import { HostUnreachable } from './HostUnreachable.tsx'
 import { ConnectionDialogs } from '../connections/ConnectionDialogs.tsx'
 import { DesktopEvents } from '../desktop/DesktopEvents.tsx'
 import { OperationsTray } from '../operations/OperationsTray.tsx'
@@ -24,8 +23,9 @@ import { NonClusterHeader } from './NonClusterHeader.tsx'
 import { ClusterRail } from './ClusterRail.tsx'
 import { Sidebar } from './Sidebar.tsx'
 import { useGlobalShortcuts } from './useGlobalShortcuts.tsx'
-import { BackendLostBanner } from './BackendLostBanner.tsx'
+import { BackendLostBanner } from '../connections/BackendLostBanner.tsx'
 import classes from './Frame.module.css'
+import { DialogProvider } from '../actionDialogs/DialogProvider.tsx'
 
 export function Frame() {
   const connectionId = useMatch('/c/:connectionId/*')?.params.connectionId ?? null
@@ -47,8 +47,7 @@ const FrameLayout = memo(function FrameLayout({ connectionId, isSetup }: FrameLa
     return <HostUnreachable host={host} />
   if (transport.state === 'refused') return <TokenRefused error={transport.error} />
   return (
-    // Must be inside the router, because dialogs contain links.
-    <ModalsProvider>
+    <DialogProvider>
       <ConnectionDialogs>
         <div className={classes.frame}>
           <a href="#content" className={classes.skip} onClick={focusContent}>
@@ -73,7 +72,7 @@ const FrameLayout = memo(function FrameLayout({ connectionId, isSetup }: FrameLa
         <Palette connectionId={connectionId} />
         <DesktopEvents />
       </ConnectionDialogs>
-    </ModalsProvider>
+    </DialogProvider>
   )
 })
 

@@ -32,7 +32,7 @@ import {
   type SidebarSummary,
 } from './sidebarSummaries.ts'
 import classes from './Sidebar.module.css'
-import { canOpenPage } from '../accessTokens/useStackScope.ts'
+import { canOpenPage } from '../../api/useStackScope.ts'
 
 interface NavItem {
   readonly name: string

@@ -1,6 +1,6 @@
 // Computes the object count and the worst status for each sidebar item.
 import { isApp } from '../../../shared/apps/appStateLabels.ts'
-import type { ClusterHealth } from '../../../shared/model/cluster.ts'
+import type { ClusterHealth } from '../../../shared/state/cluster.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
 import type { ClusterObjects } from '../../api/applyClusterChanges.ts'
 import { nodeStatus, serviceStatus, type Status, type LabeledStatus } from '../../ui/status.ts'

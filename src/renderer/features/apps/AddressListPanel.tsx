@@ -16,7 +16,7 @@ import { useNow } from '../../ui/useNow.ts'
 import classes from './AppsPage.module.css'
 import { siteStatus } from '../siteChecks/SiteList.tsx'
 import { useSites } from '../siteChecks/useSites.ts'
-import { SiteLink } from './SiteLink.tsx'
+import { SiteLink } from '../siteChecks/SiteLink.tsx'
 
 const BATCH_SIZE = 10
 

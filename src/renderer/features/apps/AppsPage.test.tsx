@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import { toAppRecordLabel } from '../../../shared/apps/appStateLabels.ts'
 import type { AppCommits } from '../../../shared/model/app.ts'
 import { proxySettings } from '../../../shared/model/proxy.ts'
-import { proxyLabels } from '../../../shared/apps/proxyService.ts'
+import { proxyLabels } from '../../../shared/network/proxyService.ts'
 import { operation, service } from '../../../testing/renderer/apiFixtures.ts'
 import {
   accessibilityFindings,

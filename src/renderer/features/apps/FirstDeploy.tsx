@@ -2,7 +2,7 @@
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
 import type { AppBuild } from '../../../shared/model/app.ts'
-import type { Operation } from '../../../shared/model/operation.ts'
+import type { Operation } from '../../../shared/state/operation.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useConnectionId } from '../../api/clusterHooks.ts'
 import { DetailHeader } from '../../ui/DetailHeader.tsx'

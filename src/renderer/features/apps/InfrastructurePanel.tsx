@@ -5,7 +5,7 @@ import { type ReactNode, useMemo } from 'react'
 import { Link } from 'react-router'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { App, AppCommits } from '../../../shared/model/app.ts'
-import { hasOutdatedArgs, isTraefik, readProxySettings } from '../../../shared/apps/proxyService.ts'
+import { hasOutdatedArgs, isTraefik, readProxySettings } from '../../../shared/network/proxyService.ts'
 import {
   isInSwarmRegistry,
   registryStack,
@@ -26,8 +26,8 @@ import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
-import { serviceSpecRecord } from '../services/serviceSpecSchema.ts'
-import { StorageNodeSelect, type NodeChoice, useNodeChoices } from '../stacks/templates/StorageNodeSelect.tsx'
+import { serviceSpecRecord } from '../../api/serviceSpecSchema.ts'
+import { StorageNodeSelect, type NodeChoice, useNodeChoices } from '../storage/StorageNodeSelect.tsx'
 import classes from './AppsPage.module.css'
 import { openProxyDialog } from './ReverseProxyDialog.tsx'
 

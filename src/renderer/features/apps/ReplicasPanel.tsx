@@ -12,9 +12,9 @@ import { ReplicaBar } from '../../ui/ReplicaBar.tsx'
 import { taskStatus } from '../../ui/status.ts'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
-import { describeTrigger } from '../automation/ruleLabels.ts'
+import { describeTrigger } from '../ruleTriggers/ruleLabels.ts'
 import { toScaleAction, getScaleDisabledReason } from '../services/serviceHelpers.ts'
-import { slotKeyOf } from '../tasks/resolveTask.ts'
+import { slotKeyOf } from '../services/resolveTask.ts'
 import classes from './Apps.module.css'
 
 const MAX_ROWS = 3

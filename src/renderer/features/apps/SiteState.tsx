@@ -12,7 +12,7 @@ import { formatAge } from '../../ui/format.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { useNowSelector } from '../../ui/useNow.ts'
 import classes from './Apps.module.css'
-import { SiteLink } from './SiteLink.tsx'
+import { SiteLink } from '../siteChecks/SiteLink.tsx'
 
 interface SiteStateProps {
   readonly app: string

@@ -17,7 +17,7 @@ import { ServiceReplicas } from '../services/ServiceReplicas.tsx'
 import classes from './AppsPage.module.css'
 import { currentVersion, formatSource, type CommitStatus } from './appDisplay.ts'
 import { CertificateLine } from './AddressListPanel.tsx'
-import { SiteLink } from './SiteLink.tsx'
+import { SiteLink } from '../siteChecks/SiteLink.tsx'
 
 export interface AppRow {
   readonly app: App

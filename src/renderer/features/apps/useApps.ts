@@ -7,7 +7,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId, useOperations } from '../../api/clusterHooks.ts'
 import { appBuildsQuery, appCommitsQuery, keys } from '../../api/queries.ts'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
-import { notifyError } from '../connections/notifyError.ts'
+import { notifyError } from '../../ui/notifyError.ts'
 
 const none: readonly never[] = []
 

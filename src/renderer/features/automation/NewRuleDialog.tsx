@@ -8,8 +8,8 @@ import { BackUpDialog } from '../backups/BackUpDialog.tsx'
 import { ActionPicker } from './ActionPicker.tsx'
 import { Autofocus, RuleEditor, RULE_DIALOG_WIDTH_PX } from './RuleEditor.tsx'
 import type { RuleChoice } from './ruleActionOptions.ts'
-import { RuleNameContext } from './useSaveAsRule.tsx'
-import { InitialTriggerContext } from './useTrigger.ts'
+import { RuleNameContext } from '../actions/useSaveAsRule.tsx'
+import { InitialTriggerContext } from '../ruleTriggers/useTrigger.ts'
 
 interface NewRuleDialogProps {
   readonly cluster: ClusterSnapshot

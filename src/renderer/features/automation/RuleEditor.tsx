@@ -11,7 +11,7 @@ import {
   automationRule,
   type AutomationDraft,
   type AutomationState,
-} from '../../../shared/model/automation.ts'
+} from '../../../shared/state/automation.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
 import { errorData } from '../../api/keepStreamOpen.ts'
@@ -26,9 +26,14 @@ import { ActionPicker } from './ActionPicker.tsx'
 import { stacksOf } from './ruleActionOptions.ts'
 import { applyEditedActions, validateStep, toSteps, type RuleStep } from './ruleSteps.ts'
 import { StepFields, summaryOf, titleOf } from './StepFields.tsx'
-import { ApplyToRuleContext } from './useSaveAsRule.tsx'
-import { InitialTriggerContext, useTrigger, type TriggerState, type TriggerValues } from './useTrigger.ts'
-import { useTriggerKinds, TriggerFields } from './TriggerFields.tsx'
+import { ApplyToRuleContext } from '../actions/useSaveAsRule.tsx'
+import {
+  InitialTriggerContext,
+  useTrigger,
+  type TriggerState,
+  type TriggerValues,
+} from '../ruleTriggers/useTrigger.ts'
+import { useTriggerKinds, TriggerFields } from '../ruleTriggers/TriggerFields.tsx'
 import classes from './Automation.module.css'
 import dialog from '../../ui/DialogForm.module.css'
 

@@ -7,7 +7,7 @@ import { runsToCompletion } from '../../../shared/model/service.ts'
 import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
 import type { FieldErrors } from '../../ui/form/validation.ts'
 import { formatList, formatPlural } from '../../ui/format.ts'
-import { searchableSelectProps } from '../../ui/searchableSelectProps.ts'
+import { searchableSelectProps } from '../../theme/searchableSelectProps.ts'
 import { PruneOptionsFields } from '../images/PruneOptionsFields.tsx'
 import { isScalable, nodeOptions, stacksOf } from './ruleActionOptions.ts'
 import {

@@ -12,13 +12,13 @@ import { scheduleQuery } from '../../api/queries.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { ActionDialog } from '../actions/useActionDialog.tsx'
 import { useRoleBlock } from '../actions/useDisabledReason.ts'
-import { notifyError } from '../connections/notifyError.ts'
+import { notifyError } from '../../ui/notifyError.ts'
 import { openRuleEditor } from './RuleEditor.tsx'
 import { openNewRule } from './NewRuleDialog.tsx'
 import { freeSpaceOnAllNodes, SCALE_BY_LOAD } from './ruleActionOptions.ts'
-import { InitialTriggerContext, localTimeZone } from './useTrigger.ts'
+import { InitialTriggerContext, localTimeZone } from '../ruleTriggers/useTrigger.ts'
 import classes from './Automation.module.css'
-import { useStacksBlock } from '../accessTokens/useStackScope.ts'
+import { useStacksBlock } from '../../api/useStackScope.ts'
 
 type Draft = Parameters<ReturnType<typeof useClient>['automation']['add']>[0]
 

@@ -4,7 +4,7 @@ import { useEffect } from 'react'
 import { useNavigate } from 'react-router'
 import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import { automationState } from '../../../shared/model/automation.ts'
+import { automationState } from '../../../shared/state/automation.ts'
 import { address } from '../../api/pageUrls.ts'
 import { service } from '../../../testing/renderer/apiFixtures.ts'
 import {

@@ -1,6 +1,6 @@
 import { Button, Switch } from '@mantine/core'
-import type { AlertRule } from '../../../shared/model/alert.ts'
-import type { AutomationState } from '../../../shared/model/automation.ts'
+import type { AlertRule } from '../../../shared/state/alert.ts'
+import type { AutomationState } from '../../../shared/state/automation.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { Dash } from '../../ui/Dash.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
@@ -9,9 +9,9 @@ import type { Column, Facet } from '../../ui/table/column.ts'
 import typography from '../../ui/typography.module.css'
 import { useNow } from '../../ui/useNow.ts'
 import { useRoleBlock } from '../actions/useDisabledReason.ts'
-import { notifyError } from '../connections/notifyError.ts'
+import { notifyError } from '../../ui/notifyError.ts'
 import classes from './Automation.module.css'
-import { formatRunTime, formatTimeUntil, getRuleStatus, describeTrigger } from './ruleLabels.ts'
+import { formatRunTime, formatTimeUntil, getRuleStatus, describeTrigger } from '../ruleTriggers/ruleLabels.ts'
 
 export type RuleRow = AutomationState
 

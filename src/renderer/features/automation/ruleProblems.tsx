@@ -1,7 +1,7 @@
 // Shows why a rule is blocked and how to fix it.
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
-import type { AutomationState, RuleProblem } from '../../../shared/model/automation.ts'
+import type { AutomationState, RuleProblem } from '../../../shared/state/automation.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
@@ -9,8 +9,8 @@ import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import type { RowReason } from '../../ui/table/column.ts'
 import { useRoleBlock } from '../actions/useDisabledReason.ts'
-import { notifyError } from '../connections/notifyError.ts'
-import { isOrphanedRule } from './ruleLabels.ts'
+import { notifyError } from '../../ui/notifyError.ts'
+import { isOrphanedRule } from '../ruleTriggers/ruleLabels.ts'
 
 const TAKE_OVER_HINT = 'Check what the rule does. If you turn it on, you become its owner.'
 

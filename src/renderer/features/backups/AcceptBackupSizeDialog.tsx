@@ -1,8 +1,8 @@
 // Asks the user to confirm that an empty or unusually small backup is expected. Until the user confirms, the
 // last full-size backup is protected from automatic deletion.
 import { useMutation } from '@tanstack/react-query'
-import type { Consequence } from '../../../shared/model/operation.ts'
-import type { DataWithBackups } from '../../../shared/model/backupOverview.ts'
+import type { Consequence } from '../../../shared/state/operation.ts'
+import type { DataWithBackups } from '../../../shared/storage/backupOverview.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/keepStreamOpen.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'

@@ -3,7 +3,7 @@ import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
-import { InitialTriggerContext } from '../automation/useTrigger.ts'
+import { InitialTriggerContext } from '../ruleTriggers/useTrigger.ts'
 import { BackUpDialog, type BackUpDialogProps } from './BackUpDialog.tsx'
 
 const destination = {

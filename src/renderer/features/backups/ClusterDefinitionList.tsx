@@ -2,7 +2,7 @@
 // definition of each cluster and stack, and shows whether it has everything that a restore needs.
 import { useCallback } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
-import type { DefinitionSummary } from '../../../shared/model/clusterDefinitionManifest.ts'
+import type { DefinitionSummary } from '../../../shared/storage/clusterDefinitionManifest.ts'
 import { useClusterSelect } from '../../api/clusterHooks.ts'
 import { useNodeScan } from '../../api/useNodeScan.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'

@@ -2,7 +2,7 @@
 // destination is tested before it is saved.
 import { PasswordInput, SegmentedControl, Switch, TextInput } from '@mantine/core'
 import { destinationDraft } from '../../../shared/model/backupDestination.ts'
-import type { DestinationState } from '../../../shared/model/backupOverview.ts'
+import type { DestinationState } from '../../../shared/storage/backupOverview.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { DialogFooter } from '../../ui/form/DialogForm.tsx'

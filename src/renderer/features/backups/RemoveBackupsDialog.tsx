@@ -2,7 +2,7 @@
 // condition it is in.
 import { Button, Checkbox } from '@mantine/core'
 import { useState } from 'react'
-import type { DataWithBackups, BackupSummary } from '../../../shared/model/backupOverview.ts'
+import type { DataWithBackups, BackupSummary } from '../../../shared/storage/backupOverview.ts'
 import { formatBytes, formatExact, formatPlural } from '../../ui/format.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'

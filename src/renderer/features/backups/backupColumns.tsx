@@ -1,5 +1,5 @@
 import { Button } from '@mantine/core'
-import type { DataWithBackups } from '../../../shared/model/backupOverview.ts'
+import type { DataWithBackups } from '../../../shared/storage/backupOverview.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { formatBytes } from '../../ui/format.ts'
 import { ObjectName } from '../../ui/ObjectName.tsx'

@@ -1,10 +1,10 @@
 // Labels and formatting for backups and the data they cover.
-import { isUsable, type DataKind, type DataSource } from '../../../shared/model/backup.ts'
+import { isUsable, type DataKind, type DataSource } from '../../../shared/storage/backup.ts'
 import type {
   DataWithBackups,
   BackupSummary,
   DestinationState,
-} from '../../../shared/model/backupOverview.ts'
+} from '../../../shared/storage/backupOverview.ts'
 import type { Volume } from '../../../shared/model/volume.ts'
 import { isHostPath } from '../../../shared/storage/hostPaths.ts'
 import type { LabeledStatus } from '../../ui/status.ts'

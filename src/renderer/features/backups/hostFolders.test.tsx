@@ -5,8 +5,8 @@ import { useSyncExternalStore } from 'react'
 import { describe, expect, it, vi } from 'vitest'
 import { backUpData } from '../../../shared/actions/backups.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { automationState } from '../../../shared/model/automation.ts'
-import type { DataWithBackups } from '../../../shared/model/backupOverview.ts'
+import { automationState } from '../../../shared/state/automation.ts'
+import type { DataWithBackups } from '../../../shared/storage/backupOverview.ts'
 import { change, service } from '../../../testing/renderer/apiFixtures.ts'
 import {
   accessibilityFindings,

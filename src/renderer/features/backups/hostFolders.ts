@@ -1,7 +1,7 @@
 // Finds the host folders that a backup includes or skips.
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import { isLeftOut, matchesSource } from '../../../shared/model/backup.ts'
-import type { DataWithBackups } from '../../../shared/model/backupOverview.ts'
+import { isLeftOut, matchesSource } from '../../../shared/storage/backup.ts'
+import type { DataWithBackups } from '../../../shared/storage/backupOverview.ts'
 import { cleanSource, isHostPath } from '../../../shared/storage/hostPaths.ts'
 
 export type BackupScope = Pick<

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { BackupSummary } from '../../../shared/model/backupOverview.ts'
+import type { BackupSummary } from '../../../shared/storage/backupOverview.ts'
 import { sampleNode, sampleService } from '../../../testing/shared/samples.ts'
 import { initialRestoreOptions } from './initialRestoreOptions.ts'
 

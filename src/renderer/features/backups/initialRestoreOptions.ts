@@ -1,8 +1,8 @@
 // Default values for the restore dialog.
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { isHostPath } from '../../../shared/storage/hostPaths.ts'
-import { isUsable } from '../../../shared/model/backup.ts'
-import type { DataWithBackups, BackupSummary } from '../../../shared/model/backupOverview.ts'
+import { isUsable } from '../../../shared/storage/backup.ts'
+import type { DataWithBackups, BackupSummary } from '../../../shared/storage/backupOverview.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 

@@ -1,7 +1,7 @@
 // Loads a cluster's volumes and databases with their backups, and refreshes them every minute.
 import { useCallback } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
-import type { BackupOverview } from '../../../shared/model/backupOverview.ts'
+import type { BackupOverview } from '../../../shared/storage/backupOverview.ts'
 import { useConnections } from '../../api/clusterHooks.ts'
 import { useNodeScan, type NodeScan } from '../../api/useNodeScan.ts'
 

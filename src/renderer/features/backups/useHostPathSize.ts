@@ -1,8 +1,8 @@
 // Measures host paths on their nodes, and adds up the results.
 import { useQueries } from '@tanstack/react-query'
 import type { AppErrorData } from '../../../shared/errors.ts'
-import type { ClusterData } from '../../../shared/model/backup.ts'
-import type { HostPathSize } from '../../../shared/model/backupOverview.ts'
+import type { ClusterData } from '../../../shared/storage/backup.ts'
+import type { HostPathSize } from '../../../shared/storage/backupOverview.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/keepStreamOpen.ts'
 

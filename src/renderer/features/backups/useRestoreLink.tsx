@@ -2,7 +2,7 @@
 import { Button } from '@mantine/core'
 import { useEffect } from 'react'
 import { useSearchParams } from 'react-router'
-import type { DataWithBackups, BackupOverview } from '../../../shared/model/backupOverview.ts'
+import type { DataWithBackups, BackupOverview } from '../../../shared/storage/backupOverview.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { formatDataKind } from './backupLabels.ts'
 import { openRestore } from './RestoreDialog.tsx'

@@ -10,7 +10,7 @@ import { Panel } from '../../ui/Panel.tsx'
 import { provisionalTitle } from '../actions/actionLabels.ts'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
-import { UnlockKey } from './UnlockKey.tsx'
+import { UnlockKey } from '../setup/UnlockKey.tsx'
 import { UnlockKeyDialog } from './UnlockKeyDialog.tsx'
 import classes from './Cluster.module.css'
 

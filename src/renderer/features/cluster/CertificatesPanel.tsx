@@ -28,7 +28,7 @@ import {
   type CertificateRow,
   certificateRows,
   nextToExpire,
-} from './certificateExpiry.ts'
+} from '../nodes/certificateExpiry.ts'
 import { useSwarmOperations } from './useSwarmDetails.ts'
 
 export interface CertificatesPanelProps {

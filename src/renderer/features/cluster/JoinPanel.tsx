@@ -13,7 +13,7 @@ import typography from '../../ui/typography.module.css'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
-import { notifyError } from '../connections/notifyError.ts'
+import { notifyError } from '../../ui/notifyError.ts'
 import { AddMachinesButton } from '../setup/AddMachinesButton.tsx'
 import classes from './Cluster.module.css'
 

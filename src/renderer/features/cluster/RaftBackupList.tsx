@@ -15,7 +15,7 @@ import { formatBytes, formatExact } from '../../ui/format.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { decodeBase64, saveFile } from '../../ui/saveFile.ts'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
-import { notifyError } from '../connections/notifyError.ts'
+import { notifyError } from '../../ui/notifyError.ts'
 import classes from './Cluster.module.css'
 import { backupFileName, formatEngineVersion } from './raftBackupHelpers.ts'
 

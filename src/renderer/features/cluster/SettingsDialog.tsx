@@ -11,7 +11,7 @@ import { useFormState } from '../../ui/form/useFormState.ts'
 import type { FieldErrors } from '../../ui/form/validation.ts'
 import type { DialogControl } from '../../ui/openDialog.tsx'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
-import { notifyError } from '../connections/notifyError.ts'
+import { notifyError } from '../../ui/notifyError.ts'
 import classes from './Cluster.module.css'
 import {
   emptyCa,

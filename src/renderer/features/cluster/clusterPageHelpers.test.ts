@@ -7,7 +7,7 @@ import {
   formatTimeLeft,
   nextToExpire,
   soonestFirst,
-} from './certificateExpiry.ts'
+} from '../nodes/certificateExpiry.ts'
 import { ready } from '../../../testing/renderer/nodeFixtures.ts'
 import { backup, certificate } from '../../../testing/renderer/clusterFixtures.ts'
 import { engineCounts } from './ClusterPage.tsx'

@@ -3,7 +3,7 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
-import type { Operation } from '../../../shared/model/operation.ts'
+import type { Operation } from '../../../shared/state/operation.ts'
 import type { SwarmDetails } from '../../../shared/model/swarm.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useOperations } from '../../api/clusterHooks.ts'

@@ -16,7 +16,7 @@ import type { DialogControl } from '../../ui/openDialog.tsx'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { sourceOfFiles } from '../stacks/editor/readFiles.ts'
 import { VariablesPanel } from '../stacks/editor/VariablesPanel.tsx'
-import { emptySource, hasSource, SourceFields, type SourceForm } from './SourceFields.tsx'
+import { emptySource, hasSource, SourceFields, type SourceForm } from '../stacks/SourceFields.tsx'
 
 export interface StartProjectDialogProps {
   readonly connectionId: string

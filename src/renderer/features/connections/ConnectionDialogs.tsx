@@ -23,7 +23,7 @@ import { KeyFileField } from './KeyFileField.tsx'
 import { missingSecretCodes } from './ConnectionFixButtons.tsx'
 import { AuthPromptFields } from './AuthPromptFields.tsx'
 import { useSecretStorageNote } from './secretStorageNote.ts'
-import { notifyError } from './notifyError.ts'
+import { notifyError } from '../../ui/notifyError.ts'
 
 type ConnectionPromptKind = 'meet' | 'key' | 'secret'
 type OpenDialog =

@@ -1,6 +1,6 @@
 // Converts between the connection form's values and a `ConnectionDraft`, and maps validation errors to fields.
 import { assertNever } from '../../../shared/errors.ts'
-import { parseAddress, parseTarget, type ParsedHop } from '../../../shared/network/sshAddress.ts'
+import { parseAddress, parseTarget, type ParsedHop } from '../../../shared/text/sshAddress.ts'
 import {
   connectionDraft,
   type Connection,

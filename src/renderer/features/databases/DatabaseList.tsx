@@ -24,8 +24,7 @@ import typography from '../../ui/typography.module.css'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { useBackUpDialog } from '../backups/useBackUpDialog.tsx'
-import { useStacksBlock } from '../accessTokens/useStackScope.ts'
-import { toImageAction } from '../services/serviceHelpers.ts'
+import { useStacksBlock } from '../../api/useStackScope.ts'
 import { useOpenTerminal } from '../terminals/useTerminals.ts'
 import { openAttach } from './AttachDatabaseDialog.tsx'
 import { BackupSuggestion, LastBackup, useDatabaseBackups, type DatabaseBackups } from './DatabaseBackups.tsx'
@@ -243,7 +242,12 @@ function DatabaseMenu({ database, isAttached, blocked }: DatabaseMenuProps) {
         >
           Back up…
         </Menu.Item>
-        <Menu.Item disabled={disabled} onClick={() => act(toImageAction(service))}>
+        <Menu.Item
+          disabled={disabled}
+          onClick={() =>
+            act({ kind: 'service.image', service: service.name, image: service.image, from: service.image })
+          }
+        >
           Update image…
         </Menu.Item>
         {isAttached && (

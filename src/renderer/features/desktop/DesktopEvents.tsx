@@ -11,8 +11,8 @@ import { keepStreamOpen } from '../../api/keepStreamOpen.ts'
 import { useActiveHost } from '../../api/activeHost.ts'
 import { useSwitchHost } from '../alwaysOnHost/useSwitchHost.ts'
 import { ConnectionDialogsContext } from '../connections/connectionDialogsContext.ts'
-import { notifyError } from '../connections/notifyError.ts'
-import { openPalette } from '../palette/openPalette.ts'
+import { notifyError } from '../../ui/notifyError.ts'
+import { openPalette } from '../../ui/openPalette.ts'
 import { useStartSetup } from '../setup/useStartSetup.ts'
 
 type EventOf<Kind> = Extract<DesktopEvent, { kind: Kind }>

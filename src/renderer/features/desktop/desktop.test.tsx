@@ -12,7 +12,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { renderCluster, type FakeHandlers } from '../../../testing/renderer/renderCluster.tsx'
 import { PathInput } from '../../ui/PathInput.tsx'
 import { DesktopEvents } from './DesktopEvents.tsx'
-import { DesktopPanel, DesktopSupportButtons } from './DesktopSettings.tsx'
+import { DesktopPanel, DesktopSupportButtons } from '../settings/DesktopSettings.tsx'
 
 describe('events from the Electron shell', () => {
   const receive = (...events: DesktopEvent[]) =>

@@ -2,7 +2,7 @@
 // problems that the user dismissed.
 import { Button, Group } from '@mantine/core'
 import { useDisclosure } from '@mantine/hooks'
-import type { ExposureReview } from '../../../shared/model/exposure.ts'
+import type { ExposureReview } from '../../../shared/state/exposure.ts'
 import { errorData } from '../../api/keepStreamOpen.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'

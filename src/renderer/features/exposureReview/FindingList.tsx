@@ -1,6 +1,6 @@
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
-import type { ExposureFinding } from '../../../shared/model/exposure.ts'
+import type { ExposureFinding } from '../../../shared/state/exposure.ts'
 import { address } from '../../api/pageUrls.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { useRoleBlock } from '../actions/useDisabledReason.ts'

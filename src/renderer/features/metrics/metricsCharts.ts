@@ -7,8 +7,8 @@ import type { Values } from '../../ui/chart/LinePlot.tsx'
 import type { ChartLine, TimeChartProps } from '../../ui/chart/TimeChart.tsx'
 import { formatBytes } from '../../ui/format.ts'
 import type { Role } from '../../theme/colorRoles.ts'
-import { stripCommonPrefix } from '../overview/shortHostnames.ts'
-import { explainTaskState } from '../services/explainTaskState.ts'
+import { stripCommonPrefix } from '../../ui/shortHostnames.ts'
+import { explainTaskState } from '../../ui/explainTaskState.ts'
 import { formatLoad, formatPercent } from './formatMetrics.ts'
 
 export interface ChartView extends Pick<

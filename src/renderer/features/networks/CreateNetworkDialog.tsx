@@ -13,7 +13,7 @@ import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import typography from '../../ui/typography.module.css'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
-import { labelsOf, labelErrors } from '../nodes/labelPairs.ts'
+import { labelsOf, labelErrors } from '../labels/labelPairs.ts'
 import classes from '../secrets/Secrets.module.css'
 
 /** @param existing the current networks, which are checked for conflicting names and subnets */

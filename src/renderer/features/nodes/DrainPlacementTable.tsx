@@ -1,6 +1,6 @@
 // Shows where each service's tasks will move when a node is drained. Services that no other node can run are
 // listed first.
-import type { ServiceRelocation } from '../../../shared/model/operation.ts'
+import type { ServiceRelocation } from '../../../shared/state/operation.ts'
 import { formatCount, formatList } from '../../ui/format.ts'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'

@@ -1,7 +1,7 @@
 // A list item in the failure analysis. It describes a problem that a node failure would cause, and suggests
 // fixes.
 import type { ReactNode } from 'react'
-import type { FailureCause } from '../../../shared/model/nodeFailure.ts'
+import type { FailureCause } from '../../../shared/state/nodeFailure.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import type { Status } from '../../ui/status.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'

@@ -1,6 +1,6 @@
 // Shown if Swarmdeck quit while draining or removing this node. Offers to resume or undo the operation.
 import { Button } from '@mantine/core'
-import type { Operation } from '../../../shared/model/operation.ts'
+import type { Operation } from '../../../shared/state/operation.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { useOperations } from '../../api/clusterHooks.ts'
 import { AttentionNotice } from '../../ui/AttentionNotice.tsx'

@@ -9,7 +9,7 @@ import { pluginFacts } from './formatSystemInfo.ts'
 import { NodeDiskPanel } from './NodeDiskPanel.tsx'
 import { NodeConnectionPanel } from './NodeConnectionPanel.tsx'
 import { SystemInfoPanel } from './SystemInfoPanel.tsx'
-import type { NodeConnections } from './useNodeConnections.ts'
+import type { NodeConnections } from '../nodeConnections/useNodeConnections.ts'
 import classes from './MachineTab.module.css'
 
 export interface MachineTabProps {

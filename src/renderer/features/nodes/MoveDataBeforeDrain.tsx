@@ -1,7 +1,7 @@
 // Before a node is drained, offers to move the services that store data on it to another node. Also shows the
 // progress of each move.
 import { Button, Group, Stack } from '@mantine/core'
-import type { Operation } from '../../../shared/model/operation.ts'
+import type { Operation } from '../../../shared/state/operation.ts'
 import { hasMovableData, type Service } from '../../../shared/model/service.ts'
 import { nodeOf, useClusterSnapshots, useOperations } from '../../api/clusterHooks.ts'
 import { AttentionNotice } from '../../ui/AttentionNotice.tsx'

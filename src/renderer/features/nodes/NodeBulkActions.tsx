@@ -19,7 +19,7 @@ import {
   toRemoveAction,
   getRemoveDisabledReason,
   getRoleDisabledReason,
-} from './nodeHelpers.ts'
+} from '../nodeConnections/nodeHelpers.ts'
 
 export interface NodeBulkActionsProps {
   readonly nodes: readonly SwarmNode[]

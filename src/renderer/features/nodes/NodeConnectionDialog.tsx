@@ -20,7 +20,7 @@ import { EndpointFields } from '../connections/EndpointFields.tsx'
 import { VerifyHostKeyDialog } from '../connections/VerifyHostKeyDialog.tsx'
 import { describeSecretStorage } from '../connections/secretStorageNote.ts'
 import { useEndpointForm, ENDPOINT_KINDS } from '../connections/useEndpointForm.ts'
-import { NodeAuthPrompt } from './NodeAuthPrompt.tsx'
+import { NodeAuthPrompt } from '../nodeConnections/NodeAuthPrompt.tsx'
 
 export interface NodeRouteDialogProps {
   readonly connectionId: string

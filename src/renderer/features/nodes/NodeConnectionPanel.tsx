@@ -15,9 +15,14 @@ import typography from '../../ui/typography.module.css'
 import { VerifyHostKeyDialog } from '../connections/VerifyHostKeyDialog.tsx'
 import { hostKeyOf } from '../connections/sshErrorDetails.ts'
 import { formatLatency } from '../connections/latency.ts'
-import { notifyError } from '../connections/notifyError.ts'
-import { NodeAuthPrompt } from './NodeAuthPrompt.tsx'
-import { linkStatus, describeRootAccess, listRouteAttempts, describeRoute } from './formatNodeConnection.ts'
+import { notifyError } from '../../ui/notifyError.ts'
+import { NodeAuthPrompt } from '../nodeConnections/NodeAuthPrompt.tsx'
+import {
+  linkStatus,
+  describeRootAccess,
+  listRouteAttempts,
+  describeRoute,
+} from '../nodeConnections/formatNodeConnection.ts'
 import { NodeConnectionDialog } from './NodeConnectionDialog.tsx'
 import classes from './MachineTab.module.css'
 

@@ -8,8 +8,8 @@ import { formatBytes, formatCores } from '../../ui/format.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { currentTasks } from '../../ui/taskPhases.ts'
 import typography from '../../ui/typography.module.css'
-import { slotKeyOf } from '../tasks/resolveTask.ts'
-import { formatAvailability } from './nodeHelpers.ts'
+import { slotKeyOf } from '../services/resolveTask.ts'
+import { formatAvailability } from '../nodeConnections/nodeHelpers.ts'
 
 export interface NodeFactsProps {
   readonly node: SwarmNode

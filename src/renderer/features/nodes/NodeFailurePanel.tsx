@@ -1,7 +1,7 @@
 // Shows what would happen if this node failed now. /api/swarm/nodes/ID/failure returns the same data.
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
-import type { FailureFinding } from '../../../shared/model/nodeFailure.ts'
+import type { FailureFinding } from '../../../shared/state/nodeFailure.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { address } from '../../api/pageUrls.ts'

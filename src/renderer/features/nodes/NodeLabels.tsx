@@ -6,9 +6,9 @@ import { KeyValueEditor } from '../../ui/KeyValueEditor.tsx'
 import typography from '../../ui/typography.module.css'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
-import { labelErrors, labelsOf, sameLabels } from './labelPairs.ts'
-import { formatLabels } from './nodeHelpers.ts'
-import { useLabelEdit } from './useLabelEdit.ts'
+import { labelErrors, labelsOf, sameLabels } from '../labels/labelPairs.ts'
+import { formatLabels } from '../nodeConnections/nodeHelpers.ts'
+import { useLabelEdit } from '../labels/useLabelEdit.ts'
 import classes from './NodePage.module.css'
 
 export function NodeLabels({ node }: { readonly node: SwarmNode }) {

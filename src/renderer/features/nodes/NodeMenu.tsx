@@ -21,7 +21,7 @@ import {
   toRemoveAction,
   getRemoveDisabledReason,
   getRoleDisabledReason,
-} from './nodeHelpers.ts'
+} from '../nodeConnections/nodeHelpers.ts'
 import classes from './NodeMenu.module.css'
 
 export interface NodeMenuProps {

@@ -22,7 +22,7 @@ import { formatLoad } from '../metrics/formatMetrics.ts'
 import { MetricsControls } from '../metrics/MetricsControls.tsx'
 import { MetricsPane } from '../metrics/MetricsPane.tsx'
 import { DiskUsage } from './NodeDiskPanel.tsx'
-import { formatRole } from './nodeHelpers.ts'
+import { formatRole } from '../nodeConnections/nodeHelpers.ts'
 import classes from './NodePane.module.css'
 
 export function NodePane({ row: { node }, isBeside, onClose }: PaneProps<{ readonly node: SwarmNode }>) {

@@ -7,7 +7,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { useTransportStatus } from '../../api/clusterHooks.ts'
 import { formatCount, formatList, formatPlural } from '../../ui/format.ts'
 import { ToolButton } from '../../ui/ToolButton.tsx'
-import { notifyError } from '../connections/notifyError.ts'
+import { notifyError } from '../../ui/notifyError.ts'
 import { useRoleBlock } from '../actions/useDisabledReason.ts'
 
 export function TestConnectionsButton({ connectionId }: { readonly connectionId: string }) {

@@ -2,7 +2,7 @@
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeMachine } from '../../../shared/model/nodeConnection.ts'
 import { formatBytes, formatExact, formatPlural, formatSeconds } from '../../ui/format.ts'
-import { certificateRows, formatTimeLeft } from '../cluster/certificateExpiry.ts'
+import { certificateRows, formatTimeLeft } from './certificateExpiry.ts'
 
 export interface MachineFact {
   readonly label: string

@@ -1,4 +1,4 @@
-import type { HealthReason } from '../../../shared/model/cluster.ts'
+import type { HealthReason } from '../../../shared/state/cluster.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
 import type { Task } from '../../../shared/model/task.ts'
@@ -21,8 +21,8 @@ import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { nodeMetricColumns } from '../metrics/metricColumns.tsx'
 import { UpdatesCell } from '../nodeUpdates/UpdatesCell.tsx'
 import { RestartCount } from '../services/RestartCount.tsx'
-import { linkOrder, linkStatus } from './formatNodeConnection.ts'
-import { formatAvailability, formatLabels, formatRole } from './nodeHelpers.ts'
+import { linkOrder, linkStatus } from '../nodeConnections/formatNodeConnection.ts'
+import { formatAvailability, formatLabels, formatRole } from '../nodeConnections/nodeHelpers.ts'
 import classes from './NodesPage.module.css'
 
 /** A node with its unfinished tasks. */

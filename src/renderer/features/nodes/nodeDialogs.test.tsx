@@ -1,5 +1,4 @@
 import { MantineProvider } from '@mantine/core'
-import { ModalsProvider } from '@mantine/modals'
 import { Notifications, notifications } from '@mantine/notifications'
 import { render, screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
@@ -7,9 +6,8 @@ import { describe, expect, it, vi } from 'vitest'
 import type { Client } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'
-import type { ActionPreview, Operation } from '../../../shared/model/operation.ts'
-import type { ClusterChange } from '../../../shared/model/cluster.ts'
-import type { ConnectionSummary } from '../../../shared/model/cluster.ts'
+import type { ActionPreview, Operation } from '../../../shared/state/operation.ts'
+import type { ClusterChange, ConnectionSummary } from '../../../shared/state/cluster.ts'
 import { ApiProvider } from '../../api/ApiProvider.tsx'
 import { change, connection, node, service, task } from '../../../testing/renderer/apiFixtures.ts'
 import { sampleOperation } from '../../../testing/shared/samples.ts'
@@ -17,6 +15,7 @@ import { createLiveApi } from '../../api/liveApi.ts'
 import { liveValue } from '../../api/liveValue.ts'
 import type { TransportStatus } from '../../api/transportStatus.ts'
 import { ActionDialog } from '../actions/useActionDialog.tsx'
+import { DialogProvider } from '../actionDialogs/DialogProvider.tsx'
 
 const preview = (overrides: Partial<ActionPreview> = {}): ActionPreview => ({
   title: 'Drain node3?',
@@ -84,9 +83,9 @@ function open(
     <MantineProvider env="test">
       <ApiProvider api={api}>
         <Notifications />
-        <ModalsProvider>
+        <DialogProvider>
           <ActionDialog connectionId="c1" actions={actions} onClose={onClose} onTitle={onTitle} />
-        </ModalsProvider>
+        </DialogProvider>
       </ApiProvider>
     </MantineProvider>,
   )

@@ -1,5 +1,5 @@
 // Lists the steps of a multi-step operation with their status.
-import type { Operation, OperationStep } from '../../../shared/model/operation.ts'
+import type { Operation, OperationStep } from '../../../shared/state/operation.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import type { LabeledStatus } from '../../ui/status.ts'
 import classes from './Operations.module.css'

@@ -1,5 +1,5 @@
 // Status icons and labels for operations, and the rules for which operations the tray shows.
-import type { Operation, OperationState } from '../../../shared/model/operation.ts'
+import type { Operation, OperationState } from '../../../shared/state/operation.ts'
 import type { LabeledStatus } from '../../ui/status.ts'
 import { wasInterrupted } from './retryAction.ts'
 

@@ -1,6 +1,6 @@
 // Resumes a multi-step operation that stopped or failed partway.
 import type { ActionInput } from '../../../shared/actions/index.ts'
-import type { Operation } from '../../../shared/model/operation.ts'
+import type { Operation } from '../../../shared/state/operation.ts'
 
 /** Returns true if Swarmdeck exited during the operation. Interrupted operations reappear after a restart. */
 export const wasInterrupted = ({ error }: Pick<Operation, 'error'>): boolean =>

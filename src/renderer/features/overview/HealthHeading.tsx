@@ -1,7 +1,7 @@
 // The one-line health summary at the top of the overview.
 import { useEffect, useState } from 'react'
 import { Link } from 'react-router'
-import type { ClusterHealth } from '../../../shared/model/cluster.ts'
+import type { ClusterHealth } from '../../../shared/state/cluster.ts'
 import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
 import { formatExact } from '../../ui/format.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'

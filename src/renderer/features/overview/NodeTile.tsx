@@ -11,9 +11,9 @@ import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { taskStatus, type Status } from '../../ui/status.ts'
 import typography from '../../ui/typography.module.css'
 import { NodeGauges } from '../metrics/MetricCells.tsx'
-import { formatNoTasks } from '../nodes/nodeHelpers.ts'
+import { formatNoTasks } from '../nodeConnections/nodeHelpers.ts'
 import classes from './Overview.module.css'
-import { useStacksBlock } from '../accessTokens/useStackScope.ts'
+import { useStacksBlock } from '../../api/useStackScope.ts'
 
 export interface NodeTileProps {
   readonly connectionId: string

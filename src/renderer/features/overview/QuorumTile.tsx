@@ -1,14 +1,14 @@
 // Shows the managers, how many are reachable and how many the quorum needs.
 import { useMemo } from 'react'
 import { Link } from 'react-router'
-import type { ClusterHealth } from '../../../shared/model/cluster.ts'
+import type { ClusterHealth } from '../../../shared/state/cluster.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useConnectionId } from '../../api/clusterHooks.ts'
 import { QuorumDiagram } from '../../ui/QuorumDiagram.tsx'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { describeQuorum } from './describeQuorum.ts'
-import { stripCommonPrefix } from './shortHostnames.ts'
+import { stripCommonPrefix } from '../../ui/shortHostnames.ts'
 import classes from './Overview.module.css'
 
 export interface QuorumTileProps {

@@ -1,7 +1,7 @@
 // Unexpected failures of the last 24 hours, with links to the logs or the node.
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
-import type { SwarmEvent } from '../../../shared/model/cluster.ts'
+import type { SwarmEvent } from '../../../shared/state/cluster.ts'
 import type { ServiceHealth } from '../../../shared/model/service.ts'
 import { address } from '../../api/pageUrls.ts'
 import type { ClusterSnapshot } from '../../api/clusterHooks.ts'

@@ -1,4 +1,4 @@
-import type { ClusterHealth } from '../../../shared/model/cluster.ts'
+import type { ClusterHealth } from '../../../shared/state/cluster.ts'
 import type { LabeledStatus } from '../../ui/status.ts'
 
 export interface QuorumDescription extends LabeledStatus {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { ClusterHealth } from '../../../shared/model/cluster.ts'
+import type { ClusterHealth } from '../../../shared/state/cluster.ts'
 import { health, reason, service } from '../../../testing/renderer/apiFixtures.ts'
 import { causeClause, healthSentence } from './healthSentence.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { SwarmEvent } from '../../../shared/model/cluster.ts'
+import type { SwarmEvent } from '../../../shared/state/cluster.ts'
 import { recentFailures } from './recentFailures.ts'
 
 const now = Date.parse('2026-01-02T12:00:00.000Z')

@@ -1,6 +1,6 @@
 // Selects the latest failure of each service or node, newest first. Failures are listed for a day, or for an
 // hour if the service or node has recovered.
-import type { SwarmEvent } from '../../../shared/model/cluster.ts'
+import type { SwarmEvent } from '../../../shared/state/cluster.ts'
 
 export interface Failure {
   readonly event: SwarmEvent

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { SinglePoint } from '../../../shared/model/nodeFailure.ts'
+import type { SinglePoint } from '../../../shared/state/nodeFailure.ts'
 import { toSinglePointRows } from './singlePointOfFailureRows.ts'
 
 const point = (name: string, kind: 'oneReplica' | 'volume', remedy: string): SinglePoint => ({

@@ -1,6 +1,6 @@
 // Builds the rows that list single points of failure.
 // Services that are at risk only because they have a single replica are grouped into one row.
-import type { FailureCause, SinglePoint } from '../../../shared/model/nodeFailure.ts'
+import type { FailureCause, SinglePoint } from '../../../shared/state/nodeFailure.ts'
 import { formatList } from '../../ui/format.ts'
 import type { Status } from '../../ui/status.ts'
 

@@ -7,7 +7,7 @@ import { useApi } from '../../api/ApiProvider.tsx'
 import { keepStreamOpen } from '../../api/keepStreamOpen.ts'
 import { useActiveHost } from '../../api/activeHost.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { notifyError } from '../connections/notifyError.ts'
+import { notifyError } from '../../ui/notifyError.ts'
 import { localAddress } from './localAddress.ts'
 import classes from './Forwards.module.css'
 

@@ -5,7 +5,7 @@ import { ClusterContext, nodeOf, serviceOf, useCluster, useLiveCluster } from '.
 import { useFormState } from '../../ui/form/useFormState.ts'
 import type { ActionFormProps } from '../actions/ActionForm.tsx'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
-import { useFreeDiskSpace } from '../stacks/templates/useFreeDiskSpace.ts'
+import { useFreeDiskSpace } from '../metrics/useFreeDiskSpace.ts'
 import { listMoveTargets } from './moveTargets.ts'
 
 interface MoveDialogProps extends Pick<

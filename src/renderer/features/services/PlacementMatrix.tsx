@@ -2,7 +2,7 @@
 // that rule is amber.
 import { IconCheck, IconX } from '@tabler/icons-react'
 import { Link } from 'react-router'
-import type { PlacementTable } from '../../../shared/swarm/explainPlacement.ts'
+import type { PlacementTable } from '../../../shared/state/explainPlacement.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useCluster } from '../../api/clusterHooks.ts'
 import { formatPlural } from '../../ui/format.ts'

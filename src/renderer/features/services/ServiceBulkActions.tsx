@@ -25,7 +25,7 @@ import {
   toScaleAction,
   getScaleDisabledReason,
 } from './serviceHelpers.ts'
-import { useStacksBlock } from '../accessTokens/useStackScope.ts'
+import { useStacksBlock } from '../../api/useStackScope.ts'
 
 export interface ServiceBulkActionsProps {
   readonly services: readonly Service[]

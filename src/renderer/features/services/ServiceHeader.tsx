@@ -23,7 +23,7 @@ import { Pill } from '../../ui/Pill.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { serviceStatus } from '../../ui/status.ts'
 import { usePageShortcuts } from '../../ui/usePageShortcuts.ts'
-import { openExport } from '../stacks/ExportDialog.tsx'
+import { openExport } from './ExportDialog.tsx'
 import { openForwardPortDialog } from '../portForwarding/ForwardPortDialog.tsx'
 import { ServiceTerminalButton } from '../terminals/TerminalButton.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
@@ -40,7 +40,7 @@ import {
   getScaleDisabledReason,
 } from './serviceHelpers.ts'
 import { useServiceShortcuts } from './useServiceShortcuts.ts'
-import { useStacksBlock } from '../accessTokens/useStackScope.ts'
+import { useStacksBlock } from '../../api/useStackScope.ts'
 
 export interface ServiceHeaderProps {
   readonly service: Service

@@ -6,7 +6,7 @@ import { openDialog } from '../../ui/openDialog.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { MountDialog } from '../storage/MountDialog.tsx'
-import { serviceSpecRecord } from './serviceSpecSchema.ts'
+import { serviceSpecRecord } from '../../api/serviceSpecSchema.ts'
 import classes from './ServicePage.module.css'
 
 export interface ServiceMountsProps {

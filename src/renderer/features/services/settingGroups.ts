@@ -8,7 +8,7 @@ import {
   type SettingSection,
   type SingleField,
 } from '../../../shared/services/settings.ts'
-import { serviceSpecRecord, type ServiceSpecRecord } from './serviceSpecSchema.ts'
+import { serviceSpecRecord, type ServiceSpecRecord } from '../../api/serviceSpecSchema.ts'
 
 export interface Setting {
   readonly label: string

@@ -15,10 +15,10 @@ import { RowLink } from '../../ui/table/RowLink.tsx'
 import typography from '../../ui/typography.module.css'
 import { TaskTerminalButton } from '../terminals/TerminalButton.tsx'
 import { taskLoadColumns } from '../metrics/metricColumns.tsx'
-import { slotKeyOf } from '../tasks/resolveTask.ts'
+import { slotKeyOf } from './resolveTask.ts'
 import { RestartCount } from './RestartCount.tsx'
 import { taskRank } from './taskOrder.ts'
-import { getMissingDataWarning, explainTaskState } from './explainTaskState.ts'
+import { getMissingDataWarning, explainTaskState } from '../../ui/explainTaskState.ts'
 import classes from './TaskTable.module.css'
 
 export interface TaskColumnsInput extends Pick<ClusterSnapshot, 'nodesById' | 'servicesById'> {

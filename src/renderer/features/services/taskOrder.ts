@@ -1,5 +1,5 @@
 // Separates current tasks from replaced ones, and sorts them for display.
-import type { ClusterHealth } from '../../../shared/model/cluster.ts'
+import type { ClusterHealth } from '../../../shared/state/cluster.ts'
 import { mayStillRun, type Task, type TaskPhase } from '../../../shared/model/task.ts'
 
 const rank: Readonly<Record<TaskPhase, number>> = {

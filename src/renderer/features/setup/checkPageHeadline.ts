@@ -1,5 +1,5 @@
 // Builds the title and description of the wizard's "Check and set up" page.
-import type { Operation } from '../../../shared/model/operation.ts'
+import type { Operation } from '../../../shared/state/operation.ts'
 import type { Setup } from '../../../shared/model/setup.ts'
 import { formatList, formatPlural } from '../../ui/format.ts'
 import type { UnknownKey } from './check/hostKeys.ts'

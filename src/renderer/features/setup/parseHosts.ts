@@ -5,7 +5,7 @@ import {
   parseTarget,
   type ParsedAddress,
   type ParsedHop,
-} from '../../../shared/network/sshAddress.ts'
+} from '../../../shared/text/sshAddress.ts'
 
 export type { ParsedHop }
 export interface ParsedHost extends ParsedAddress {

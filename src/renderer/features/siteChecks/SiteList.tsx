@@ -4,7 +4,7 @@ import { useState } from 'react'
 import type { MonitoredSite } from '../../../shared/model/site.ts'
 import type { Fact } from '../../ui/SummaryBar.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { SiteLink } from '../apps/SiteLink.tsx'
+import { SiteLink } from './SiteLink.tsx'
 import classes from './Sites.module.css'
 
 const MAX_COLLAPSED_SITES = 3

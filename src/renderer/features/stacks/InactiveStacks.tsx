@@ -8,7 +8,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { RebuildButton } from '../backups/clusterRebuild/RebuildButton.tsx'
-import { draftKey, readDraft } from './editor/stackDraft.ts'
+import { draftKey, readDraft } from '../stackDrafts/stackDraft.ts'
 import classes from './StacksPage.module.css'
 
 export interface InactiveStacksProps {

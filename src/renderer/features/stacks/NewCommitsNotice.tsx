@@ -7,7 +7,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterSelect, useOperations } from '../../api/clusterHooks.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { formatSource } from '../apps/appDisplay.ts'
-import { draftKey, isDeployed, isDirty, readDraft } from './editor/stackDraft.ts'
+import { draftKey, isDeployed, isDirty, readDraft } from '../stackDrafts/stackDraft.ts'
 import classes from './StackPage.module.css'
 
 export interface NewCommitsNoticeProps {

@@ -20,8 +20,8 @@ import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { sourcesOf } from '../backups/backupLabels.ts'
 import { useBackUpDialog } from '../backups/useBackUpDialog.tsx'
-import { UnreachableNodesNotice } from '../nodes/UnreachableNodesNotice.tsx'
-import { formatReadProgress } from '../nodes/nodeHelpers.ts'
+import { UnreachableNodesNotice } from '../nodeConnections/UnreachableNodesNotice.tsx'
+import { formatReadProgress } from '../nodeConnections/nodeHelpers.ts'
 import classes from './Storage.module.css'
 import { StorageTabs } from './StorageTabs.tsx'
 import { useVolumes } from './useVolumes.ts'
@@ -35,7 +35,7 @@ import {
   volumeStatus,
   describeVolumeProblem,
 } from './volumeLabels.ts'
-import { useStackScope, useStacksBlock } from '../accessTokens/useStackScope.ts'
+import { useStackScope, useStacksBlock } from '../../api/useStackScope.ts'
 
 const nameOf = ({ name }: Volume): string => name
 const noVolumes: readonly Volume[] = []

@@ -28,14 +28,14 @@ import { useBackUpDialog } from '../backups/useBackUpDialog.tsx'
 import { FailedMounts } from './FailedMounts.tsx'
 import { MigrateVolumeDialog } from './MigrateVolumeDialog.tsx'
 import { MountDialog } from './MountDialog.tsx'
-import { UnreachableNodesNotice } from '../nodes/UnreachableNodesNotice.tsx'
-import { formatReadProgress } from '../nodes/nodeHelpers.ts'
+import { UnreachableNodesNotice } from '../nodeConnections/UnreachableNodesNotice.tsx'
+import { formatReadProgress } from '../nodeConnections/nodeHelpers.ts'
 import classes from './Storage.module.css'
 import { VolumeOnNodes, type VolumeOnNodesProps } from './VolumeOnNodes.tsx'
 import { useAddToStack } from './useAddToStack.tsx'
 import { useVolumes } from './useVolumes.ts'
 import { formatVolumeKind, getVolumeSource, volumeStatus } from './volumeLabels.ts'
-import { useStacksBlock } from '../accessTokens/useStackScope.ts'
+import { useStacksBlock } from '../../api/useStackScope.ts'
 
 export function VolumePage() {
   const { volume: name = '' } = useParams()

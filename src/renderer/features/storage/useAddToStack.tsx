@@ -2,15 +2,15 @@
 import { Select, TextInput } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { useNavigate } from 'react-router'
-import { containerPath } from '../../../shared/model/serviceSpec.ts'
+import { containerPath } from '../../../shared/services/serviceSpec.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterSelect } from '../../api/clusterHooks.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
-import { draftWithVolume, newDraftWithVolume, type VolumeForFile } from '../stacks/editor/addVolumeToDraft.ts'
-import { draftKey, saveDraft } from '../stacks/editor/stackDraft.ts'
+import { draftWithVolume, newDraftWithVolume, type VolumeForFile } from '../stackDrafts/addVolumeToDraft.ts'
+import { draftKey, saveDraft } from '../stackDrafts/stackDraft.ts'
 import classes from './Storage.module.css'
 
 /** Maps each stack to its service names, without the stack prefix. */

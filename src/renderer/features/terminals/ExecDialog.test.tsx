@@ -9,7 +9,7 @@ import { ApiProvider } from '../../api/ApiProvider.tsx'
 import { createLiveApi } from '../../api/liveApi.ts'
 import { liveValue } from '../../api/liveValue.ts'
 import type { TransportStatus } from '../../api/transportStatus.ts'
-import { ActionDialog } from '../actions/useActionDialog.tsx'
+import { SelectedActionDialog } from '../actionDialogs/SelectedActionDialog.tsx'
 
 afterEach(cleanup)
 
@@ -44,7 +44,7 @@ function open(action: ActionInput) {
   render(
     <MantineProvider env="test">
       <ApiProvider api={createLiveApi(client, liveValue<TransportStatus>({ state: 'open' }), () => {})}>
-        <ActionDialog connectionId="c1" actions={[action]} onClose={() => {}} onTitle={() => {}} />
+        <SelectedActionDialog connectionId="c1" actions={[action]} onClose={() => {}} onTitle={() => {}} />
       </ApiProvider>
     </MantineProvider>,
   )

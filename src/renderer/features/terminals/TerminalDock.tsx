@@ -16,8 +16,8 @@ import { useConnections, useLiveValue } from '../../api/clusterHooks.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { notifyError } from '../connections/notifyError.ts'
-import { openPalette } from '../palette/openPalette.ts'
+import { notifyError } from '../../ui/notifyError.ts'
+import { openPalette } from '../../ui/openPalette.ts'
 import {
   changeDock,
   dock,

@@ -3,7 +3,7 @@ import type { Client } from '../../../shared/contract/index.ts'
 import type { Terminal, TerminalTarget } from '../../../shared/model/terminal.ts'
 import { useApi, useClient } from '../../api/ApiProvider.tsx'
 import { keepStreamOpen } from '../../api/keepStreamOpen.ts'
-import { notifyError } from '../connections/notifyError.ts'
+import { notifyError } from '../../ui/notifyError.ts'
 import { dock, showTerminal } from './dockState.ts'
 import { startBufferingKeys, takeBufferedKeys } from './keyBuffer.ts'
 

@@ -7,7 +7,7 @@ import { formatBytes, formatCores, formatCount, formatPlural } from '../../ui/fo
 import { getUsageLevel } from '../../ui/UsageBar.tsx'
 import { nodeStatus } from '../../ui/status.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { formatNoTasks } from '../nodes/nodeHelpers.ts'
+import { formatNoTasks } from '../nodeConnections/nodeHelpers.ts'
 import { formatPercent, nodePercent } from '../metrics/formatMetrics.ts'
 import { useWarningThresholds } from '../metrics/useWarningThresholds.ts'
 import { TaskCells } from './TaskCells.tsx'

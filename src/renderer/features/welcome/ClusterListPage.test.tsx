@@ -1,7 +1,7 @@
 import { screen, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { beforeEach, expect, it } from 'vitest'
-import type { ConnectionSummary } from '../../../shared/model/cluster.ts'
+import type { ConnectionSummary } from '../../../shared/state/cluster.ts'
 import type { SavedConnection } from '../../api/clusterHooks.ts'
 import { connection, reason } from '../../../testing/renderer/apiFixtures.ts'
 import { accessibilityFindings, connected, renderCluster } from '../../../testing/renderer/renderCluster.tsx'

@@ -22,8 +22,8 @@ import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import typography from '../../ui/typography.module.css'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
-import { notifyError } from '../connections/notifyError.ts'
-import { groupDiscoveredHosts } from './groupDiscoveredHosts.ts'
+import { notifyError } from '../../ui/notifyError.ts'
+import { groupDiscoveredHosts } from '../setup/groupDiscoveredHosts.ts'
 import classes from './DiscoveredHosts.module.css'
 
 const icons: Readonly<Record<DiscoveredEndpoint['source'], TablerIcon>> = {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { ClusterChange } from '../../../../shared/model/cluster.ts'
+import type { ClusterChange } from '../../../../shared/state/cluster.ts'
 import { clusterHealth } from '../health/health.ts'
 import { normalizeClusterInfo } from '../records/clusterRecord.ts'
 import manager from '../../../../testing/data/engine/info.json' with { type: 'json' }

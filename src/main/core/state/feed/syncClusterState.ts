@@ -1,6 +1,6 @@
 // Keeps one cluster's state in sync. It subscribes to Docker events, reads the full state once, and then
 // polls until an error occurs.
-import type { SwarmEvent } from '../../../../shared/model/cluster.ts'
+import type { SwarmEvent } from '../../../../shared/state/cluster.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { streamEvents, withoutScope, type ScopedEvent } from '../read/events.ts'
 import { findTasksToInspect } from '../health/healthCheckInspector.ts'

@@ -1,7 +1,7 @@
 // Evaluates a cluster's health from its state, without contacting Docker. Each problem is reported as a
 // finding. The UI, the REST API, Prometheus metrics and notifications all use these findings.
 import { majority } from '../../../../shared/swarm/majority.ts'
-import type { ClusterHealth, HealthReason } from '../../../../shared/model/cluster.ts'
+import type { ClusterHealth, HealthReason } from '../../../../shared/state/cluster.ts'
 import { findDnsNameConflicts } from '../../../../shared/network/dnsNameConflicts.ts'
 import { finding, type Finding } from './finding.ts'
 import { nodeFindings } from './nodeFindings.ts'

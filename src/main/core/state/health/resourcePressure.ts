@@ -1,6 +1,6 @@
 // Describes node and service problems that are detected from metrics, such as a full disk or CPU throttling.
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
-import type { HealthReason } from '../../../../shared/model/cluster.ts'
+import type { HealthReason } from '../../../../shared/state/cluster.ts'
 import type { NodeDisk } from '../../../../shared/model/nodeConnection.ts'
 import { defaultPruneOptions } from '../../../../shared/storage/prunePlan.ts'
 import type { ClusterState } from '../clusterState.ts'

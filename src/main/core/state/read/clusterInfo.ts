@@ -1,6 +1,6 @@
 // Reads cluster-wide information from the connected manager.
 import { AppError } from '../../../../shared/errors.ts'
-import type { ClusterInfo } from '../../../../shared/model/cluster.ts'
+import type { ClusterInfo } from '../../../../shared/state/cluster.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { requestJson } from '../../docker/readRequests.ts'
 import { isManagerTimeout } from '../leaderElection.ts'

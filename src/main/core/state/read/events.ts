@@ -1,6 +1,6 @@
 // Reads past and live Docker events.
 import { AppError } from '../../../../shared/errors.ts'
-import type { SwarmEvent } from '../../../../shared/model/cluster.ts'
+import type { SwarmEvent } from '../../../../shared/state/cluster.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { requestStream } from '../../docker/readRequests.ts'
 import { jsonLines } from './jsonLines.ts'

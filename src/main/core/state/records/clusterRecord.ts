@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import { createNoQuorumError } from '../../docker/swarmError.ts'
-import type { ClusterInfo } from '../../../../shared/model/cluster.ts'
+import type { ClusterInfo } from '../../../../shared/state/cluster.ts'
 import { describeExpiredCertificate } from '../expiredCertificate.ts'
 import { flag, list, oneOf, parseRecord, text, numberOrZero } from '../../docker/fieldSchemas.ts'
 

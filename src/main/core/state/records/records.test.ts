@@ -5,7 +5,7 @@ import { network } from '../../../../shared/model/network.ts'
 import { swarmNode } from '../../../../shared/model/node.ts'
 import { service } from '../../../../shared/model/service.ts'
 import { task } from '../../../../shared/model/task.ts'
-import { clusterInfo, swarmEvent } from '../../../../shared/model/cluster.ts'
+import { clusterInfo, swarmEvent } from '../../../../shared/state/cluster.ts'
 import { checkManager, normalizeClusterInfo } from './clusterRecord.ts'
 import { normalizeEvent } from './eventRecord.ts'
 import events from '../../../../testing/data/engine/events.json' with { type: 'json' }

@@ -1,7 +1,7 @@
 // Parses a service from GET /services?status=true. The `reason` field, which explains why a service is
 // unhealthy, is filled in later from the service's tasks.
 import { z } from 'zod'
-import { isTraefik } from '../../../../shared/apps/proxyService.ts'
+import { isTraefik } from '../../../../shared/network/proxyService.ts'
 import { databaseKindOf, databaseStorage } from '../../../../shared/databases/databaseStorage.ts'
 import type { DatabaseStorage } from '../../../../shared/model/databaseStorage.ts'
 import {
@@ -25,7 +25,7 @@ import {
 import { readEntryPoints } from './traefikEntryPoints.ts'
 import { getServiceData, mountsRecord } from './mountsRecord.ts'
 import { requirementsRecord } from './placementRequirementsRecord.ts'
-import { readExposureFacts } from '../../../../shared/services/serviceExposure.ts'
+import { readExposureFacts } from '../../../../shared/state/serviceExposure.ts'
 import { readRouteFacts } from '../../../../shared/network/traefikSettings.ts'
 import { getPath, recordOf } from '../../../../shared/util/json.ts'
 

@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import type { Service } from '../../../../shared/model/service.ts'
 import { list } from '../../docker/fieldSchemas.ts'
-import { parseTraefikArgs, parseTraefikEnv } from '../../../../shared/apps/traefikOptions.ts'
+import { parseTraefikArgs, parseTraefikEnv } from '../../../../shared/network/traefikOptions.ts'
 
 const containerRecord = z.object({ Command: list(z.string()), Args: list(z.string()), Env: list(z.string()) })
 

@@ -1,8 +1,8 @@
 // Deploys that break a site, behind a real Traefik with its default timing. Each case has its own stack, and all
 // cases run at the same time.
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { proxyImage } from '../../../../shared/apps/proxyService.ts'
-import type { Operation } from '../../../../shared/model/operation.ts'
+import { proxyImage } from '../../../../shared/network/proxyService.ts'
+import type { Operation } from '../../../../shared/state/operation.ts'
 import { hasTraefik } from '../../../../testing/apps/traefikBinary.ts'
 import { makeTraefikImage } from '../../../../testing/apps/traefikImage.ts'
 import { dockerOn, formatOperation, labApp, type LabApp } from '../../../../testing/lab/labApp.ts'

@@ -1,6 +1,6 @@
 // Lists the URLs of a cluster, and decides which of them are checked.
 import { readCanaryRecord } from '../../../../shared/apps/appStateLabels.ts'
-import { isTraefik } from '../../../../shared/apps/proxyService.ts'
+import { isTraefik } from '../../../../shared/network/proxyService.ts'
 import type { Service } from '../../../../shared/model/service.ts'
 import { findRouteProblems, type RouteProblem } from '../../../../shared/network/routeProblems.ts'
 import {

@@ -1,6 +1,6 @@
 // Compares the route problems that Swarmdeck predicts with the routes that a real Traefik builds.
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { proxyImage } from '../../../../shared/apps/proxyService.ts'
+import { proxyImage } from '../../../../shared/network/proxyService.ts'
 import { findRouteProblems } from '../../../../shared/network/routeProblems.ts'
 import { getPath, listOf, recordOf, textOf } from '../../../../shared/util/json.ts'
 import { hasTraefik } from '../../../../testing/apps/traefikBinary.ts'

@@ -1,6 +1,6 @@
 // Site checks against a real Traefik, with a shortened interval.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
-import { proxyImage } from '../../../../shared/apps/proxyService.ts'
+import { proxyImage } from '../../../../shared/network/proxyService.ts'
 import { hasTraefik } from '../../../../testing/apps/traefikBinary.ts'
 import { makeTraefikImage } from '../../../../testing/apps/traefikImage.ts'
 import {

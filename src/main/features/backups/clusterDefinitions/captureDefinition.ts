@@ -1,8 +1,8 @@
 // Provides the backup steps that save the cluster definition: the services, networks, secrets and settings
 // that are needed to rebuild a swarm. These steps are part of stack backups and backups of all data.
 import { AppError } from '../../../../shared/errors.ts'
-import { retentionPolicy } from '../../../../shared/model/backup.ts'
-import type { ClusterDefinition } from '../../../../shared/model/clusterDefinition.ts'
+import { retentionPolicy } from '../../../../shared/storage/backup.ts'
+import type { ClusterDefinition } from '../../../../shared/state/clusterDefinition.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { getPath } from '../../../../shared/util/json.ts'
 import { formatList, pluralize } from '../../../core/actions/previewText.ts'

@@ -4,7 +4,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import {
   definitionManifest,
   type DefinitionManifest,
-} from '../../../../shared/model/clusterDefinitionManifest.ts'
+} from '../../../../shared/storage/clusterDefinitionManifest.ts'
 import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
 import { compressStream, decompressStream } from '../compression.ts'
 import { cryptStream } from '../encryption.ts'

@@ -1,4 +1,4 @@
-import type { RetentionPolicy } from '../../../../shared/model/backup.ts'
+import type { RetentionPolicy } from '../../../../shared/storage/backup.ts'
 import { seriesIdOf } from '../backupIdentity.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { DAY_MS, findProtectedBackups } from '../retention.ts'

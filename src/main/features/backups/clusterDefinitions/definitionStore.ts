@@ -3,12 +3,12 @@
 // backup.
 import { hash, randomBytes } from 'node:crypto'
 import { AppError } from '../../../../shared/errors.ts'
-import { isUsable } from '../../../../shared/model/backup.ts'
-import { clusterDefinition, type ClusterDefinition } from '../../../../shared/model/clusterDefinition.ts'
+import { isUsable } from '../../../../shared/storage/backup.ts'
+import { clusterDefinition, type ClusterDefinition } from '../../../../shared/state/clusterDefinition.ts'
 import type {
   DefinitionManifest,
   DefinitionSummary,
-} from '../../../../shared/model/clusterDefinitionManifest.ts'
+} from '../../../../shared/storage/clusterDefinitionManifest.ts'
 import type { Log } from '../../../core/deps.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import { withPeriodicGc } from '../../../core/platform/garbageCollector.ts'

@@ -1,6 +1,6 @@
 // Decides which data backups belong to a cluster definition.
-import { isUsable } from '../../../../shared/model/backup.ts'
-import type { ClusterDefinition, SavedData } from '../../../../shared/model/clusterDefinition.ts'
+import { isUsable } from '../../../../shared/storage/backup.ts'
+import type { ClusterDefinition, SavedData } from '../../../../shared/state/clusterDefinition.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Service } from '../../../../shared/model/service.ts'
 import { formatUtcTime } from '../../cluster/index.ts'

@@ -6,7 +6,7 @@ import {
   savedData,
   savedService,
 } from '../../../../testing/backups/definitionFixture.ts'
-import type { ClusterDefinition } from '../../../../shared/model/clusterDefinition.ts'
+import type { ClusterDefinition } from '../../../../shared/state/clusterDefinition.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { noteGap } from './missingDataWarnings.ts'
 import { planDefinitionData } from './planDefinitionData.ts'

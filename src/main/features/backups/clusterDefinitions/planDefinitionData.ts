@@ -4,14 +4,14 @@ import { readPreviewMark } from '../../../../shared/apps/appPreviews.ts'
 import { readCanaryRecord } from '../../../../shared/apps/appStateLabels.ts'
 import { databaseStorage } from '../../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../../shared/errors.ts'
-import { isUsable } from '../../../../shared/model/backup.ts'
+import { isUsable } from '../../../../shared/storage/backup.ts'
 import type {
   ClusterDefinition,
   SavedData,
   SavedNode,
   SavedService,
   SavedVolume,
-} from '../../../../shared/model/clusterDefinition.ts'
+} from '../../../../shared/state/clusterDefinition.ts'
 import type { DataRisk } from '../../../../shared/model/dataRisk.ts'
 import { isNetworkFileSystem } from '../../../../shared/storage/classifyMount.ts'
 import { boundFolderOf, isHostPath, isWithin } from '../../../../shared/storage/hostPaths.ts'

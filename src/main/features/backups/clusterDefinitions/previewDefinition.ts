@@ -1,6 +1,6 @@
 // Builds the part of a backup's preview that describes the cluster definition.
-import { retentionPolicy } from '../../../../shared/model/backup.ts'
-import type { Consequence } from '../../../../shared/model/operation.ts'
+import { retentionPolicy } from '../../../../shared/storage/backup.ts'
+import type { Consequence } from '../../../../shared/state/operation.ts'
 import { consequence } from '../../../core/actions/previewText.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
 import type { BackupAction } from '../backupPlan.ts'

@@ -1,6 +1,6 @@
 // Records the type, owner and mode of the host paths that services mount, so that a restore can recreate a
 // folder that has no backup.
-import type { SavedHostPath } from '../../../../shared/model/clusterDefinition.ts'
+import type { SavedHostPath } from '../../../../shared/state/clusterDefinition.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
 import { inspectHostPaths } from '../../../core/hosts/inspectHostPaths.ts'
 import { isSystemPath } from '../../../../shared/storage/classifyMount.ts'

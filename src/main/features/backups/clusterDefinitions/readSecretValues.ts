@@ -1,7 +1,7 @@
 // Docker's API never returns a secret's value, so each value is read from a container that mounts it.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
-import type { SavedObject } from '../../../../shared/model/clusterDefinition.ts'
+import type { SavedObject } from '../../../../shared/state/clusterDefinition.ts'
 import { pathInContainer } from '../../../../shared/model/secretOrConfig.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'

@@ -1,9 +1,9 @@
 // Reads the parts of a cluster definition that are stored in Swarmdeck instead of the swarm.
 import { getAffectedResources, type Action } from '../../../../shared/actions/index.ts'
 import { appsOf } from '../../../../shared/apps/appStateLabels.ts'
-import type { AutomationRule } from '../../../../shared/model/automation.ts'
-import type { ClusterDefinition } from '../../../../shared/model/clusterDefinition.ts'
-import type { DefinitionGap } from '../../../../shared/model/clusterDefinitionManifest.ts'
+import type { AutomationRule } from '../../../../shared/state/automation.ts'
+import type { ClusterDefinition } from '../../../../shared/state/clusterDefinition.ts'
+import type { DefinitionGap } from '../../../../shared/storage/clusterDefinitionManifest.ts'
 import { normalizeRegistry } from '../../../../shared/model/registry.ts'
 import { textOf } from '../../../../shared/util/json.ts'
 import { formatList } from '../../../core/actions/previewText.ts'

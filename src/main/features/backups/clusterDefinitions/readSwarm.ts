@@ -5,7 +5,7 @@ import type {
   ClusterDefinition,
   SavedObject,
   SavedVolume,
-} from '../../../../shared/model/clusterDefinition.ts'
+} from '../../../../shared/state/clusterDefinition.ts'
 import { isHostPath } from '../../../../shared/storage/hostPaths.ts'
 import { getPath, listOf, textOf, withPath, type Json } from '../../../../shared/util/json.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'

@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { isInSwarmRegistry, storeService } from '../../../../shared/apps/swarmRegistry.ts'
 import { AppError } from '../../../../shared/errors.ts'
-import type { ClusterDefinition, SavedImage } from '../../../../shared/model/clusterDefinition.ts'
+import type { ClusterDefinition, SavedImage } from '../../../../shared/state/clusterDefinition.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { textOf } from '../../../../shared/util/json.ts'
 import { formatList } from '../../../core/actions/previewText.ts'

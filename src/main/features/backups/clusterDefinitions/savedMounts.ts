@@ -1,5 +1,5 @@
 // Classifies the mounts of a service in a cluster definition, using what its nodes reported at backup time.
-import type { ClusterDefinition, SavedHostPath } from '../../../../shared/model/clusterDefinition.ts'
+import type { ClusterDefinition, SavedHostPath } from '../../../../shared/state/clusterDefinition.ts'
 import {
   classifyMount,
   hostPathOf,

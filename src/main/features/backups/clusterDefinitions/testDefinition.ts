@@ -1,8 +1,8 @@
 // Tests whether a cluster could be rebuilt from a saved definition and its data backups. The test reads only
 // from the backup destination.
 import { AppError } from '../../../../shared/errors.ts'
-import type { ClusterDefinition } from '../../../../shared/model/clusterDefinition.ts'
-import type { DefinitionGap } from '../../../../shared/model/clusterDefinitionManifest.ts'
+import type { ClusterDefinition } from '../../../../shared/state/clusterDefinition.ts'
+import type { DefinitionGap } from '../../../../shared/storage/clusterDefinitionManifest.ts'
 import { consequence, formatList, pluralize } from '../../../core/actions/previewText.ts'
 import { defineAction, type ActionContext } from '../../../core/actions/defineAction.ts'
 import { runSteps, type Step } from '../../../core/actions/steps.ts'

@@ -2,7 +2,7 @@
 // secrets.
 import { hash } from 'node:crypto'
 import { z } from 'zod'
-import { keptPath } from '../../../../shared/model/backup.ts'
+import { keptPath } from '../../../../shared/storage/backup.ts'
 import { isHostPath } from '../../../../shared/storage/hostPaths.ts'
 import { readAppRecord, toAppRecordLabel } from '../../../../shared/apps/appStateLabels.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'

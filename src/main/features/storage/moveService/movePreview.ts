@@ -1,5 +1,5 @@
 import { readDatabaseRecord } from '../../../../shared/databases/databaseStateLabels.ts'
-import type { Consequence } from '../../../../shared/model/operation.ts'
+import type { Consequence } from '../../../../shared/state/operation.ts'
 import { isNetworkFileSystem } from '../../../../shared/storage/classifyMount.ts'
 import { isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'

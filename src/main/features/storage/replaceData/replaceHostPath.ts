@@ -4,7 +4,7 @@
 import { posix } from 'node:path'
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
-import type { KeptPath } from '../../../../shared/model/backup.ts'
+import type { KeptPath } from '../../../../shared/storage/backup.ts'
 import { isLogFolder, isSystemPath, type HostPathInfo } from '../../../../shared/storage/classifyMount.ts'
 import { cleanPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { getPath, textOf } from '../../../../shared/util/json.ts'

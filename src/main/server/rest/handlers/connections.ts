@@ -1,7 +1,7 @@
 import { contract } from '../../../../shared/contract/index.ts'
 import { AppError, type ErrorCode } from '../../../../shared/errors.ts'
 import { connectionDraft, type ConnectionDraft } from '../../../../shared/model/connection.ts'
-import { splitAddresses } from '../../../../shared/network/sshAddress.ts'
+import { splitAddresses } from '../../../../shared/text/sshAddress.ts'
 import type { Json } from '../../../../shared/util/json.ts'
 import { parseInput, type RestRequest } from '../request.ts'
 import { data } from '../response.ts'

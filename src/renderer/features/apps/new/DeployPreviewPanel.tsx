@@ -1,6 +1,6 @@
 // Lists the steps that Swarmdeck will take to create the app, based on the current cluster state.
 import type { AppErrorData } from '../../../../shared/errors.ts'
-import type { ActionPreview } from '../../../../shared/model/operation.ts'
+import type { ActionPreview } from '../../../../shared/state/operation.ts'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { hexagonPath } from '../../../ui/hexagon.ts'
 import { LoadingRows } from '../../../ui/LoadingRows.tsx'

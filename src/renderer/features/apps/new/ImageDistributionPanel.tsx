@@ -12,7 +12,7 @@ import type { FieldErrors } from '../../../ui/form/validation.ts'
 import { formatList, formatPlural } from '../../../ui/format.ts'
 import { Panel } from '../../../ui/Panel.tsx'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'
-import { ConnectMissingNodesButton } from '../../nodes/connect/ConnectNodesButton.tsx'
+import { ConnectMissingNodesButton } from '../../nodeConnections/ConnectNodesButton.tsx'
 import classes from './NewApp.module.css'
 import type { Edits } from './newAppForm.ts'
 

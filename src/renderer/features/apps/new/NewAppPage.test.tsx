@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
 import type { AppPlan } from '../../../../shared/model/app.ts'
 import { sampleMetrics } from '../../../../testing/shared/metricsSamples.ts'
-import type { Operation } from '../../../../shared/model/operation.ts'
+import type { Operation } from '../../../../shared/state/operation.ts'
 import { sampleOperation } from '../../../../testing/shared/samples.ts'
 import {
   accessibilityFindings,

@@ -2,7 +2,7 @@ import { Select } from '@mantine/core'
 import type { RebuildProposal } from '../../../../shared/contract/rebuild.ts'
 import { useLiveCluster } from '../../../api/clusterHooks.ts'
 import { formatList } from '../../../ui/format.ts'
-import { searchableSelectProps } from '../../../ui/searchableSelectProps.ts'
+import { searchableSelectProps } from '../../../theme/searchableSelectProps.ts'
 import { SimpleTable } from '../../../ui/SimpleTable.tsx'
 import classes from './Rebuild.module.css'
 

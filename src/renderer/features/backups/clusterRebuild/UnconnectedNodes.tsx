@@ -3,8 +3,8 @@
 import { ClusterContext, useLiveCluster } from '../../../api/clusterHooks.ts'
 import { formatList } from '../../../ui/format.ts'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'
-import { ConnectNodesButton } from '../../nodes/connect/ConnectNodesButton.tsx'
-import { useNodeConnections } from '../../nodes/useNodeConnections.ts'
+import { ConnectNodesButton } from '../../nodeConnections/ConnectNodesButton.tsx'
+import { useNodeConnections } from '../../nodeConnections/useNodeConnections.ts'
 import classes from '../Backups.module.css'
 
 interface UnconnectedNodesProps {

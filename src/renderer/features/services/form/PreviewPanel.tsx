@@ -1,7 +1,7 @@
 // The preview panel next to the service form.
 import type { ReactNode } from 'react'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
-import type { Consequence } from '../../../../shared/model/operation.ts'
+import type { Consequence } from '../../../../shared/state/operation.ts'
 import classes from './ServiceForm.module.css'
 
 export interface PreviewPanelProps {

@@ -2,7 +2,7 @@
 // never reads their contents.
 import { Select, TextInput } from '@mantine/core'
 import type { SpecNames } from '../../../../shared/services/serviceSettings.ts'
-import { searchableSelectProps } from '../../../ui/searchableSelectProps.ts'
+import { searchableSelectProps } from '../../../theme/searchableSelectProps.ts'
 import { AddButton } from '../../../ui/AddButton.tsx'
 import { FieldList } from './FieldRow.tsx'
 import { FormSection } from './FormSection.tsx'

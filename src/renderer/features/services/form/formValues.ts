@@ -1,7 +1,7 @@
 // Defines the values that the user enters in the service form. Validates them and converts them to a
 // `ServiceDraft`.
 import { getPath, textOf, withPath } from '../../../../shared/util/json.ts'
-import { serviceDraft, type ServiceDraft } from '../../../../shared/model/serviceSpec.ts'
+import { serviceDraft, type ServiceDraft } from '../../../../shared/services/serviceSpec.ts'
 import { settingKinds } from '../../../../shared/services/settingKinds.ts'
 import {
   isSingleField,

@@ -2,7 +2,11 @@
 // to the service while the form was open.
 import { textOf, type Json } from '../../../../shared/util/json.ts'
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
-import { serviceChange, type PairField, type ServiceChange } from '../../../../shared/model/serviceChange.ts'
+import {
+  serviceChange,
+  type PairField,
+  type ServiceChange,
+} from '../../../../shared/services/serviceChange.ts'
 import {
   isSameSetting,
   readSpecPairs,

@@ -7,7 +7,7 @@ import {
   textOf,
   type Json,
 } from '../../../../shared/util/json.ts'
-import type { PairField, SettingField } from '../../../../shared/model/serviceChange.ts'
+import type { PairField, SettingField } from '../../../../shared/services/serviceChange.ts'
 import {
   readSpecFiles,
   readLogSetting,

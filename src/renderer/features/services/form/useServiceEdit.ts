@@ -3,9 +3,12 @@
 import { useForm } from '@mantine/form'
 import { useEffect, useEffectEvent, useMemo, useState } from 'react'
 import { stableStringify, type Json } from '../../../../shared/util/json.ts'
-import type { PairField, ServiceChange } from '../../../../shared/model/serviceChange.ts'
+import {
+  type PairField,
+  type ServiceChange,
+  serviceChange,
+} from '../../../../shared/services/serviceChange.ts'
 import { readSetting, withSetting, type SpecNames } from '../../../../shared/services/serviceSettings.ts'
-import { serviceChange } from '../../../../shared/model/serviceChange.ts'
 import type { FieldChange } from './formPageContext.ts'
 import type { ServiceForm } from './formTypes.ts'
 import type { FormValues, PairValues } from './formValues.ts'

@@ -3,7 +3,7 @@
 import { Button } from '@mantine/core'
 import { IconPlayerStop, IconRefresh } from '@tabler/icons-react'
 import { useEffect, useMemo, useRef } from 'react'
-import type { Operation } from '../../../../shared/model/operation.ts'
+import type { Operation } from '../../../../shared/state/operation.ts'
 import { machineEndpoint } from '../../../../shared/model/setup.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useOperations } from '../../../api/clusterHooks.ts'

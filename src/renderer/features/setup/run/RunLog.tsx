@@ -1,6 +1,6 @@
 // The setup log. It scrolls to new output automatically unless the user has scrolled up.
 import { useEffect, useRef } from 'react'
-import type { Operation } from '../../../../shared/model/operation.ts'
+import type { Operation } from '../../../../shared/state/operation.ts'
 import { Panel } from '../../../ui/Panel.tsx'
 import classes from '../Setup.module.css'
 

@@ -1,5 +1,5 @@
 // Lists the steps of a swarm setup with their status and progress messages.
-import type { OperationStep } from '../../../../shared/model/operation.ts'
+import type { OperationStep } from '../../../../shared/state/operation.ts'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
 import type { LabeledStatus } from '../../../ui/status.ts'
 import classes from '../Setup.module.css'

@@ -2,7 +2,7 @@
 // The steps of an operation have no server ID, so each step's server is found from its title:
 // 1. If a planned step or fix has the same title, use its server.
 // 2. Otherwise, use the server whose name appears in the title.
-import type { Operation, OperationStep } from '../../../../shared/model/operation.ts'
+import type { Operation, OperationStep } from '../../../../shared/state/operation.ts'
 import type { Setup } from '../../../../shared/model/setup.ts'
 
 export interface GroupedSteps {

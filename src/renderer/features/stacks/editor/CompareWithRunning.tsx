@@ -9,8 +9,8 @@ import { LoadingRows } from '../../../ui/LoadingRows.tsx'
 import { LoadError } from '../../../ui/Page.tsx'
 import { sourceKey } from '../sourceCacheKey.ts'
 import { SideBySideDiff } from './SideBySideDiff.tsx'
-import { findSourceFile } from './sourceEdits.ts'
-import type { StartingSource } from './initialStackSource.ts'
+import { findSourceFile } from '../../codeEditor/sourceEdits.ts'
+import type { StartingSource } from '../../stackDrafts/initialStackSource.ts'
 import classes from './Editor.module.css'
 
 export interface CompareWithRunningProps {

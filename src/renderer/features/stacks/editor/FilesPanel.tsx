@@ -8,7 +8,7 @@ import { useFormState } from '../../../ui/form/useFormState.ts'
 import type { Validated } from '../../../ui/form/validation.ts'
 import { openDialog, type DialogControl } from '../../../ui/openDialog.tsx'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
-import { notifyError } from '../../connections/notifyError.ts'
+import { notifyError } from '../../../ui/notifyError.ts'
 import { readFiles } from './readFiles.ts'
 import {
   isYaml,
@@ -19,7 +19,7 @@ import {
   withFiles,
   withMerged,
   withoutFile,
-} from './sourceEdits.ts'
+} from '../../codeEditor/sourceEdits.ts'
 import classes from './Editor.module.css'
 
 export interface FilesPanelProps {

@@ -30,7 +30,7 @@ import {
   type ChosenFile,
   type Selection,
 } from './readFiles.ts'
-import { starterComposeFile, isYaml, sourceOf } from './sourceEdits.ts'
+import { starterComposeFile, isYaml, sourceOf } from '../../codeEditor/sourceEdits.ts'
 import classes from './Editor.module.css'
 import { useGlobalRoleBlock } from '../../actions/useDisabledReason.ts'
 

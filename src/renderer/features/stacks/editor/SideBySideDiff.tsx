@@ -4,8 +4,8 @@ import { EditorState } from '@codemirror/state'
 import { MergeView } from '@codemirror/merge'
 import { EditorView, lineNumbers } from '@codemirror/view'
 import { useEffect, useRef } from 'react'
-import { codeTheme } from './codeTheme.ts'
-import { MAX_HIGHLIGHT_CHARS } from './CodeEditor.tsx'
+import { codeTheme } from '../../codeEditor/codeTheme.ts'
+import { MAX_HIGHLIGHT_CHARS } from '../../codeEditor/CodeEditor.tsx'
 import classes from './SideBySideDiff.module.css'
 
 export interface SideBySideDiffProps {

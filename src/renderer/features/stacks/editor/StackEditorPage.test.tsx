@@ -13,7 +13,7 @@ import {
 } from '../../../../testing/renderer/renderCluster.tsx'
 import { operation } from '../../../../testing/renderer/clusterFixtures.ts'
 import { check, plan, problem, revision, source } from '../../../../testing/renderer/stackFixtures.ts'
-import { draftKey, deleteDraft, fingerprint, saveDraft, readDraft } from './stackDraft.ts'
+import { draftKey, deleteDraft, fingerprint, saveDraft, readDraft } from '../../stackDrafts/stackDraft.ts'
 import { StackEditorPage } from './StackEditorPage.tsx'
 
 beforeEach(() => {

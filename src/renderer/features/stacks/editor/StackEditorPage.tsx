@@ -11,10 +11,10 @@ import { DetailBody, DetailPage } from '../../../ui/DetailPage.tsx'
 import { useGitOrigin } from '../GitAutoDeployControls.tsx'
 import { MergeConflictsForm, type ConflictChoices } from './MergeConflictsForm.tsx'
 import { NewStackPage, RepositoryForm } from './NewStackPage.tsx'
-import { draftKey, isDeployed, isDirty } from './stackDraft.ts'
+import { draftKey, isDeployed, isDirty } from '../../stackDrafts/stackDraft.ts'
 import { StackEditorSteps } from './StackEditorSteps.tsx'
 import { createDraft, useDraft } from './useDraft.tsx'
-import { startingSourceQuery } from './initialStackSource.ts'
+import { startingSourceQuery } from '../../stackDrafts/initialStackSource.ts'
 import classes from './Editor.module.css'
 
 export function StackEditorPage() {

@@ -11,10 +11,10 @@ import { DetailHeader } from '../../../ui/DetailHeader.tsx'
 import { DetailPage } from '../../../ui/DetailPage.tsx'
 import { DeployProgress } from '../plan/DeployProgress.tsx'
 import { PlanStep } from '../plan/PlanStep.tsx'
-import type { JumpTarget } from './CodeEditor.tsx'
+import type { JumpTarget } from '../../codeEditor/CodeEditor.tsx'
 import { EditStep } from './EditStep.tsx'
-import { draftKey, moveDraft, readDraft, type StackDraft } from './stackDraft.ts'
-import type { StartingSource } from './initialStackSource.ts'
+import { draftKey, moveDraft, readDraft, type StackDraft } from '../../stackDrafts/stackDraft.ts'
+import type { StartingSource } from '../../stackDrafts/initialStackSource.ts'
 import classes from './Editor.module.css'
 
 export interface StackEditorStepsProps {

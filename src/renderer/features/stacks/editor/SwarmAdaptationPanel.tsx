@@ -27,7 +27,7 @@ import { BuildDialog, useBuildNodes } from '../BuildDialog.tsx'
 import { sourceKey } from '../sourceCacheKey.ts'
 import classes from './Editor.module.css'
 import { byPosition } from './problemOrder.ts'
-import { useStacksBlock } from '../../accessTokens/useStackScope.ts'
+import { useStacksBlock } from '../../../api/useStackScope.ts'
 
 export interface SwarmAdaptationPanelProps {
   readonly stack: string

@@ -3,7 +3,7 @@
 import { Button } from '@mantine/core'
 import { useState } from 'react'
 import type { StackSource } from '../../../../shared/model/stack.ts'
-import { isYaml, withMerged } from './sourceEdits.ts'
+import { isYaml, withMerged } from '../../codeEditor/sourceEdits.ts'
 import classes from './Editor.module.css'
 
 interface UnusedFileNoticeProps {

@@ -2,7 +2,7 @@
 import { fireEvent, screen, waitFor } from '@testing-library/react'
 import { EditorView } from '@codemirror/view'
 import { afterEach, expect, it, vi } from 'vitest'
-import { composeHover } from './composeLanguageSupport.ts'
+import { composeHover } from '../../codeEditor/composeLanguageSupport.ts'
 
 const text = `services:
   web:

@@ -2,7 +2,7 @@
 import { AppError } from '../../../../shared/errors.ts'
 import type { StackFile, StackSource } from '../../../../shared/model/stack.ts'
 import { decodeUtf16Yaml } from '../../../../shared/text/utf16.ts'
-import { isYaml } from './sourceEdits.ts'
+import { isYaml } from '../../codeEditor/sourceEdits.ts'
 
 /** The main process enforces the same limit. */
 const MAX_FILE_BYTES = 5 * 2 ** 20

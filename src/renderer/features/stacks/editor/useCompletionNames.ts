@@ -6,8 +6,8 @@ import { useClient } from '../../../api/ApiProvider.tsx'
 import { useClusterSelect, useConnectionId } from '../../../api/clusterHooks.ts'
 import { objectNamesQuery, volumeNamesQuery } from '../../../api/queries.ts'
 import { shareProfilesQuery } from '../../storage/shareQueries.ts'
-import type { CompletionNames } from './composeLanguageSupport.ts'
-import { useStacksBlock } from '../../accessTokens/useStackScope.ts'
+import type { CompletionNames } from '../../codeEditor/composeLanguageSupport.ts'
+import { useStacksBlock } from '../../../api/useStackScope.ts'
 
 export function useCompletionNames(check: StackCheck | null): CompletionNames {
   const connectionId = useConnectionId()

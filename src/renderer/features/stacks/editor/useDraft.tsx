@@ -12,7 +12,7 @@ import {
   readDraft,
   restoreDraft,
   type StackDraft,
-} from './stackDraft.ts'
+} from '../../stackDrafts/stackDraft.ts'
 
 interface DraftState {
   readonly draft: StackDraft | null

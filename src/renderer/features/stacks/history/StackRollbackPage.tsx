@@ -10,8 +10,8 @@ import { useConnectionId } from '../../../api/clusterHooks.ts'
 import { DetailHeader } from '../../../ui/DetailHeader.tsx'
 import { DetailPage } from '../../../ui/DetailPage.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
-import { draftKey, isDirty, saveDraft, readDraft } from '../editor/stackDraft.ts'
-import { revisionQuery } from '../editor/initialStackSource.ts'
+import { draftKey, isDirty, saveDraft, readDraft } from '../../stackDrafts/stackDraft.ts'
+import { revisionQuery } from '../../stackDrafts/initialStackSource.ts'
 import { PlanStep } from '../plan/PlanStep.tsx'
 
 export function StackRollbackPage() {

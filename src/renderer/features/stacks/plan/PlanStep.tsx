@@ -4,7 +4,7 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useState, type ReactNode } from 'react'
 import { z } from 'zod'
 import type { AppErrorData } from '../../../../shared/errors.ts'
-import type { Operation } from '../../../../shared/model/operation.ts'
+import type { Operation } from '../../../../shared/state/operation.ts'
 import {
   type StackPlan,
   type StackSource,

@@ -15,7 +15,7 @@ import { openDialog } from '../../../ui/openDialog.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { useGlobalRoleBlock } from '../../actions/useDisabledReason.ts'
 import { GitCredentialsForm } from '../../apps/GitCredentialsForm.tsx'
-import { notifyError } from '../../connections/notifyError.ts'
+import { notifyError } from '../../../ui/notifyError.ts'
 import classes from './Templates.module.css'
 
 /** Returns the last two segments of the URL, such as `Dokploy/templates`. */

@@ -6,7 +6,7 @@ import { useState, type FormEvent } from 'react'
 import { useNavigate } from 'react-router'
 import type { StackSource } from '../../../../shared/model/stack.ts'
 import type { TemplateEntry, TemplateField } from '../../../../shared/model/template.ts'
-import { isTraefik, readProxySettings } from '../../../../shared/apps/proxyService.ts'
+import { isTraefik, readProxySettings } from '../../../../shared/network/proxyService.ts'
 import { address } from '../../../api/pageUrls.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useCluster } from '../../../api/clusterHooks.ts'
@@ -20,9 +20,9 @@ import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import { useDisabledReason } from '../../actions/useDisabledReason.ts'
 import { DnsStatus } from '../../apps/new/DomainPanel.tsx'
 import { openProxyDialog } from '../../apps/ReverseProxyDialog.tsx'
-import { draftKey, isDirty } from '../editor/stackDraft.ts'
+import { draftKey, isDirty } from '../../stackDrafts/stackDraft.ts'
 import { createDraft, useDraft } from '../editor/useDraft.tsx'
-import { StorageNodeSelect, useNodeChoices } from './StorageNodeSelect.tsx'
+import { StorageNodeSelect, useNodeChoices } from '../../storage/StorageNodeSelect.tsx'
 import { FirstVisitNote } from './FirstVisitNotice.tsx'
 import {
   validateTemplateForm,
@@ -31,7 +31,7 @@ import {
   randomPassword,
   type TemplateForm,
 } from './templateForm.ts'
-import { useFreeDiskSpace } from './useFreeDiskSpace.ts'
+import { useFreeDiskSpace } from '../../metrics/useFreeDiskSpace.ts'
 import classes from './Templates.module.css'
 
 export interface TemplatePaneProps {

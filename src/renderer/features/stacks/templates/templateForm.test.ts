@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest'
 import type { TemplateEntry } from '../../../../shared/model/template.ts'
 import { node, service } from '../../../../testing/renderer/apiFixtures.ts'
-import { validateTemplateForm, findDataNodes, createDefaultForm } from './templateForm.ts'
+import { findDataNodes } from '../../storage/findDataNodes.ts'
+import { validateTemplateForm, createDefaultForm } from './templateForm.ts'
 
 const git: TemplateEntry = {
   catalogue: '',

@@ -7,6 +7,7 @@ import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Service } from '../../../../shared/model/service.ts'
 import { stackName } from '../../../../shared/model/stack.ts'
 import type { TemplateEntry } from '../../../../shared/model/template.ts'
+import { findDataNodes } from '../../storage/findDataNodes.ts'
 
 /** Returns a key for the template that is unique across all catalogs. */
 export const templateKey = ({ catalogue, id }: Pick<TemplateEntry, 'catalogue' | 'id'>): string =>
@@ -30,18 +31,6 @@ export interface TemplateForm {
   readonly port: number | string
   readonly values: Readonly<Record<string, string>>
 }
-
-/** Returns the nodes that can store the app's data. The node with the most free disk space comes first. */
-export const findDataNodes = (
-  placement: TemplateEntry['place'],
-  { nodes, freeDisk }: Pick<TemplateTarget, 'nodes' | 'freeDisk'>,
-): readonly SwarmNode[] =>
-  placement === null
-    ? []
-    : nodes
-        .filter(({ state, availability }) => state === 'ready' && availability === 'active')
-        .filter(({ role }) => placement === 'any' || role === 'manager')
-        .toSorted((a, b) => (freeDisk.get(b.id) ?? 0) - (freeDisk.get(a.id) ?? 0))
 
 const portsOf = (services: TemplateTarget['services']): Set<number | null> =>
   new Set(services.flatMap(({ ports }) => ports.map(({ published }) => published)))

@@ -1,0 +1,110 @@
+// Adds a volume to a stack's draft when the user opens the stack editor from the Storage page.
+import type { QueryClient } from '@tanstack/react-query'
+import type { Client } from '../../../shared/contract/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { StackSource } from '../../../shared/model/stack.ts'
+import { passwordVariable, volumeEntry } from '../../../shared/storage/shareOptions.ts'
+import { escapePassword } from '../../../shared/storage/volumeOptions.ts'
+import { starterComposeFile, findSourceFile, sourceOf, withText } from '../codeEditor/sourceEdits.ts'
+import { draftKey, fingerprint, readDraft, type StackDraft } from './stackDraft.ts'
+import { startingSourceQuery } from './initialStackSource.ts'
+import { withMount, withVolume } from './insertVolume.ts'
+
+export interface VolumeForFile {
+  readonly name: string
+  /** The volume's driver options. Any password in them is replaced with a variable. */
+  readonly options: Readonly<Record<string, string>>
+  /** Set this for an existing volume. Its declaration gets a `name:`, so Docker does not add the stack prefix. */
+  readonly keepsName?: boolean
+  /** The password of the network share, if known. It goes into a stack variable, not into the Compose file. */
+  readonly password?: string
+}
+
+const formatVolumeEntry = ({ name, options, keepsName = false }: VolumeForFile, variable: string): string[] =>
+  volumeEntry(options, keepsName ? name : undefined, variable)
+const withPassword = (
+  source: StackSource,
+  { password = '' }: VolumeForFile,
+  variable: string,
+): StackSource =>
+  password === '' ? source : { ...source, env: { ...source.env, [variable]: escapePassword(password) } }
+const defaultPasswordVariable = 'SHARE_PASSWORD'
+/**
+ * Names the variable for a network share's password. If the default, `SHARE_PASSWORD`, is taken, derives a
+ * name from the volume.
+ */
+const choosePasswordVariable = ({ files }: StackSource, { name }: VolumeForFile): string =>
+  files.some(({ text }) => text.includes(`\${${defaultPasswordVariable}}`))
+    ? passwordVariable(name)
+    : defaultPasswordVariable
+
+/** Creates a draft with one service that mounts the volume. */
+export function newDraftWithVolume(volume: VolumeForFile, target: string): StackDraft {
+  const text = withMount(
+    withVolume(starterComposeFile, volume.name, formatVolumeEntry(volume, defaultPasswordVariable)),
+    'web',
+    volume.name,
+    target,
+  )
+  return {
+    name: '',
+    source: withPassword(sourceOf(text), volume, defaultPasswordVariable),
+    begun: fingerprint(sourceOf(starterComposeFile)),
+  }
+}
+
+/**
+ * Adds the volume to an existing stack's draft, creating the draft if needed. Throws if the files cannot be read
+ * or the mount cannot be added.
+ * @param mount The service (without the stack prefix) and the container path. If null, the volume is declared
+ * but not mounted.
+ */
+export async function draftWithVolume(
+  from: {
+    readonly client: Client
+    readonly queries: QueryClient
+    readonly connectionId: string
+    readonly stack: string
+  },
+  volume: VolumeForFile,
+  mount: { readonly service: string; readonly target: string } | null,
+): Promise<StackDraft> {
+  const { client, queries, connectionId, stack } = from
+  const key = draftKey(connectionId, stack)
+  const existingDraft = readDraft(key)
+  const read = async (): Promise<StackDraft> => {
+    const starting = await queries.fetchQuery(startingSourceQuery(client, connectionId, stack))
+    return { name: stack, source: starting.source, begun: fingerprint(starting.source) }
+  }
+  const draft = existingDraft ?? (await read())
+  return { ...draft, source: sourceWithVolume(draft.source, volume, mount) }
+}
+
+/** Declares the volume in the first Compose file, and mounts it in the first file that has the service. */
+export function sourceWithVolume(
+  source: StackSource,
+  volume: VolumeForFile,
+  mount: { readonly service: string; readonly target: string } | null,
+): StackSource {
+  const variable = choosePasswordVariable(source, volume)
+  const textOf = (path: string): string => findSourceFile(source, path)?.text ?? ''
+  const [firstComposePath = ''] = source.compose
+  const withEntry = withPassword(
+    withText(
+      source,
+      firstComposePath,
+      withVolume(textOf(firstComposePath), volume.name, formatVolumeEntry(volume, variable)),
+    ),
+    volume,
+    variable,
+  )
+  if (mount === null) return withEntry
+  for (const path of source.compose) {
+    const text = findSourceFile(withEntry, path)?.text ?? ''
+    const mounted = withMount(text, mount.service, volume.name, mount.target)
+    if (mounted.trimEnd() !== text.trimEnd()) return withText(withEntry, path, mounted)
+  }
+  throw new AppError('stack.fileUnchanged', `The mount cannot be added to ${mount.service} automatically.`, {
+    hint: 'Clear the “Mount in service” field, then add the mount in the editor. This is necessary if the service uses inline YAML, shares its mounts through a YAML anchor or is not in the Compose files.',
+  })
+}

@@ -1,0 +1,56 @@
+// Loads the files that the editor starts with: the last deployed files, or an export of the running services.
+import { queryOptions } from '@tanstack/react-query'
+import type { Client } from '../../../shared/contract/index.ts'
+import type { StackRevision, StackSource } from '../../../shared/model/stack.ts'
+
+export interface StartingSource {
+  readonly source: StackSource
+  /** The revision that the files come from. Null if they were generated from the running services. */
+  readonly revision: StackRevision | null
+  /** Notes about service settings that could not be expressed in the generated files. */
+  readonly notes: readonly string[]
+}
+
+export const revisionsQuery = (client: Client, connectionId: string, stack: string) =>
+  queryOptions({
+    queryKey: ['c', connectionId, 'stacks', stack, 'revisions'],
+    queryFn: ({ signal }) => client.stacks.revisions({ connectionId, stack }, { signal }),
+    staleTime: 0,
+    retry: false,
+  })
+
+export const revisionQuery = (client: Client, connectionId: string, stack: string, revision: string) =>
+  queryOptions({
+    queryKey: ['c', connectionId, 'revision', stack, revision],
+    queryFn: ({ signal }) => client.stacks.revision({ connectionId, stack, revision }, { signal }),
+    staleTime: Infinity,
+    retry: false,
+  })
+
+export const startingSourceQuery = (client: Client, connectionId: string, stack: string) =>
+  queryOptions({
+    queryKey: ['c', connectionId, 'startingSource', stack],
+    queryFn: ({ signal }) => loadStartingSource(client, connectionId, stack, signal),
+    staleTime: 0,
+    gcTime: 0,
+    refetchOnWindowFocus: false,
+    retry: false,
+  })
+
+async function loadStartingSource(
+  client: Client,
+  connectionId: string,
+  stack: string,
+  signal: AbortSignal,
+): Promise<StartingSource> {
+  const [newest] = await client.stacks.revisions({ connectionId, stack }, { signal })
+  if (newest !== undefined) {
+    const { source, revision } = await client.stacks.revision(
+      { connectionId, stack, revision: newest.id },
+      { signal },
+    )
+    return { source, revision, notes: [] }
+  }
+  const { source, notes } = await client.stacks.export({ connectionId, stack }, { signal })
+  return { source, revision: null, notes }
+}

@@ -1,0 +1,190 @@
+// Action previews, and the progress of running operations.
+import { z } from 'zod'
+import { targetKind } from '../actions/describeAction.ts'
+import { action } from '../actions/index.ts'
+import { appErrorData } from '../errors.ts'
+import { risks } from '../model/dataRisk.ts'
+import { planField } from '../model/stack.ts'
+
+/** One line in a preview: something that will change or stay the same. */
+export const consequence = z.object({
+  tone: z.enum(['ok', 'warn', 'bad', 'busy', 'hold', 'idle']),
+  /** For example, `14 tasks move.` */
+  text: z.string(),
+  /** Further explanation. May be empty. */
+  detail: z.string(),
+})
+export type Consequence = z.infer<typeof consequence>
+
+/** What happens to one service's tasks when a node is drained. */
+export const serviceRelocation = z.object({
+  service: z.string(),
+  /** The number of the service's tasks on the node. */
+  tasks: z.number().int(),
+  /**
+   * What happens to the tasks:
+   * - `moves`, `partly`, `nowhere`: all, some or none of them can be rescheduled.
+   * - `ends`: they stop and are not replaced, as with a global service.
+   * - `finishes`: they belong to a job and keep running on this node.
+   */
+  fate: z.enum(['moves', 'partly', 'nowhere', 'ends', 'finishes']),
+  /** The hostnames of the nodes that the tasks may move to. Nodes with spare capacity come first. */
+  to: z.array(z.string()),
+  /** Why some tasks cannot move, or which data is left behind. May be empty. */
+  note: z.string(),
+})
+export type ServiceRelocation = z.infer<typeof serviceRelocation>
+
+export const actionPreview = z.object({
+  /** The display name of the action's target. The action itself may contain only an ID. */
+  subject: z.string().optional(),
+  /** A question or a statement, such as `Drain node3?` */
+  title: z.string(),
+  intro: z.string(),
+  consequences: z.array(consequence),
+  /** The equivalent Docker commands. */
+  commands: z.array(z.string()),
+  /** The button label, such as `Drain node3`. */
+  confirm: z.string(),
+  /** True if running tasks stop or data may be lost. The button is then red. */
+  destructive: z.boolean(),
+  /** The name that the user must type to confirm an irreversible action. */
+  typedName: z.string().nullable(),
+  /** A footnote, such as how to undo the action. */
+  note: z.string().nullable(),
+  /** For a drain, where each service's tasks go. */
+  places: z.array(serviceRelocation).optional(),
+  /**
+   * Set if the action changes settings. Contains the changed fields and a summary, such as `3 fields change;
+   * 6 tasks restart one at a time`.
+   */
+  settings: z.object({ headline: z.string(), detail: z.string(), changed: z.array(planField) }).optional(),
+  /** Set if the same change can be written to the stack file. */
+  stackFile: z.object({ path: z.string(), now: z.string(), after: z.string() }).optional(),
+  /**
+   * The risks of running this action from an automation rule. Each entry includes an action that fixes the
+   * risk.
+   */
+  unattended: z.array(z.object({ text: z.string(), action })).optional(),
+  /** For `cluster.rebuild`, the services that each of these options changes. */
+  rebuildOffers: z
+    .object({ dropConstraints: z.array(z.string()), useCurrentImages: z.array(z.string()) })
+    .optional(),
+  ...risks.shape,
+  asOf: z.iso.datetime(),
+})
+export type ActionPreview = z.infer<typeof actionPreview>
+
+/**
+ * - `converged`: the cluster reached the desired state.
+ * - `rolledBack`: Docker rolled the update back automatically.
+ * - `paused`: Docker paused the update and is waiting for a decision.
+ * - `failed`: the change was rejected, or the desired state cannot be reached.
+ * - `superseded`: another change replaced this one.
+ * - `detached`: the change continues in the cluster but is no longer tracked.
+ * - `stopped`: the user stopped it, and the remaining steps were skipped.
+ */
+export const operationState = z.enum([
+  'running',
+  'converged',
+  'rolledBack',
+  'paused',
+  'failed',
+  'superseded',
+  'detached',
+  'stopped',
+])
+export type OperationState = z.infer<typeof operationState>
+
+/**
+ * The result of running a command in one task. The output can contain secrets, so it is shown only to users
+ * who may open a terminal.
+ */
+export const commandResult = z.object({
+  serviceName: z.string(),
+  task: z.string(),
+  node: z.string(),
+  /** Null if the command is still running or was stopped, or if Swarmdeck did not observe its exit. */
+  exitCode: z.number().int().nullable(),
+  /** The end of stdout and stderr, in the order received. */
+  output: z.string(),
+  truncated: z.boolean(),
+})
+export type CommandResult = z.infer<typeof commandResult>
+
+export const operationStep = z.object({
+  title: z.string(),
+  state: z.enum(['waiting', 'running', 'done', 'failed', 'skipped']),
+  detail: z.string(),
+  /**
+   * True if Docker has accepted the step's change, and the step is only waiting for the change to take
+   * effect.
+   */
+  accepted: z.boolean().optional(),
+  result: commandResult.optional(),
+})
+export type OperationStep = z.infer<typeof operationStep>
+
+/**
+ * A running or finished action, as shown in the operations tray. The main process stores operations, so they
+ * survive page reloads.
+ */
+export const operation = z.object({
+  id: z.string(),
+  connectionId: z.string(),
+  action,
+  /** For example, `Updating shop_api to 2.14.1`. */
+  title: z.string(),
+  commands: z.array(z.string()),
+  /** The affected object, for linking to it. */
+  target: z.object({
+    kind: targetKind,
+    id: z.string().nullable(),
+    name: z.string(),
+  }),
+  state: operationState,
+  /** How many tasks have reached the desired state. Null if progress cannot be counted. */
+  progress: z.object({ done: z.number().int(), total: z.number().int() }).nullable(),
+  /** Empty if Docker performs the whole change in one step. */
+  steps: z.array(operationStep),
+  /**
+   * What happens if the user cancels the operation:
+   * - `detach`: Docker continues the change, and Swarmdeck stops tracking it.
+   * - `stop`: Swarmdeck skips the remaining steps. Used if Swarmdeck runs the steps itself.
+   */
+  ending: z.enum(['detach', 'stop']),
+  /** The current activity or the outcome, in one clause. */
+  detail: z.string(),
+  error: appErrorData.nullable(),
+  /** The exit code of the job that the operation ran, if any. A deploy sets it only if a job failed. */
+  exitCode: z.number().int().optional(),
+  startedAt: z.iso.datetime(),
+  endedAt: z.iso.datetime().nullable(),
+  log: z.array(z.object({ at: z.iso.datetime(), text: z.string() })),
+  /** Null if the operation cannot be undone. */
+  undo: action.nullable(),
+})
+export type Operation = z.infer<typeof operation>
+
+export const withoutCommandOutput = (full: Operation): Operation =>
+  full.action.kind === 'service.exec'
+    ? { ...full, steps: full.steps.map(({ title, state, detail }) => ({ title, state, detail })) }
+    : full
+
+export const commandResults = ({ steps }: Pick<Operation, 'steps'>): CommandResult[] =>
+  steps.flatMap(({ result }) => result ?? [])
+
+const MAX_STORED_OUTPUT_LENGTH = 16_384
+
+/**
+ * Truncates command output before it is stored. The history keeps 100 runs of each automation rule, so the
+ * full output would take too much space.
+ */
+export function storedResults(results: readonly CommandResult[]): CommandResult[] {
+  const maxLength = Math.ceil(MAX_STORED_OUTPUT_LENGTH / results.length)
+  return results.map((result) =>
+    result.output.length <= maxLength
+      ? result
+      : { ...result, output: result.output.slice(-maxLength), truncated: true },
+  )
+}

@@ -1,0 +1,114 @@
+// A cluster's data and its backups, as shown on the Backups page.
+import { z } from 'zod'
+import { appErrorData } from '../errors.ts'
+import { backupManifest, clusterData, fileProblem, unsupportedMount } from './backup.ts'
+import { backupDestination } from '../model/backupDestination.ts'
+import { nodeReadStatus } from '../model/volume.ts'
+
+/** Actions identify a backup by `path`, the path of its manifest at the destination. */
+export const backupSummary = backupManifest
+  .pick({
+    createdAt: true,
+    node: true,
+    bytes: true,
+    storedBytes: true,
+    encrypted: true,
+    tested: true,
+    earlierTest: true,
+    empty: true,
+  })
+  .extend({
+    destination: z.string(),
+    path: z.string(),
+    /**
+     * How the backup was started. `legacy` means that an earlier release made the backup and did not record
+     * its origin. Legacy backups are never deleted automatically.
+     */
+    origin: z.enum(['rule', 'manual', 'legacy']).optional(),
+    fileProblem: fileProblem.optional(),
+    /**
+     * True if the backup is empty or much smaller than an earlier one. Cleared once the user confirms that
+     * the size is expected.
+     */
+    undersized: z.boolean().optional(),
+    /**
+     * A sudden drop in size suggests data loss, so the last backup before the drop is protected from pruning.
+     */
+    protected: z.boolean().optional(),
+  })
+export type BackupSummary = z.infer<typeof backupSummary>
+
+export const newestBackup = backupManifest
+  .pick({ kind: true, name: true, createdAt: true })
+  .extend({ dataId: z.string() })
+export type NewestBackup = z.infer<typeof newestBackup>
+
+export const dataWithBackups = clusterData.extend({
+  /** Identifies the data within its swarm. */
+  dataId: z.string(),
+  /**
+   * - `untrusted`: the last test or restore failed.
+   * - `damaged`: the file of the newest backup is missing or has the wrong size.
+   * - `undersized`: a backup was empty or much smaller than the previous one.
+   * - `outOfDate`: the newest backup is older than its rule allows.
+   * - `unreached`: the node that has the data is unreachable.
+   * - `unused`: old backups exist, but the data is gone, not in use, included in a database dump, or in
+   *   another swarm.
+   */
+  state: z.enum([
+    'none',
+    'untrusted',
+    'damaged',
+    'undersized',
+    'unreached',
+    'outOfDate',
+    'backedUp',
+    'excluded',
+    'unused',
+  ]),
+  /** Explains the problem in one or two sentences. Null if there is no problem. */
+  why: z.string().nullable(),
+  /**
+   * If another swarm made the backups, this is that swarm's name. Otherwise null. Swarm names are not unique.
+   */
+  cluster: z.string().nullable(),
+  /**
+   * The ID of the other swarm that made the backups. Omitted if this swarm made them, or if the ID is
+   * unknown.
+   */
+  otherSwarmId: z.string().optional(),
+  /** Newest first. */
+  copies: z.array(backupSummary),
+})
+export type DataWithBackups = z.infer<typeof dataWithBackups>
+
+/** A destination's last known state. If it is unreachable, the counts come from the last successful listing. */
+export const destinationState = backupDestination.extend({
+  seenAt: z.iso.datetime().nullable(),
+  problem: appErrorData.nullable(),
+  /** The number of backups, across all clusters. */
+  copies: z.number().int(),
+  storedBytes: z.number(),
+})
+export type DestinationState = z.infer<typeof destinationState>
+
+/** A destination whose only problem is a damaged manifest still counts as available. */
+export const isAvailable = (problem: DestinationState['problem']): boolean =>
+  problem === null || problem.code === 'backup.damaged'
+
+/** A size is the space on disk, or null if it could not be measured. */
+export const hostPathSize = z.object({
+  bytes: z.number().nullable(),
+  /** The largest subfolders, after those that could not be measured. */
+  subfolders: z.array(z.object({ name: z.string(), bytes: z.number().nullable() })),
+})
+export type HostPathSize = z.infer<typeof hostPathSize>
+
+export const backupOverview = z.object({
+  nodes: z.array(nodeReadStatus),
+  data: z.array(dataWithBackups),
+  unsupported: z.array(unsupportedMount),
+  destinations: z.array(destinationState),
+  ended: z.boolean(),
+})
+export type BackupOverview = z.infer<typeof backupOverview>
