@@ -27,7 +27,11 @@ function openInNewWindow(event: MouseEvent): void {
   event.preventDefault()
   event.stopPropagation()
   // Ignore the second click of a double click, which would open a second window.
-  if (event.detail < 2) window.open(new URL(`#${page}`, location.href), '_blank', 'noopener')
+  if (event.detail < 2) openPageInNewWindow(page)
+}
+
+export function openPageInNewWindow(page: string): void {
+  window.open(new URL(`#${page}`, location.href), '_blank', 'noopener')
 }
 
 /** On Windows, a middle-click on anything other than a link starts autoscroll. This handler prevents that. */

@@ -22,6 +22,7 @@ export const shortcuts: readonly Shortcut[] = [
   { keys: ['S'], description: 'Scale the service' },
   { keys: ['R'], description: 'Restart the service' },
   { keys: ['E'], description: 'Edit the service' },
+  { keys: ['Shift', 'F10'], description: 'Open the menu of the highlighted row' },
   { keys: ['X'], description: 'Select the highlighted row' },
   { keys: ['Space'], description: 'Select the highlighted row; in the node list, show the node’s metrics' },
   { keys: ['?'], description: 'Show this list' },

@@ -26,10 +26,7 @@ import { useAppBuilds, useAppCommits } from './useApps.ts'
 const idOf = ({ app }: AppRow): string => app.serviceId
 const nameOf = ({ app }: AppRow): string => app.name
 const parentAppOf = ({ app }: AppRow): string | undefined => app.preview?.of
-const menu: RowMenu<AppRow> = {
-  label: ({ app }) => `Actions for ${app.name}`,
-  items: ({ app, service }) => <AppMenuItems app={app} service={service} />,
-}
+const menu: RowMenu<AppRow> = ({ app, service }) => <AppMenuItems app={app} service={service} />
 const facets: readonly Facet<AppRow>[] = [
   { id: 'status', label: 'Status', kind: 'joined', of: (row) => appStatus(row).word },
   {

@@ -29,10 +29,9 @@ const idOf = ({ id }: RuleRow): string => id
 const nameOf = ({ name }: RuleRow): string => name
 const DEFAULT_SORT = { column: 'state', descending: false } as const
 
-const ruleMenu = (showRuns: (id: string) => void): RowMenu<RuleRow> => ({
-  label: ({ name }) => `Actions for ${name}`,
-  items: (rule) => <RuleMenuItems rule={rule} onShowRuns={() => showRuns(rule.id)} />,
-})
+const ruleMenu =
+  (showRuns: (id: string) => void): RowMenu<RuleRow> =>
+  (rule) => <RuleMenuItems rule={rule} onShowRuns={() => showRuns(rule.id)} />
 
 function RuleMenuItems({ rule, onShowRuns }: { readonly rule: RuleRow; readonly onShowRuns: () => void }) {
   const client = useClient()

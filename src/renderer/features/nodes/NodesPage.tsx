@@ -30,10 +30,7 @@ import { useNodeShortcuts } from './useNodeShortcuts.ts'
 const idOf = (row: NodeRow): string => row.node.id
 const nameOf = (row: NodeRow): string => row.node.hostname
 const noTasks: readonly Task[] = []
-const menu: RowMenu<NodeRow> = {
-  label: ({ node }) => `Actions for ${node.hostname}`,
-  items: ({ node }) => <NodeMenuItems node={node} />,
-}
+const menu: RowMenu<NodeRow> = ({ node }) => <NodeMenuItems node={node} />
 const bulkActions = (rows: readonly NodeRow[]) => <NodeBulkActions nodes={rows.map((row) => row.node)} />
 
 const glyphs: Readonly<Record<string, Status>> = {

@@ -62,10 +62,9 @@ const facets: readonly Facet<DataWithBackups>[] = [
 const reasonOf = (data: DataWithBackups): RowReason | null =>
   data.why === null ? null : { status: getDataStatus(data).status, text: data.why }
 
-const rowMenu = (onAcceptSize: RowItemsProps['onAcceptSize']) => ({
-  label: ({ name }: DataWithBackups) => `Actions for ${name}`,
-  items: (data: DataWithBackups) => <RowItems data={data} onAcceptSize={onAcceptSize} />,
-})
+const rowMenu = (onAcceptSize: RowItemsProps['onAcceptSize']) => (data: DataWithBackups) => (
+  <RowItems data={data} onAcceptSize={onAcceptSize} />
+)
 
 export function BackupsPage() {
   const connectionId = useConnectionId()

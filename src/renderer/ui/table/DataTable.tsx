@@ -79,7 +79,7 @@ export interface DataTableProps<Row extends object> {
   /** If true, the details pane appears below the table in a narrow window. Space opens it and Escape closes it. */
   readonly paneBelow?: boolean
   readonly paneControl?: PaneControl
-  /** An action menu at the end of each row. */
+  /** The items of the menu that opens from a row's button, on right-click and with the Menu key. */
   readonly menu?: RowMenu<Row>
   /** Actions for the selected rows. If omitted, rows have no checkboxes. */
   readonly bulk?: (rows: readonly Row[], clear: () => void) => ReactNode
@@ -113,16 +113,17 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
   const facets: readonly Facet<Row>[] = props.facets ?? noFacets
   const isPage = props.title !== undefined
   const isSelectable = props.bulk !== undefined
-  const [columns, openMenu] = useRowMenu(props.columns, props.menu)
+  const byId = useMemo(() => new Map(rows.map((row) => [rowId(row), row])), [rows, rowId])
+  const menu = useRowMenu({ columns: props.columns, menu: props.menu, byId, rowName })
+  const { columns } = menu
   const facetIds = useMemo(() => facets.map((facet) => facet.id), [facets])
   const [state, set] = useTableState(facetIds, props.defaultSort ?? BY_NAME, isPage)
   const model = useTableModel({ rows, columns, facets, rowName, parentName: props.parentName, state })
 
   const inUse = useHoverOrFocus()
-  const byId = useMemo(() => new Map(rows.map((row) => [rowId(row), row])), [rows, rowId])
   const sortedIds = useMemo(() => model.ordered.map(rowId), [model.ordered, rowId])
   const queryKey = JSON.stringify([state.filter, state.sort, state.facets])
-  const ids = useStableOrder(sortedIds, byId, inUse.isInUse, queryKey)
+  const ids = useStableOrder(sortedIds, byId, inUse.isInUse || menu.isOpen, queryKey)
 
   const Pane = props.pane
   const [ref, width, height] = useSize()
@@ -257,6 +258,7 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
               }}
               onClick={onLinkClick}
               onCopy={copyRows}
+              {...menu.handlers}
             >
               <TableHead
                 columns={shown}
@@ -317,7 +319,7 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
           </div>
         )}
       </div>
-      {openMenu}
+      {menu.render(state.selected)}
       {!isBeside && paneRow !== undefined && Pane !== undefined && (
         <Pane row={paneRow} isBeside={false} onClose={closePane} />
       )}

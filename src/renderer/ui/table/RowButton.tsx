@@ -9,15 +9,23 @@ export interface RowButtonProps {
   readonly icon: TablerIcon
   /** Null enables the button. */
   readonly disabledReason?: string | null
+  readonly hasMenu?: boolean
   readonly onClick: (event: MouseEvent<HTMLElement>) => void
 }
 
-export function RowButton({ label, icon: Icon, disabledReason = null, onClick }: RowButtonProps) {
+export function RowButton({
+  label,
+  icon: Icon,
+  disabledReason = null,
+  hasMenu = false,
+  onClick,
+}: RowButtonProps) {
   return (
     <button
       type="button"
       className={classes.button}
       aria-label={label}
+      aria-haspopup={hasMenu ? 'menu' : undefined}
       data-tip={disabledReason ?? label}
       {...(disabledReason === null
         ? { onClick }
