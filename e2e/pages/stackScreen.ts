@@ -29,6 +29,16 @@ export class StackScreen {
     this.revisions = main.getByRole('table', { name: /^Revisions of / })
   }
 
+  /** On the New stack page, fills in a template with its defaults and opens the plan. Takes two clicks. */
+  async planTemplate(template: string, stack: string): Promise<void> {
+    const { main, page } = this.#screen
+    await main.getByRole('link', { name: template, exact: true }).click()
+    await expect(main.getByRole('textbox', { name: 'Name', exact: true })).toBeFocused()
+    await page.keyboard.type(stack)
+    await this.#screen.button(`Create ${stack}`).click()
+    await expect(this.summary).toBeVisible()
+  }
+
   /** Replaces the whole file, as if by pasting. */
   async write(text: string): Promise<void> {
     await this.code.click()

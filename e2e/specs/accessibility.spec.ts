@@ -143,7 +143,7 @@ for (const { colorScheme, ...size } of windows) {
     await expect(screen.main.getByRole('heading', { name: 'Not deployed with Swarmdeck yet' })).toBeVisible()
     await scan('history of a stack')
     await screen.goTo('stacks/+new')
-    await expect(screen.button('Start with an empty file')).toBeVisible()
+    await expect(screen.button('Write or paste')).toBeVisible()
     await scan('new stack')
     await screen.goTo('stacks/shop/edit')
     const code = new StackScreen(screen)

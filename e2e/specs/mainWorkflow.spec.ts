@@ -58,7 +58,7 @@ test(
     await test.step('deploy a stack', async () => {
       const stack = new StackScreen(screen)
       await screen.goTo('stacks/+new')
-      await screen.button('Start with an empty file').click()
+      await screen.button('Write or paste').click()
       await stack.name.fill('shop')
       await stack.write(stackFile)
       await stack.expectValid()

@@ -31,7 +31,7 @@ test('a security warning is dismissed on the overview, then restored and fixed o
 test('the deployment plan offers to remove a published database port', async ({ demo }) => {
   const stack = new StackScreen(demo)
   await demo.goTo('stacks/+new')
-  await demo.button('Start with an empty file').click()
+  await demo.button('Write or paste').click()
   await stack.name.fill('blog')
   await stack.write('services: { db: { image: "postgres:15", ports: ["5432:5432"] } }')
   await stack.plan()

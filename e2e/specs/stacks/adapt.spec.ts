@@ -92,10 +92,11 @@ test(
     const { main, page } = screen
     const stack = new StackScreen(screen)
 
+    await screen.button('Enter a path').click()
     await main
-      .getByRole('textbox', { name: 'Folder or compose file' })
+      .getByRole('textbox', { name: 'Folder or Compose file' })
       .fill(join(folder, 'docker-compose.yml'))
-    await main.getByRole('button', { name: 'Read folder' }).click()
+    await main.getByRole('button', { name: 'Read', exact: true }).click()
     await stack.name.fill('adapted')
     await screen.button('Review required changes').click()
     const panel = page.getByRole('complementary', { name: 'Adapt to the swarm' })

@@ -48,7 +48,7 @@ test('writes, fixes, deploys, updates and rolls back a stack, then removes it wi
   const dialog = new ActionDialog(screen.page)
 
   // Clicking an error jumps to its line.
-  await screen.button('Start with an empty file').click()
+  await screen.button('Write or paste').click()
   await stack.name.fill('shop')
   await stack.write(file('1.0', withCache).replace('image:', 'imagee:'))
   await expect(stack.problems.locator('[data-severity=error]').first()).toBeVisible()
@@ -172,7 +172,7 @@ test('the editor suggests names from the swarm and compares the files with the r
   const stack = new StackScreen(screen)
 
   // When the user picks an existing network from the suggestions, the editor also declares it as external.
-  await screen.button('Start with an empty file').click()
+  await screen.button('Write or paste').click()
   await stack.name.fill('wiki')
   await stack.write(`${file('1.0').replace('replicas: 2', 'replicas: 1')}    networks:\n      - `)
   await screen.page.keyboard.press('ControlOrMeta+Space')
@@ -223,7 +223,7 @@ test('deploys a stack and its referenced files from a Git branch', async ({ clus
 
   const screen = await cluster.open('stacks/+new')
   const stack = new StackScreen(screen)
-  const form = screen.main.getByRole('form', { name: 'From Git' })
+  const form = screen.main.getByRole('form', { name: 'Git', exact: true })
   await form.getByRole('textbox', { name: 'Repository', exact: true }).fill(repository)
   await form.getByRole('textbox', { name: 'Path in the repository' }).fill('deploy')
   await form.getByRole('button', { name: 'Read repository' }).click()

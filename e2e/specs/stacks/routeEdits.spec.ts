@@ -4,7 +4,7 @@ import { StackScreen } from '../../pages/stackScreen.ts'
 test('the deployment plan points to Traefik mistakes and fixes them', async ({ demo }) => {
   const stack = new StackScreen(demo)
   await demo.goTo('stacks/+new')
-  await demo.button('Start with an empty file').click()
+  await demo.button('Write or paste').click()
   await stack.name.fill('blog')
   await stack.write(`services:
   web:

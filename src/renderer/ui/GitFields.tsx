@@ -1,6 +1,5 @@
 // Form fields for a Git repository, ref and path.
 import { TextInput } from '@mantine/core'
-import { PathInput } from './PathInput.tsx'
 import classes from './GitFields.module.css'
 
 export interface GitLocation {
@@ -18,13 +17,13 @@ export function GitFields({ value, onChange }: GitFieldsProps) {
   const plain = { autoComplete: 'off', spellCheck: false } as const
   return (
     <>
-      <PathInput
-        kind="folder"
+      <TextInput
+        {...plain}
         label="Repository"
-        description="A Git URL, or a folder on the computer that runs Swarmdeck. The repository is cloned with that computer’s SSH keys and Git credentials."
+        description="A URL or path. It is cloned with the SSH keys and Git credentials of the computer that runs Swarmdeck."
         placeholder="https://github.com/example/shop.git"
         value={value.url}
-        onChange={(url) => onChange({ url })}
+        onChange={(event) => onChange({ url: event.currentTarget.value })}
       />
       <div className={classes.pair}>
         <TextInput

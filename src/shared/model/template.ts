@@ -23,10 +23,11 @@ export const firstVisit = z.object({
    * - `firstVisitor`: the first visitor creates the admin account.
    * - `defaultLogin`: the app has a publicly known password.
    * - `open`: anyone can use the app or register.
+   * - `website`: the app serves only public pages, so there is nothing to secure.
    * - `none`: the app publishes nothing.
    * - `unknown`: the template comes from an external catalog, so Swarmdeck has not checked it.
    */
-  access: z.enum(['login', 'firstVisitor', 'defaultLogin', 'open', 'none', 'unknown']),
+  access: z.enum(['login', 'firstVisitor', 'defaultLogin', 'open', 'website', 'none', 'unknown']),
   note: z.string().min(1),
 })
 export type FirstVisit = z.infer<typeof firstVisit>

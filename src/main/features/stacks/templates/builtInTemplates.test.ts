@@ -61,6 +61,20 @@ it.each(builtInTemplates.map(({ entry }) => [entry.name, entry] as const))(
   },
 )
 
+it('plans the starter stack without a warning, unless its database is published', async () => {
+  const findingsOf = async (source: StackSource) => {
+    const input = { connectionId, stack: 'new', source, prune: false, resolveImage: 'never' } as const
+    return (await app.handlers.stacks.plan(input, app.context)).findings
+  }
+  const source = await fill('web-database')
+  expect(await findingsOf(source)).toEqual([])
+  const files = source.files.map((file) => ({
+    ...file,
+    text: file.text.replace('  db:\n', '  db:\n    ports: ["25432:5432"]\n'),
+  }))
+  expect(await findingsOf({ ...source, files })).toMatchObject([{ severity: 'warning', item: 'new_db' }])
+})
+
 it('pins data to the chosen node, and puts passwords in secrets instead of variables', async () => {
   const source = await fill('nextcloud', { values: { ADMIN_USER: 'boss', admin_password: 'typed' } })
   const placed = { deploy: { placement: { constraints: [`node.hostname == ${node}`] } } }

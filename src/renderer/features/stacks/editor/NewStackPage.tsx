@@ -1,6 +1,5 @@
-// The page for creating a stack from an empty file, a template, uploaded files, a Git repository, or a folder
-// on the computer that runs Swarmdeck.
-import { Button, FileButton } from '@mantine/core'
+// The page for creating a stack from a template, a Compose file or a Git repository.
+import { Button, FileButton, TextInput } from '@mantine/core'
 import { useMutation, useQuery } from '@tanstack/react-query'
 import { useState, type DragEvent, type ReactNode } from 'react'
 import { Link, useSearchParams } from 'react-router'
@@ -15,11 +14,12 @@ import { templatesQuery } from '../../../api/queries.ts'
 import { DetailHeader } from '../../../ui/DetailHeader.tsx'
 import { DetailPage } from '../../../ui/DetailPage.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
-import { useFormState, type SubmitHandler, type FormState } from '../../../ui/form/useFormState.ts'
+import { plainText } from '../../../ui/form/inputProps.ts'
+import { useFormState } from '../../../ui/form/useFormState.ts'
 import { validIf } from '../../../ui/form/validation.ts'
 import { GitFields } from '../../../ui/GitFields.tsx'
 import { Panel } from '../../../ui/Panel.tsx'
-import { PathInput, usePathChooser } from '../../../ui/PathInput.tsx'
+import { usePathChooser } from '../../../ui/PathInput.tsx'
 import { GitCredentialsForm } from '../../apps/GitCredentialsForm.tsx'
 import { templateKey } from '../templates/templateForm.ts'
 import {
@@ -43,52 +43,29 @@ export interface NewStackPageProps {
 }
 
 export function NewStackPage({ connectionId, draftName, onStart }: NewStackPageProps) {
-  const isAdmin = useGlobalRoleBlock() === null
   const [search] = useSearchParams()
   const isGitFirst = search.has('url')
   return (
     <DetailPage
       head={<DetailHeader crumb={{ label: 'Stacks', to: address.stacks(connectionId) }} title="New stack" />}
     >
-      <div className={classes.beginnings}>
-        {draftName !== null && (
-          <Panel
-            title={draftName === '' ? 'Draft' : `Draft of ${draftName}`}
-            action={
-              <Button component={Link} to={address.stackDraft(connectionId)} size="xs">
-                Continue draft
-              </Button>
-            }
-          >
-            <p className={classes.quiet}>
-              This draft has not been deployed yet. If you start another stack, the draft will be discarded.
-            </p>
-          </Panel>
-        )}
+      {draftName !== null && (
+        <div className={classes.banner} role="status">
+          <span>{draftName === '' ? 'Your draft' : `Your draft of ${draftName}`} has not been deployed.</span>
+          <Button component={Link} to={address.stackDraft(connectionId)} size="xs">
+            Continue draft
+          </Button>
+        </div>
+      )}
+      <div className={classes.sources}>
         {isGitFirst && <FromGit onStart={onStart} />}
         <Templates connectionId={connectionId} />
-        <Panel
-          title="Empty"
-          action={
-            <Button size="xs" onClick={() => onStart(sourceOf(starterComposeFile), '')}>
-              Start with an empty file
-            </Button>
-          }
-        >
-          <p className={classes.quiet}>
-            Includes an example service that you can edit. The editor suggests keys as you type.
-          </p>
-        </Panel>
         <FromFiles onStart={onStart} />
-        {isAdmin && <FromFolder onStart={onStart} />}
         {!isGitFirst && <FromGit onStart={onStart} />}
-        <Panel title="Stack, app or service?">
-          <p className={classes.quiet}>
-            A stack runs several services from a Compose file. To build from your source code,{' '}
-            <Link to={address.newApp(connectionId)}>create an app</Link>. To run a single image,{' '}
-            <Link to={address.newService(connectionId)}>create a service</Link>.
-          </p>
-        </Panel>
+        <p className={classes.quiet}>
+          To build from your source code, <Link to={address.newApp(connectionId)}>create an app</Link>. To run
+          a single image, <Link to={address.newService(connectionId)}>create a service</Link>.
+        </p>
       </div>
     </DetailPage>
   )
@@ -101,7 +78,7 @@ function Templates({ connectionId }: Pick<NewStackPageProps, 'connectionId'>) {
   const templates = data?.templates ?? []
   return (
     <Panel
-      title="From a template"
+      title="Template"
       action={
         <Button component={Link} to={address.templates(connectionId)} size="xs" variant="default">
           All {templates.length || ''} templates
@@ -133,15 +110,21 @@ async function readStackSource(chosen: readonly ChosenFile[]): Promise<StackSour
 
 function FromFiles({ onStart }: { readonly onStart: StartHandler }) {
   const [isDragOver, setDragOver] = useState(false)
-  // The desktop app hides this panel's "Choose a folder" button, because the `FromFolder` panel already offers
-  // a native folder dialog.
-  const hasNativeChooser = usePathChooser() !== null
+  const [isPathShown, setPathShown] = useState(false)
+  const client = useClient()
+  const choosePath = usePathChooser()
+  const isAdmin = useGlobalRoleBlock() === null
   const read = useMutation({
-    mutationFn: async (pending: Promise<Selection>) => {
-      const { files, folderName } = await pending
-      return { source: await readStackSource(files), folderName }
+    mutationFn: async (pending: Promise<Selection | string | null>) => {
+      const chosen = await pending
+      if (chosen === null) return null
+      return typeof chosen === 'string'
+        ? { source: await client.stacks.readFolder({ path: chosen }), name: suggestName(chosen) }
+        : { source: await readStackSource(chosen.files), name: chosen.folderName }
     },
-    onSuccess: ({ source, folderName }) => onStart(source, folderName),
+    onSuccess: (result) => {
+      if (result !== null) onStart(result.source, result.name)
+    },
   })
   const readSelection = (selection: Selection) => {
     if (selection.files.length > 0) read.mutate(Promise.resolve(selection))
@@ -152,30 +135,64 @@ function FromFiles({ onStart }: { readonly onStart: StartHandler }) {
     read.mutate(selectionFromDrop(event.dataTransfer))
   }
   return (
-    <Panel title="From files on this computer">
-      <div
-        className={classes.drop}
-        data-over={isDragOver || undefined}
-        onDragOver={(event) => {
-          event.preventDefault()
-          setDragOver(true)
-        }}
-        onDragLeave={() => setDragOver(false)}
-        onDrop={drop}
-      >
-        <p>Drop a Compose file, or a folder that contains all of the stack’s files.</p>
-        <div className={classes.dropButtons}>
-          <FileButton multiple onChange={(files) => readSelection(selectionFromFiles(files))}>
-            {(props) => (
-              <Button variant="default" size="xs" {...props}>
-                Choose files
+    <Panel
+      title="Compose file"
+      action={
+        <Button size="xs" variant="default" onClick={() => onStart(sourceOf(starterComposeFile), '')}>
+          Write or paste
+        </Button>
+      }
+    >
+      <div className={classes.form}>
+        <div
+          className={classes.drop}
+          data-over={isDragOver || undefined}
+          onDragOver={(event) => {
+            event.preventDefault()
+            setDragOver(true)
+          }}
+          onDragLeave={() => setDragOver(false)}
+          onDrop={drop}
+        >
+          <p>Drop a Compose file or its folder here.</p>
+          <div className={classes.dropButtons}>
+            <FileButton multiple onChange={(files) => readSelection(selectionFromFiles(files))}>
+              {(props) => (
+                <Button variant="default" size="xs" {...props}>
+                  Choose files
+                </Button>
+              )}
+            </FileButton>
+            {choosePath === null ? (
+              <ChooseFolder onChosen={readSelection} />
+            ) : (
+              <Button
+                variant="default"
+                size="xs"
+                loading={read.isPending}
+                onClick={() =>
+                  read.mutate(choosePath({ kind: 'folder', title: 'Folder with a Compose file' }))
+                }
+              >
+                Choose a folder
               </Button>
             )}
-          </FileButton>
-          {!hasNativeChooser && <ChooseFolder onChosen={readSelection} />}
+          </div>
+          {isAdmin && !isPathShown && (
+            <Button variant="subtle" size="xs" onClick={() => setPathShown(true)}>
+              Enter a path
+            </Button>
+          )}
         </div>
+        {isPathShown && (
+          <PathForm
+            isLocal={choosePath !== null}
+            isPending={read.isPending}
+            onSubmit={(path) => read.mutate(Promise.resolve(path))}
+          />
+        )}
+        {read.error !== null && <ErrorNotice error={errorData(read.error)} />}
       </div>
-      {read.error !== null && <ErrorNotice error={errorData(read.error)} />}
     </Panel>
   )
 }
@@ -205,27 +222,35 @@ function ChooseFolder({ onChosen }: { readonly onChosen: (selection: Selection) 
   )
 }
 
-function FromFolder({ onStart }: { readonly onStart: StartHandler }) {
-  const client = useClient()
-  const isLocal = usePathChooser() !== null
-  const form = useFormState({
-    initial: { path: '' },
-    validate: ({ path }) => validIf(path.trim() !== '', path),
-  })
+interface PathFormProps {
+  readonly isLocal: boolean
+  readonly isPending: boolean
+  readonly onSubmit: (path: string) => void
+}
+
+function PathForm({ isLocal, isPending, onSubmit }: PathFormProps) {
+  const [path, setPath] = useState('')
   return (
-    <SourcePanel
-      title={isLocal ? 'From a folder on this computer' : 'From a folder on the Swarmdeck server'}
-      submitLabel="Read folder"
-      form={form}
-      onSubmit={async (path) => onStart(await client.stacks.readFolder({ path }), suggestName(path))}
+    <form
+      className={classes.path}
+      onSubmit={(event) => {
+        event.preventDefault()
+        if (path.trim() !== '') onSubmit(path)
+      }}
     >
-      <PathInput
-        kind="folder"
-        label="Folder or compose file"
+      <TextInput
+        {...plainText}
+        autoFocus
+        label="Folder or Compose file"
+        description={isLocal ? undefined : 'On the server that runs Swarmdeck.'}
         placeholder="/srv/stacks/shop"
-        {...form.field('path')}
+        value={path}
+        onChange={(event) => setPath(event.currentTarget.value)}
       />
-    </SourcePanel>
+      <Button type="submit" variant="default" loading={isPending} disabled={path.trim() === ''}>
+        Read
+      </Button>
+    </form>
   )
 }
 
@@ -235,7 +260,7 @@ function FromGit({ onStart }: { readonly onStart: StartHandler }) {
   const getParam = (name: string): string => search.get(name) ?? ''
   return (
     <RepositoryForm
-      title="From Git"
+      title="Git"
       submitLabel="Read repository"
       initial={{ url: getParam('url'), ref: getParam('ref'), path: getParam('path') }}
       onSubmit={async (location) => onStart(await client.stacks.readGit(location), suggestGitName(location))}
@@ -254,21 +279,37 @@ interface RepositoryFormProps {
 export function RepositoryForm(props: RepositoryFormProps) {
   const { title, submitLabel, initial, onSubmit: read, children } = props
   const form = useFormState({ initial, validate: (values) => validIf(values.url.trim() !== '', values) })
+  const error = form.failure
+  const composeFiles = z.array(z.string()).safeParse(error?.details?.['choices']).data ?? []
+  const choose = (path: string) => {
+    form.set({ path })
+    form.submit(read)
+  }
   return (
-    <SourcePanel
-      title={title}
-      submitLabel={submitLabel}
-      form={form}
-      onSubmit={read}
-      onChoice={(path) => {
-        form.set({ path })
-        form.submit(read)
-      }}
-      login={<GitCredentialsForm url={form.values.url} onSaved={() => form.submit(read)} />}
-    >
-      {children}
-      <GitFields value={form.values} onChange={form.set} />
-    </SourcePanel>
+    <Panel title={title}>
+      <form onSubmit={form.onSubmit(read)} className={classes.form} noValidate aria-label={title}>
+        {children}
+        <GitFields value={form.values} onChange={form.set} />
+        {error !== null && (
+          <ErrorNotice
+            error={error}
+            action={composeFiles.map((path) => (
+              <Button key={path} size="xs" variant="default" onClick={() => choose(path)}>
+                {path}
+              </Button>
+            ))}
+          />
+        )}
+        <div>
+          <Button type="submit" variant="default" size="sm" loading={form.isPending} disabled={!form.isValid}>
+            {submitLabel}
+          </Button>
+        </div>
+      </form>
+      {error?.code === 'git.loginNeeded' && (
+        <GitCredentialsForm url={form.values.url} onSaved={() => form.submit(read)} />
+      )}
+    </Panel>
   )
 }
 
@@ -285,45 +326,4 @@ const GENERIC_FOLDER = /^\.?(deploy(ments?)?|docker|compose|swarm|stacks?)$/i
 function suggestGitName({ url, path }: GitLocation): string {
   const folders = pathSegments(path).filter((name) => !GENERIC_FOLDER.test(name))
   return suggestName(folders.join('/')) || suggestName(url)
-}
-
-interface SourcePanelProps<Values, Data> {
-  readonly title: string
-  readonly submitLabel: string
-  readonly form: FormState<Values, Data>
-  readonly onSubmit: SubmitHandler<Data>
-  /** The credentials form, shown if the repository is private. */
-  readonly login?: ReactNode
-  /** Called when the user picks one of the Compose files that an error message offers. */
-  readonly onChoice?: (path: string) => void
-  readonly children: ReactNode
-}
-
-function SourcePanel<Values, Data>(props: SourcePanelProps<Values, Data>) {
-  const { title, submitLabel, form, onSubmit, login: credentialsForm, onChoice, children } = props
-  const error = form.failure
-  const choices = z.array(z.string()).safeParse(error?.details?.['choices']).data ?? []
-  return (
-    <Panel title={title}>
-      <form onSubmit={form.onSubmit(onSubmit)} className={classes.form} noValidate aria-label={title}>
-        {children}
-        {error !== null && (
-          <ErrorNotice
-            error={error}
-            action={choices.map((path) => (
-              <Button key={path} size="xs" variant="default" onClick={() => onChoice?.(path)}>
-                {path}
-              </Button>
-            ))}
-          />
-        )}
-        <div>
-          <Button type="submit" variant="default" size="sm" loading={form.isPending} disabled={!form.isValid}>
-            {submitLabel}
-          </Button>
-        </div>
-      </form>
-      {error?.code === 'git.loginNeeded' && credentialsForm}
-    </Panel>
-  )
 }

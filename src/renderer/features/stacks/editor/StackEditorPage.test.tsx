@@ -50,7 +50,7 @@ describe('a new stack', () => {
     const view = renderEditor('/c/c1/stacks/+new', { 'stacks.plan': () => plan() })
     expect(await screen.findByRole('heading', { name: 'New stack' })).toBeVisible()
     expect(await accessibilityFindings()).toEqual([])
-    await userEvent.click(screen.getByRole('button', { name: 'Start with an empty file' }))
+    await userEvent.click(screen.getByRole('button', { name: 'Write or paste' }))
     expect(await findEditor()).toHaveTextContent('image: nginx')
     expect(await accessibilityFindings()).toEqual([])
     await userEvent.click(screen.getByRole('button', { name: 'Plan' }))
@@ -92,7 +92,8 @@ describe('a new stack', () => {
     'is named after the folder %s',
     async (path) => {
       renderEditor('/c/c1/stacks/+new', { 'stacks.readFolder': () => source('services: {}') })
-      const field = await screen.findByRole('textbox', { name: 'Folder or compose file' })
+      fireEvent.click(await screen.findByRole('button', { name: 'Enter a path' }))
+      const field = screen.getByRole('textbox', { name: 'Folder or Compose file' })
       fireEvent.change(field, { target: { value: path } })
       fireEvent.submit(field)
       expect(await screen.findByLabelText('Stack name')).toHaveValue('shop')
@@ -125,7 +126,7 @@ describe('a new stack', () => {
     const view = renderEditor('/c/c1/stacks/+new', {
       'stacks.readGit': () => source('services: {a: {image: b}}'),
     })
-    const form = within(await screen.findByRole('form', { name: 'From Git' }))
+    const form = within(await screen.findByRole('form', { name: 'Git' }))
     await userEvent.type(form.getByRole('textbox', { name: 'Repository' }), 'https://x.example/shop.git')
     await userEvent.click(form.getByRole('button', { name: 'Read repository' }))
     expect(await findEditor()).toHaveTextContent('services')

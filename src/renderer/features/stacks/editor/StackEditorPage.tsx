@@ -140,7 +140,7 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
           </DetailBody>
         )}
         {offersSource && (
-          <div className={classes.beginnings}>
+          <div className={classes.sources}>
             <RepositoryForm
               title="Change the repository, branch or path"
               submitLabel="Show plan"

@@ -33,6 +33,15 @@ it('keeps the address when the note is hidden, and shows the note again for a ne
   expect(await screen.findByRole('note')).toHaveAttribute('data-open')
 })
 
+it('shows only the address of a public website', async () => {
+  renderCluster(<FirstVisitNotice connectionId="c1" stack="blog" collapsible />, {
+    answers: { 'templates.firstVisit': () => ({ access: 'website', note: 'It is public.', urls: [url] }) },
+    snapshot: { services: [service({ stack: 'blog' })] },
+  })
+  expect(await screen.findByRole('link')).toHaveAttribute('href', url)
+  expect(screen.queryByRole('note')).toBeNull()
+})
+
 it('is shown on the stack’s page', async () => {
   renderNotice(
     'first',

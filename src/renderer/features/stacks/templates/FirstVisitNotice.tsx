@@ -15,6 +15,7 @@ const ACCESS_TITLES: Readonly<Record<FirstVisit['access'], string>> = {
   firstVisitor: 'Unprotected until set up: the first visitor will become the admin',
   defaultLogin: 'Unprotected until you change the default password',
   open: 'Open to anyone who can reach it',
+  website: 'Public website',
   none: 'Not reachable from outside',
   unknown: 'May be open to anyone who can reach it',
 }
@@ -25,7 +26,7 @@ interface FirstVisitNoteProps {
 }
 
 export function FirstVisitNote({ firstVisit: { access, note }, children }: FirstVisitNoteProps) {
-  const isOpen = access !== 'login' && access !== 'none'
+  const isOpen = access !== 'login' && access !== 'website' && access !== 'none'
   return (
     <div
       className={classes.firstVisit}
@@ -75,11 +76,13 @@ export function FirstVisitNotice({ connectionId, stack, collapsible = false }: F
     getInitialValueInEffect: false,
   })
   if (!data || services.length === 0) return null
-  const isHidden = collapsible && services.some(({ id }) => hiddenFor === `${id} ${data.access}`)
+  const hasInstructions = data.access !== 'website'
+  const isHidden =
+    !hasInstructions || (collapsible && services.some(({ id }) => hiddenFor === `${id} ${data.access}`))
   const addressRow = (
     <div className={classes.addresses}>
       <Addresses urls={data.urls} />
-      {collapsible && (
+      {collapsible && hasInstructions && (
         <Button
           size="compact-xs"
           variant="default"

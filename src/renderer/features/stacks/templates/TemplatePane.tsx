@@ -38,11 +38,13 @@ export interface TemplatePaneProps {
   readonly template: TemplateEntry
   /** Undefined until the user edits a field. */
   readonly form: TemplateForm | undefined
+  /** True if a link opened this template. Choosing one in the list leaves the focus in the list. */
+  readonly autoFocus: boolean
   readonly onForm: (form: TemplateForm) => void
   readonly onClose: () => void
 }
 
-export function TemplatePane({ template, form: editedForm, onForm, onClose }: TemplatePaneProps) {
+export function TemplatePane({ template, form: editedForm, autoFocus, onForm, onClose }: TemplatePaneProps) {
   const { connection, nodes, services } = useCluster()
   const freeDisk = useFreeDiskSpace()
   const nodeChoices = useNodeChoices(template.place)
@@ -112,6 +114,10 @@ export function TemplatePane({ template, form: editedForm, onForm, onClose }: Te
           <TextInput
             {...plainText}
             label="Name"
+            autoFocus={autoFocus}
+            onFocus={(event) => {
+              if (editedForm === undefined) event.currentTarget.select()
+            }}
             value={form.stack}
             onChange={(event) => set({ stack: event.currentTarget.value })}
             error={getFieldError('stack', form.stack)}

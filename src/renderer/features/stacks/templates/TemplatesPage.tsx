@@ -33,6 +33,7 @@ export function TemplatesPage() {
   const [forms, setForms] = useState<Readonly<Record<string, TemplateForm>>>({})
   const rows = useMemo(() => (data?.templates ?? []).map((each, rank): Row => ({ ...each, rank })), [data])
   const selectedKey = search.get('template')
+  const [linkedKey] = useState(selectedKey)
   const selected = rows.find((row) => templateKey(row) === selectedKey)
   const isNarrow = selected !== undefined
   const facets = useMemo(() => getFacets(rows, isNarrow), [rows, isNarrow])
@@ -81,6 +82,7 @@ export function TemplatesPage() {
           key={`${connectionId} ${selectedKey}`}
           template={selected}
           form={forms[selectedKey]}
+          autoFocus={selectedKey === linkedKey}
           onForm={(form) => setForms((before) => ({ ...before, [selectedKey]: form }))}
           onClose={() => select(null)}
         />

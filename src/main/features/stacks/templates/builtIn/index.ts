@@ -1,4 +1,4 @@
-// The built-in templates, most popular first.
+// The built-in templates: the starter stack, then the others by popularity.
 import { actualBudget } from './actualBudget.ts'
 import { adguardHome } from './adguardHome.ts'
 import { audiobookshelf } from './audiobookshelf.ts'
@@ -29,6 +29,7 @@ import { wordpress } from './wordpress.ts'
 import type { Template } from '../template.ts'
 
 export const builtInTemplates: readonly Template[] = [
+  webServerWithDatabase,
   nextcloud,
   vaultwarden,
   immich,
@@ -55,5 +56,4 @@ export const builtInTemplates: readonly Template[] = [
   adguardHome,
   registry,
   cronJob,
-  webServerWithDatabase,
 ]

@@ -15,8 +15,8 @@ export const webServerWithDatabase = defineTemplate({
   asks: [{ name: 'WEB_IMAGE', label: 'Web server image', value: pinnedImage('nginx') }],
   checkedAgainst: [{ repository: 'docker-library/official-images', version: '37079fb336' }],
   firstVisit: {
-    access: 'open',
-    note: 'The web server’s page is public. The database is reachable only from the web service.',
+    access: 'website',
+    note: 'The database is reachable only from the web service.',
   },
   compose: `services:
   web:
