@@ -1,7 +1,9 @@
-// The body of a confirmation dialog. It shows an action's consequences and the equivalent Docker command.
+// The body of a confirmation dialog. It shows the fields, the warnings and one sentence about the outcome, and folds
+// everything else under Details.
 // To confirm an irreversible action, the user must type a name.
 // Initial focus goes to a field or to Cancel, never to a destructive button.
-import { Button, TextInput } from '@mantine/core'
+import { Button, Menu, TextInput } from '@mantine/core'
+import { IconChevronDown } from '@tabler/icons-react'
 import {
   useEffect,
   useEffectEvent,
@@ -15,10 +17,11 @@ import type { Consequence } from '../../shared/state/operation.ts'
 import type { PlanField } from '../../shared/model/stack.ts'
 import { ChangedSettings } from './ChangedSettings.tsx'
 import { CommandLine } from './CommandLine.tsx'
+import { ConsequenceList, splitConsequences } from './ConsequenceList.tsx'
+import { Details } from './Details.tsx'
 import { ErrorNotice } from './ErrorNotice.tsx'
 import { useFormState } from './form/useFormState.ts'
 import { validIf } from './form/validation.ts'
-import { StatusGlyph } from './StatusGlyph.tsx'
 import { useDialogAnchor } from './useDialogAnchor.ts'
 import classes from './ConfirmDialog.module.css'
 
@@ -26,7 +29,9 @@ export interface ConfirmFormProps {
   readonly onClose: () => void
   /** Called with the name that the user typed to confirm, or with an empty string if no name is required. */
   readonly onConfirm: (enteredName: string) => void
+  /** One sentence about the outcome. Default: the first consequence that is not a warning. */
   readonly intro?: ReactNode
+  /** Only `bad` and `warn` consequences are shown outside Details. A `bad` one makes the action destructive. */
   readonly consequences?: readonly Consequence[]
   /** The changed settings with their old and new values. */
   readonly changed?: readonly PlanField[]
@@ -35,10 +40,12 @@ export interface ConfirmFormProps {
   readonly foldCommands?: boolean
   /** The name that the user must type to enable the confirm button. */
   readonly typedName?: string | null
-  /** A footer note, such as `Can be undone with Promote`. */
+  /** A short status in the footer. */
   readonly note?: string | null
   /** The label of the confirm button, such as `Remove web`. */
   readonly confirm: string
+  /** Items for a menu on the confirm button. */
+  readonly confirmMenu?: ReactNode
   readonly destructive?: boolean
   /** Shows a loading state while the action runs. */
   readonly busy?: boolean
@@ -63,8 +70,12 @@ export interface ConfirmFormProps {
   readonly fields?: ReactNode
   /** Certain harm, shown before the consequences. */
   readonly risks?: ReactNode
-  /** Additional fields, shown between the consequences and the command. */
+  /** Additional fields, shown below the outcome. */
   readonly children?: ReactNode
+  /** Rare options, shown under Details. */
+  readonly details?: ReactNode
+  /** Opens Details. Set it if an option there is invalid, or starts with a value other than its default. */
+  readonly showDetails?: boolean
   /** Set to true if `fields` or `children` contains a `data-autofocus` field, which then gets the initial focus. */
   readonly hasField?: boolean
 }
@@ -80,6 +91,7 @@ export function ConfirmForm({
   typedName = null,
   note = null,
   confirm,
+  confirmMenu,
   destructive = false,
   busy = false,
   blocked = null,
@@ -92,6 +104,8 @@ export function ConfirmForm({
   fields,
   risks,
   children,
+  details,
+  showDetails = false,
   hasField = false,
 }: ConfirmFormProps) {
   const form = useFormState({
@@ -100,6 +114,10 @@ export function ConfirmForm({
   })
   const { enteredName } = form.values
   const footer = useDialogAnchor()
+  const { warnings, notes: allNotes } = splitConsequences(consequences)
+  const [outcome, notes] = intro ? [intro, allNotes] : takeOutcome(allNotes)
+  const isDestructive = destructive || warnings[0]?.tone === 'bad'
+  const color = isDestructive ? { color: 'red' } : {}
   const canConfirm = form.isValid && !busy && !waiting && blocked === null
   // True if the user pressed Enter before the preview was ready.
   const [isQueued, setQueued] = useState(false)
@@ -116,7 +134,7 @@ export function ConfirmForm({
   }
   // If the user pressed Enter while the preview was loading, confirm once it has loaded. Destructive actions
   // are excluded, because the user must see the preview first.
-  const shouldConfirm = isQueued && !pending && canConfirm && !destructive
+  const shouldConfirm = isQueued && !pending && canConfirm && !isDestructive
   if (isQueued && !pending && !shouldConfirm) setQueued(false)
   const confirmQueued = useEffectEvent(() => onConfirm(enteredName))
   useEffect(() => {
@@ -133,27 +151,14 @@ export function ConfirmForm({
     >
       {fields}
       {risks}
-      {intro !== undefined && intro !== '' && <p className={classes.intro}>{intro}</p>}
+      <ConsequenceList label="Warnings" items={warnings} />
+      {outcome !== null && <p className={classes.intro}>{outcome}</p>}
       {changed.length > 0 && (
         <div className={classes.changed}>
           <ChangedSettings fields={changed} />
         </div>
       )}
-      {consequences.length > 0 && (
-        <ul className={classes.consequences}>
-          {consequences.map((each) => (
-            <li key={`${each.text}${each.detail}`}>
-              <StatusGlyph status={each.tone} size={14} isStatic />
-              <span>
-                <b>{each.text}</b>
-                {each.detail !== '' && ` ${each.detail}`}
-              </span>
-            </li>
-          ))}
-        </ul>
-      )}
       {children}
-      <CommandLine commands={commands} folded={foldCommands} />
       {typedName !== null && (
         <TextInput
           label={
@@ -171,11 +176,19 @@ export function ConfirmForm({
       {error !== null && (
         <ErrorNotice
           error={error}
+          scrollIntoView
           action={errorAction}
           {...(errorTitle === undefined ? {} : { title: errorTitle })}
         />
       )}
       {error !== null && afterError}
+      {(Boolean(details) || notes.length > 0 || commands.length > 0) && (
+        <Details forceOpen={showDetails}>
+          {details}
+          <ConsequenceList label="Effects" items={notes} />
+          <CommandLine commands={commands} folded={foldCommands} />
+        </Details>
+      )}
       <div className={classes.foot} ref={footer}>
         <span className={classes.note}>{blocked ?? note}</span>
         <Button
@@ -186,16 +199,40 @@ export function ConfirmForm({
         >
           Cancel
         </Button>
-        <Button
-          type="submit"
-          size="md"
-          {...(destructive ? { color: 'red' } : {})}
-          disabled={!canConfirm && !busy && !isQueued}
-          loading={busy || isQueued}
-        >
-          {confirm}
-        </Button>
+        <Button.Group className={classes.confirm}>
+          <Button
+            type="submit"
+            size="md"
+            {...color}
+            disabled={!canConfirm && !busy && !isQueued}
+            loading={busy || isQueued}
+          >
+            {confirm}
+          </Button>
+          {Boolean(confirmMenu) && (
+            <Menu position="top-end" withinPortal>
+              <Menu.Target>
+                <Button
+                  size="md"
+                  {...color}
+                  className={classes.menuButton}
+                  disabled={busy}
+                  aria-label="More options"
+                >
+                  <IconChevronDown size={14} aria-hidden />
+                </Button>
+              </Menu.Target>
+              <Menu.Dropdown>{confirmMenu}</Menu.Dropdown>
+            </Menu>
+          )}
+        </Button.Group>
       </div>
     </form>
   )
+}
+
+/** Returns the first note's sentence, and the notes that remain for Details. */
+function takeOutcome([first, ...rest]: readonly Consequence[]): [string | null, Consequence[]] {
+  if (first === undefined) return [null, []]
+  return [first.text, first.detail === '' ? rest : [{ ...first, text: first.detail, detail: '' }, ...rest]]
 }

@@ -15,11 +15,30 @@ export interface ErrorNoticeProps {
   readonly retryLabel?: string
   /** An additional button that helps to fix the error. */
   readonly action?: ReactNode
+  /** Set it in a dialog, because the confirm button stays on screen while the error may be scrolled out of view. */
+  readonly scrollIntoView?: boolean
 }
 
-export function ErrorNotice({ error, title, onRetry, retryLabel = 'Retry', action }: ErrorNoticeProps) {
+function reveal(element: HTMLElement | null): void {
+  element?.scrollIntoView({ block: 'nearest' })
+}
+
+export function ErrorNotice({
+  error,
+  title,
+  onRetry,
+  retryLabel = 'Retry',
+  action,
+  scrollIntoView = false,
+}: ErrorNoticeProps) {
   return (
-    <div className={classes.notice} data-tone="bad" role="alert" data-code={error.code}>
+    <div
+      ref={scrollIntoView ? reveal : undefined}
+      className={classes.notice}
+      data-tone="bad"
+      role="alert"
+      data-code={error.code}
+    >
       <StatusGlyph status="bad" size={16} />
       <div className={classes.content}>
         <p className={classes.title}>{title ?? error.message}</p>

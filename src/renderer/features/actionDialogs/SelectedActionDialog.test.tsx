@@ -104,20 +104,34 @@ describe('scaling', () => {
     })
   })
 
-  it('also updates the stack file unless the checkbox is cleared', async () => {
+  it('also updates the stack file', async () => {
     const stackFile = { path: 'shop.yml', now: 'replicas: 2', after: 'replicas: 5' }
-    for (const isWanted of [true, false]) {
-      const dialog = open([scale], { preview: () => preview({ stackFile }) })
-      await userEvent.type(screen.getByRole('textbox', { name: 'Replicas' }), '{Backspace}5')
-      const choice = await screen.findByRole('checkbox', { name: 'Also update shop.yml' })
-      if (!isWanted) await userEvent.click(choice)
-      const confirm = await screen.findByRole('button', { name: 'Scale web to 5' })
-      await waitFor(() => expect(confirm).toBeEnabled())
-      await userEvent.click(confirm)
-      await waitFor(() => expect(dialog.run).toHaveBeenCalledOnce())
-      expect(dialog.run.mock.calls[0]?.[0].action).toMatchObject({ replicas: 5, stackFile: isWanted })
-      cleanup()
-    }
+    const dialog = open([scale], { preview: () => preview({ stackFile }) })
+    await userEvent.type(screen.getByRole('textbox', { name: 'Replicas' }), '{Backspace}5{Enter}')
+    await waitFor(() => expect(dialog.run).toHaveBeenCalledOnce())
+    expect(dialog.run.mock.calls[0]?.[0].action).toMatchObject({ replicas: 5, stackFile: true })
+  })
+
+  it('shows the worst warning first, folds the rest, and does not let an early Enter confirm it', async () => {
+    const consequences = (['ok', 'warn', 'idle', 'bad'] as const).map((tone) => ({
+      tone,
+      text: tone,
+      detail: '',
+    }))
+    const dialog = open([scale], { preview: () => preview({ consequences }) })
+    await userEvent.type(screen.getByRole('textbox', { name: 'Replicas' }), '{Backspace}5{Enter}')
+    expect(await screen.findByRole('list', { name: 'Warnings' })).toHaveTextContent(/^badwarn$/)
+    expect(screen.getByText('ok')).toBeVisible()
+    expect(screen.getByText('idle')).not.toBeVisible()
+    await userEvent.click(screen.getByText('Details'))
+    expect(screen.getByText('idle')).toBeVisible()
+    expect(dialog.run).not.toHaveBeenCalled()
+
+    cleanup()
+    open([scale], { preview: () => preview({ consequences }) })
+    await userEvent.type(screen.getByRole('textbox', { name: 'Replicas' }), '{Backspace}5')
+    expect(await screen.findByText('idle')).toBeVisible()
+    localStorage.clear()
   })
 
   it('queues an Enter that is pressed before the preview has loaded', async () => {

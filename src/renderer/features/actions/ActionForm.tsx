@@ -1,10 +1,10 @@
 // The form that all action dialogs share. It shows the preview, runs the action and shows any error.
-import { Button } from '@mantine/core'
+import { Button, Checkbox } from '@mantine/core'
 import { useQueries } from '@tanstack/react-query'
-import { useEffect, type ReactNode, useState, useEffectEvent, useMemo } from 'react'
+import { createElement, Fragment, useEffect, type ReactNode, useState, useEffectEvent, useMemo } from 'react'
 import { mayRepeat, type ActionInput } from '../../../shared/actions/index.ts'
 import type { AppErrorData } from '../../../shared/errors.ts'
-import type { ActionPreview, Operation } from '../../../shared/state/operation.ts'
+import type { ActionPreview, Consequence, Operation } from '../../../shared/state/operation.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useLiveCluster } from '../../api/clusterHooks.ts'
 import type { ClusterStore } from '../../api/clusterStore.ts'
@@ -13,12 +13,12 @@ import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { useSaveAsRule } from './useSaveAsRule.tsx'
 import type { TriggerValues } from '../ruleTriggers/useTrigger.ts'
-import { TriggerPicker } from '../ruleTriggers/TriggerFields.tsx'
+import { ScheduleOptions, TriggerMenuItems, TriggerPicker } from '../ruleTriggers/TriggerFields.tsx'
 import { provisionalTitle, targetOf, mergePreviews } from './actionLabels.ts'
 import { RiskNotice, omitRiskError, useRiskConsent } from './RiskNotice.tsx'
 import { AutoUpdateRiskNotice } from './AutoUpdateRiskNotice.tsx'
 import { useDialogBlock } from './useDisabledReason.ts'
-import { UpdateStackFileCheckbox } from './UpdateStackFileCheckbox.tsx'
+import { StackFileDiff } from './StackFileDiff.tsx'
 import { withConfirmationName } from './withConfirmationName.ts'
 
 export interface ActionFormProps {
@@ -53,6 +53,10 @@ export interface ActionFormProps {
   readonly onRecheck?: () => void
   /** The form's fields, or a render function that receives the current preview and error. */
   readonly children?: ReactNode | ((state: ActionFormState) => ReactNode)
+  /** Rare options, shown under Details. */
+  readonly details?: ActionFormProps['children']
+  /** Opens Details. Set it if an option there is invalid, or starts with a value other than its default. */
+  readonly showDetails?: boolean
   /** Renders content below the error, such as a button that lets the user proceed. */
   readonly afterError?: (refusal: AppErrorData) => ReactNode
   /** Whether `children` contain a field to focus. Default: true if there are children. */
@@ -92,14 +96,17 @@ export function ActionForm(props: ActionFormProps) {
   const ruleSaver = useSaveAsRule(connectionId, onClose)
   const { isEditing } = ruleSaver
   const [first] = actions
-  const [changesFile, setChangesFile] = useState(
+  const [ruleChangesFile, setRuleChangesFile] = useState(
     !isEditing || (first !== undefined && 'stackFile' in first && first.stackFile === true),
   )
+  const { trigger } = ruleSaver
+  const { kind } = trigger.values
+  // Only a rule may skip the stack file, because a frequent rule would fill the stack's history.
+  const changesFile = ruleChangesFile || (!isEditing && kind === 'now')
   const [previewActions, cacheKeyActions] = useMemo(
     () => [withStackFile(actions, changesFile), withStackFile(redactedActions, changesFile)],
     [actions, redactedActions, changesFile],
   )
-  const { kind } = ruleSaver.trigger.values
   const mayRepeatAll = first !== undefined && actions.every(mayRepeat)
   const isInputReady =
     (first !== undefined || isDebouncing) &&
@@ -142,8 +149,24 @@ export function ActionForm(props: ActionFormProps) {
     retry()
   }
   const canRecheck = refusal !== null && (run.error === null || refusal.code === 'engine.conflict')
-  const content =
-    typeof children === 'function' ? children({ preview, refusal, kind: isLater ? kind : 'now' }) : children
+  const render = (part: ActionFormProps['children']) =>
+    typeof part === 'function' ? part({ preview, refusal, kind: isLater ? kind : 'now' }) : part
+  const content = render(children)
+  const scaleTarget =
+    actions.length === 1 && first?.kind === 'service.scale' ? { connectionId, service: first.service } : null
+  const details = [
+    render(props.details),
+    isLater && !isEditing && kind === 'schedule' && <ScheduleOptions trigger={trigger} />,
+    isLater && preview?.stackFile && (
+      <Checkbox
+        label={`Update ${preview.stackFile.path} on each run`}
+        checked={ruleChangesFile}
+        onChange={(event) => setRuleChangesFile(event.currentTarget.checked)}
+      />
+    ),
+    changesFile && preview?.stackFile && <StackFileDiff {...preview.stackFile} />,
+  ]
+  const note = isLater ? null : (preview?.note ?? null)
   // Fields normally appear above the list of consequences. A form with a consent checkbox (`isConsentMissing`)
   // shows its fields below that list.
   const isFieldsFirst = hasField && props.isConsentMissing === undefined
@@ -157,19 +180,18 @@ export function ActionForm(props: ActionFormProps) {
         if (isLater) ruleSaver.save(preview?.confirm ?? props.confirm, props.ruleActions ?? submittedActions)
         else run.run(submittedActions.map((each) => consent.apply(withConfirmationName(each, typedName))))
       }}
-      intro={preview?.intro}
+      intro={isAutoscaling ? undefined : preview?.intro}
       changed={preview?.settings?.changed ?? []}
-      consequences={isAutoscaling ? [] : (preview?.consequences ?? [])}
+      consequences={isAutoscaling ? [] : [...(preview?.consequences ?? []), ...toNotes(note)]}
       commands={isAutoscaling ? [] : (preview?.commands ?? [])}
       typedName={isEditing ? null : (preview?.typedName ?? null)}
-      note={
-        isEditing
-          ? 'Nothing changes until you save the rule.'
-          : isLater
-            ? 'You can edit the rule later on the Automation page.'
-            : (preview?.note ?? null)
-      }
+      note={isEditing ? 'Nothing changes until you save the rule.' : null}
       confirm={isEditing ? 'Apply' : isLater ? 'Create rule' : (preview?.confirm ?? props.confirm)}
+      confirmMenu={
+        canSchedule && !isEditing && <TriggerMenuItems trigger={trigger} scaleTarget={scaleTarget} />
+      }
+      details={details.some(Boolean) && createElement(Fragment, null, ...details)}
+      showDetails={props.showDetails ?? false}
       destructive={!isLater && (preview?.destructive ?? false)}
       busy={run.busy || ruleSaver.busy}
       blocked={isEditing ? null : blocked}
@@ -182,7 +204,7 @@ export function ActionForm(props: ActionFormProps) {
             isPreviewPending ||
             preview === null ||
             error !== null ||
-            (isLater ? ruleSaver.trigger.when === null : consent.isMissing)
+            (isLater ? trigger.when === null : consent.isMissing)
       }
       pending={
         isInputReady &&
@@ -211,24 +233,14 @@ export function ActionForm(props: ActionFormProps) {
       }
     >
       {!isFieldsFirst && content}
-      {canSchedule && !isEditing && (preview !== null || !isInputReady) && (
-        <TriggerPicker
-          trigger={ruleSaver.trigger}
-          scaleTarget={
-            actions.length === 1 && first?.kind === 'service.scale'
-              ? { connectionId, service: first.service }
-              : null
-          }
-        />
-      )}
+      {isLater && !isEditing && <TriggerPicker trigger={trigger} scaleTarget={scaleTarget} />}
       {isLater && <AutoUpdateRiskNotice connectionId={connectionId} risks={preview?.unattended ?? []} />}
-      {preview?.stackFile && (
-        <UpdateStackFileCheckbox file={preview.stackFile} checked={changesFile} onChange={setChangesFile} />
-      )}
       {preview === null && error === null && isInputReady && <LoadingRows label="Loading preview" rows={2} />}
     </ConfirmForm>
   )
 }
+
+const toNotes = (text: string | null): Consequence[] => (text ? [{ tone: 'idle', text, detail: '' }] : [])
 
 const CHANGES_STACK_FILE = new Set<ActionInput['kind']>([
   'service.scale',

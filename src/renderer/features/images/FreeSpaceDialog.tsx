@@ -31,7 +31,7 @@ import { useNow } from '../../ui/useNow.ts'
 import { useDialogBlock } from '../actions/useDisabledReason.ts'
 import { useRunActions } from '../actions/ActionForm.tsx'
 import { useSaveAsRule } from '../actions/useSaveAsRule.tsx'
-import { TriggerPicker } from '../ruleTriggers/TriggerFields.tsx'
+import { ScheduleOptions, TriggerMenuItems, TriggerPicker } from '../ruleTriggers/TriggerFields.tsx'
 import { formatReadProgress } from '../nodeConnections/nodeHelpers.ts'
 import classes from './FreeSpace.module.css'
 import { PruneOptionsFields } from './PruneOptionsFields.tsx'
@@ -109,7 +109,12 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
       }
       commands={isScheduled ? commandLine(createAction('')) : commands}
       foldCommands
+      consequences={[
+        { tone: 'ok', text: 'Each node is checked again just before it is cleaned.', detail: '' },
+      ]}
       confirm={isScheduled ? 'Create rule' : `Free ${formatBytes(bytes)}`}
+      confirmMenu={!options.volumes && <TriggerMenuItems trigger={scheduledRule.trigger} />}
+      details={isScheduled && <ScheduleOptions trigger={scheduledRule.trigger} />}
       destructive={!isScheduled}
       typedName={options.volumes ? volumesConfirmation : null}
       busy={run.busy || scheduledRule.busy}
@@ -124,7 +129,7 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
           ? null
           : isReading
             ? formatReadProgress(inventory.nodes)
-            : `Measured ${formatMeasuredAge(inventory, now)}. Each node will be checked again just before it is cleaned.`
+            : `Measured ${formatMeasuredAge(inventory, now)}.`
       }
       error={run.error ?? scheduledRule.error ?? error}
     >
@@ -145,7 +150,7 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
             />
             {shown !== undefined && <NodePlan plan={shown} />}
           </div>
-          {!options.volumes && <TriggerPicker trigger={scheduledRule.trigger} />}
+          {isScheduled && <TriggerPicker trigger={scheduledRule.trigger} />}
         </>
       )}
     </ConfirmForm>

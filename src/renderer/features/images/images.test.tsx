@@ -143,7 +143,8 @@ describe('freeing space', () => {
 
   it('names a cleanup rule after its nodes, and lists every resource type that the rule will remove', async () => {
     const { user, cluster, dialog } = await open()
-    await user.click(await dialog.findByText('On a schedule'))
+    await user.click(await dialog.findByRole('button', { name: 'More options' }))
+    await user.click(await screen.findByRole('menuitem', { name: 'On a schedule…' }))
     await dialog.findByText('Free space on all nodes')
     await user.click(dialog.getByLabelText(/^Unused networks/))
     await waitFor(() => expect(dialog.getByText('Create rule').closest('button')).toBeEnabled())

@@ -152,7 +152,7 @@ describe('draining', () => {
       preview({ places, commands: [JSON.stringify(action)] }),
     )
     await userEvent.click(await screen.findByRole('switch', { name: /^Start a second task first/ }))
-    await waitFor(() => expect(screen.getByText(/"scaleUpFirst":true/)).toBeVisible())
+    await screen.findByText(/"scaleUpFirst":true/)
     await userEvent.click(await button('Drain node3'))
     await waitFor(() => expect(dialog.run).toHaveBeenCalled())
     expect(dialog.run.mock.calls[0]?.[0].action).toEqual({

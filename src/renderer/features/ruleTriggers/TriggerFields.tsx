@@ -1,6 +1,6 @@
 // Form fields for an automation rule's trigger, which can be a schedule, an alert or the load on a
 // service. A schedule also shows its next run times.
-import { Checkbox, NumberInput, SegmentedControl, Select, TextInput } from '@mantine/core'
+import { Checkbox, Menu, NumberInput, SegmentedControl, Select, TextInput } from '@mantine/core'
 import { useMemo } from 'react'
 import { loadTrigger } from '../../../shared/state/automation.ts'
 import { useAlertRules } from '../../api/useAlertRules.ts'
@@ -15,7 +15,7 @@ import { useStacksBlock } from '../../api/useStackScope.ts'
 const TRIGGER_KINDS = [
   { value: 'now', label: 'Run now' },
   { value: 'schedule', label: 'On a schedule' },
-  { value: 'alert', label: 'When…' },
+  { value: 'alert', label: 'On an alert' },
 ] as const
 
 /**
@@ -35,31 +35,52 @@ interface TriggerFieldsProps {
   readonly scaleTarget?: ScaleTarget | null
   /** True once the user has submitted the form. Empty required fields show an error only after that. */
   readonly isSubmitted?: boolean
+  /** Omits `ScheduleOptions`, and shows only the next run. */
+  readonly isCompact?: boolean
 }
 
-/**
- * Lets the user choose between running the action now and creating an automation rule. It appears in the
- * dialog of every action that can be automated.
- */
-export function TriggerPicker({ trigger, scaleTarget = null }: TriggerFieldsProps) {
+function useTriggerChoices(scaleTarget: ScaleTarget | null) {
   const kinds = useTriggerKinds()
+  return scaleTarget === null ? kinds : [...kinds, { value: 'load', label: 'Based on load' } as const]
+}
+
+/** The items for the confirm button's menu, in the dialog of an action that can become a rule. */
+export function TriggerMenuItems({ trigger, scaleTarget = null }: TriggerFieldsProps) {
+  return useTriggerChoices(scaleTarget)
+    .filter(({ value }) => value !== trigger.values.kind)
+    .map(({ value, label }) => (
+      <Menu.Item key={value} onClick={() => trigger.change({ kind: value })}>
+        {value === 'now' ? label : `${label}…`}
+      </Menu.Item>
+    ))
+}
+
+/** The trigger of the rule that an action's dialog creates. Render `ScheduleOptions` under the dialog's Details. */
+export function TriggerPicker({ trigger, scaleTarget = null }: TriggerFieldsProps) {
+  const choices = useTriggerChoices(scaleTarget).filter(({ value }) => value !== 'now')
   return (
     <div className={classes.choice}>
-      <SegmentedControl
-        aria-label="Trigger"
-        fullWidth
-        value={trigger.values.kind}
-        onChange={(kind) => trigger.change({ kind })}
-        data={scaleTarget !== null ? [...kinds, { value: 'load', label: 'Based on load' }] : kinds}
-      />
-      <TriggerFields trigger={trigger} scaleTarget={scaleTarget} />
+      {choices.length > 1 && (
+        <SegmentedControl
+          aria-label="Trigger"
+          fullWidth
+          value={trigger.values.kind}
+          onChange={(kind) => trigger.change({ kind })}
+          data={choices}
+        />
+      )}
+      <TriggerFields trigger={trigger} scaleTarget={scaleTarget} isCompact />
     </div>
   )
 }
 
-export function TriggerFields({ trigger, scaleTarget = null, isSubmitted = false }: TriggerFieldsProps) {
+export function TriggerFields({
+  trigger,
+  scaleTarget = null,
+  isSubmitted = false,
+  isCompact = false,
+}: TriggerFieldsProps) {
   const { values, change, next, error } = trigger
-  const now = useNow()
   if (values.kind === 'alert') return <AlertSelect trigger={trigger} isSubmitted={isSubmitted} />
   if (values.kind === 'load') return <LoadFields trigger={trigger} scaleTarget={scaleTarget} />
   if (values.kind === 'commit') return <p>Runs when new commits change the stack’s files.</p>
@@ -69,6 +90,10 @@ export function TriggerFields({ trigger, scaleTarget = null, isSubmitted = false
       <div className={classes.schedule}>
         <TextInput
           label="Schedule"
+          inputWrapperOrder={['label', 'input', 'description', 'error']}
+          description={
+            isCompact && next[0] !== undefined && `Next: ${formatRunTime(next[0], values.timeZone)}`
+          }
           data-autofocus
           value={values.text}
           onChange={(event) => change({ text: event.currentTarget.value })}
@@ -78,6 +103,16 @@ export function TriggerFields({ trigger, scaleTarget = null, isSubmitted = false
         />
         <TimeZoneSelect value={values.timeZone} onChange={(timeZone) => change({ timeZone })} />
       </div>
+      {!isCompact && <ScheduleOptions trigger={trigger} />}
+    </div>
+  )
+}
+
+export function ScheduleOptions({ trigger: { values, change, next, error } }: TriggerFieldsProps) {
+  const now = useNow()
+  if (values.kind !== 'schedule') return null
+  return (
+    <div className={classes.when}>
       {error === null && (
         <ol className={classes.next} aria-label="Next run times" aria-live="polite">
           {next.map((at) => (

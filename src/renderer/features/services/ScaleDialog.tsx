@@ -1,5 +1,5 @@
 // The dialog for scaling services. Its preview updates while the user types the replica count.
-import { Group, NumberInput } from '@mantine/core'
+import { NumberInput } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
 import { useMemo, useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
@@ -34,6 +34,7 @@ export function ScaleDialog({ actions: initialActions, ...common }: ScaleDialogP
   }, [baseActions, debouncedReplicas])
   const scaleBack = useScaleBack(common.connectionId)
   const name = actions.length === 1 ? targetOf(actions[0]) : formatBulkTargets(actions)
+  const current = actions.length === 1 ? actions[0].from : undefined
   return (
     <ActionForm
       {...common}
@@ -49,24 +50,24 @@ export function ScaleDialog({ actions: initialActions, ...common }: ScaleDialogP
         scaleBack.save(operations)
         common.onClose()
       }}
+      details={({ kind }) => kind === 'now' && scaleBack.field}
       onRecheck={() => setBaseActions(withoutPreconditions(baseActions))}
     >
       {({ kind }) =>
         kind !== 'load' && (
-          <Group align="flex-start" grow>
-            <NumberInput
-              label={actions.length === 1 ? 'Replicas' : 'Replicas per service'}
-              {...form.field('replicas')}
-              step={1}
-              clampBehavior="none"
-              allowNegative
-              allowDecimal
-              thousandSeparator=","
-              selectAllOnFocus
-              data-autofocus
-            />
-            {kind === 'now' && scaleBack.field}
-          </Group>
+          <NumberInput
+            label={actions.length === 1 ? 'Replicas' : 'Replicas per service'}
+            description={current !== undefined && `Now ${current}`}
+            inputWrapperOrder={['label', 'input', 'description', 'error']}
+            {...form.field('replicas')}
+            step={1}
+            clampBehavior="none"
+            allowNegative
+            allowDecimal
+            thousandSeparator=","
+            selectAllOnFocus
+            data-autofocus
+          />
         )
       }
     </ActionForm>

@@ -1,6 +1,7 @@
 // The layout of a dialog form that submits an API request: fields, the request error, and buttons.
 import { Button } from '@mantine/core'
 import type { ReactNode } from 'react'
+import { Details } from '../Details.tsx'
 import { ErrorNotice } from '../ErrorNotice.tsx'
 import type { FormState, SubmitHandler } from './useFormState.ts'
 import classes from '../DialogForm.module.css'
@@ -11,6 +12,10 @@ interface DialogFormProps<Data> extends Omit<DialogFooterProps, 'isPending'> {
   readonly intro?: ReactNode
   readonly errorTitle?: string
   readonly children: ReactNode
+  /** Rare options, shown under Details. */
+  readonly details?: ReactNode
+  /** Opens Details. Set it if an option there is invalid. */
+  readonly showDetails?: boolean
 }
 
 export function DialogForm<Data>({
@@ -19,6 +24,8 @@ export function DialogForm<Data>({
   intro,
   errorTitle,
   children,
+  details,
+  showDetails = false,
   ...footer
 }: DialogFormProps<Data>) {
   return (
@@ -26,8 +33,13 @@ export function DialogForm<Data>({
       {intro !== undefined && <p className={classes.intro}>{intro}</p>}
       {children}
       {form.failure !== null && (
-        <ErrorNotice error={form.failure} {...(errorTitle !== undefined && { title: errorTitle })} />
+        <ErrorNotice
+          error={form.failure}
+          scrollIntoView
+          {...(errorTitle !== undefined && { title: errorTitle })}
+        />
       )}
+      {Boolean(details) && <Details forceOpen={showDetails}>{details}</Details>}
       <DialogFooter {...footer} isPending={form.isPending} />
     </form>
   )

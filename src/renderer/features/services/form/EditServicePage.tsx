@@ -48,7 +48,7 @@ import { NetworksSection, PlacementSection, ResourcesSection } from './Placement
 import { HealthSection, RestartSection, RollbackSection, UpdateSection } from './PolicySections.tsx'
 import { PortsSection } from './PortsSection.tsx'
 import { SpecPreview } from './SpecPreview.tsx'
-import { UpdateStackFileCheckbox } from '../../actions/UpdateStackFileCheckbox.tsx'
+import { StackFileDiff } from '../../actions/StackFileDiff.tsx'
 import { usePeakUsage } from './usePeakUsage.ts'
 import { useServiceEdit } from './useServiceEdit.ts'
 import { useSpecReferences } from './useSpecReferences.ts'
@@ -116,7 +116,6 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
   const [query, setQuery] = useState('')
   const [view, setView] = useState('form')
   const serviceUrl = address.service(connection.id, service.name)
-  const [updatesStackFile, setUpdatesStackFile] = useState(true)
 
   const action = useMemo<ActionInput | null>(
     () =>
@@ -127,9 +126,9 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
             service: service.name,
             changes: [...changes],
             withRegistryAuth,
-            stackFile: updatesStackFile,
+            stackFile: true,
           },
-    [changes, service.name, withRegistryAuth, updatesStackFile],
+    [changes, service.name, withRegistryAuth],
   )
   const [debouncedAction] = useDebouncedValue(action, 300)
   const hasErrors = Object.keys(errors).length > 0
@@ -161,9 +160,7 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
   const submit = form.onSubmit(
     () => {
       if (disabledReason !== null || run.busy || action?.kind !== 'service.edit') return
-      run.run([
-        consent.apply({ ...action, stackFile: updatesStackFile && currentPreview?.stackFile !== undefined }),
-      ])
+      run.run([consent.apply({ ...action, stackFile: currentPreview?.stackFile !== undefined })])
     },
     (errors) => focusFirstError(form, errors),
   )
@@ -272,11 +269,7 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
             <Consequences list={currentPreview.consequences} />
             {currentPreview.stackFile && (
               <div className={classes.stackFile}>
-                <UpdateStackFileCheckbox
-                  file={currentPreview.stackFile}
-                  checked={updatesStackFile}
-                  onChange={setUpdatesStackFile}
-                />
+                <StackFileDiff {...currentPreview.stackFile} />
               </div>
             )}
           </PreviewPanel>
