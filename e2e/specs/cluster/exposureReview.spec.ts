@@ -5,12 +5,14 @@ import { trustHosts } from '../../fixtures/connect.ts'
 import { Cluster } from '../../pages/cluster.ts'
 import { StackScreen } from '../../pages/stackScreen.ts'
 
-test('a security warning is dismissed on the overview, then restored and fixed on the Cluster page', async ({
+test('a security finding is dismissed on the overview, then restored and fixed on the Cluster page', async ({
   demo,
 }) => {
   const panel = demo.page.getByRole('region', { name: 'Exposure' })
-  await panel.getByRole('button', { name: /^Dismiss: Swarm ports/ }).click()
-  await expect(panel).toBeHidden()
+  await demo.main.getByText(/^\d+ suggestions?$/).click()
+  const dismiss = demo.main.getByRole('button', { name: /^Dismiss: Swarm ports/ })
+  await dismiss.click()
+  await expect(dismiss).toBeHidden()
 
   await demo.goTo('cluster')
   await expect(panel).toContainText('Not fully checked')
@@ -50,7 +52,8 @@ test('checks real nodes and installs an SSH key', { tag: '@lab' }, async ({ swar
   const id = await swarmdeck.save({ name: 'lab', endpoint: lab.ssh() })
   const screen = await new Cluster(swarmdeck, id).open('overview')
   const panel = screen.page.getByRole('region', { name: 'Exposure' })
-  await expect(panel).toContainText('open to everyone on node1 and node2', { timeout: 60_000 })
+  await screen.main.getByText(/^\d+ suggestions?$/).click({ timeout: 60_000 })
+  await expect(screen.main).toContainText('open to everyone on node1 and node2', { timeout: 60_000 })
 
   await screen.goTo('cluster')
   await expect(panel).toContainText('Not fully checked: node3')

@@ -293,7 +293,7 @@ export function recordClusterActivity({
     return events.flatMap((event): SwarmEvent[] => {
       if (event.type === 'node' && event.action === 'update' && hasOnlyName(event)) {
         const [before, after] = [nodes?.get(event.actorId), currentNodes?.get(event.actorId)]
-        if (before === undefined || after === undefined) return event.actorName === '' ? [] : [event]
+        if (before === undefined || after === undefined) return []
         const changes = describeNodeChanges(before, after)
         return changes.length === 0 ? [] : [withChanges(event, changes)]
       }

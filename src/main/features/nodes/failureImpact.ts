@@ -171,7 +171,10 @@ export function causesOf({ move, outcome }: ServiceImpact, context: DrainContext
             each === node ? [] : (findPlacementFailure(each, service) ?? []),
           )
         : move.refused
-    causes.push(...findPlacementCauses(move, node, placementFailures))
+    const obstacles = findPlacementCauses(move, node, placementFailures)
+    // Removing an obstacle would let Docker start the service on a node that does not have its data.
+    const remedy = `Keep the service on ${host}, because it would start without its data on another node. If ${host} is lost, restore a backup.`
+    causes.push(...obstacles.map((cause) => (sources.length > 0 ? { ...cause, remedy } : cause)))
   }
   const ports = hostPortsOf(service)
   if (ports.length > 0 && outcome !== 'fewer' && !causes.some(({ kind }) => kind === 'hostPort')) {

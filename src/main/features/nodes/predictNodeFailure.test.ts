@@ -68,7 +68,7 @@ test('a database that is constrained to the failed node stays down while other s
       'The data in pg exists only on node4. Only node4 meets the placement constraints: node.labels.disk==ssd.',
     remedies: [
       'Store this data on a network share that other nodes can access, or have the application replicate it.',
-      'Add the label disk=ssd to a second node.',
+      'Keep the service on node4, because it would start without its data on another node. If node4 is lost, restore a backup.',
     ],
   })
   expect(findingLines('node5', state)).toEqual([
@@ -76,6 +76,24 @@ test('a database that is constrained to the failed node stays down while other s
   ])
   expect(findingLines('node1', state)).toEqual(['ok: The other 2 managers would keep the swarm working.'])
 })
+
+test.each(['node.hostname==node4', 'node.id==id-node4', 'node.labels.disk==ssd'])(
+  'suggests a second node for the constraint %s only if the service has no local data',
+  async (constraint) => {
+    const nodes = [...threeManagers, nodeOf('node4', { labels: { disk: 'ssd' } })]
+    const placement = { Placement: { Constraints: [constraint] } }
+    const services = [
+      serviceOf('db', requirementsOf({ ...volume('pg'), ...placement })),
+      serviceOf('web', requirementsOf(placement)),
+    ]
+    const state = createState(services, [taskOf('db.1', 'node4'), taskOf('web.1', 'node4')], nodes)
+    const [db, web] = (await getSinglePointsOfFailure(state)).map(
+      ({ causes }) => causes.find(({ kind }) => kind === 'constraint')?.remedy,
+    )
+    expect(db).toMatch(/^Keep the service on node4/)
+    expect(web).toMatch(/label/)
+  },
+)
 
 test('suggests redeploying, not adding a node label, if only one node has an app’s image', () => {
   const label = 'swarmdeck.app.shop.aaaaaaaaaaaa'

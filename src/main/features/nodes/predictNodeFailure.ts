@@ -136,7 +136,7 @@ function downFindings(
       `${name} would stay down until ${host} is back.`,
       causes.map(({ text }) => text).join(' '),
       {
-        remedies: causes.map(({ remedy }) => remedy),
+        remedies: [...new Set(causes.map(({ remedy }) => remedy))],
         service: { id, name },
       },
     )

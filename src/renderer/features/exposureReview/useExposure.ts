@@ -5,13 +5,13 @@ import { exposureQuery } from '../../api/queries.ts'
 
 type Change = { readonly verb: 'dismiss' | 'restore'; readonly finding: string } | { readonly verb: 'check' }
 
-export function useExposure() {
+export function useExposure(enabled = true) {
   const client = useClient()
   const cache = useQueryClient()
   const connectionId = useClusterSelect(({ connection }) => connection.id)
   const serviceCount = useClusterSelect(({ services }) => services.length)
   const options = exposureQuery(client, connectionId, serviceCount)
-  const review = useQuery(options)
+  const review = useQuery({ ...options, enabled })
   const change = useMutation({
     mutationFn: (request: Change) =>
       request.verb === 'check'

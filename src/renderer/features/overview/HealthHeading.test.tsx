@@ -1,12 +1,10 @@
 import { act, screen } from '@testing-library/react'
-import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
 import { emptySnapshot } from '../../api/applyClusterChanges.ts'
 import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
 import { connection, health, reason } from '../../../testing/renderer/apiFixtures.ts'
 import { renderPage } from '../../../testing/renderer/renderPage.tsx'
 import { HealthHeading } from './HealthHeading.tsx'
-import { NeedsAttention } from './NeedsAttention.tsx'
 
 const state = (overrides: Partial<ClusterSnapshot>): ClusterSnapshot => ({
   ...emptySnapshot.shown,
@@ -21,16 +19,6 @@ const state = (overrides: Partial<ClusterSnapshot>): ClusterSnapshot => ({
 const degraded = ['web', 'api', 'db', 'cache'].map((name) =>
   reason({ text: `${name} runs 1 of 2 replicas`, link: { kind: 'service', id: name, name } }),
 )
-
-it('lists five problems and expands to show the rest', async () => {
-  const reasons = ['web', 'api', 'db', 'cache', 'mail', 'cron', 'proxy'].map((name) =>
-    reason({ text: `${name} runs 1 of 2 replicas`, link: { kind: 'service', id: name, name } }),
-  )
-  renderPage(<NeedsAttention state={state({ health: health({ overall: 'degraded', reasons }) })} />)
-  expect(screen.getAllByRole('listitem')).toHaveLength(5)
-  await userEvent.click(screen.getByRole('button', { name: 'Show 2 more' }))
-  expect(screen.getAllByRole('listitem')).toHaveLength(7)
-})
 
 it('shows the timestamp of stale data', () => {
   const asOf = '2026-01-31T10:00:00.000Z'

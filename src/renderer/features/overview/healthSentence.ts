@@ -51,10 +51,7 @@ export function healthSentence(
     }
     if (omittedCount > 0 && listedReasons.length > 0) addText(` and ${omittedCount} more`)
   } else {
-    // Leave long-lived conditions out of the headline. They still appear under "Needs attention".
-    const longLived = ['versionsApart', 'namesShared', 'notBackedUp']
-    const temporary = health.ongoing.filter(({ kind }) => !longLived.includes(kind))
-    const [change, ...more] = temporary
+    const [change, ...more] = health.ongoing.filter((each) => !isAdvice(each))
     if (change !== undefined) {
       addText('; ')
       addReason(segments, change)
@@ -92,10 +89,12 @@ export function reasonAddress(
   return kind === 'node' ? address.node(connectionId, id) : address.service(connectionId, name)
 }
 
+/** Advice is listed under "Suggestions", and never in the headline or among the problems. */
+export const isAdvice = ({ kind }: HealthReason): boolean =>
+  kind === 'versionsApart' || kind === 'namesShared' || kind === 'notBackedUp'
+
 /** Conditions that are intentional or long-lived are not shown as warnings. */
 const mutedTones: Readonly<Partial<Record<HealthReason['kind'], Tone>>> = {
-  versionsApart: 'hold',
-  namesShared: 'hold',
   meshMissing: 'hold',
   nodeDraining: 'hold',
   nodePaused: 'hold',

@@ -1,0 +1,45 @@
+import { useMemo } from 'react'
+import { Link } from 'react-router'
+import type { SwarmEvent } from '../../../shared/state/cluster.ts'
+import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
+import { address } from '../../api/pageUrls.ts'
+import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { Panel } from '../../ui/Panel.tsx'
+import timeline from '../activity/Timeline.module.css'
+import { buildTimeline } from '../activity/timeline.ts'
+import { keyOf, TimelineItem, useTimelineRows } from '../activity/Timeline.tsx'
+import type { Events } from '../activity/useEvents.ts'
+
+const MAX_ROWS = 10
+
+/** Swarmdeck itself updates node labels, for example for each app image. The Activity page lists these events. */
+const isNoise = ({ type, text }: SwarmEvent): boolean =>
+  type === 'record' || (type === 'node' && text.startsWith('updated'))
+
+export function LatestEvents({ history: { events: all, error } }: { readonly history: Events }) {
+  const connectionId = useConnectionId()
+  const reasons = useClusterSelect(({ health }) => health?.reasons)
+  const entries = useMemo(() => {
+    const unhealthy = new Set(reasons?.map(({ link }) => link?.id))
+    const events = (all ?? [])
+      .filter((event) => !isNoise(event))
+      .map((event): SwarmEvent => {
+        const isResolved = (event.tone === 'bad' || event.tone === 'warn') && !unhealthy.has(event.actorId)
+        return isResolved ? { ...event, tone: 'idle' } : event
+      })
+    return buildTimeline(events, [], 'events', '')
+  }, [all, reasons])
+  const rows = useTimelineRows(entries)
+  if (all === null && error !== null)
+    return <ErrorNotice error={error} title="Could not load the cluster events." />
+  if (rows.length === 0) return null
+  return (
+    <Panel title="Latest events" action={<Link to={address.activity(connectionId)}>Activity</Link>} flush>
+      <ul className={timeline.rows}>
+        {rows.slice(0, MAX_ROWS).map((row) => (
+          <TimelineItem key={keyOf(row.head)} row={row} connectionId={connectionId} />
+        ))}
+      </ul>
+    </Panel>
+  )
+}
