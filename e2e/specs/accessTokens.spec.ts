@@ -35,9 +35,7 @@ test(
     }
     await sidebarLinks.filter({ hasText: 'Services' }).click()
     await expect(main.getByRole('heading', { level: 1 })).toHaveText(/^Services.*stacks/)
-    await expect(main.getByRole('button', { name: 'Create', exact: true })).toHaveAccessibleDescription(
-      /token/,
-    )
+    await expect(main.getByRole('button', { name: 'New service' })).toHaveAccessibleDescription(/token/)
     await main.getByRole('link', { name: 'shop_web', exact: true }).click()
     await main.getByRole('button', { name: /^Restart/ }).click()
     await page.getByRole('dialog').getByRole('button', { name: 'Restart shop_web' }).click()

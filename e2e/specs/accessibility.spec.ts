@@ -87,7 +87,7 @@ for (const { colorScheme, ...size } of windows) {
     await screen.goTo('secrets')
     await expect(screen.table('Secrets & configs').rows.first()).toBeVisible()
     await scan('secrets')
-    await screen.button('Create secret…').click()
+    await screen.button('New secret').click()
     await expect(screen.dialog).toBeVisible()
     await scan('create secret')
     await page.keyboard.press('Escape')

@@ -30,7 +30,7 @@ test('a read-only connection disables actions on every page until changes are al
   await expect(cluster.dialog).toBeHidden()
 
   await cluster.go('Services')
-  await expectDisabled(cluster.button('Create').first())
+  await expectDisabled(cluster.button('New service').first())
   const services = cluster.table('Services')
   await services.checkbox('ro-web').click()
   for (const name of ['Scale', 'Restart', 'Roll back', 'Remove'])

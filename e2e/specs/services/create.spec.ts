@@ -133,7 +133,7 @@ test(
   { tag: '@core' },
   async ({ cluster, docker }) => {
     const screen = await cluster.open('services')
-    await screen.button('Create').first().click()
+    await screen.button('New service').first().click()
     const form = new CreateService(screen.page)
     await form.name.fill('everywhere')
     await form.image.fill(web)

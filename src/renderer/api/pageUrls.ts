@@ -30,6 +30,9 @@ export const address = {
    */
   task: (connectionId: string, service: string, task: string, tab?: string) =>
     clusterPath(connectionId, 'services', service, 'tasks', task, ...(tab === undefined ? [] : [tab])),
+  /** The service's log, filtered to one task. */
+  taskLogs: (connectionId: string, service: string, taskId: string) =>
+    `${clusterPath(connectionId, 'services', service, 'logs')}?task=${encodeURIComponent(taskId)}`,
   editService: (connectionId: string, service: string) =>
     clusterPath(connectionId, 'services', service, 'edit'),
   /** The combined logs of several services. */

@@ -2,7 +2,7 @@
 import { ActionIcon, Button, Menu } from '@mantine/core'
 import { IconDots, type TablerIcon } from '@tabler/icons-react'
 import { useId, type ReactNode } from 'react'
-import { useNavigate } from 'react-router'
+import { Link, useNavigate } from 'react-router'
 import { DisabledReason } from './DisabledReason.tsx'
 import classes from './ObjectActions.module.css'
 
@@ -18,9 +18,11 @@ export type ObjectAction = {
   readonly disabledReason?: string | null
 } & ({ readonly run: () => void } | { readonly to: string })
 
+/** `false` entries are skipped, so an action can be conditional. */
+export type ObjectActions = readonly (ObjectAction | false)[]
+
 interface ActionsProps {
-  /** `false` entries are skipped, so an action can be conditional. */
-  readonly actions: readonly (ObjectAction | false)[]
+  readonly actions: ObjectActions
 }
 
 /** Shows why an item is disabled. A reason that three or more items share is shown once, above the items. */
@@ -74,26 +76,12 @@ interface HeaderActionsProps extends ActionsProps {
 }
 
 export function HeaderActions({ name, actions, children }: HeaderActionsProps) {
-  const run = useRunAction()
   const shown = actions.filter((action) => action !== false).filter(({ isRowOnly }) => isRowOnly !== true)
   const inMenu = shown.filter(({ button }) => button === undefined)
   return (
     <>
       {shown.map(
-        (action) =>
-          action.button !== undefined && (
-            <DisabledReason key={action.label} reason={action.disabledReason ?? null}>
-              <Button
-                variant="default"
-                leftSection={<action.icon size={15} stroke={1.6} aria-hidden />}
-                {...(action.isDestructive === true && { color: 'red' })}
-                data-href={'to' in action ? action.to : undefined}
-                onClick={() => run(action)}
-              >
-                {action.button}
-              </Button>
-            </DisabledReason>
-          ),
+        (action) => action.button !== undefined && <HeaderButton key={action.label} action={action} />,
       )}
       {children}
       {inMenu.length > 0 && (
@@ -109,6 +97,24 @@ export function HeaderActions({ name, actions, children }: HeaderActionsProps) {
         </Menu>
       )}
     </>
+  )
+}
+
+function HeaderButton({ action }: { readonly action: ObjectAction }) {
+  const run = useRunAction()
+  const props = {
+    variant: 'default',
+    leftSection: <action.icon size={15} stroke={1.6} aria-hidden />,
+    children: action.button,
+    ...(action.isDestructive === true && { color: 'red' }),
+  }
+  // A link cannot be disabled.
+  if ('to' in action && action.disabledReason === undefined)
+    return <Button component={Link} to={action.to} {...props} />
+  return (
+    <DisabledReason reason={action.disabledReason ?? null}>
+      <Button {...props} data-href={'to' in action ? action.to : undefined} onClick={() => run(action)} />
+    </DisabledReason>
   )
 }
 

@@ -29,6 +29,8 @@ import { PullDialog } from './PullDialog.tsx'
 import { ImagePresenceCells } from './ImagePresenceCells.tsx'
 import { imageStatus, isRebuilt, registryOf, formatRollbackUse, usersOf } from './imageLabels.ts'
 import { useImages, useNewerTags } from './useImages.ts'
+import { ActionMenuItems } from '../../ui/ObjectActions.tsx'
+import { useActionItem } from '../actions/useActionItem.ts'
 
 /** `newer` holds the result of checking the registry for a newer tag. It is undefined before the check. */
 type ImageRow = Image & { readonly newer: NewerTag | undefined }
@@ -58,10 +60,17 @@ export function ImagesPage() {
   const blocked = useDisabledReason()
   const bulk = useCallback((images: readonly ImageRow[]) => <RemoveSelectedButton images={images} />, [])
   const isInitialLoad = reading === null || (!reading.ended && reading.images.length === 0)
-  const pull = () =>
+  const pull = (image: string) =>
     openDialog('Pull an image', ({ close, setTitle }) => (
-      <PullDialog connectionId={connectionId} nodes={nodes ?? []} onTitle={setTitle} onClose={close} />
+      <PullDialog
+        image={image}
+        connectionId={connectionId}
+        nodes={nodes ?? []}
+        onTitle={setTitle}
+        onClose={close}
+      />
     ))
+  const menu = (image: Image) => <MenuItems image={image} onPull={() => pull(image.name)} />
   const openFreeSpaceDialog = () =>
     openDialog(
       'Free space',
@@ -77,6 +86,7 @@ export function ImagesPage() {
       rowId={idOf}
       rowName={nameOf}
       defaultSort={byName}
+      menu={menu}
       bulk={bulk}
       error={error}
       errorTitle="The images could not be read."
@@ -88,7 +98,7 @@ export function ImagesPage() {
             <Button
               variant="default"
               leftSection={<IconDownload size={14} stroke={1.6} aria-hidden />}
-              onClick={pull}
+              onClick={() => pull('')}
             >
               Pull…
             </Button>
@@ -115,6 +125,25 @@ export function ImagesPage() {
       )}
       {reading !== null && !isInitialLoad && <Footer reading={reading} isReading={isReading} newer={newer} />}
     </ListPage>
+  )
+}
+
+function MenuItems({ image, onPull }: { readonly image: Image; readonly onPull: () => void }) {
+  const { id, name, tagged } = image
+  const opens = useActionItem()
+  const pullReason = useDisabledReason() ?? (tagged ? null : 'This image has no tag')
+  return (
+    <ActionMenuItems
+      actions={[
+        { label: 'Pull…', icon: IconDownload, disabledReason: pullReason, run: onPull },
+        {
+          label: 'Remove…',
+          icon: IconTrash,
+          isDestructive: true,
+          ...opens({ kind: 'image.remove', images: [{ id, name }] }),
+        },
+      ]}
+    />
   )
 }
 

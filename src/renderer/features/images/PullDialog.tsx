@@ -9,15 +9,20 @@ import classes from './FreeSpace.module.css'
 
 export interface PullDialogProps {
   readonly connectionId: string
+  /** The initial value of the Image field. */
+  readonly image?: string
   /** The nodes that the image can be pulled to. All reachable nodes are selected by default. */
   readonly nodes: readonly NodeReadStatus[]
   readonly onTitle: (title: string) => void
   readonly onClose: () => void
 }
 
-export function PullDialog({ nodes, ...common }: PullDialogProps) {
+export function PullDialog({ image: initialImage = '', nodes, ...common }: PullDialogProps) {
   const form = useFormState({
-    initial: { image: '', chosen: nodes.flatMap(({ nodeId, state }) => (state === 'read' ? [nodeId] : [])) },
+    initial: {
+      image: initialImage,
+      chosen: nodes.flatMap(({ nodeId, state }) => (state === 'read' ? [nodeId] : [])),
+    },
     validate: ({ image, chosen }) =>
       validateAction({
         kind: 'image.pull',

@@ -1,8 +1,7 @@
-import { IconTrash } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
 import { Fragment } from 'react'
 import { Link, useParams } from 'react-router'
-import { predefinedNetworks, type Network, type NetworkDetails } from '../../../shared/model/network.ts'
+import { type Network, type NetworkDetails } from '../../../shared/model/network.ts'
 import { findDnsNameConflicts, type DnsNameConflict } from '../../../shared/network/dnsNameConflicts.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { address } from '../../api/pageUrls.ts'
@@ -16,16 +15,16 @@ import { DetailBody, DetailPage } from '../../ui/DetailPage.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { DescriptionList } from '../../ui/DescriptionList.tsx'
 import { SummaryBar } from '../../ui/SummaryBar.tsx'
-import { formatList } from '../../ui/format.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { Pill } from '../../ui/Pill.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
-import { ActionButton } from '../actions/ActionButton.tsx'
 import { NotFound } from '../../ui/NotFound.tsx'
 import { networkRows, networkTraits } from './networkRows.ts'
+import { HeaderActions } from '../../ui/ObjectActions.tsx'
+import { useNetworkActions } from './useNetworkActions.ts'
 
 export function NetworkPage() {
   const { network: name = '' } = useParams()
@@ -66,11 +65,7 @@ function NetworkView({ connectionId, network, users, shared }: NetworkViewProps)
     refetchInterval: 10_000,
   })
   const traits = networkTraits(network)
-  const disabledReason = predefinedNetworks.has(name)
-    ? 'Predefined Docker networks cannot be removed'
-    : users.length > 0
-      ? `${formatList(users, 6)} ${users.length === 1 ? 'is' : 'are'} attached to this network`
-      : null
+  const actions = useNetworkActions(name, users)
   return (
     <DetailPage
       head={
@@ -81,16 +76,7 @@ function NetworkView({ connectionId, network, users, shared }: NetworkViewProps)
             <Pill status={users.length > 0 ? 'ok' : 'idle'}>{users.length > 0 ? 'In use' : 'Unused'}</Pill>
           }
           note={traits.join(', ') || undefined}
-          actions={
-            <ActionButton
-              action={{ kind: 'network.remove', network: name }}
-              icon={<IconTrash size={15} stroke={1.6} aria-hidden />}
-              color="red"
-              disabledReason={disabledReason}
-            >
-              Remove…
-            </ActionButton>
-          }
+          actions={<HeaderActions name={name} actions={actions} />}
         />
       }
     >

@@ -15,9 +15,12 @@ import typography from '../../ui/typography.module.css'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { openCreateNetwork } from './CreateNetworkDialog.tsx'
 import { networkTraits, type NetworkRow, networkRows } from './networkRows.ts'
+import { ActionMenuItems } from '../../ui/ObjectActions.tsx'
+import { useNetworkActions } from './useNetworkActions.ts'
 
 const idOf = (row: NetworkRow): string => row.network.id
 const nameOf = (row: NetworkRow): string => row.network.name
+const menu = (row: NetworkRow) => <MenuItems row={row} />
 const facets: readonly Facet<NetworkRow>[] = [
   {
     id: 'scope',
@@ -41,7 +44,7 @@ export function NetworksPage() {
         leftSection={<IconPlus size={14} stroke={1.8} aria-hidden />}
         onClick={() => openCreateNetwork(connection.id, networks)}
       >
-        Create network…
+        New network
       </Button>
     </DisabledReason>
   )
@@ -55,6 +58,7 @@ export function NetworksPage() {
       rowName={nameOf}
 
       href={({ network }) => address.network(connection.id, network.name)}
+      menu={menu}
       create={create}
       empty={
         <EmptyState title="No networks" action={create}>
@@ -64,6 +68,11 @@ export function NetworksPage() {
       }
     />
   )
+}
+
+function MenuItems({ row: { network, services } }: { readonly row: NetworkRow }) {
+  const users = services.map(({ name }) => name)
+  return <ActionMenuItems actions={useNetworkActions(network.name, users)} />
 }
 
 function networkColumns(connectionId: string): readonly Column<NetworkRow>[] {

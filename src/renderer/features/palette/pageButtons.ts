@@ -43,19 +43,19 @@ export const pageButtons: readonly PageButton[] = [
     label: 'Create a secret…',
     keywords: 'new add password key',
     page: address.secrets,
-    buttonLabel: 'Create secret…',
+    buttonLabel: 'New secret',
   },
   {
     label: 'Create a config…',
     keywords: 'new add file',
     page: address.secrets,
-    buttonLabel: 'Create config…',
+    buttonLabel: 'New config',
   },
   {
     label: 'Create a network…',
     keywords: 'new add overlay subnet',
     page: address.networks,
-    buttonLabel: 'Create network…',
+    buttonLabel: 'New network',
   },
   {
     label: 'New alert rule…',

@@ -1,6 +1,5 @@
 // The detail page for a secret or config.
 import { Button } from '@mantine/core'
-import { IconRotate2, IconTrash } from '@tabler/icons-react'
 import { useMemo } from 'react'
 import { Link, useParams } from 'react-router'
 import { type SwarmObject, pathInContainer, type ObjectKind } from '../../../shared/model/secretOrConfig.ts'
@@ -19,7 +18,6 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { formatBytes } from '../../ui/format.ts'
-import { ActionButton } from '../actions/ActionButton.tsx'
 import { NotFound } from '../../ui/NotFound.tsx'
 import typography from '../../ui/typography.module.css'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
@@ -36,12 +34,12 @@ import {
   type ObjectRow,
   formatFileMode,
   objectRows,
-  toRemoveAction,
-  getRemoveDisabledReason,
   formatVersion,
 } from './secretAndConfigRows.ts'
 import { openRotate } from './openDialogs.tsx'
 import { useSecretsAndConfigs } from './useSecretsAndConfigs.ts'
+import { HeaderActions } from '../../ui/ObjectActions.tsx'
+import { useSecretOrConfigActions } from './useSecretOrConfigActions.ts'
 
 export const SecretPage = () => <ObjectPage kind="secret" />
 export const ConfigPage = () => <ObjectPage kind="config" />
@@ -71,7 +69,7 @@ function ObjectPage({ kind }: { readonly kind: ObjectKind }) {
 
 function ObjectDetail({ connectionId, row }: { readonly connectionId: string; readonly row: ObjectRow }) {
   const { object, versions } = row
-  const blocked = useDisabledReason()
+  const actions = useSecretOrConfigActions(row)
   const used = isUsed(object)
   const versionLabel = formatVersion(row)
   return (
@@ -82,27 +80,7 @@ function ObjectDetail({ connectionId, row }: { readonly connectionId: string; re
           title={object.name}
           pill={<Pill status={used ? 'ok' : 'idle'}>{used ? 'In use' : 'Unused'}</Pill>}
           note={[object.kind, versionLabel].filter(Boolean).join(', ')}
-          actions={
-            <>
-              <DisabledReason reason={blocked ?? getRotateDisabledReason(object)}>
-                <Button
-                  variant="default"
-                  leftSection={<IconRotate2 size={15} stroke={1.6} aria-hidden />}
-                  onClick={() => openRotate(connectionId, object, versions)}
-                >
-                  Rotate…
-                </Button>
-              </DisabledReason>
-              <ActionButton
-                action={toRemoveAction([object]) ?? []}
-                icon={<IconTrash size={15} stroke={1.6} aria-hidden />}
-                color="red"
-                disabledReason={getRemoveDisabledReason([object])}
-              >
-                Remove…
-              </ActionButton>
-            </>
-          }
+          actions={<HeaderActions name={object.name} actions={actions} />}
         />
       }
     >

@@ -19,6 +19,8 @@ import {
 } from './secretAndConfigRows.ts'
 import { openCreate } from './openDialogs.tsx'
 import { useSecretsAndConfigs } from './useSecretsAndConfigs.ts'
+import { ActionMenuItems } from '../../ui/ObjectActions.tsx'
+import { useSecretOrConfigActions } from './useSecretOrConfigActions.ts'
 
 const idOf = ({ object }: ObjectRow): string => `${object.kind}:${object.id}`
 const nameOf = ({ object }: ObjectRow): string => object.name
@@ -53,6 +55,7 @@ const bulk = (rows: readonly ObjectRow[]) => {
     </ActionButton>
   )
 }
+const menu = (row: ObjectRow) => <MenuItems row={row} />
 const noRows: readonly ObjectRow[] = []
 
 export function SecretsPage() {
@@ -73,6 +76,7 @@ export function SecretsPage() {
       rowName={nameOf}
 
       href={({ object }) => addressOf(connection.id, object)}
+      menu={menu}
       bulk={bulk}
       loading={objects === null ? 'Loading secrets and configs' : null}
       create={<CreateButtons connectionId={connection.id} />}
@@ -98,15 +102,19 @@ function CreateButtons({ connectionId, only }: { readonly connectionId: string; 
       {only === undefined && (
         <DisabledReason reason={blocked}>
           <Button variant="default" leftSection={plus} onClick={() => openCreate(connectionId, 'config')}>
-            Create config…
+            New config
           </Button>
         </DisabledReason>
       )}
       <DisabledReason reason={blocked}>
         <Button leftSection={plus} onClick={() => openCreate(connectionId, 'secret')}>
-          Create secret…
+          New secret
         </Button>
       </DisabledReason>
     </>
   )
+}
+
+function MenuItems({ row }: { readonly row: ObjectRow }) {
+  return <ActionMenuItems actions={useSecretOrConfigActions(row)} />
 }

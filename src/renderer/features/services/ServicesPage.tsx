@@ -17,6 +17,7 @@ import { serviceFilters } from './serviceFilters.tsx'
 import { ServicePane } from './ServicePane.tsx'
 import { toScaleAction } from './serviceHelpers.ts'
 import { useServiceShortcuts } from './useServiceShortcuts.ts'
+import { serviceMenu } from './serviceMenu.tsx'
 
 const idOf = (service: Service): string => service.id
 const nameOf = (service: Service): string => service.name
@@ -54,10 +55,11 @@ export function ServicesPage() {
       href={(service) => address.service(connection.id, service.name)}
       onLetter={onLetter}
       pane={ServicePane}
+      menu={serviceMenu}
       bulk={bulkActions}
-      create={<CreateService connectionId={connection.id} />}
+      create={<NewServiceButton connectionId={connection.id} />}
       empty={
-        <EmptyState title="No services yet" action={<CreateService connectionId={connection.id} />}>
+        <EmptyState title="No services yet" action={<NewServiceButton connectionId={connection.id} />}>
           A service runs an image as one or more tasks and keeps them running on any eligible node.
         </EmptyState>
       }
@@ -65,7 +67,7 @@ export function ServicesPage() {
   )
 }
 
-function CreateService({ connectionId }: { readonly connectionId: string }) {
+function NewServiceButton({ connectionId }: { readonly connectionId: string }) {
   const navigate = useNavigate()
   const blocked = useDisabledReason('cluster')
   return (
@@ -75,7 +77,7 @@ function CreateService({ connectionId }: { readonly connectionId: string }) {
         data-href={address.newService(connectionId)}
         onClick={() => void navigate(address.newService(connectionId))}
       >
-        Create
+        New service
       </Button>
     </DisabledReason>
   )

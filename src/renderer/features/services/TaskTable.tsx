@@ -5,8 +5,10 @@ import { useCluster } from '../../api/clusterHooks.ts'
 import { useThrottledMetrics } from '../../api/useMetrics.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { DataTable } from '../../ui/table/DataTable.tsx'
-import { taskColumns } from './taskColumns.tsx'
+import { getTaskUrl, taskColumns } from './taskColumns.tsx'
 import { findReplacedTasks } from './taskOrder.ts'
+import { ActionMenuItems } from '../../ui/ObjectActions.tsx'
+import { useTaskActions } from './useTaskActions.ts'
 
 export interface TaskTableProps {
   readonly label: string
@@ -24,6 +26,7 @@ export interface TaskTableProps {
 
 const idOf = (task: Task): string => task.id
 const nameOf = (task: Task): string => task.name
+const menu = (task: Task) => <TaskMenuItems task={task} />
 const defaultSort = { column: 'state', descending: false } as const
 const noTasks: readonly Task[] = []
 const defaultEmptyText = ['No tasks', 'No tasks are currently running.'] as const
@@ -60,6 +63,8 @@ export function TaskTable({ label, tasks, showStopped, of, emptyText = defaultEm
       rowId={idOf}
       rowName={nameOf}
       defaultSort={defaultSort}
+      href={(task) => getTaskUrl(task, { connectionId: connection.id, servicesById, past: replacedTaskIds })}
+      menu={menu}
       quiet={(task) => replacedTaskIds.has(task.id)}
       loading={tasks === null ? 'Loading tasks' : null}
       empty={
@@ -69,4 +74,8 @@ export function TaskTable({ label, tasks, showStopped, of, emptyText = defaultEm
       }
     />
   )
+}
+
+function TaskMenuItems({ task }: { readonly task: Task }) {
+  return <ActionMenuItems actions={useTaskActions(task)} />
 }

@@ -35,6 +35,17 @@ export interface TaskColumnsInput extends Pick<ClusterSnapshot, 'nodesById' | 's
   readonly tasksOf: TaskScope | null
 }
 
+/** Links to a current task by its slot, so that the URL still works after the task is replaced. */
+export const getTaskUrl = (
+  task: Task,
+  { connectionId, servicesById, past }: Pick<TaskColumnsInput, 'connectionId' | 'servicesById' | 'past'>,
+): string =>
+  address.task(
+    connectionId,
+    servicesById.get(task.serviceId)?.name ?? task.serviceId,
+    past.has(task.id) ? task.id : slotKeyOf(task),
+  )
+
 export function taskColumns(input: TaskColumnsInput): readonly Column<Task>[] {
   const {
     connectionId,
@@ -45,17 +56,8 @@ export function taskColumns(input: TaskColumnsInput): readonly Column<Task>[] {
     settled: sortMetrics,
     tasksOf,
   } = input
-  const getLogsUrl = (task: Task): string => {
-    const service = servicesById.get(task.serviceId)?.name ?? task.serviceId
-    return `${address.service(connectionId, service, 'logs')}?task=${encodeURIComponent(task.id)}`
-  }
-  // Link to current tasks by slot instead of by ID, so that the URL still works after a task is replaced.
-  const getTaskUrl = (task: Task): string =>
-    address.task(
-      connectionId,
-      servicesById.get(task.serviceId)?.name ?? task.serviceId,
-      replacedTaskIds.has(task.id) ? task.id : slotKeyOf(task),
-    )
+  const getLogsUrl = (task: Task): string =>
+    address.taskLogs(connectionId, servicesById.get(task.serviceId)?.name ?? task.serviceId, task.id)
   const node: Column<Task> = {
     id: 'node',
     label: 'Node',
@@ -110,7 +112,7 @@ export function taskColumns(input: TaskColumnsInput): readonly Column<Task>[] {
           className={classes.name}
           data-past={replacedTaskIds.has(task.id) || undefined}
           title={`${task.name}\nID ${task.id}`}
-          to={getTaskUrl(task)}
+          to={getTaskUrl(task, input)}
         >
           {task.name}
         </RowLink>
@@ -165,6 +167,7 @@ export function taskColumns(input: TaskColumnsInput): readonly Column<Task>[] {
       id: 'terminal',
       label: 'Terminal',
       width: 68,
+      priority: 1,
       align: 'right',
       cell: (task) => <TaskTerminalButton task={task} />,
     },
@@ -172,6 +175,7 @@ export function taskColumns(input: TaskColumnsInput): readonly Column<Task>[] {
       id: 'logs',
       label: 'Logs',
       width: 52,
+      priority: 1,
       align: 'right',
       cell: (task) => (
         <RowButtonLink label={`Logs of ${task.name}`} icon={IconFileText} to={getLogsUrl(task)} />

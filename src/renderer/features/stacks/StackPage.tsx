@@ -1,14 +1,5 @@
 // The stack detail page: services, logs, metrics, history and actions.
-import { ActionIcon, Button, Menu } from '@mantine/core'
-import {
-  IconArchive,
-  IconCode,
-  IconDots,
-  IconFileExport,
-  IconListCheck,
-  IconRestore,
-  IconTrash,
-} from '@tabler/icons-react'
+import { Button } from '@mantine/core'
 import { useCallback, useMemo } from 'react'
 import { Link, useParams } from 'react-router'
 import type { Service } from '../../../shared/model/service.ts'
@@ -18,7 +9,6 @@ import { useCluster, useOperations } from '../../api/clusterHooks.ts'
 import { useThrottledMetrics } from '../../api/useMetrics.ts'
 import { DetailHeader } from '../../ui/DetailHeader.tsx'
 import { DetailPage, DetailTabs } from '../../ui/DetailPage.tsx'
-import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { SummaryBar } from '../../ui/SummaryBar.tsx'
 import { Pill } from '../../ui/Pill.tsx'
@@ -26,11 +16,7 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { ReplicaBar } from '../../ui/ReplicaBar.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { DataTable } from '../../ui/table/DataTable.tsx'
-import { useActionDialog } from '../actions/useActionDialog.tsx'
-import { useDisabledReason } from '../actions/useDisabledReason.ts'
-import { openRebuildDialog } from '../backups/clusterRebuild/openRebuildDialog.tsx'
-import { RebuildButton, useRebuildDisabledReason } from '../backups/clusterRebuild/RebuildButton.tsx'
-import { useBackUpDialog } from '../backups/useBackUpDialog.tsx'
+import { RebuildButton } from '../backups/clusterRebuild/RebuildButton.tsx'
 import { LogsPane } from '../logs/LogsPane.tsx'
 import { MetricsPane } from '../metrics/MetricsPane.tsx'
 import { MetricsControls } from '../metrics/MetricsControls.tsx'
@@ -39,7 +25,6 @@ import { PortLinks } from '../services/PortLinks.tsx'
 import { ServiceBulkActions } from '../services/ServiceBulkActions.tsx'
 import { serviceColumns, serviceReason } from '../services/serviceColumns.tsx'
 import { DriftNotice } from './DriftNotice.tsx'
-import { openExport } from '../services/ExportDialog.tsx'
 import { GitAutoDeployControls, useGitOrigin } from './GitAutoDeployControls.tsx'
 import { NewCommitsNotice } from './NewCommitsNotice.tsx'
 import { TemplateUpdateNotice } from './TemplateUpdateNotice.tsx'
@@ -49,9 +34,11 @@ import { StackMountFailures } from './StackMountFailures.tsx'
 import { stackRows, type StackRow } from './stackRows.ts'
 import { stackStatus } from './stackStatus.ts'
 import classes from './StackPage.module.css'
-import { useStacksBlock } from '../../api/useStackScope.ts'
 import { siteFacts } from '../siteChecks/SiteList.tsx'
 import { useSites } from '../siteChecks/useSites.ts'
+import { HeaderActions } from '../../ui/ObjectActions.tsx'
+import { serviceMenu } from '../services/serviceMenu.tsx'
+import { useStackActions } from './useStackActions.ts'
 
 const idOf = (service: Service): string => service.id
 const nameOf = (service: Service): string => service.name
@@ -142,81 +129,14 @@ interface StackHeaderProps {
 }
 
 function StackHeader({ name, stack, connectionId }: StackHeaderProps) {
-  const act = useActionDialog()
-  const blocked = useDisabledReason()
-  const backUp = useBackUpDialog()
-  const rebuildBlock = useRebuildDisabledReason()
-  const scopeBlock = useStacksBlock()
+  const actions = useStackActions(name, stack)
   const status = stack === null ? null : stackStatus(stack)
   return (
     <DetailHeader
       crumb={{ label: 'Stacks', to: address.stacks(connectionId) }}
       title={name}
       pill={<Pill status={status?.status ?? 'idle'}>{status?.word ?? 'Not running'}</Pill>}
-      actions={
-        <>
-          <Button
-            component={Link}
-            variant="default"
-            leftSection={<IconCode size={15} stroke={1.6} aria-hidden />}
-            to={address.editStack(connectionId, name)}
-          >
-            Edit
-          </Button>
-          <Button
-            component={Link}
-            variant="default"
-            leftSection={<IconListCheck size={15} stroke={1.6} aria-hidden />}
-            to={`${address.editStack(connectionId, name)}?step=plan`}
-          >
-            Redeploy
-          </Button>
-          {stack === null && <RebuildButton preset={{ stack: name }}>Restore from a backup…</RebuildButton>}
-          {stack !== null && (
-            <>
-              <DisabledReason reason={blocked}>
-                <Button
-                  variant="default"
-                  color="red"
-                  leftSection={<IconTrash size={15} stroke={1.6} aria-hidden />}
-                  onClick={() => act({ kind: 'stack.remove', stack: name })}
-                >
-                  Remove…
-                </Button>
-              </DisabledReason>
-              <Menu position="bottom-end">
-                <Menu.Target>
-                  <ActionIcon aria-label={`More actions for ${name}`}>
-                    <IconDots size={16} stroke={1.6} aria-hidden />
-                  </ActionIcon>
-                </Menu.Target>
-                <Menu.Dropdown>
-                  <Menu.Item
-                    leftSection={<IconFileExport size={15} stroke={1.6} aria-hidden />}
-                    onClick={() => openExport({ connectionId, stack: name })}
-                  >
-                    Export to a stack file…
-                  </Menu.Item>
-                  <Menu.Item
-                    disabled={(blocked ?? scopeBlock) !== null}
-                    leftSection={<IconArchive size={15} stroke={1.6} aria-hidden />}
-                    onClick={() => backUp({ kind: 'stack', name })}
-                  >
-                    Back up…
-                  </Menu.Item>
-                  <Menu.Item
-                    disabled={rebuildBlock !== null}
-                    leftSection={<IconRestore size={15} stroke={1.6} aria-hidden />}
-                    onClick={() => openRebuildDialog(connectionId, { stack: name })}
-                  >
-                    Restore from a backup…
-                  </Menu.Item>
-                </Menu.Dropdown>
-              </Menu>
-            </>
-          )}
-        </>
-      }
+      actions={<HeaderActions name={name} actions={actions} />}
     />
   )
 }
@@ -313,6 +233,7 @@ export function StackServices({ stack, connectionId }: StackSectionProps) {
       reason={reason}
 
       href={(service) => address.service(connectionId, service.name)}
+      menu={serviceMenu}
       bulk={bulkActions}
       empty={<EmptyState title="No services">Only the stack’s networks remain.</EmptyState>}
     />

@@ -17,8 +17,11 @@ import { stackColumns } from './stackColumns.tsx'
 import { type StackRow, stackRows } from './stackRows.ts'
 import classes from './StacksPage.module.css'
 import { stackStatus } from './stackStatus.ts'
+import { ActionMenuItems } from '../../ui/ObjectActions.tsx'
+import { useStackActions } from './useStackActions.ts'
 
 const nameOf = (stack: StackRow): string => stack.name
+const menu = (stack: StackRow) => <StackMenuItems stack={stack} />
 
 export function StacksPage() {
   const { connection, services, networks } = useCluster()
@@ -44,6 +47,7 @@ export function StacksPage() {
       rowName={nameOf}
 
       href={(stack) => address.stack(connection.id, stack.name)}
+      menu={menu}
       pane={StackPane}
       create={newStack}
       empty={
@@ -84,4 +88,8 @@ function StackPane({ row: stack, isBeside, onClose }: PaneProps<StackRow>) {
       </div>
     </DetailsPaneLayout>
   )
+}
+
+function StackMenuItems({ stack }: { readonly stack: StackRow }) {
+  return <ActionMenuItems actions={useStackActions(stack.name, stack)} />
 }

@@ -1,6 +1,6 @@
 // Lists the saved NFS and CIFS shares, which can be reused for new volumes.
 import { Button } from '@mantine/core'
-import { IconPlus } from '@tabler/icons-react'
+import { IconPlus, IconTrash } from '@tabler/icons-react'
 import { useQuery, useQueryClient, useMutation } from '@tanstack/react-query'
 import { Link } from 'react-router'
 import type { ShareProfile } from '../../../shared/model/networkShare.ts'
@@ -11,17 +11,14 @@ import { useConnectionId } from '../../api/clusterHooks.ts'
 import { errorData } from '../../api/keepStreamOpen.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
-import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
-import { LoadingRows } from '../../ui/LoadingRows.tsx'
-import { Page } from '../../ui/Page.tsx'
-import { Panel } from '../../ui/Panel.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
-import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import typography from '../../ui/typography.module.css'
-import classes from './Storage.module.css'
 import { StorageTabs } from './StorageTabs.tsx'
 import { shareKeys, shareProfilesQuery } from './shareQueries.ts'
 import { formatVolumeKind } from './volumeLabels.ts'
+import { ListPage } from '../../ui/ListPage.tsx'
+import { ActionMenuItems } from '../../ui/ObjectActions.tsx'
+import type { Column } from '../../ui/table/column.ts'
 
 const passwordLabels: Readonly<Record<ShareProfile['password'], string>> = {
   none: 'none',
@@ -30,103 +27,91 @@ const passwordLabels: Readonly<Record<ShareProfile['password'], string>> = {
   missing: 'no longer saved',
 }
 
+const idOf = ({ id }: ShareProfile): string => id
+const nameOf = ({ name }: ShareProfile): string => name
+const kindOf = ({ share }: ShareProfile): string => formatVolumeKind(share.kind)
+const addressOf = ({ share }: ShareProfile): string => shareAddress(shareOptions(share))
+const passwordOf = ({ password }: ShareProfile): string => passwordLabels[password]
+const columns: readonly Column<ShareProfile>[] = [
+  {
+    id: 'name',
+    label: 'Name',
+    width: 190,
+    characters: ({ name }) => name.length,
+    hideable: false,
+    sortBy: nameOf,
+    cell: nameOf,
+  },
+  { id: 'kind', label: 'Kind', width: 72, sortBy: kindOf, text: kindOf, cell: kindOf },
+  {
+    id: 'share',
+    label: 'Share',
+    width: 240,
+    characters: (profile) => addressOf(profile).length,
+    sortBy: addressOf,
+    text: addressOf,
+    cell: (profile) => <code className={typography.mono}>{addressOf(profile)}</code>,
+  },
+  { id: 'password', label: 'Password', width: 200, sortBy: passwordOf, cell: passwordOf },
+]
+const menu = (profile: ShareProfile) => <MenuItems profile={profile} />
+const noProfiles: readonly ShareProfile[] = []
+const newVolumeOn = (connectionId: string, { id }: ShareProfile): string =>
+  `${address.newVolume(connectionId)}?profile=${encodeURIComponent(id)}`
+
 export function SharesPage() {
-  const client = useClient()
   const connectionId = useConnectionId()
-  const profiles = useQuery(shareProfilesQuery(client))
+  const profiles = useQuery(shareProfilesQuery(useClient()))
+  const newShare = (
+    <Button
+      component={Link}
+      to={address.newVolume(connectionId)}
+      leftSection={<IconPlus size={14} stroke={1.8} aria-hidden />}
+    >
+      New share
+    </Button>
+  )
   return (
-    <Page scrolls>
-      <header className={classes.head}>
-        <h1>Storage</h1>
-        <StorageTabs />
-        <Button
-          component={Link}
-          to={address.newVolume(connectionId)}
-          leftSection={<IconPlus size={14} stroke={1.8} aria-hidden />}
-        >
-          New share
-        </Button>
-      </header>
-      <div className={classes.panels}>
-        {profiles.error !== null ? (
-          <ErrorNotice
-            error={errorData(profiles.error)}
-            title="The list of shares could not be loaded."
-            onRetry={() => void profiles.refetch()}
-          />
-        ) : profiles.data === undefined ? (
-          <LoadingRows label="Reading the shares" rows={3} />
-        ) : profiles.data.length === 0 ? (
-          <EmptyState
-            title="No shares saved"
-            action={
-              <Button component={Link} to={address.newVolume(connectionId)}>
-                New share
-              </Button>
-            }
-          >
-            Set up an NFS or CIFS share once, test it on every node, and use it for volumes in any stack.
-          </EmptyState>
-        ) : (
-          <Panel title="Saved shares" count={profiles.data.length} flush>
-            <ShareTable profiles={profiles.data} />
-          </Panel>
-        )}
-      </div>
-    </Page>
+    <ListPage
+      title="Storage"
+      label="Saved shares"
+      tabs={<StorageTabs />}
+      rows={profiles.data ?? noProfiles}
+      columns={columns}
+      rowId={idOf}
+      rowName={nameOf}
+      href={(profile) => newVolumeOn(connectionId, profile)}
+      menu={menu}
+      create={newShare}
+      loading={profiles.data === undefined ? 'Reading the shares' : null}
+      error={profiles.error && errorData(profiles.error)}
+      errorTitle="The list of shares could not be loaded."
+      onRetry={() => void profiles.refetch()}
+      empty={
+        <EmptyState title="No shares saved" action={newShare}>
+          Set up an NFS or CIFS share once, test it on every node, and use it for volumes in any stack.
+        </EmptyState>
+      }
+    />
   )
 }
 
-function ShareTable({ profiles }: { readonly profiles: readonly ShareProfile[] }) {
+function MenuItems({ profile }: { readonly profile: ShareProfile }) {
   const queryClient = useQueryClient()
   const connectionId = useConnectionId()
+  const forget = () =>
+    openDialog(`Forget ${profile.name}?`, (control) => (
+      <ForgetShare
+        profile={profile}
+        onClose={control.close}
+        onForgotten={() => void queryClient.invalidateQueries({ queryKey: shareKeys.profiles })}
+      />
+    ))
   return (
-    <SimpleTable
-      rows={profiles}
-      rowId={(profile) => profile.id}
-      columns={[
-        { label: 'Name', render: (profile) => profile.name },
-        { label: 'Kind', render: (profile) => formatVolumeKind(profile.share.kind) },
-        {
-          label: 'Share',
-          render: (profile) => (
-            <code className={typography.mono}>{shareAddress(shareOptions(profile.share))}</code>
-          ),
-        },
-        { label: 'Password', render: (profile) => passwordLabels[profile.password] },
-        {
-          label: 'Actions',
-          align: 'right',
-          render: (profile) => (
-            <>
-              <Button
-                component={Link}
-                size="xs"
-                variant="default"
-                to={`${address.newVolume(connectionId)}?profile=${encodeURIComponent(profile.id)}`}
-                aria-label={`Use ${profile.name}`}
-              >
-                Use
-              </Button>{' '}
-              <Button
-                size="xs"
-                variant="subtle"
-                aria-label={`Forget ${profile.name}`}
-                onClick={() =>
-                  openDialog(`Forget ${profile.name}?`, (control) => (
-                    <ForgetShare
-                      profile={profile}
-                      onClose={control.close}
-                      onForgotten={() => void queryClient.invalidateQueries({ queryKey: shareKeys.profiles })}
-                    />
-                  ))
-                }
-              >
-                Forget…
-              </Button>
-            </>
-          ),
-        },
+    <ActionMenuItems
+      actions={[
+        { label: 'Use for a new volume', icon: IconPlus, to: newVolumeOn(connectionId, profile) },
+        { label: 'Forget…', icon: IconTrash, isDestructive: true, run: forget },
       ]}
     />
   )

@@ -36,6 +36,8 @@ import {
   describeVolumeProblem,
 } from './volumeLabels.ts'
 import { useStackScope, useStacksBlock } from '../../api/useStackScope.ts'
+import { ActionMenuItems } from '../../ui/ObjectActions.tsx'
+import { useVolumeActions } from './useVolumeActions.tsx'
 
 const nameOf = ({ name }: Volume): string => name
 const noVolumes: readonly Volume[] = []
@@ -75,6 +77,11 @@ export function StoragePage() {
     return text === null ? null : { status: volumeStatus(volume).status, text }
   }, [])
   const bulk = useCallback((volumes: readonly Volume[]) => <BulkActions volumes={volumes} />, [])
+  const isComplete = reading?.ended ?? false
+  const menu = useCallback(
+    (volume: Volume) => <VolumeMenuItems volume={volume} isComplete={isComplete} />,
+    [isComplete],
+  )
   const isInitialLoad = reading === null || (!reading.ended && reading.volumes.length === 0)
   return (
     <ListPage
@@ -92,6 +99,7 @@ export function StoragePage() {
 
       href={({ name }) => address.volume(connectionId, name)}
       pane={VolumePane}
+      menu={menu}
       bulk={bulk}
       error={error}
       errorTitle="The volumes could not be read."
@@ -146,6 +154,10 @@ export function StoragePage() {
       </span>
     </ListPage>
   )
+}
+
+function VolumeMenuItems({ volume, isComplete }: { readonly volume: Volume; readonly isComplete: boolean }) {
+  return <ActionMenuItems actions={useVolumeActions(volume, isComplete)} />
 }
 
 function BulkActions({ volumes }: { readonly volumes: readonly Volume[] }) {

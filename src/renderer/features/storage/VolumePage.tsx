@@ -1,6 +1,5 @@
 // A volume's details: its nodes and options, the services that use it, and failed mounts.
 import { Button } from '@mantine/core'
-import { IconArchive, IconArrowsRightLeft, IconStack2, IconTrash } from '@tabler/icons-react'
 import { useState } from 'react'
 import { Link, useParams } from 'react-router'
 import type { Volume } from '../../../shared/model/volume.ts'
@@ -23,19 +22,16 @@ import { NotFound } from '../../ui/NotFound.tsx'
 import typography from '../../ui/typography.module.css'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
-import { sourcesOf } from '../backups/backupLabels.ts'
-import { useBackUpDialog } from '../backups/useBackUpDialog.tsx'
 import { FailedMounts } from './FailedMounts.tsx'
-import { MigrateVolumeDialog } from './MigrateVolumeDialog.tsx'
 import { MountDialog } from './MountDialog.tsx'
 import { UnreachableNodesNotice } from '../nodeConnections/UnreachableNodesNotice.tsx'
 import { formatReadProgress } from '../nodeConnections/nodeHelpers.ts'
 import classes from './Storage.module.css'
 import { VolumeOnNodes, type VolumeOnNodesProps } from './VolumeOnNodes.tsx'
-import { useAddToStack } from './useAddToStack.tsx'
 import { useVolumes } from './useVolumes.ts'
 import { formatVolumeKind, getVolumeSource, volumeStatus } from './volumeLabels.ts'
-import { useStacksBlock } from '../../api/useStackScope.ts'
+import { HeaderActions } from '../../ui/ObjectActions.tsx'
+import { useVolumeActions } from './useVolumeActions.tsx'
 
 export function VolumePage() {
   const { volume: name = '' } = useParams()
@@ -157,75 +153,15 @@ function VolumeHeader({
   volume,
   isComplete,
 }: VolumeHeaderProps & { readonly isComplete: boolean }) {
-  const openActionDialog = useActionDialog()
-  const blocked = useDisabledReason() ?? (isComplete ? null : 'Volumes are still being loaded from the nodes')
+  const actions = useVolumeActions(volume, isComplete)
   const { status, word } = volumeStatus(volume)
-  const { name, on } = volume
-  const noNodeReason = on.length === 0 ? 'No reachable node has this volume' : null
-  const migrate = () =>
-    openDialog(
-      `Migrate ${name}`,
-      (control) => <MigrateVolumeDialog connectionId={connectionId} volume={volume} control={control} />,
-      620,
-    )
-  const addToStack = useAddToStack(connectionId)
-  const backUp = useBackUpDialog()
-  const accessDisabledReason = useStacksBlock()
+  const { name } = volume
   return (
     <DetailHeader
       crumb={{ label: 'Storage', to: address.storage(connectionId) }}
       title={name}
       pill={<Pill status={status}>{word}</Pill>}
-      actions={
-        <>
-          <Button
-            variant="default"
-            leftSection={<IconStack2 size={14} stroke={1.6} aria-hidden />}
-            onClick={() =>
-              addToStack({
-                name,
-                options: on[0]?.options ?? volume.services[0]?.options ?? {},
-                keepsName: true,
-              })
-            }
-          >
-            Use in a stack…
-          </Button>
-          <DisabledReason reason={accessDisabledReason ?? blocked ?? noNodeReason}>
-            <Button
-              variant="default"
-              leftSection={<IconArchive size={14} stroke={1.6} aria-hidden />}
-              onClick={() => backUp({ kind: 'sources', sources: sourcesOf(volume) })}
-            >
-              Back up…
-            </Button>
-          </DisabledReason>
-          <DisabledReason reason={blocked ?? accessDisabledReason}>
-            <Button
-              variant="default"
-              leftSection={<IconArrowsRightLeft size={14} stroke={1.6} aria-hidden />}
-              onClick={migrate}
-            >
-              Migrate…
-            </Button>
-          </DisabledReason>
-          <DisabledReason reason={blocked ?? noNodeReason}>
-            <Button
-              variant="default"
-              color="red"
-              leftSection={<IconTrash size={14} stroke={1.6} aria-hidden />}
-              onClick={() =>
-                openActionDialog({
-                  kind: 'volume.remove',
-                  volumes: on.map(({ nodeId }) => ({ node: nodeId, name })),
-                })
-              }
-            >
-              Remove…
-            </Button>
-          </DisabledReason>
-        </>
-      }
+      actions={<HeaderActions name={name} actions={actions} />}
     />
   )
 }

@@ -306,7 +306,8 @@ it('a saved share shows its password status, and can be forgotten after confirma
   const row = await screen.findByRole('row', { name: /Team files/ })
   expect(row).toHaveTextContent('//files/team')
   expect(row).toHaveTextContent('saved until Swarmdeck exits')
-  await userEvent.click(screen.getByRole('button', { name: 'Forget Team files' }))
+  await userEvent.click(screen.getByRole('button', { name: 'Actions for Team files' }))
+  await userEvent.click(await screen.findByRole('menuitem', { name: 'Forget…' }))
   await userEvent.click(
     within(await screen.findByRole('dialog')).getByRole('button', { name: 'Forget Team files' }),
   )

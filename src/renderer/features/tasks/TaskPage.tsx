@@ -1,5 +1,3 @@
-import { Button } from '@mantine/core'
-import { IconPlugConnected, IconRefresh } from '@tabler/icons-react'
 import { useMemo } from 'react'
 import { Link, useNavigate, useParams } from 'react-router'
 import type { Service } from '../../../shared/model/service.ts'
@@ -15,16 +13,13 @@ import {
 } from '../../api/clusterHooks.ts'
 import { DetailHeader } from '../../ui/DetailHeader.tsx'
 import { DetailPage, DetailTabs } from '../../ui/DetailPage.tsx'
-import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Pill } from '../../ui/Pill.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { taskStatus } from '../../ui/status.ts'
 import typography from '../../ui/typography.module.css'
-import { ActionButton } from '../actions/ActionButton.tsx'
-import { useDisabledReason, useRoleBlock } from '../actions/useDisabledReason.ts'
-import { openForwardPortDialog } from '../portForwarding/ForwardPortDialog.tsx'
+import { useRoleBlock } from '../actions/useDisabledReason.ts'
 import { LogsPane } from '../logs/LogsPane.tsx'
 import { MetricsControls } from '../metrics/MetricsControls.tsx'
 import { MetricsPane } from '../metrics/MetricsPane.tsx'
@@ -43,6 +38,8 @@ import { TaskTerminal, useTerminalOnPage } from './TaskTerminal.tsx'
 import { useProcesses } from './useProcesses.ts'
 import { ServiceNotFound } from '../services/ServiceNotFound.tsx'
 import classes from './Tasks.module.css'
+import { HeaderActions } from '../../ui/ObjectActions.tsx'
+import { useTaskActions } from '../services/useTaskActions.ts'
 
 const tabs = ['logs', 'terminal', 'processes', 'files', 'metrics', 'history', 'inspect'] as const
 type Tab = (typeof tabs)[number]
@@ -193,7 +190,7 @@ interface HeaderProps {
 
 function Header({ service, task, connectionId }: HeaderProps) {
   const { status, word } = taskStatus(task)
-  const blocked = useDisabledReason()
+  const actions = useTaskActions(task)
   const isStopped = task.phase === 'ended' || task.phase === 'failed' || task.phase === 'complete'
   return (
     <DetailHeader
@@ -208,35 +205,9 @@ function Header({ service, task, connectionId }: HeaderProps) {
             `, restarted ${task.restarts === 1 ? 'once' : `${task.restarts} times`} before`}
         </>
       }
-      actions={
-        <>
-          <DisabledReason reason={blocked ?? (task.phase === 'running' ? null : 'This task is not running')}>
-            <Button
-              variant="default"
-              leftSection={<IconPlugConnected size={15} stroke={1.6} aria-hidden />}
-              onClick={() => openForwardPortDialog({ connectionId, service, tasks: [task] })}
-            >
-              Forward port
-            </Button>
-          </DisabledReason>
-          <ActionButton
-            action={{ kind: 'task.replace', service: service.name, task: task.id }}
-            icon={<IconRefresh size={15} stroke={1.6} aria-hidden />}
-            disabledReason={getReplaceDisabledReason(service, task)}
-          >
-            Replace task
-          </ActionButton>
-        </>
-      }
+      actions={<HeaderActions name={task.name} actions={actions} />}
     />
   )
-}
-
-function getReplaceDisabledReason(service: Service, task: Task): string | null {
-  if (task.phase !== 'running') return 'This task is not running'
-  return service.restart === 'none'
-    ? 'Swarm would not start a replacement, because the restart condition is “none”'
-    : null
 }
 
 interface TaskNoticeProps extends HeaderProps {

@@ -1,0 +1,50 @@
+import { IconFileText, IconPlugConnected, IconRefresh, IconTerminal2 } from '@tabler/icons-react'
+import type { Task } from '../../../shared/model/task.ts'
+import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
+import { address } from '../../api/pageUrls.ts'
+import type { ObjectActions } from '../../ui/ObjectActions.tsx'
+import { useActionItem } from '../actions/useActionItem.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
+import { openForwardPortDialog } from '../portForwarding/ForwardPortDialog.tsx'
+import { useOpenTerminal } from '../terminals/useTerminals.ts'
+
+export function useTaskActions(task: Task): ObjectActions {
+  const connectionId = useConnectionId()
+  const service = useClusterSelect(({ servicesById }) => servicesById).get(task.serviceId)
+  const opens = useActionItem()
+  const openTerminal = useOpenTerminal()
+  const notRunning = task.phase === 'running' ? null : 'This task is not running'
+  const disabledReason = useDisabledReason() ?? notRunning
+  const noReplacement =
+    service?.restart === 'none'
+      ? 'Swarm would not start a replacement, because the restart condition is “none”'
+      : null
+  return [
+    {
+      label: 'Logs',
+      icon: IconFileText,
+      isRowOnly: true,
+      to: address.taskLogs(connectionId, service?.name ?? task.serviceId, task.id),
+    },
+    {
+      label: 'Terminal',
+      icon: IconTerminal2,
+      isRowOnly: true,
+      disabledReason,
+      run: () => openTerminal(connectionId, { kind: 'task', id: task.id }),
+    },
+    service !== undefined && {
+      label: 'Forward a port…',
+      button: 'Forward port',
+      icon: IconPlugConnected,
+      disabledReason,
+      run: () => openForwardPortDialog({ connectionId, service, tasks: [task] }),
+    },
+    service !== undefined && {
+      label: 'Replace task…',
+      button: 'Replace task',
+      icon: IconRefresh,
+      ...opens({ kind: 'task.replace', service: service.name, task: task.id }, notRunning ?? noReplacement),
+    },
+  ]
+}

@@ -1,0 +1,64 @@
+import {
+  IconArchive,
+  IconCode,
+  IconFileExport,
+  IconFileText,
+  IconListCheck,
+  IconRestore,
+  IconTrash,
+} from '@tabler/icons-react'
+import { useConnectionId } from '../../api/clusterHooks.ts'
+import { address } from '../../api/pageUrls.ts'
+import { useStacksBlock } from '../../api/useStackScope.ts'
+import type { ObjectAction, ObjectActions } from '../../ui/ObjectActions.tsx'
+import { useActionItem } from '../actions/useActionItem.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
+import { openRebuildDialog } from '../backups/clusterRebuild/openRebuildDialog.tsx'
+import { useRebuildDisabledReason } from '../backups/clusterRebuild/RebuildButton.tsx'
+import { useBackUpDialog } from '../backups/useBackUpDialog.tsx'
+import { openExport } from '../services/ExportDialog.tsx'
+import type { StackRow } from './stackRows.ts'
+
+/** @param stack null if the stack no longer exists */
+export function useStackActions(name: string, stack: StackRow | null): ObjectActions {
+  const connectionId = useConnectionId()
+  const opens = useActionItem()
+  const backUp = useBackUpDialog()
+  const blocked = useDisabledReason()
+  const scopeReason = useStacksBlock()
+  const editor = address.editStack(connectionId, name)
+  const editing: ObjectActions = [
+    { label: 'Edit', button: 'Edit', icon: IconCode, to: editor },
+    { label: 'Redeploy', button: 'Redeploy', icon: IconListCheck, to: `${editor}?step=plan` },
+  ]
+  const restore: ObjectAction = {
+    label: 'Restore from a backup…',
+    icon: IconRestore,
+    disabledReason: useRebuildDisabledReason(),
+    run: () => openRebuildDialog(connectionId, { stack: name }),
+  }
+  if (stack === null) return [...editing, { ...restore, button: restore.label }]
+  return [
+    { label: 'Logs', icon: IconFileText, isRowOnly: true, to: address.stackLogs(connectionId, name) },
+    ...editing,
+    {
+      label: 'Export to a stack file…',
+      icon: IconFileExport,
+      run: () => openExport({ connectionId, stack: name }),
+    },
+    {
+      label: 'Back up…',
+      icon: IconArchive,
+      disabledReason: blocked ?? scopeReason,
+      run: () => backUp({ kind: 'stack', name }),
+    },
+    restore,
+    {
+      label: 'Remove…',
+      button: 'Remove…',
+      icon: IconTrash,
+      isDestructive: true,
+      ...opens({ kind: 'stack.remove', stack: name }),
+    },
+  ]
+}

@@ -1,0 +1,59 @@
+import { IconArchive, IconArrowsRightLeft, IconStack2, IconTrash } from '@tabler/icons-react'
+import type { Volume } from '../../../shared/model/volume.ts'
+import { useConnectionId } from '../../api/clusterHooks.ts'
+import { useStacksBlock } from '../../api/useStackScope.ts'
+import type { ObjectActions } from '../../ui/ObjectActions.tsx'
+import { openDialog } from '../../ui/openDialog.tsx'
+import { useActionItem } from '../actions/useActionItem.ts'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
+import { sourcesOf } from '../backups/backupLabels.ts'
+import { useBackUpDialog } from '../backups/useBackUpDialog.tsx'
+import { MigrateVolumeDialog } from './MigrateVolumeDialog.tsx'
+import { useAddToStack } from './useAddToStack.tsx'
+
+/** @param isComplete whether every node has been read, so that `volume.on` is complete */
+export function useVolumeActions(volume: Volume, isComplete: boolean): ObjectActions {
+  const { name, on, services } = volume
+  const connectionId = useConnectionId()
+  const opens = useActionItem()
+  const addToStack = useAddToStack(connectionId)
+  const backUp = useBackUpDialog()
+  const scopeReason = useStacksBlock()
+  const loading = isComplete ? null : 'Volumes are still being loaded from the nodes'
+  const blocked = useDisabledReason() ?? loading
+  const onNoNode = on.length === 0 ? 'No reachable node has this volume' : null
+  const actions = [
+    {
+      label: 'Use in a stack…',
+      icon: IconStack2,
+      run: () => addToStack({ name, options: on[0]?.options ?? services[0]?.options ?? {}, keepsName: true }),
+    },
+    {
+      label: 'Back up…',
+      icon: IconArchive,
+      disabledReason: scopeReason ?? blocked ?? onNoNode,
+      run: () => backUp({ kind: 'sources', sources: sourcesOf(volume) }),
+    },
+    {
+      label: 'Migrate…',
+      icon: IconArrowsRightLeft,
+      disabledReason: blocked ?? scopeReason,
+      run: () =>
+        openDialog(
+          `Migrate ${name}`,
+          (control) => <MigrateVolumeDialog connectionId={connectionId} volume={volume} control={control} />,
+          620,
+        ),
+    },
+    {
+      label: 'Remove…',
+      icon: IconTrash,
+      isDestructive: true,
+      ...opens(
+        { kind: 'volume.remove', volumes: on.map(({ nodeId }) => ({ node: nodeId, name })) },
+        loading ?? onNoNode,
+      ),
+    },
+  ]
+  return actions.map((action) => ({ ...action, button: action.label }))
+}
