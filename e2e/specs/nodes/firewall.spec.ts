@@ -11,7 +11,7 @@ test('the swarm ports can be restricted from the join panel', async ({ demo }) =
   await allow.blur()
   await expect(demo.dialog).toContainText('Enter an IP address')
   await allow.fill('192.0.2.7')
-  await expect(demo.dialog).toContainText('also accept traffic from 192.0.2.7')
+  await expect(demo.dialog).toContainText('Only the nodes and 192.0.2.7')
   await demo.dialog.getByRole('button', { name: 'Restrict ports' }).click()
   await demo.operations.expectDone('Restricting the swarm ports')
   await open.click()

@@ -12,6 +12,7 @@ export const firewallRoutes: readonly Route[] = [
       if (command === 'try') active = args.slice(3)
       if (command === 'keep') saved = active
       if (command === 'undo') active = saved
+      if (command === 'allow') active = saved = saved && [...new Set([...saved, ...args])]
       if (command === 'revoke') active = saved = saved?.filter((line) => !args.includes(line)) ?? null
       if (command === 'remove') active = saved = null
       cluster.allowLists.set(id, { saved, active })

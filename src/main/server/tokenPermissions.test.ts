@@ -152,6 +152,8 @@ describe('an operator', () => {
         "node.update",
         "cluster.restrictPorts",
         "cluster.unrestrictPorts",
+        "cluster.allowAddress",
+        "cluster.revokeAddress",
         "cluster.rebuild",
         "swarm.init",
         "swarm.forceNew",

@@ -9,6 +9,12 @@ export const allowedAddress = z
     (text) => /^[\da-f.:]+(\/[1-9]\d*)?$/i.test(text) && addressOrSubnet.safeParse(text).success,
     'Enter an IP address or a subnet, such as 10.0.0.7 or 10.0.0.0/24. A /0 subnet is not allowed.',
   )
+export const serverAddress = z
+  .string()
+  .refine(
+    (text) => allowedAddress.safeParse(text).success && !text.includes('/') && /[1-9a-f]/i.test(text),
+    'Enter the server’s IP address, such as 10.0.0.7.',
+  )
 const addresses = z.array(allowedAddress).max(100, 'Enter at most 100 addresses.').default([])
 const onCluster = labelsFor('cluster')
 
@@ -35,3 +41,26 @@ export const unrestrictPorts = describeAction(z.object({ kind: z.literal('cluste
     onCluster('cluster', 'Removing the swarm port restriction', 'remove the swarm port restriction'),
   commands: () => [],
 })
+
+/** Lets a server that will join the swarm through the firewall of each node. It only adds rules. */
+export const allowAddress = describeAction(
+  z.object({ kind: z.literal('cluster.allowAddress'), address: serverAddress }),
+  {
+    role: 'admin',
+    verb: () => 'Allow an address in',
+    labels: ({ address }) =>
+      onCluster('cluster', `Opening the swarm ports to ${address}`, `open the swarm ports to ${address}`),
+    commands: () => [],
+  },
+)
+
+export const revokeAddress = describeAction(
+  z.object({ kind: z.literal('cluster.revokeAddress'), address: serverAddress }),
+  {
+    role: 'admin',
+    verb: () => 'Remove an address from',
+    labels: ({ address }) =>
+      onCluster('cluster', `Closing the swarm ports to ${address}`, `close the swarm ports to ${address}`),
+    commands: () => [],
+  },
+)

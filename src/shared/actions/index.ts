@@ -64,6 +64,8 @@ const descriptions = [
   nodes.testOverlay,
   firewall.restrictPorts,
   firewall.unrestrictPorts,
+  firewall.allowAddress,
+  firewall.revokeAddress,
   stacks.deployStack,
   stacks.deployNewest,
   stacks.restoreStack,

@@ -43,6 +43,8 @@ export const nodesContract = {
   testNetwork: command(onConnection, networkState),
   /** Sets the interval for automatic tests. 0 turns them off. */
   setNetworkInterval: command(onConnection.extend({ minutes: everyMinutes }), z.void()),
+  /** The command that lets the nodes through ufw on a server that is about to join. */
+  ufwCommand: query(onConnection, z.string()),
   /** Emits the state of all node connections on every change. Does not test the connections. */
   watchLinks: stream('latest', onConnection, z.array(nodeConnectionInfo)),
   /**

@@ -41,5 +41,15 @@ export const exposureReview = z.object({
   checkedAt: z.iso.datetime().nullable(),
   /** Whether any node has the firewall rules that `cluster.restrictPorts` installs. */
   hasPortRules: z.boolean(),
+  swarmPorts: z.object({
+    /** Nodes that accept traffic from any address on all swarm ports. */
+    open: z.array(idAndName),
+    /** Nodes whose firewall, or Swarmdeck's port restriction, blocks unknown addresses on a swarm port. */
+    restricted: z.array(idAndName),
+    /** Nodes whose firewall has not been read. */
+    unknown: z.array(idAndName),
+    /** Addresses and subnets that Swarmdeck's rules allow, but that do not belong to a node. */
+    extraAddresses: z.array(z.string()),
+  }),
 })
 export type ExposureReview = z.infer<typeof exposureReview>

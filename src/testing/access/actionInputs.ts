@@ -83,6 +83,8 @@ export async function getActionInputs(marked: MarkedApp, target: Target): Promis
     'cluster.testOverlay': {},
     'cluster.restrictPorts': {},
     'cluster.unrestrictPorts': {},
+    'cluster.allowAddress': { address: '192.0.2.7' },
+    'cluster.revokeAddress': { address: '192.0.2.7' },
     'swarm.forceNew': {},
     'swarm.leave': { force: true },
     'swarm.unlock': {},

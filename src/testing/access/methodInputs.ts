@@ -118,6 +118,7 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
     },
     nodes: {
       list: [target],
+      ufwCommand: [target],
       get: [target],
       inspect: [target],
       tasks: [target],

@@ -82,6 +82,8 @@ export interface Host {
   /** For display, for example `root@10.20.0.12`. */
   readonly address: string
   readonly overSsh?: true
+  /** Whether the SSH login uses only a key, without a password or prompts. */
+  readonly usesKey?: boolean
   /**
    * Returns a shell that works without Docker and stays valid after a reconnect.
    * Throws AppError `ssh.*` if the connection fails. TLS and demo hosts have no shell and throw

@@ -22,6 +22,7 @@ const IDLE_TIMEOUT_MS = 15 * 60_000
 export class SshHost implements Host {
   readonly address: string
   readonly overSsh = true
+  usesKey: boolean
   readonly #connection: LazyResource<SshHostConnection>
   /** Includes draining connections, which accept no new work but are still in use. */
   readonly #allConnections = new Set<SshHostConnection>()
@@ -44,6 +45,7 @@ export class SshHost implements Host {
     },
   ) {
     this.address = hostAddress(endpoint)
+    this.usesKey = endpoint.auth.kind !== 'password' && endpoint.auth.kind !== 'interactive'
     this.retryNow = () => getSshPool(deps).retryNow(endpoint)
     this.#withAuth = (auth) =>
       new SshHost({ ...endpoint, auth }, { hops: [null, ...secrets.hops.slice(1)] }, deps, {
@@ -58,7 +60,12 @@ export class SshHost implements Host {
         const ssh = await openSshLink(endpoint, secrets, deps, {
           signal,
           onStep: (...step) => this.#stepListeners.forEach((listener) => listener(...step)),
-          ask,
+          ask:
+            ask &&
+            ((...question) => {
+              this.usesKey = false
+              return ask(...question)
+            }),
           isTest: options.isTest ?? false,
         })
         this.forgetLogin = () => ssh.forgetLogin()

@@ -1,30 +1,35 @@
 // Builds security findings from the cluster state and the results of the node checks. Nodes with the same
 // problem share one finding.
 import { isIP } from 'node:net'
-import type { ExposureFinding } from '../../../shared/state/exposure.ts'
+import type { ExposureFinding, ExposureReview } from '../../../shared/state/exposure.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { isPrivateAddress, isWithin } from '../../../shared/network/subnets.ts'
 import type { Exposure } from '../../../shared/state/serviceExposure.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { getNodeAddress } from '../../core/nodeConnections/knownNodes.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
+import { listExtraAddresses } from '../nodes/index.ts'
 import type { NodeResult } from './nodeChecks.ts'
 
 export type Finding = Omit<ExposureFinding, 'dismissed'> & Pick<Exposure, 'subjects'>
 
 export const toNodeRef = ({ id, hostname }: SwarmNode) => ({ id, name: hostname || id })
 
-interface NodeRule extends Pick<Finding, 'kind' | 'serious' | 'reason' | 'fix'> {
+interface NodeRule extends Pick<Finding, 'kind' | 'serious' | 'reason'> {
   /** Returns the affected ports or addresses. An empty list means that the rule does not apply. */
   readonly find: (result: NodeResult, nodes: readonly SwarmNode[]) => readonly string[]
   readonly title: (nodes: string, values: string) => string
-  readonly action: (nodeIds: string[]) => Finding['action']
+  /** @param keylessIds the affected nodes to which Swarmdeck does not log in with an SSH key */
+  readonly remedy: (keylessIds: string[]) => Pick<Finding, 'fix' | 'action'>
 }
 
-const restrictPorts = (label: string) => (): Finding['action'] => ({
+const restrictPorts = (label: string): Finding['action'] => ({
   label,
   action: { kind: 'cluster.restrictPorts', allow: [], revoke: [] },
 })
+
+const DISABLE_PASSWORDS =
+  'Once every user can log in with a key, add “PasswordAuthentication no” as the first line of /etc/ssh/sshd_config and reload SSH.'
 
 const NODE_RULES: readonly NodeRule[] = [
   {
@@ -33,8 +38,10 @@ const NODE_RULES: readonly NodeRule[] = [
     find: ({ access }) => access?.plainTcp ?? [],
     title: (nodes, addresses) => `Docker on ${nodes} listens on ${addresses} without TLS authentication`,
     reason: 'Anyone who can reach this port has root access to the node.',
-    fix: 'Remove the address from “hosts” in /etc/docker/daemon.json or from the -H option of dockerd, then restart Docker. Swarm does not need Docker to listen on this address.',
-    action: () => null,
+    remedy: () => ({
+      fix: 'Remove the address from “hosts” in /etc/docker/daemon.json or from the -H option of dockerd, then restart Docker. Swarm does not need Docker to listen on this address.',
+      action: null,
+    }),
   },
   {
     kind: 'swarmPorts',
@@ -43,8 +50,10 @@ const NODE_RULES: readonly NodeRule[] = [
     title: (nodes, ports) => `Swarm ports are open to everyone on ${nodes}: ${ports}`,
     reason:
       'Overlay network traffic has no authentication, so anyone who can reach the overlay port can send packets to your containers.',
-    fix: 'Allow only the other swarm nodes to reach these ports. Swarmdeck cannot see your provider’s firewall; dismiss this finding if that firewall blocks the ports.',
-    action: restrictPorts('Restrict ports…'),
+    remedy: () => ({
+      fix: 'Allow only the other swarm nodes to reach these ports. Swarmdeck cannot see your provider’s firewall; dismiss this finding if that firewall blocks the ports.',
+      action: restrictPorts('Restrict ports…'),
+    }),
   },
   {
     kind: 'outdatedRules',
@@ -61,8 +70,10 @@ const NODE_RULES: readonly NodeRule[] = [
     title: (nodes, addresses) => `The firewall on ${nodes} may block swarm traffic from ${addresses}`,
     reason:
       'A node joined or changed its address after the ports were restricted. The rules may block that node’s traffic.',
-    fix: 'Update the firewall rules to include every node’s current address.',
-    action: restrictPorts('Update rules…'),
+    remedy: () => ({
+      fix: 'Update the firewall rules to include every node’s current address.',
+      action: restrictPorts('Update rules…'),
+    }),
   },
   {
     kind: 'sshPasswords',
@@ -70,11 +81,16 @@ const NODE_RULES: readonly NodeRule[] = [
     find: ({ access }) => (access?.acceptsPasswords === true ? ['password'] : []),
     title: (nodes) => `SSH accepts passwords on ${nodes}`,
     reason: 'An attacker who guesses the password of a user with Docker access gets root access to the node.',
-    fix: 'Install your key and edit Swarmdeck’s connections to use that key. Once every user can log in with a key, add “PasswordAuthentication no” as the first line of /etc/ssh/sshd_config and reload SSH.',
-    action: (nodes) => ({
-      label: 'Install SSH key…',
-      action: { kind: 'cluster.installSshKey', nodes, keyFile: '~/.ssh/id_ed25519' },
-    }),
+    remedy: (nodes) =>
+      nodes.length === 0
+        ? { fix: DISABLE_PASSWORDS, action: null }
+        : {
+            fix: `Install your key and edit Swarmdeck’s connections to use that key. ${DISABLE_PASSWORDS}`,
+            action: {
+              label: 'Install SSH key…',
+              action: { kind: 'cluster.installSshKey', nodes, keyFile: '~/.ssh/id_ed25519' },
+            },
+          },
   },
 ]
 
@@ -82,11 +98,11 @@ export function findNodeExposures(
   nodes: readonly SwarmNode[],
   results: ReadonlyMap<string, NodeResult>,
 ): Finding[] {
-  return NODE_RULES.flatMap(({ find, title, action, ...rule }) => {
+  return NODE_RULES.flatMap(({ find, title, remedy, ...rule }) => {
     const affected = nodes.flatMap((node) => {
       const result = results.get(node.id)
       const values = result === undefined ? [] : find(result, nodes)
-      return values.length === 0 ? [] : { node: toNodeRef(node), values }
+      return values.length === 0 ? [] : { node: toNodeRef(node), values, usesKey: result?.usesKey }
     })
     if (affected.length === 0) return []
     const distinct = [...new Set(affected.flatMap(({ values }) => values))]
@@ -94,12 +110,32 @@ export function findNodeExposures(
       ...rule,
       id: rule.kind,
       title: title(formatList(affected.map(({ node }) => node.name)), formatList(distinct)),
-      action: action(affected.map(({ node }) => node.id)),
+      ...remedy(affected.filter(({ usesKey }) => usesKey !== true).map(({ node }) => node.id)),
       service: null,
       nodes: affected.map(({ node }) => node),
       subjects: affected.flatMap(({ node, values }) => values.map((value) => `${node.id} ${value}`)),
     }
   })
+}
+
+/** Docker uses four ports: 2377/tcp, 7946/tcp, 7946/udp and the data path port. */
+const SWARM_PORT_COUNT = 4
+
+export function summarizeSwarmPorts(
+  nodes: readonly SwarmNode[],
+  results: ReadonlyMap<string, NodeResult>,
+): ExposureReview['swarmPorts'] {
+  const {
+    open = [],
+    restricted = [],
+    unknown = [],
+  } = Object.groupBy(nodes.map(toNodeRef), ({ id }) => {
+    const ports = results.get(id)?.ports ?? null
+    if (ports === null) return 'unknown'
+    return ports.open.length < SWARM_PORT_COUNT ? 'restricted' : 'open'
+  })
+  const peers = [...results.values()].flatMap((result) => result.peers ?? [])
+  return { open, restricted, unknown, extraAddresses: listExtraAddresses(nodes, peers) }
 }
 
 const isPublic = (address: string): boolean =>

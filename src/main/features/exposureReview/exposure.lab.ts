@@ -28,7 +28,7 @@ describe.skipIf(!hasLab)('exposure in the lab', () => {
       findings: [
         { kind: 'dockerTcp', nodes: [{ name: 'node2' }] },
         { kind: 'swarmPorts', nodes: [{ name: 'node1' }, { name: 'node2' }] },
-        { kind: 'sshPasswords', nodes: [{ name: 'node1' }] },
+        { kind: 'sshPasswords', nodes: [{ name: 'node1' }], action: null },
       ],
       unchecked: [{ name: 'node3' }],
     })
@@ -41,7 +41,7 @@ describe.skipIf(!hasLab)('exposure in the lab', () => {
     )
     onTestFinished(async () => void (await lab.close()))
     const { findings, unchecked } = await check(lab)
-    expect(findings.map(({ kind }) => kind)).toContain('sshPasswords')
+    expect(findings.find(({ kind }) => kind === 'sshPasswords')?.action?.label).toBe('Install SSH key…')
     expect(unchecked.filter(({ reason }) => reason.startsWith('Without root access'))).toHaveLength(3)
 
     const passphrase = 'correct horse'

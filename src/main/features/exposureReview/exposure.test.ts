@@ -67,6 +67,19 @@ test('reports a node that the port rules do not cover', () => {
   ).toMatchObject([{ kind: 'outdatedRules', subjects: ['10.0.0.1 10.0.2.3'] }])
 })
 
+test('offers to install an SSH key only on nodes where Swarmdeck does not use one', () => {
+  const access = { acceptsPasswords: true, plainTcp: [] }
+  const findAction = (...usesKeys: boolean[]) =>
+    findNodeExposures(
+      nodesAt('0', '1'),
+      new Map(
+        usesKeys.map((usesKey, index) => [`${index}`, { ports: null, access, usesKey, problem: null }]),
+      ),
+    )[0]?.action
+  expect(findAction(true, true)).toBeNull()
+  expect(findAction(true, false)?.action).toMatchObject({ nodes: ['1'] })
+})
+
 test('a dismissed finding can be restored, reappears if it affects more resources, and is fixed by its action', async () => {
   const app = await testApp()
   const host = await startTestHost(app.handlers)

@@ -8,7 +8,13 @@ import { byName } from '../../../shared/text/naturalSort.ts'
 import { firstOf } from '../../../shared/util/streams.ts'
 import type { Core } from '../../core/core.ts'
 import { storedDocument } from '../../core/store/database.ts'
-import { findNodeExposures, findUnencryptedOverlays, toNodeRef, type Finding } from './clusterFindings.ts'
+import {
+  findNodeExposures,
+  findUnencryptedOverlays,
+  summarizeSwarmPorts,
+  toNodeRef,
+  type Finding,
+} from './clusterFindings.ts'
 import { NodeChecks } from './nodeChecks.ts'
 import { findInServices } from './serviceFindings.ts'
 
@@ -22,6 +28,8 @@ const MAX_AUTOMATIC_NODES = 50
 const FIREWALL_ACTIONS = new Set<Operation['action']['kind']>([
   'cluster.restrictPorts',
   'cluster.unrestrictPorts',
+  'cluster.allowAddress',
+  'cluster.revokeAddress',
   'node.openPort',
   'swarm.addMachines',
 ])
@@ -100,6 +108,7 @@ export function exposureHandlers(
       checkedAt:
         results.length === 0 ? null : new Date(Math.min(...results.map(({ at }) => at))).toISOString(),
       hasPortRules: results.some(({ ports }) => ports !== null && ports.allowed !== null),
+      swarmPorts: summarizeSwarmPorts(nodes, checks.results),
     }
   }
 

@@ -9,7 +9,12 @@ import {
 } from '../../core/hosts/insecureAccessCheck.ts'
 import { ScriptLines } from '../../core/hosts/scriptOutputLines.ts'
 import { Semaphore } from '../../core/jobs/semaphore.ts'
-import { findExposedSwarmPorts, type SwarmPortStatus } from '../nodes/index.ts'
+import {
+  findExposedSwarmPorts,
+  readAllowedPeers,
+  type AllowedPeers,
+  type SwarmPortStatus,
+} from '../nodes/index.ts'
 
 const NODE_TIMEOUT_MS = 30_000
 const MAX_CONCURRENT_NODES = 8
@@ -19,6 +24,9 @@ const FAILURE_MAX_AGE_MS = 60_000
 export interface NodeResult {
   readonly ports: SwarmPortStatus | null
   readonly access: RemoteAccess | null
+  readonly peers?: AllowedPeers
+  /** Whether Swarmdeck logs in to the node with an SSH key. */
+  readonly usesKey?: boolean
   /** Explains why the result is incomplete. Null if everything could be read. */
   readonly problem: string | null
 }
@@ -27,7 +35,8 @@ async function readNode(host: Host, dataPathPort: number, signal: AbortSignal): 
   if (host.simulated !== undefined) {
     const problem =
       'The demo simulates only the firewall, so SSH settings and Docker API ports are not checked.'
-    return { ports: await findExposedSwarmPorts(host, dataPathPort, signal), access: null, problem }
+    const ports = await findExposedSwarmPorts(host, dataPathPort, signal)
+    return { ports, access: null, peers: await readAllowedPeers(host, signal), problem }
   }
   const shell = await host.shell(signal)
   const readAccess = async (asRoot: boolean) =>
@@ -39,7 +48,7 @@ async function readNode(host: Host, dataPathPort: number, signal: AbortSignal): 
     const ports = await findExposedSwarmPorts(host, dataPathPort, signal)
     if (ports === null) return { ports, access, problem: 'The firewall rules could not be read.' }
     const problem = access.acceptsPasswords === null ? 'The SSH configuration could not be read.' : null
-    return { ports, access, problem }
+    return { ports, access, peers: await readAllowedPeers(host, signal), problem }
   } catch (error) {
     if (!(error instanceof AppError) || error.code !== 'host.rootNeeded') throw error
     const problem =
@@ -91,7 +100,8 @@ export class NodeChecks {
     const timeout = AbortSignal.timeout(NODE_TIMEOUT_MS)
     const signal = AbortSignal.any([this.#signal, timeout])
     try {
-      return await readNode(await this.#getHost(nodeId, signal), this.#dataPathPort, signal)
+      const host = await this.#getHost(nodeId, signal)
+      return { ...(await readNode(host, this.#dataPathPort, signal)), usesKey: host.usesKey === true }
     } catch (error) {
       throw timeout.aborted ? new AppError('link.lost', 'The node did not respond in time.') : error
     } finally {

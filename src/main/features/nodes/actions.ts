@@ -26,6 +26,7 @@ import { type RoleAction, rolePreview } from './rolePreview.ts'
 import { findStaleAddresses, assertNoStaleAddress } from './staleManagerAddress.ts'
 import { mergeLabels, setAvailability, setLabels } from './updateNode.ts'
 import { proposeRestarts } from '../services/index.ts'
+import { allowAddress, revokeAddress } from './network/firewall/addressActions.ts'
 import { mayHaveFirewallRules } from './network/firewall/nodeRemovalSteps.ts'
 import { restrictPorts, unrestrictPorts } from './network/firewall/portRestrictionActions.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
@@ -189,6 +190,8 @@ export const nodeActions = {
   'node.openPort': openPortAction,
   'cluster.restrictPorts': restrictPorts,
   'cluster.unrestrictPorts': unrestrictPorts,
+  'cluster.allowAddress': allowAddress,
+  'cluster.revokeAddress': revokeAddress,
   'cluster.testOverlay': testOverlayAction,
 }
 

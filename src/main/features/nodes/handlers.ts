@@ -9,6 +9,9 @@ import { runInSlices } from '../../core/jobs/runInSlices.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
 import { getNode, inspectNode, listNodes } from '../../core/state/read/nodes.ts'
 import { listNodeTasks } from '../../core/state/read/tasks.ts'
+import { readClusterInfo } from '../../core/state/read/clusterInfo.ts'
+import { getKnownAddresses } from './network/firewall/allowList.ts'
+import { getUfwCommand } from './network/firewall/openPort.ts'
 import type { NetworkMonitor } from './network/networkMonitor.ts'
 import { predictNodeFailure } from './predictNodeFailure.ts'
 import type { ClusterReader } from '../../core/state/clusterReader.ts'
@@ -67,6 +70,11 @@ export function nodesHandlers(deps: NodesDeps): Handlers['nodes'] {
       return network.test(connectionId)
     },
     setNetworkInterval: async ({ connectionId, minutes }) => network.setInterval(connectionId, minutes),
+    ufwCommand: async ({ connectionId }, { signal }) => {
+      const engine = await clusters.engine(connectionId, signal)
+      const [info, nodes] = await Promise.all([readClusterInfo(engine, signal), listNodes(engine, signal)])
+      return getUfwCommand(nodes.flatMap(getKnownAddresses), info.dataPathPort || 4789)
+    },
     watchLinks: ({ connectionId }, { signal }) => links.watch(connectionId, signal),
     testLink: ({ connectionId, node, ask }, { signal }) => links.test(connectionId, node, signal, ask),
     answerLink: async ({ connectionId, node, askId, answers }) =>

@@ -43,6 +43,7 @@ export {
 export { applyPortRestriction } from './network/firewall/applyPortRestriction.ts'
 export { planPortRestriction } from './network/firewall/planPortRestriction.ts'
 export { findExposedSwarmPorts, type SwarmPortStatus } from './network/firewall/findExposedSwarmPorts.ts'
+export { listExtraAddresses, readAllowedPeers, type AllowedPeers } from './network/firewall/extraAddresses.ts'
 export { removeRulesAfterLeave, revokeServers } from './network/firewall/revokeServers.ts'
 export { applySwarmRules, toSwarmMember } from './network/firewall/applySwarmRules.ts'
 export { getServerFixId } from './network/firewall/firewallFixes.ts'

@@ -26,7 +26,7 @@ import { RaftBackupList } from './RaftBackupList.tsx'
 import classes from './Cluster.module.css'
 import { RestoreDialog } from './RestoreDialog.tsx'
 import { describeBackupQuorum, type BackupChoice, backupAge, backupChoices } from './raftBackupHelpers.ts'
-import { useSwarmOperations } from './useSwarmDetails.ts'
+import { useSwarmOperations } from '../../api/useSwarmDetails.ts'
 
 export function BackupPanel({ connectionId }: { readonly connectionId: string }) {
   const client = useClient()

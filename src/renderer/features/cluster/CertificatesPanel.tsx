@@ -29,7 +29,7 @@ import {
   certificateRows,
   nextToExpire,
 } from '../nodes/certificateExpiry.ts'
-import { useSwarmOperations } from './useSwarmDetails.ts'
+import { useSwarmOperations } from '../../api/useSwarmDetails.ts'
 
 export interface CertificatesPanelProps {
   readonly connectionId: string

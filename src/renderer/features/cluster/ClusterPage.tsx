@@ -31,7 +31,7 @@ import { JoinPanel } from './JoinPanel.tsx'
 import { ManagersPanel } from './ManagersPanel.tsx'
 import { RaftPanel } from './RaftPanel.tsx'
 import { StaleAddressNotice } from './recovery/StaleAddressNotice.tsx'
-import { useSwarmDetails } from './useSwarmDetails.ts'
+import { useSwarmDetails } from '../../api/useSwarmDetails.ts'
 
 export function ClusterPage() {
   const { connection, info, live } = useClusterSelect(

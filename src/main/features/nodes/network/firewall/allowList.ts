@@ -1,6 +1,7 @@
 // Reads and changes the list of addresses that may reach a node's swarm ports.
 import { z } from 'zod'
 import { allowedAddress } from '../../../../../shared/actions/firewall.ts'
+import { AppError } from '../../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../../shared/model/node.ts'
 import { errorMessage } from '../../../../../shared/util/errorMessage.ts'
 import { formatList } from '../../../../core/actions/previewText.ts'
@@ -87,6 +88,36 @@ export async function runOnNodes<N extends Pick<SwarmNode, 'id' | 'hostname'>>(
   })
   signal.throwIfAborted()
   return failures
+}
+
+/**
+ * Separates the nodes whose firewall Swarmdeck can change from the others.
+ * @throws AppError `host.rootNeeded` if it can change none of them
+ */
+export async function findChangeableNodes(
+  nodes: readonly SwarmNode[],
+  getHost: GetNodeHost,
+  signal: AbortSignal,
+): Promise<{ readonly targets: readonly SwarmNode[]; readonly skipped: readonly NodeFailure[] }> {
+  const skipped = await runOnNodes(
+    nodes.filter(({ state }) => state === 'ready'),
+    getHost,
+    async (host, deadline) => {
+      if (host.simulated === undefined)
+        await (await host.shell(deadline)).runOrThrow('true', { signal: deadline, asRoot: true })
+    },
+    signal,
+  )
+  for (const { id, hostname, state } of nodes)
+    if (state !== 'ready') skipped.push({ id, hostname, reason: 'The node is down.' })
+  const skippedIds = new Set(skipped.map(({ id }) => id))
+  const targets = nodes.filter(({ id }) => !skippedIds.has(id))
+  if (targets.length === 0)
+    throw new AppError(
+      'host.rootNeeded',
+      `Swarmdeck cannot change the firewall on ${describeFailures(skipped)}.`,
+    )
+  return { targets, skipped }
 }
 
 /** Lists the hostnames of the failed nodes, followed by the first node's error message in parentheses. */

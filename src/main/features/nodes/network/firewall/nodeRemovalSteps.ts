@@ -81,7 +81,7 @@ export const revokeNodeStep = (node: SwarmNode, tools: NodeHosts, status: NodeOp
       'engine.failed',
       `The swarm port rules could not be updated on ${describeFailures(failures)}.`,
       {
-        hint: `Delete the rules for ${getKnownAddresses(node).join(' and ')} that have the comment ${RULE_TAG}. If the ports are restricted, run Cluster ▸ Restrict swarm ports again.`,
+        hint: `Delete the rules for ${getKnownAddresses(node).join(' and ')} that have the comment ${RULE_TAG}. If the ports are restricted, update the rules under Cluster ▸ Exposure.`,
       },
     )
   },

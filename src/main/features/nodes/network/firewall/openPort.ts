@@ -3,7 +3,7 @@
 import type { RuleLocation } from './readRules.ts'
 import { formatExtraLine } from './allowList.ts'
 import { formatScriptCommand, restrictionChain } from './portRestrictionScript.ts'
-import type { PeerTraffic } from './swarmRules.ts'
+import { espTraffic, swarmPorts, type PeerTraffic } from './swarmRules.ts'
 import { FIREWALLD_TAG, getRichRuleCommand, RULE_TAG } from './taggedRules.ts'
 
 /** Traffic to allow in a node's firewall. `direction` is relative to that node. */
@@ -32,6 +32,24 @@ export function getOpenPortCommands(openings: readonly PortOpening[]): FirewallC
     commands: [...new Set(all.map(([command]) => command))],
     undo: [...new Set(all.flatMap(([, ...undo]) => undo))],
   }
+}
+
+/** For a user to run on a server. The rules are tagged, so Swarmdeck deletes them when it removes a node. */
+export function getUfwCommand(peers: readonly string[], dataPathPort: number): string {
+  const { commands } = getOpenPortCommands(
+    [...swarmPorts(dataPathPort), espTraffic].map(({ proto, port }) => ({
+      proto,
+      port,
+      peer: '$ip',
+      direction: 'in',
+      place: { tool: 'ufw' },
+    })),
+  )
+  return [
+    `for ip in ${[...new Set(peers)].join(' ')}; do`,
+    ...commands.map((command) => `  sudo ${command}`),
+    'done',
+  ].join('\n')
 }
 
 function buildCommands(

@@ -7,6 +7,7 @@ import { readClusterInfo } from '../../../../core/state/read/clusterInfo.ts'
 import { listNodes } from '../../../../core/state/read/nodes.ts'
 import {
   describeFailures,
+  findChangeableNodes,
   formatExtraLine,
   formatLine,
   getKnownAddresses,
@@ -73,23 +74,7 @@ export async function planPortRestriction(
       },
     )
   const selected = nodes.filter(({ id }) => nodeIds?.includes(id) ?? true)
-  const skipped = await runOnNodes(
-    selected.filter(({ id }) => lists.has(id)),
-    getHost,
-    async (host, deadline) => {
-      if (host.simulated === undefined)
-        await (await host.shell(deadline)).runOrThrow('true', { signal: deadline, asRoot: true })
-    },
-    signal,
-  )
-  for (const { id, hostname } of selected)
-    if (!lists.has(id)) skipped.push({ id, hostname, reason: 'The node is down.' })
-  const targets = selected.filter(({ id }) => !skipped.some((each) => each.id === id))
-  if (targets.length === 0)
-    throw new AppError(
-      'host.rootNeeded',
-      `Swarmdeck cannot change the firewall on ${describeFailures(skipped)}.`,
-    )
+  const { targets, skipped } = await findChangeableNodes(selected, getHost, signal)
   // Use the workers' allow lists only if the managers' lists are empty. The merged list is copied to every
   // node, so trusting workers would let anyone who controls one worker open the ports everywhere.
   const managerLines = ready.flatMap(({ id, role }) => (role === 'manager' ? (lists.get(id) ?? []) : []))

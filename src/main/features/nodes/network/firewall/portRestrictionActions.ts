@@ -1,11 +1,7 @@
 // Actions that add and remove the firewall rules that let only the swarm's nodes reach the swarm ports.
 import { AppError } from '../../../../../shared/errors.ts'
-import type { FollowPlan } from '../../../../core/actions/acceptedAction.ts'
 import { consequence, formatList, pluralize } from '../../../../core/actions/previewText.ts'
 import { defineAction } from '../../../../core/actions/defineAction.ts'
-import { runSteps, type Outcome, type Step } from '../../../../core/actions/steps.ts'
-import type { ActionTools } from '../../../../core/actions/actionTools.ts'
-import { withProgress, type ReportProgress } from '../../../../core/actions/withProgress.ts'
 import { listNodes } from '../../../../core/state/read/nodes.ts'
 import {
   describeFailures,
@@ -14,47 +10,14 @@ import {
   readAllowList,
   runFirewallScript,
   runOnNodes,
-  type GetNodeHost,
 } from './allowList.ts'
 import { applyPortRestriction } from './applyPortRestriction.ts'
+import { createFirewallPlan, loadNodeHostGetter } from './firewallOperation.ts'
 import { planPortRestriction, type RestrictionPlan } from './planPortRestriction.ts'
 import { formatScriptCommand, getRestrictCommands, getTrialSeconds } from './portRestrictionScript.ts'
 
 const getCommands = ({ ready, dataPathPort, lines }: RestrictionPlan): string[] =>
   getRestrictCommands(String(getTrialSeconds(ready.length)), String(dataPathPort), lines)
-
-/**
- * Returns a function that connects to a node. Waits for the cluster state first, because node connections
- * depend on it.
- */
-async function loadNodeHostGetter(tools: ActionTools, signal: AbortSignal): Promise<GetNodeHost> {
-  await tools.clusterState(signal)
-  return (id, deadline) => tools.nodeHost(id, deadline)
-}
-
-function createSingleStepPlan(
-  title: string,
-  work: (report: ReportProgress, signal: AbortSignal) => Promise<string>,
-): FollowPlan {
-  let summary = 'No rules were changed'
-  const step: Step = {
-    title,
-    run: (_, signal) =>
-      withProgress(async (report): Promise<Outcome> => {
-        try {
-          summary = await work(report, signal)
-          return { state: 'done', detail: summary }
-        } catch (error) {
-          if (signal.aborted && error instanceof AppError && error !== signal.reason) summary = error.message
-          if (signal.aborted) return { state: 'stopped' }
-          summary = 'Other ports are not affected'
-          throw error
-        }
-      }),
-  }
-  const summaries = { done: () => summary, describeState: () => summary }
-  return { kind: 'steps', run: (tools, signal) => runSteps([step], summaries, tools, signal) }
-}
 
 export const restrictPorts = defineAction<'cluster.restrictPorts'>({
   preview: async (action, { engine, tools, signal }) => {
@@ -62,26 +25,21 @@ export const restrictPorts = defineAction<'cluster.restrictPorts'>({
     const extras = plan.lines.filter(isExtraLine).flatMap(parseLine)
     const addresses = plan.lines.filter((line) => !isExtraLine(line)).flatMap(parseLine)
     return {
-      title: plan.isUpdate
-        ? 'Update the swarm port rules?'
-        : 'Allow only the nodes to reach the swarm ports?',
-      intro: `The commands will run as root on ${formatList(plan.targets.map(({ hostname }) => hostname))}.`,
+      title: plan.isUpdate ? 'Update the swarm port rules?' : 'Restrict the swarm ports?',
+      intro: `Only ${formatList(['the nodes', ...extras], 6)} will be able to reach ports 2377, 7946 and ${plan.dataPathPort}.`,
       consequences: [
         consequence(
           'ok',
-          `Ports 2377, 7946 and ${plan.dataPathPort} will accept traffic only from the nodes. The rules will persist across reboots.`,
+          `The commands will run as root on ${formatList(plan.targets.map(({ hostname }) => hostname))}. The rules will persist across reboots.`,
           `Node addresses: ${formatList(addresses, 12)}. SSH and published ports are not affected.`,
         ),
-        ...(extras.length > 0
-          ? [consequence('hold', `The ports will also accept traffic from ${extras.join(', ')}.`)]
-          : []),
         ...(plan.skipped.length > 0
           ? [consequence('warn', `Not changed: ${describeFailures(plan.skipped)}.`)]
           : []),
         consequence(
           'hold',
           'Only servers with an allowed address will be able to join the swarm.',
-          '“Add servers” updates the rules automatically. Before you join a server manually or change a node’s address, allow the new address.',
+          '“Add a node” allows the new server. Before you change a node’s address, allow the new address.',
         ),
       ],
       commands: getCommands(plan),
@@ -96,7 +54,7 @@ export const restrictPorts = defineAction<'cluster.restrictPorts'>({
     const plan = await planPortRestriction(engine, getHost, action, signal)
     return {
       target: { kind: 'cluster', id: null, name: tools.connection.name },
-      follow: createSingleStepPlan('Restrict the ports and test the network', (report, stop) =>
+      follow: createFirewallPlan('Restrict the ports and test the network', (report, stop) =>
         applyPortRestriction(plan, getHost, report, stop),
       ),
       warnings: plan.skipped.map(
@@ -114,7 +72,7 @@ const removeCommand = formatScriptCommand(['remove'])
 export const unrestrictPorts = defineAction<'cluster.unrestrictPorts'>({
   preview: async () => ({
     title: 'Remove the swarm port restriction?',
-    intro: 'The command will run as root on each node that has Swarmdeck’s firewall rules.',
+    intro: 'Swarmdeck will delete its port restriction from every node.',
     consequences: [
       consequence(
         'warn',
@@ -132,7 +90,7 @@ export const unrestrictPorts = defineAction<'cluster.unrestrictPorts'>({
   run: async (action, { engine, tools, signal }) => {
     const getHost = await loadNodeHostGetter(tools, signal)
     const nodes = await listNodes(engine, signal)
-    const follow = createSingleStepPlan('Remove the rules', async () => {
+    const follow = createFirewallPlan('Remove the rules', async () => {
       let count = 0
       const failures = await runOnNodes(nodes, getHost, async (host, deadline) => {
         if ((await readAllowList(host, deadline)) === null) return

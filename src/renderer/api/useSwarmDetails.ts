@@ -2,13 +2,13 @@
 // operation starts or finishes.
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
-import type { AppErrorData } from '../../../shared/errors.ts'
-import type { Operation } from '../../../shared/state/operation.ts'
-import type { SwarmDetails } from '../../../shared/model/swarm.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { useOperations } from '../../api/clusterHooks.ts'
-import { errorData } from '../../api/keepStreamOpen.ts'
-import { keys, swarmDetailsQuery } from '../../api/queries.ts'
+import type { AppErrorData } from '../../shared/errors.ts'
+import type { Operation } from '../../shared/state/operation.ts'
+import type { SwarmDetails } from '../../shared/model/swarm.ts'
+import { useClient } from './ApiProvider.tsx'
+import { useOperations } from './clusterHooks.ts'
+import { errorData } from './keepStreamOpen.ts'
+import { keys, swarmDetailsQuery } from './queries.ts'
 
 export interface SwarmDetailsState {
   readonly details: SwarmDetails | null
