@@ -4,6 +4,8 @@ import { type Locator, type Page, expect } from '@playwright/test'
 export class ActionDialog {
   readonly root: Locator
   readonly title: Locator
+  readonly warnings: Locator
+  /** The warnings, the outcome and the effects under Details, in that order. */
   readonly consequences: Locator
   /** The equivalent Docker commands. */
   readonly commands: Locator
@@ -16,8 +18,11 @@ export class ActionDialog {
   constructor(page: Page) {
     this.root = page.getByRole('dialog')
     this.title = this.root.getByRole('heading', { level: 2 })
-    this.consequences = this.root.getByRole('listitem')
-    this.commands = this.root.getByRole('group', { name: 'Docker command' }).getByRole('code')
+    this.warnings = this.root.getByRole('list', { name: 'Warnings' }).getByRole('listitem')
+    this.consequences = this.root.locator('form > p, li')
+    this.commands = this.root
+      .getByRole('group', { name: 'Docker command', includeHidden: true })
+      .locator('code')
     this.cancel = this.root.getByRole('button', { name: 'Cancel' })
     this.error = this.root.getByRole('alert')
     this.recheck = this.root.getByRole('button', { name: 'Check again' })
@@ -30,6 +35,14 @@ export class ActionDialog {
 
   button(name: string): Locator {
     return this.root.getByRole('button', { name, exact: true })
+  }
+
+  /** Does nothing if Details is already open, because dialogs remember that. */
+  async openDetails(): Promise<void> {
+    const details = this.root.locator('details', {
+      has: this.root.page().getByText('Details', { exact: true }),
+    })
+    if ((await details.getAttribute('open')) === null) await details.locator('> summary').click()
   }
 
   /** Clicks the confirm button and waits until the action has been accepted. */

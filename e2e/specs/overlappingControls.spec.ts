@@ -1,43 +1,8 @@
 // Checks that no cell, panel or sticky header covers the center of a visible control. Visits every page and
 // tab of the demo swarm. Uses the smallest window size, because overlaps are most likely at that size.
-import type { Page } from '@playwright/test'
 import { expect, test } from '../fixtures/swarmdeck.ts'
 import { Welcome } from '../pages/welcome.ts'
-
-const routes = [
-  'overview',
-  'topology',
-  'alerts',
-  'nodes',
-  'nodes/network-test',
-  'nodes/demo-node1',
-  'services',
-  'services/shop_api',
-  'services/shop_api/tasks/1',
-  'services/shop_api/edit',
-  'services/new',
-  'logs?service=shop_api&service=shop_web',
-  'stacks',
-  'stacks/shop',
-  'stacks/shop/edit',
-  'stacks/+new',
-  'apps',
-  'apps/shop_web',
-  'apps/+new',
-  'storage',
-  'storage/+new',
-  'storage/+backups',
-  'storage/+shares',
-  'secrets',
-  'secrets/config/monitoring_prometheus-yml',
-  'networks',
-  'networks/ingress',
-  'images',
-  'activity',
-  'automation',
-  'cluster',
-  'cluster/recovery',
-]
+import { demoRoutes, waitUntilLoaded } from '../pages/demoRoutes.ts'
 
 /** Runs in the page. Returns one line for each covered control. */
 function findCoveredControls(): string[] {
@@ -70,7 +35,7 @@ test('no control is covered by another element', async ({ swarmdeck }) => {
   }
   await check('welcome')
   const screen = await new Welcome(page).openDemo()
-  for (const route of routes) {
+  for (const route of demoRoutes) {
     await screen.goTo(route)
     await check(route)
     const tabs = await screen.main.getByRole('tab').allInnerTexts()
@@ -86,9 +51,3 @@ test('no control is covered by another element', async ({ swarmdeck }) => {
   }
   expect(found.join('\n')).toBe('')
 })
-
-async function waitUntilLoaded(page: Page): Promise<void> {
-  await expect(
-    page.getByRole('main').getByRole('status', { name: /^(Reading|Loading|Computing)/ }),
-  ).toHaveCount(0)
-}

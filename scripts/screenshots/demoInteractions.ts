@@ -56,7 +56,7 @@ export async function editSettings(page: Page): Promise<void> {
 export async function startDrain(page: Page): Promise<void> {
   await press('Drain')(page)
   const dialog = page.getByRole('dialog')
-  await dialog.getByRole('switch', { name: 'Start a second task first' }).press('Space')
+  await dialog.getByRole('switch', { name: /^Start a second task first/ }).press('Space')
   await page.waitForTimeout(1500)
   await dialog.getByRole('button', { name: /^Drain / }).click()
   await dialog.waitFor({ state: 'hidden' })

@@ -16,7 +16,7 @@ test('previews which tasks a drain moves, drains the node, and activates it agai
   await expect(screen.table('Tasks of node2').rows).toHaveCount(2)
   const dialog = new ActionDialog(screen.page)
   await screen.button('Drain').click()
-  await expect(dialog.consequences).toContainText(['web', /bound.*node\.hostname==node2/])
+  await expect(dialog.consequences).toContainText([/bound.*node\.hostname==node2/, 'web'])
   await expect(dialog.commands).toHaveText([/^docker node update --availability drain /])
   await dialog.confirm('Drain node2')
   await screen.operations.expectDone('Draining node2')
@@ -74,6 +74,7 @@ test('labels can be added, changed and removed, and the edit can be undone in th
 
   const dialog = new ActionDialog(screen.page)
   await expect(dialog.consequences).toContainText(['disk=ssd', 'zone', 'old', 'fast'])
+  await dialog.openDetails()
   const command = (await dialog.commands.innerText()).trim()
   await dialog.confirm('Change labels of node2')
   await screen.operations.expectDone('Labeling node2')

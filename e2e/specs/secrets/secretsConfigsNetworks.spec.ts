@@ -33,8 +33,13 @@ test('creates a secret, protects it while in use, rotates it at the same path, a
 
   await screen.button('Rotate…').click()
   await dialog.field('Value').fill('second value')
+  await dialog.openDetails()
   await dialog.field('Old versions to keep').fill('0')
-  await expect(dialog.consequences).toContainText(['db_pw_v2', /web.*db_pw_v2/, 'db_pw'])
+  await expect(dialog.consequences).toContainText([
+    'db_pw will be removed',
+    'web will restart',
+    /web.*db_pw_v2/,
+  ])
   // Rotation permanently removes the old secret, so the user must confirm by typing its name.
   await dialog.typedName.fill('db_pw')
   await dialog.confirm('Rotate db_pw')

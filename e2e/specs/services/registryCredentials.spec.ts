@@ -40,6 +40,7 @@ test(
       await screen.button('Change image').click()
       const update = new ActionDialog(page)
       await update.field('Image').fill(image('2.0'))
+      await update.openDetails()
       await update.root.getByRole('checkbox', { name: 'Send registry credentials' }).check()
       await update.root.getByRole('button', { name: /^Update priv/ }).click()
       await expect(update.root).toBeHidden()

@@ -47,7 +47,7 @@ test(
       .click()
     await screen.page.getByRole('checkbox', { name: 'node2' }).uncheck()
     await screen.button('Create on nodes…').click()
-    await expect(dialog.consequences.first()).toContainText('2 nodes')
+    await expect(dialog.consequences).toContainText(['2 nodes'])
     await dialog.confirm('Create site')
     await screen.operations.expectDone('Creating site')
     expect(await cli('node3', 'volume', 'inspect', '-f', '{{index .Options "o"}}', 'site')).toBe(

@@ -67,8 +67,8 @@ export async function previewRemoval(
       ? 'The preview will be permanently removed. Its branch will be kept.'
       : 'The app, its settings and its versions will be permanently removed.',
     consequences: [
-      consequence('bad', `${pluralize(tasks, 'task')} will be stopped.`),
-      consequence('bad', 'The images of all versions will be removed from the nodes.'),
+      consequence('hold', `${pluralize(tasks, 'task')} will be stopped.`),
+      consequence('hold', 'The images of all versions will be removed from the nodes.'),
       ...(previews.length === 0
         ? []
         : [

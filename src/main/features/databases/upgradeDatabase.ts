@@ -107,7 +107,7 @@ export const upgrade = defineAction<'database.raise'>({
     const clients = formatList(servicesToStop.map((each) => each.name))
     return {
       title: `Upgrade ${name} to ${newVersion}?`,
-      intro: '',
+      intro: `The data will be copied to a new volume, and ${oldData.volume} will be kept.`,
       consequences: [
         ...(await nodeWarnings(record.engine, action.image, node, context)),
         servicesToStop.length === 0

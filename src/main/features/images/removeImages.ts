@@ -127,7 +127,7 @@ function keptImages(plans: readonly SpacePlan[]): Consequence[] {
     const [first] = group
     if (first === undefined) return []
     const hostnameList = formatList(group.map(({ hostname }) => hostname))
-    return [consequence('hold', `${first.name} will not be removed from ${hostnameList}.`, `${first.why}.`)]
+    return [consequence('warn', `${first.name} will not be removed from ${hostnameList}.`, `${first.why}.`)]
   })
 }
 

@@ -55,7 +55,7 @@ test('lists the tasks that move and the downtime, and notes that the node accept
   })
   expect(previewLines(context)).toEqual([
     '2 tasks will move. api and web',
-    'web will be down briefly. All its tasks are on this node and will stop before their replacements start. To avoid the downtime, start a second task before the drain.',
+    'web will be down briefly. All its tasks are on this node.',
     'The node will not accept new tasks until you activate it.',
   ])
 })

@@ -114,15 +114,12 @@ function describeDowntime(
   const all = [...scaleUps, ...unprotected].map(({ name }) => name)
   if (all.length === 0) return []
   if (scaleUpFirst !== true) {
-    const advice =
-      scaleUps.length === 0 || scaleUpFirst === null
-        ? ''
-        : ' To avoid the downtime, start a second task before the drain.'
+    const location = hasOtherNodes ? 'on these nodes' : 'on this node'
     return [
       consequence(
         'warn',
         `${formatList(all)} will be down briefly.`,
-        `All ${all.length === 1 ? 'its' : 'their'} tasks are ${hasOtherNodes ? 'on these nodes' : 'on this node'} and will stop before their replacements start.${advice}`,
+        `All ${all.length === 1 ? 'its' : 'their'} tasks are ${location}.`,
       ),
     ]
   }

@@ -16,15 +16,15 @@ const MAX_LISTED_SERVICES = 12
 
 export function rotationPreview(plan: RotationPlan, context: RotationContext): PreviewBody {
   const { from, to, existing, affected, kept, pruned, unrelated } = plan
+  const lockout = describeLockout(plan, context)
   const unlistedCount = affected.length - MAX_LISTED_SERVICES
   return {
     subject: from.name,
     title: existing === null ? `Rotate ${from.base}?` : `Switch every service to ${to}?`,
-    intro:
-      affected.length > 1
-        ? 'Services will be updated one at a time. Each update must finish before the next starts. If an update fails, the rotation will stop.'
-        : '',
+    intro: describeOutcome(plan),
     consequences: [
+      ...lockout,
+      ...describeDowntime(plan, context),
       existing === null
         ? consequence('ok', `${to} will be created.`, `It will contain the new value${describeLabels(plan)}.`)
         : consequence('ok', `${to} already exists.`, 'No new version will be created.'),
@@ -48,7 +48,6 @@ export function rotationPreview(plan: RotationPlan, context: RotationContext): P
           `${name} was not created by a rotation, so it may be unrelated to ${from.name}. To switch all services to one version, select that version in the list of versions.`,
         ),
       ),
-      ...databasePasswordWarnings(plan, context),
       ...(kept.length === 0
         ? []
         : [
@@ -67,15 +66,23 @@ export function rotationPreview(plan: RotationPlan, context: RotationContext): P
                 pruned.map(({ name }) => name),
                 8,
               )} will be removed.`,
-              'A version will be removed only after all services have stopped using it. You cannot roll back to a removed version.',
+              'You cannot roll back to a removed version.',
             ),
           ]),
     ],
-    confirm: existing === null ? `Rotate ${from.base}` : `Switch to ${to}`,
-    destructive: pruned.length > 0,
+    confirm:
+      existing !== null ? `Switch to ${to}` : lockout.length > 0 ? 'Rotate anyway' : `Rotate ${from.base}`,
+    destructive: pruned.length > 0 || (existing === null && lockout.length > 0),
     typedName: pruned.length > 0 ? from.base : null,
-    note: affected.length > 1 ? 'You can stop the rotation between service updates.' : null,
+    note:
+      affected.length > 1
+        ? 'Services will be updated one at a time. The rotation stops if an update fails, and you can stop it between updates.'
+        : null,
   }
+}
+
+function describeOutcome({ affected }: RotationPlan): string {
+  return affected.length === 0 ? '' : `${formatList(affected.map(({ name }) => name))} will restart.`
 }
 
 const describeLabels = ({ from }: RotationPlan): string =>
@@ -90,29 +97,88 @@ export const describeStaleFile = ({ kind, to, existing }: RotationPlan, stack: s
       : `Set “external: true” and “name: ${to}” on this ${kind}. Otherwise, the next deploy will switch the services back to the old version. The ${kind} will be kept if the stack is removed.`,
   ] as const
 
+const DATABASES = [
+  {
+    title: 'PostgreSQL',
+    image: /postg|pgvector|timescale/i,
+    variable: /^POSTGRES/,
+    command: '\\password in psql',
+  },
+  {
+    title: 'MariaDB',
+    image: /maria/i,
+    variable: /^MARIADB/,
+    command: 'ALTER USER … IDENTIFIED BY … in mariadb',
+  },
+  { title: 'MongoDB', image: /mongo/i, variable: /^MONGO/, command: 'db.changeUserPassword() in mongosh' },
+  {
+    title: 'MySQL',
+    image: /mysql|percona/i,
+    variable: /^MYSQL/,
+    command: 'ALTER USER … IDENTIFIED BY … in mysql',
+  },
+  {
+    title: 'SQL Server',
+    image: /mssql/i,
+    variable: /^MSSQL/,
+    command: 'ALTER LOGIN … WITH PASSWORD = … in sqlcmd',
+  },
+]
+
 /**
  * A database reads its password file only when it is first initialized, so rotating the secret does not
  * change the database's password.
  */
-function databasePasswordWarnings(
-  { kind, affected }: RotationPlan,
+function describeLockout(
+  { kind, affected, existing }: RotationPlan,
   { facts }: RotationContext,
 ): Consequence[] {
-  const databases = affected.filter(({ id }) => {
-    const { image = '', env = [] } = facts.get(id) ?? {}
-    return (
-      /postg|pgvector|timescale|mysql|maria|percona|mongo|mssql/i.test(image) ||
-      env.some((each) => /^(?:POSTGRES|MYSQL|MARIADB|MONGO)\w*PASS\w*_FILE=/.test(each))
-    )
+  if (kind === 'config') return []
+  const byImage = affected.flatMap(({ id, name }) => {
+    const engine = DATABASES.find(({ image }) => image.test(facts.get(id)?.image ?? ''))
+    return engine === undefined ? [] : { name, engine }
   })
-  if (kind === 'config' || databases.length === 0) return []
+  // Clients use the same variables as the database, so the variables count only if no image is known.
+  const databases =
+    byImage.length > 0
+      ? byImage
+      : affected.flatMap(({ id, name }) => {
+          const files = facts.get(id)?.env.filter((each) => /^\w*PASS\w*_FILE=/.test(each)) ?? []
+          const engine = DATABASES.find(({ variable }) => files.some((each) => variable.test(each)))
+          return engine === undefined ? [] : { name, engine }
+        })
+  if (databases.length === 0) return []
+  const names = databases.map(({ name }) => name)
+  const clients = affected.map(({ name }) => name).filter((name) => !names.includes(name))
+  const engines = formatList([...new Set(databases.map(({ engine }) => engine.title))])
   return [
+    // An existing version may be the password that the database still has.
     consequence(
-      'warn',
-      'Rotating the secret does not change the password inside the database.',
-      `${formatList(databases.map(({ name }) => name))} read this secret only when the database was created. The new password will be rejected until you also set it in the database.`,
+      existing === null ? 'bad' : 'warn',
+      byImage.length > 0 && clients.length > 0
+        ? `${formatList(clients)} will lose access to ${formatList(names)} until you also change the password in ${engines}.`
+        : `${engines} will reject the new password until you also set it there.`,
+      byImage.length > 0 ? 'See Details.' : '',
+    ),
+    ...byImage.map(({ name, engine }) =>
+      consequence(
+        'idle',
+        `${name} read this secret only when the database was created.`,
+        `Copy the new value, open a terminal in ${name}, and run ${engine.command}.`,
+      ),
     ),
   ]
+}
+
+function describeDowntime({ affected }: RotationPlan, { services, facts }: RotationContext): Consequence[] {
+  const names = affected.flatMap(({ id, name }) => {
+    const [service, policy] = [services.get(id), facts.get(id)?.update]
+    if (service === undefined || policy === undefined || isJob(service) || service.running === 0) return []
+    return causesDowntime(service.running, policy) ? name : []
+  })
+  return names.length === 0
+    ? []
+    : [consequence('warn', `${formatList(names)} will be unavailable during the update.`)]
 }
 
 function describeMove(
@@ -148,16 +214,7 @@ function describeMove(
           consequence(
             'warn',
             `${name} has ${service.running} of ${service.desired} tasks running.`,
-            'The rotation will wait until all of this service’s tasks are running. If the update fails, the remaining services will not be updated.',
-          ),
-        ]
-      : []),
-    ...(facts !== undefined && !runsAsJob && count > 0 && causesDowntime(count, facts.update)
-      ? [
-          consequence(
-            'warn',
-            `${name} will be unavailable during the update.`,
-            'All old tasks will stop before the first new task starts.',
+            'The rotation will wait until all of them run.',
           ),
         ]
       : []),

@@ -55,6 +55,10 @@ export function createObjectPreview(action: CreateObjectAction, all: readonly Sw
     ],
     confirm: `Create ${kind}`,
     ...nonDestructive,
+    note:
+      driver === undefined
+        ? `The value cannot be changed later. To use a new value, rotate the ${kind}.`
+        : null,
   }
 }
 
@@ -102,18 +106,12 @@ export function removeObjectsPreview(kind: ObjectKind, objects: readonly SwarmOb
         ? consequence(
             'bad',
             'The data will be permanently deleted.',
-            'Docker never reveals a secret’s value. If you still need the value, make sure you have your own copy.',
+            'Docker never reveals a secret’s value.',
           )
         : consequence('bad', 'The data will be permanently deleted.'),
       ...(rollbacks.length === 0
         ? []
-        : [
-            consequence(
-              'warn',
-              `You will no longer be able to roll back ${formatList(rollbacks, 6)}.`,
-              `The previous version of ${rollbacks.length === 1 ? 'this service' : 'each service'} needs the data that you are deleting, so tasks would fail to start after a rollback.`,
-            ),
-          ]),
+        : [consequence('warn', `You will no longer be able to roll back ${formatList(rollbacks, 6)}.`)]),
       ...stacks.map(recreatedByStackWarning),
     ],
     confirm: `Remove ${subject}`,

@@ -1,8 +1,8 @@
 // Converts the value of a new secret or config to bytes, and redacts it from error messages.
-import { randomInt } from 'node:crypto'
 import { AppError, assertNever } from '../../../shared/errors.ts'
 import type { ObjectData } from '../../../shared/actions/secrets.ts'
 import type { ObjectKind } from '../../../shared/model/secretOrConfig.ts'
+import { alphabets, randomText } from '../../../shared/util/randomText.ts'
 
 export const VALUE_NOT_SAVED =
   'Swarmdeck did not save the value that you entered earlier. Enter the value again.'
@@ -14,14 +14,6 @@ export const VALUE_NOT_SAVED =
 export const MAX_OBJECT_BYTES: Readonly<Record<ObjectKind, number>> = {
   secret: 500 * 1024 - 1,
   config: 1000 * 1024 - 1,
-}
-
-const letters = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789'
-const alphabets = {
-  letters,
-  hex: '0123456789abcdef',
-  // Excludes characters that have a special meaning in shells, connection strings or YAML.
-  printable: `${letters}-_.~!*+=,^%`,
 }
 
 /**
@@ -46,10 +38,7 @@ function bytesOf(data: ObjectData): Buffer {
     case 'base64':
       return Buffer.from(data.text, 'base64')
     case 'generated': {
-      const alphabet = alphabets[data.alphabet]
-      return Buffer.from(
-        Array.from({ length: data.length }, () => alphabet[randomInt(alphabet.length)]).join(''),
-      )
+      return Buffer.from(randomText(alphabets[data.alphabet], data.length))
     }
     case 'version':
       throw invalidDataError('You can select an existing version only when you rotate a secret or config.')

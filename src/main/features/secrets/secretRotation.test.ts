@@ -100,20 +100,29 @@ describe('a rotation', () => {
     expect([names(plan.kept), names(plan.pruned)]).toEqual([['db'], ['db_v2', 'db_v3']])
   })
 
-  it('warns that a database keeps its old password', () => {
+  it('warns first that the clients of a database lose access, and changes the button', () => {
     const plan = planRotation(rotate('db'), [secret('db', [user('shop_db'), user('shop_web')])])
-    const facts = (image: string) => summarizeSpec({ TaskTemplate: { ContainerSpec: { Image: image } } })
-    const warnings = (image: string) =>
+    const preview = (ContainerSpec: object) =>
       rotationPreview(plan, {
         services: new Map(),
-        facts: new Map([['id-shop_db', facts(image)]]),
-      }).consequences.filter(({ text }) =>
-        text.startsWith('Rotating the secret does not change the password'),
-      )
-    expect(warnings('postgres:17')).toMatchObject([
-      { tone: 'warn', detail: expect.stringMatching(/shop_db/) },
+        facts: new Map([['id-shop_db', summarizeSpec({ TaskTemplate: { ContainerSpec } })]]),
+      })
+    const postgres = preview({ Image: 'postgres:17' })
+    expect(postgres).toMatchObject({ confirm: 'Rotate anyway', destructive: true })
+    expect(postgres.consequences.slice(0, 2)).toMatchObject([
+      {
+        tone: 'bad',
+        text: 'shop_web will lose access to shop_db until you also change the password in PostgreSQL.',
+      },
+      { tone: 'idle', detail: expect.stringContaining('\\password') },
     ])
-    expect(warnings('nginx')).toEqual([])
+    expect(
+      preview({ Image: 'custom', Env: ['MYSQL_PASSWORD_FILE=/run/secrets/db'] }).consequences[0],
+    ).toMatchObject({
+      tone: 'bad',
+      text: 'MySQL will reject the new password until you also set it there.',
+    })
+    expect(preview({ Image: 'nginx' })).toMatchObject({ confirm: 'Rotate db', destructive: false })
   })
 
   it('resumes with an existing version without creating another', () => {

@@ -153,9 +153,9 @@ test('an update shows the restart count, pace, estimated duration and failure ac
   const result = imagePreview(action, createContext({ spec: slow }))
   expect(result).toMatchObject({ title: 'Update web to web:2?', note: 'To undo, roll back the service.' })
   expect(texts(result)).toEqual([
-    'The service currently runs web:1.',
     '3 tasks will restart, one at a time; about 2 min.',
     'If new tasks fail, Docker will roll back automatically.',
+    'The service currently runs web:1.',
   ])
   expect(result.consequences[1]?.detail).toMatch(/will start before the old one stops/)
 })
@@ -239,8 +239,9 @@ test('a removal requires typing the name, and lists what is removed and what is 
     }),
   )
   expect(result).toMatchObject({ typedName: 'web', destructive: true, note: 'Cannot be undone.' })
+  expect(result.intro).toContain('3 tasks will stop')
   expect(texts(result)).toEqual([
-    '3 tasks will stop.',
+    'Current tasks: web.1 on node1, web.2 on node2 and web.3 on node1.',
     'Port 80/tcp will close.',
     'The service’s previous configuration will also be removed.',
     'The service belongs to the stack shop.',

@@ -87,12 +87,12 @@ export function imagePreview(action: ImageAction, context: ServiceContext): Prev
     title: `Update ${name} to ${isSameTag ? 'the newest build of ' : ''}${withoutDigest(requestedImage)}?`,
     intro: '',
     consequences: [
+      ...describeRestart(action, context, isSameTag),
       consequence(
         'idle',
         `The service currently runs ${withoutDigest(current)}.`,
         'The tag will be resolved to a digest, so every node will run the same image.',
       ),
-      ...describeRestart(action, context, isSameTag),
       ...(action.withRegistryAuth
         ? [
             consequence(
@@ -131,7 +131,7 @@ function describeRestart(action: ImageAction, context: ServiceContext, isSameTag
   if (parseImage(current).digest === null) {
     const detail =
       'Run this update once to record the digest. Until then, an automation rule cannot detect a new build of this tag.'
-    return [consequence('warn', 'The service was deployed without a digest.', detail), ...restart]
+    return [...restart, consequence('idle', 'The service was deployed without a digest.', detail)]
   }
   // Docker starts a job again after any update, even one that changes nothing.
   if (first.tone === 'idle' || (isJob(context.service) && !skipsSameImage(action))) return restart

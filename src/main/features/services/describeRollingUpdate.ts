@@ -33,8 +33,7 @@ export function describeRollingUpdate(context: ServiceContext, policy: ChangePol
   }
   function describeDowntime(): string {
     const ports = formatPublishedPorts(service.ports)
-    const where = ports.length === 0 ? '' : ` on ${formatList(ports)}`
-    return `All old tasks will stop before the first new task starts. The service will not respond${where} until then.`
+    return ports.length === 0 ? '' : `It will not respond on ${formatList(ports)}.`
   }
 }
 
@@ -68,11 +67,7 @@ function describeFailureAction({ onFailure: action }: ChangePolicy): Consequence
     case 'rollback':
       return consequence('ok', 'If new tasks fail, Docker will roll back automatically.')
     case 'continue':
-      return consequence(
-        'warn',
-        'If new tasks fail, the update will continue anyway.',
-        'The service’s failure action is set to “continue”.',
-      )
+      return consequence('warn', 'If new tasks fail, the update will continue anyway.')
     default:
       throw new AppError('internal', 'Unknown failure action.')
   }

@@ -52,22 +52,16 @@ export function removePreview(context: ServiceContext): Omit<ActionPreview, 'com
   )
   return {
     title: `Remove ${service.name}?`,
-    intro: 'The service and its settings will be permanently removed.',
+    intro: `The service and its settings will be permanently removed${live.length === 0 ? '' : `, and ${pluralize(live.length, 'task')} will stop`}.`,
     consequences: [
       live.length === 0
         ? consequence('idle', 'No tasks are running.')
-        : consequence('bad', `${pluralize(live.length, 'task')} will stop.`, locations),
+        : consequence('hold', `Current tasks: ${locations}.`),
       ...(ports.length === 0
         ? []
-        : [
-            consequence(
-              'bad',
-              `${ports.length === 1 ? 'Port' : 'Ports'} ${formatList(ports)} will close.`,
-              'Clients will no longer be able to connect.',
-            ),
-          ]),
+        : [consequence('warn', `${ports.length === 1 ? 'Port' : 'Ports'} ${formatList(ports)} will close.`)]),
       consequence(
-        'bad',
+        'hold',
         'The service’s previous configuration will also be removed.',
         'You cannot roll back afterward.',
       ),
@@ -77,7 +71,7 @@ export function removePreview(context: ServiceContext): Omit<ActionPreview, 'com
             consequence(
               'warn',
               `This service is ${database.app}’s database.`,
-              'Consider using “Remove…” on the Database tab instead. That also disconnects the app, and lets you add the database back later with its data.',
+              'Use “Remove…” on the Database tab, so that you can add it back with its data.',
             ),
           ]),
       ...(service.stack === null
@@ -86,7 +80,7 @@ export function removePreview(context: ServiceContext): Omit<ActionPreview, 'com
             consequence(
               'warn',
               `The service belongs to the stack ${service.stack}.`,
-              'The next deploy of that stack will recreate the service if it is still in the stack file.',
+              'Remove it from the stack file too, or the next deploy will recreate it.',
             ),
           ]),
       volumes.length === 0

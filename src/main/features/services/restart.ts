@@ -166,12 +166,12 @@ export function restartPreview(context: ServiceContext): PreviewBody {
   const { name } = context.service
   return {
     title: `Restart ${name}?`,
-    intro: 'Every task will be replaced by a new one with the same image and settings.',
+    intro: '',
     consequences: describeRollingUpdate(context, summarizeSpec(context.raw.Spec).update),
     confirm: `Restart ${name}`,
     destructive: false,
     typedName: null,
-    note: null,
+    note: 'The image and settings will not change.',
   }
 }
 

@@ -136,7 +136,7 @@ export function rollbackPreview(
   const scalesToZero = replicasOf(previous) === 0 && replicasOf(current) !== 0
   return {
     title: `Roll ${name} back?`,
-    intro: 'Restores the version that Docker saved before the last update.',
+    intro: '',
     settings: { headline: pluralize(changed.length, 'field changes', 'fields change'), detail: '', changed },
     consequences: [
       ...(changed.length === 0 ? [consequence('idle', 'The previous version has the same settings.')] : []),
@@ -165,7 +165,7 @@ export function rollbackPreview(
     confirm: `Roll ${name} back`,
     destructive: scalesToZero,
     typedName: null,
-    note: 'To undo, roll back again.',
+    note: 'Restores the version that Docker saved before the last update. To undo, roll back again.',
   }
 }
 

@@ -92,7 +92,7 @@ function describeScaleUp(
           consequence(
             'warn',
             'Replicas of a database do not share data.',
-            'Without database replication, each replica is a separate database, and clients may connect to any of them. Replicas that share a volume can corrupt the data.',
+            'Each replica is a separate database, and replicas that share a volume can corrupt it.',
           ),
         ]
       : []),

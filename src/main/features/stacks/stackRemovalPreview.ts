@@ -45,44 +45,8 @@ export async function stackRemovalPreview(
   ]
   return {
     title: `Remove ${stack}?`,
-    intro: 'Stops and removes the stack’s services, then its secrets, configs and networks.',
+    intro: `${formatList([...(services.length === 0 ? [] : [pluralize(services.length, 'service')]), ...objectCounts]) || 'The stack'} will be permanently removed.`,
     consequences: [
-      ...(services.length === 0
-        ? []
-        : [
-            consequence(
-              'bad',
-              `${pluralize(services.length, 'service')} with ${pluralize(tasks.length, 'running task')} will be removed.`,
-              formatNames(services),
-            ),
-          ]),
-      ...(ports.length === 0
-        ? []
-        : [
-            consequence(
-              'bad',
-              `${ports.length === 1 ? 'Port' : 'Ports'} ${formatList(ports)} will be closed.`,
-              '',
-            ),
-          ]),
-      ...(objectCounts.length === 0
-        ? []
-        : [
-            consequence(
-              'bad',
-              `${formatList(objectCounts)} will also be removed.`,
-              formatNames([...secrets, ...configs, ...networks]),
-            ),
-          ]),
-      ...(secrets.length === 0
-        ? []
-        : [
-            consequence(
-              'bad',
-              `The ${secrets.length === 1 ? 'value of 1 secret' : `values of ${secrets.length} secrets`} will be lost.`,
-              'Docker never reveals secret values. You will need the secret files to deploy the stack again.',
-            ),
-          ]),
       ...(removedVolumes.length === 0
         ? []
         : [
@@ -95,6 +59,41 @@ export async function stackRemovalPreview(
                 ),
                 8,
               ),
+            ),
+          ]),
+      ...(services.length === 0
+        ? []
+        : [
+            consequence(
+              'hold',
+              `${pluralize(services.length, 'service')} with ${pluralize(tasks.length, 'running task')} will be removed.`,
+              formatNames(services),
+            ),
+          ]),
+      ...(ports.length === 0
+        ? []
+        : [
+            consequence(
+              'warn',
+              `${ports.length === 1 ? 'Port' : 'Ports'} ${formatList(ports)} will be closed.`,
+            ),
+          ]),
+      ...(objectCounts.length === 0
+        ? []
+        : [
+            consequence(
+              'hold',
+              `${formatList(objectCounts)} will also be removed.`,
+              formatNames([...secrets, ...configs, ...networks]),
+            ),
+          ]),
+      ...(secrets.length === 0
+        ? []
+        : [
+            consequence(
+              'bad',
+              `The ${secrets.length === 1 ? 'value of 1 secret' : `values of ${secrets.length} secrets`} will be lost.`,
+              `You will need ${secrets.length === 1 ? 'it' : 'them'} to deploy the stack again.`,
             ),
           ]),
       ...(registryUsers.length === 0
@@ -110,7 +109,6 @@ export async function stackRemovalPreview(
         consequence(
           'warn',
           `${what.charAt(0).toUpperCase()}${what.slice(1)} will be kept because ${formatList(users)} ${users.length === 1 ? 'uses' : 'use'} it.`,
-          'Everything else will be removed. The result will list anything that was kept.',
         ),
       ),
       // The number of volumes is not shown, because counting them would require querying every node.

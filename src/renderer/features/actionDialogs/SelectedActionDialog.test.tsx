@@ -94,7 +94,7 @@ describe('scaling', () => {
     expect(consequence).toBeVisible()
     // The preview is below the field, so that the field does not move while the user types.
     expect(field.compareDocumentPosition(consequence)).toBe(Node.DOCUMENT_POSITION_FOLLOWING)
-    expect(screen.getByText(/docker service scale web=5/)).toBeVisible()
+    expect(screen.getByText(/docker service scale web=5/)).toBeInTheDocument()
     await waitFor(() => expect(confirm).toBeEnabled())
     await userEvent.click(confirm)
     await waitFor(() => expect(dialog.onClose).toHaveBeenCalled())

@@ -65,17 +65,13 @@ export function DrainDialog({ actions: requested, ...common }: DrainDialogProps)
       hasField={false}
       isConsentMissing={moves.isRunning && !isScheduled}
       onLater={setScheduled}
+      details={({ preview }) => <DrainPlacementTable placements={preview?.places ?? []} />}
       onRecheck={() => setBaseActions(withoutPreconditions(baseActions))}
     >
       {({ preview }) => (
         <>
-          <DrainPlacementTable placements={preview?.places ?? []} />
-          {preview !== null && (preview.places ?? []).length > 0 && (
-            <Switch
-              label="Start a second task first"
-              description="Avoids downtime for services that run only on this node. The extra task is removed after the drain."
-              {...form.checkbox('scaleUpFirst')}
-            />
+          {preview?.places?.some(({ fate }) => fate === 'moves' || fate === 'partly') === true && (
+            <Switch label="Start a second task first to avoid downtime" {...form.checkbox('scaleUpFirst')} />
           )}
           {!isScheduled && <MoveDataBeforeDrain {...moves} onMove={setServiceToMove} />}
         </>

@@ -4,7 +4,6 @@ import { Button, Group, Stack } from '@mantine/core'
 import type { Operation } from '../../../shared/state/operation.ts'
 import { hasMovableData, type Service } from '../../../shared/model/service.ts'
 import { nodeOf, useClusterSnapshots, useOperations } from '../../api/clusterHooks.ts'
-import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { operationStatus } from '../operations/operationStatus.ts'
@@ -51,17 +50,14 @@ export function MoveDataBeforeDrain({ services, operations, isRunning, onMove }:
   return (
     <>
       {remaining.length > 0 && (
-        <AttentionNotice
-          tone="warn"
-          title="A drain does not move data"
-          actions={remaining.map(({ id, name }) => (
+        <Group gap={8}>
+          <span>A drain does not move data.</span>
+          {remaining.map(({ id, name }) => (
             <Button key={id} size="xs" variant="default" onClick={() => onMove(name)}>
               Move {name}…
             </Button>
           ))}
-        >
-          To keep a service together with its data, move the service before you drain the node.
-        </AttentionNotice>
+        </Group>
       )}
       {operations.length > 0 && (
         <Stack gap={6} role="status" aria-label="Moves">

@@ -1,5 +1,4 @@
-import { Button, Collapse, Switch, TextInput } from '@mantine/core'
-import { useDisclosure } from '@mantine/hooks'
+import { Switch, TextInput } from '@mantine/core'
 import type { ObjectKind } from '../../../shared/model/secretOrConfig.ts'
 import { monoText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
@@ -10,7 +9,6 @@ import { validateAction } from '../actions/validateAction.ts'
 import { labelErrors, labelsOf } from '../labels/labelPairs.ts'
 import { ValueField } from './ValueField.tsx'
 import { emptyValue, parseValue } from './valueForm.ts'
-import classes from './Secrets.module.css'
 
 export interface CreateSecretOrConfigDialogProps {
   readonly connectionId: string
@@ -23,7 +21,6 @@ export interface CreateSecretOrConfigDialogProps {
 
 export function CreateSecretOrConfigDialog(props: CreateSecretOrConfigDialogProps) {
   const { connectionId, kind, control, onCreated } = props
-  const [isOpen, { toggle }] = useDisclosure(false)
   const noLabels: readonly KeyValue[] = []
   const form = useFormState({
     initial: { ...emptyValue, name: props.name ?? '', pairs: noLabels, template: false },
@@ -36,7 +33,7 @@ export function CreateSecretOrConfigDialog(props: CreateSecretOrConfigDialogProp
       return validateAction({ kind: `${kind}.create`, name, labels: labelsOf(pairs), template, ...content })
     },
   })
-  const { name, pairs, source } = form.values
+  const { name, pairs } = form.values
   const parsed = parseValue(kind, form.values)
   return (
     <DraftActionForm
@@ -49,17 +46,28 @@ export function CreateSecretOrConfigDialog(props: CreateSecretOrConfigDialogProp
         onCreated?.()
       }}
       confirm={`Create ${kind}`}
+      showDetails={Object.keys(labelErrors(pairs)).length > 0}
+      details={
+        <>
+          <KeyValueEditor
+            noun="label"
+            pairs={pairs}
+            onChange={(pairs) => form.set({ pairs })}
+            errors={labelErrors(pairs)}
+          />
+          <Switch
+            label="Expand Go templates for each task"
+            description='For example, {{ .Node.Hostname }} or {{ env "NAME" }}.'
+            {...form.checkbox('template')}
+          />
+        </>
+      }
       isReady={'data' in parsed && Object.keys(labelErrors(pairs)).length === 0}
     >
       {({ refusal }) => (
         <>
           <TextInput
             label="Name"
-            description={
-              source === 'driver'
-                ? 'The secret cannot be changed later.'
-                : `The value cannot be changed later. To use a new value, rotate the ${kind}, which creates ${name || 'name'}_v2.`
-            }
             {...form.text('name')}
             error={
               name === ''
@@ -76,26 +84,6 @@ export function CreateSecretOrConfigDialog(props: CreateSecretOrConfigDialogProp
             allowDriver={kind === 'secret'}
             onChange={form.set}
           />
-          <div>
-            <Button variant="subtle" size="xs" aria-expanded={isOpen} onClick={toggle}>
-              {isOpen ? 'Fewer options' : 'More options'}
-            </Button>
-          </div>
-          <Collapse expanded={isOpen}>
-            <div className={classes.form}>
-              <KeyValueEditor
-                noun="label"
-                pairs={pairs}
-                onChange={(pairs) => form.set({ pairs })}
-                errors={labelErrors(pairs)}
-              />
-              <Switch
-                label="Expand Go templates for each task"
-                description='For example, {{ .Node.Hostname }} or {{ env "NAME" }}.'
-                {...form.checkbox('template')}
-              />
-            </div>
-          </Collapse>
         </>
       )}
     </DraftActionForm>

@@ -3,6 +3,7 @@
 import {
   Button,
   FileInput,
+  Group,
   Input,
   NumberInput,
   SegmentedControl,
@@ -19,11 +20,13 @@ import {
   SIZE_LIMIT_KIB,
   readFileValue,
   trimTrailingNewline,
+  withRandomValue,
   type ParsedValue,
   type ValueForm,
   type ValueSource,
 } from './valueForm.ts'
 import classes from './Secrets.module.css'
+import { CopyButton } from '../../ui/CopyButton.tsx'
 
 export interface ValueFieldProps {
   readonly kind: ObjectKind
@@ -68,6 +71,7 @@ export function ValueField({
   ]
   const error = 'error' in parsed && !parsed.isEmpty ? parsed.error : undefined
   const limit = `Must be under ${SIZE_LIMIT_KIB[kind]} KiB${kind === 'config' ? ' (500 KiB before Docker Engine 23)' : ''}.`
+  const isRandom = form.source === 'generated'
   const trimmed = kind === 'secret' ? trimTrailingNewline(form) : null
   const choose = (file: File | null) => {
     setFileError(null)
@@ -87,32 +91,43 @@ export function ValueField({
           fullWidth
           aria-label="Value source"
           value={form.source}
-          onChange={(value) => onChange({ source: sources.find((each) => each === value) ?? 'text' })}
+          onChange={(value) => {
+            const source = sources.find((each) => each === value) ?? 'text'
+            // Keep a random value that the user may already have copied.
+            onChange(
+              source === 'generated' && form.generated === ''
+                ? withRandomValue(form, { source })
+                : { source },
+            )
+          }}
           data={sources.map((value) => ({ value, label: sourceLabels[value] }))}
         />
       </Input.Wrapper>
-      {form.source === 'text' && (
+      {(form.source === 'text' || isRandom) && (
         <>
           <Textarea
             aria-label="Value"
-            description={`${limit} Stored exactly as entered, including any trailing line break.`}
             className={`${classes.value} ${kind === 'secret' && !isShown ? classes.covered : ''}`}
             autosize
-            minRows={3}
+            minRows={kind === 'secret' ? 1 : 3}
             maxRows={10}
-            value={form.text}
+            value={isRandom ? form.generated : form.text}
+            readOnly={isRandom}
             onChange={(event) => onChange({ text: event.currentTarget.value })}
-            error={error}
+            error={!isRandom && error}
             autoComplete="off"
             autoCorrect="off"
             spellCheck={false}
           />
           {kind === 'secret' && (
-            <Switch
-              label="Show value"
-              checked={isShown}
-              onChange={(event) => setShown(event.currentTarget.checked)}
-            />
+            <Group justify="space-between">
+              <Switch
+                label="Show value"
+                checked={isShown}
+                onChange={(event) => setShown(event.currentTarget.checked)}
+              />
+              {isRandom && <CopyButton text={form.generated} label="Copy" variant="text" />}
+            </Group>
           )}
         </>
       )}
@@ -136,12 +151,12 @@ export function ValueField({
           </Button>
         </p>
       )}
-      {form.source === 'generated' && (
+      {isRandom && (
         <div className={classes.two}>
           <NumberInput
             label="Characters"
             value={form.length}
-            onChange={(length) => onChange({ length })}
+            onChange={(length) => onChange(withRandomValue(form, { length }))}
             error={error}
             clampBehavior="none"
           />
@@ -151,7 +166,11 @@ export function ValueField({
             value={form.alphabet}
             allowDeselect={false}
             onChange={(value) =>
-              onChange({ alphabet: alphabets.find((each) => each.value === value)?.value ?? 'letters' })
+              onChange(
+                withRandomValue(form, {
+                  alphabet: alphabets.find((each) => each.value === value)?.value ?? 'letters',
+                }),
+              )
             }
           />
         </div>

@@ -80,6 +80,18 @@ function RotateDialog({ connectionId, object, versions, to, control }: RotateDia
       onClose={control.close}
       confirm={`Rotate ${object.base}`}
       provisional={`Rotate ${object.base}`}
+      showDetails={form.errors['keep'] !== undefined}
+      details={
+        <NumberInput
+          label="Old versions to keep"
+          description="The most recent versions are kept for rollbacks. Older ones are removed once no service uses them."
+          {...form.field('keep')}
+          error={form.errors['keep'] && 'Enter a number from 0 to 50.'}
+          min={0}
+          max={50}
+          clampBehavior="none"
+        />
+      }
     >
       <ValueField
         kind={kind}
@@ -87,15 +99,6 @@ function RotateDialog({ connectionId, object, versions, to, control }: RotateDia
         parsed={parsed}
         versions={versions.length > 1 ? versions : []}
         onChange={form.set}
-      />
-      <NumberInput
-        label="Old versions to keep"
-        description="The most recent versions are kept for rollbacks. Older ones are removed once no service uses them."
-        {...form.field('keep')}
-        error={form.errors['keep'] && 'Enter a number from 0 to 50.'}
-        min={0}
-        max={50}
-        clampBehavior="none"
       />
     </DraftActionForm>
   )

@@ -3,7 +3,7 @@ import type { SwarmObject } from '../../../shared/model/secretOrConfig.ts'
 import { versionOf } from '../../../shared/swarm/secretAndConfigVersions.ts'
 import { configView } from './ConfigContent.tsx'
 import { objectRows, getRemoveDisabledReason, formatVersion } from './secretAndConfigRows.ts'
-import { emptyValue, parseValue, trimTrailingNewline } from './valueForm.ts'
+import { emptyValue, withRandomValue, parseValue, trimTrailingNewline } from './valueForm.ts'
 
 const object = (name: string, overrides: Partial<SwarmObject> = {}): SwarmObject => ({
   kind: 'secret',
@@ -26,8 +26,13 @@ describe('the value field', () => {
   it('is redacted before caching if it contains secret data', () => {
     const typed = parseValue('secret', { ...emptyValue, text: 'hush' })
     expect(typed).toEqual({ data: { from: 'text', text: 'hush' }, redacted: { from: 'hidden' } })
-    const generated = parseValue('secret', { ...emptyValue, source: 'generated', length: 40 })
-    expect(generated).toMatchObject({ redacted: { from: 'generated', length: 40 } })
+    const form = { ...emptyValue, source: 'generated', alphabet: 'hex' } as const
+    const random = { ...form, ...withRandomValue(form, { length: 40 }) }
+    expect(random.generated).toMatch(/^[0-9a-f]{40}$/)
+    expect(parseValue('secret', random)).toEqual({
+      data: { from: 'text', text: random.generated },
+      redacted: { from: 'hidden' },
+    })
   })
 
   it('trims a trailing line break only from a single-line value', () => {

@@ -2,6 +2,7 @@
 import { assertNever } from '../../../shared/errors.ts'
 import type { ObjectData } from '../../../shared/actions/secrets.ts'
 import type { ObjectKind } from '../../../shared/model/secretOrConfig.ts'
+import { alphabets, randomText } from '../../../shared/util/randomText.ts'
 
 export type ValueSource = 'text' | 'file' | 'generated' | 'driver' | 'version'
 
@@ -11,6 +12,8 @@ export interface ValueForm {
   readonly file: { readonly name: string; readonly bytes: number; readonly base64: string } | null
   readonly length: string | number
   readonly alphabet: 'letters' | 'hex' | 'printable'
+  /** The random value. Empty while `length` is invalid. */
+  readonly generated: string
   /** The name of the plugin that provides the value. */
   readonly driver: string
   /** The name of an existing version. */
@@ -23,6 +26,7 @@ export const emptyValue: ValueForm = {
   file: null,
   length: 32,
   alphabet: 'letters',
+  generated: '',
   driver: '',
   version: '',
 }
@@ -56,13 +60,10 @@ export function parseValue(kind: ObjectKind, form: ValueForm): ParsedValue {
       const sizeError = checkSize(form.file.bytes)
       return sizeError ?? { data: { from: 'base64', text: form.file.base64 }, redacted: { from: 'hidden' } }
     }
-    case 'generated': {
-      const length = Number(form.length)
-      if (!Number.isInteger(length) || length < 8 || length > 1024)
-        return { error: 'Enter a length from 8 to 1024 characters.', isEmpty: false }
-      const data = { from: 'generated', length, alphabet: form.alphabet } as const
-      return { data, redacted: data }
-    }
+    case 'generated':
+      return form.generated === ''
+        ? { error: 'Enter a length from 8 to 1024 characters.', isEmpty: false }
+        : { data: { from: 'text', text: form.generated }, redacted: { from: 'hidden' } }
     case 'driver': {
       const driver = form.driver.trim()
       if (driver === '') return { error: 'Enter the plugin name.', isEmpty: true }
@@ -76,6 +77,14 @@ export function parseValue(kind: ObjectKind, form: ValueForm): ParsedValue {
     default:
       return assertNever(form.source)
   }
+}
+
+/** Adds a new random value to a change of the form. */
+export function withRandomValue(form: ValueForm, patch: Partial<ValueForm>): Partial<ValueForm> {
+  const { length, alphabet } = { ...form, ...patch }
+  const count = Number(length)
+  const isValid = Number.isInteger(count) && count >= 8 && count <= 1024
+  return { ...patch, generated: isValid ? randomText(alphabets[alphabet], count) : '' }
 }
 
 /**

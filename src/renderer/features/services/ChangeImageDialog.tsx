@@ -1,7 +1,7 @@
 // A dialog that changes the image of one service, or updates the images of several services.
 import { Checkbox, Select, TextInput } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
-import { useMemo, useState } from 'react'
+import { useContext, useMemo, useState } from 'react'
 import { z } from 'zod'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { AppErrorData } from '../../../shared/errors.ts'
@@ -11,8 +11,9 @@ import { monoText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { validate } from '../../ui/form/validation.ts'
 import { UpgradeButton } from '../databases/UpgradeButton.tsx'
-import { ActionForm } from '../actions/ActionForm.tsx'
+import { ActionForm, type ActionFormState } from '../actions/ActionForm.tsx'
 import { withoutPreconditions } from '../actions/withoutPreconditions.ts'
+import { ApplyToRuleContext } from '../actions/useSaveAsRule.tsx'
 
 type ChangeImage = Extract<ActionInput, { readonly kind: 'service.image' }>
 
@@ -89,6 +90,21 @@ export function ChangeImageDialog({ actions: all, ...common }: ImageDialogProps)
   const offerUpgrade = (error: AppErrorData) => (
     <UpgradeButton connectionId={common.connectionId} error={error} onLeave={common.onClose} />
   )
+  const versionField = (
+    <Select
+      label="Version"
+      data={versionOptions.filter(({ value }) =>
+        value === 'exact'
+          ? isSingleService || firstAction.newest === undefined
+          : value === 'build' || offersVersions,
+      )}
+      value={newest ?? 'exact'}
+      onChange={chooseVersion}
+    />
+  )
+  const isEditingRule = useContext(ApplyToRuleContext) !== null
+  // The version is a rare option for a single update, but the main option of a rule.
+  const showsVersion = (kind: ActionFormState['kind']) => !isSingleService || isEditingRule || kind !== 'now'
   return (
     <ActionForm
       {...common}
@@ -98,34 +114,35 @@ export function ChangeImageDialog({ actions: all, ...common }: ImageDialogProps)
       isDebouncing={form.isValid && debouncedImage !== form.data?.image}
       onRecheck={() => setBaseActions(withoutPreconditions(baseActions))}
       afterError={offerUpgrade}
-    >
-      {isSingleService && (
-        <TextInput
-          label="Image"
-          {...form.text('image')}
-          onChange={(event) => handleImageChange(event.currentTarget.value)}
-          disabled={isByVersion}
-          {...monoText}
-          data-autofocus
-        />
+      showDetails={firstAction.withRegistryAuth === true}
+      details={({ kind }) => (
+        <>
+          {!showsVersion(kind) && versionField}
+          <Checkbox
+            label="Send registry credentials"
+            checked={withRegistryAuth}
+            onChange={(event) =>
+              form.set({ choices: { ...choices, withRegistryAuth: event.currentTarget.checked } })
+            }
+          />
+        </>
       )}
-      <Select
-        label="Version"
-        data={versionOptions.filter(({ value }) =>
-          value === 'exact'
-            ? isSingleService || firstAction.newest === undefined
-            : value === 'build' || offersVersions,
-        )}
-        value={newest ?? 'exact'}
-        onChange={chooseVersion}
-      />
-      <Checkbox
-        label="Send registry credentials"
-        checked={withRegistryAuth}
-        onChange={(event) =>
-          form.set({ choices: { ...choices, withRegistryAuth: event.currentTarget.checked } })
-        }
-      />
+    >
+      {({ kind }) => (
+        <>
+          {isSingleService && (
+            <TextInput
+              label="Image"
+              {...form.text('image')}
+              onChange={(event) => handleImageChange(event.currentTarget.value)}
+              disabled={isByVersion}
+              {...monoText}
+              data-autofocus
+            />
+          )}
+          {showsVersion(kind) && versionField}
+        </>
+      )}
     </ActionForm>
   )
 }

@@ -60,9 +60,12 @@ export async function previewChangePreviews(
         ? consequence(
             'busy',
             `Up to ${pluralize(maxPreviews, 'preview')} will be built for ${triggers.join(', and for ')}.`,
-            'Anyone who can push a branch can run code on your nodes. Pull requests from forks are never built automatically.',
+            'Pull requests from forks are never built automatically.',
           )
         : consequence('idle', 'Previews will not be created automatically.'),
+      ...(isAutomatic(action)
+        ? [consequence('warn', 'Anyone who can push a branch can run code on your nodes.')]
+        : []),
       ...describeSharedResources(
         app,
         getSharedResources(appEnvironment, environment, record.buildSecrets),
