@@ -35,7 +35,7 @@ export class SetupPages {
   async compareKeys(serverCount: number): Promise<void> {
     const first = serverCount === 1 ? /^First connection to / : `First connection to ${serverCount} servers`
     await expect(this.page.getByText(first)).toBeVisible(longTimeout)
-    await this.page.getByRole('checkbox', { name: /^I verified / }).click()
+    await this.page.getByRole('button', { name: /^Trust th/ }).click()
   }
 
   /** Sets the image for the network test. Uses the keyboard, because some tests limit the number of mouse clicks. */

@@ -165,7 +165,7 @@ describe('a draft', () => {
     await expect(setups.change(id, { verifyImage: 'Web::' })).rejects.toEqual(
       fieldError('input.invalid', 'choices.verifyImage'),
     )
-    expect(setups.get(id).choices).toMatchObject({ name: 'New swarm', machines: [], plans: {}, accepted: [] })
+    expect(setups.get(id).choices).toMatchObject({ name: 'My swarm', machines: [], plans: {}, accepted: [] })
   })
 
   it('discards the role settings and accepted check results of a removed server', async () => {

@@ -50,7 +50,7 @@ export class SetupManager {
     // Start loading the cluster state now, because the setup needs to know how many managers the swarm has.
     if (existing !== null) clusters.get(existing.id)
     const empty = emptyDocument(
-      existing?.name ?? findUnusedName(clusters.all(), 'New swarm'),
+      existing?.name ?? findUnusedName(clusters.all(), 'My swarm'),
       existing?.id ?? null,
     )
     table.add(

@@ -56,7 +56,7 @@ const row = (name: string) => {
 }
 const connect = () => userEvent.click(screen.getByRole('button', { name: /^Connect/ }))
 
-it('submits the host keys and shared credentials for all unconnected nodes at once', async () => {
+it('connects a node once its host key is trusted, and the others with shared credentials', async () => {
   const refused = new AppError('ssh.authFailed', 'root was refused.')
   const view = renderDialog(
     [
@@ -87,9 +87,8 @@ it('submits the host keys and shared credentials for all unconnected nodes at on
   await userEvent.paste('ops')
   await userEvent.click(shared.getByLabelText('Password'))
   await userEvent.paste('secret')
-  await userEvent.click(screen.getByLabelText('Paste the output from all servers'))
-  await userEvent.paste(`256 ${keyOf(2).fingerprint} root@node2 (ED25519)`)
-  expect(screen.getByRole('button', { name: 'Connect 3 nodes' })).toBeEnabled()
+  await userEvent.click(screen.getByRole('button', { name: 'Trust this key' }))
+  await waitFor(() => expect(view.inputsOf('nodes.testLink')).toHaveLength(1))
   await connect()
   await waitFor(() => expect(view.inputsOf('nodes.setLogin')).toHaveLength(2))
   expect(view.inputsOf('nodes.setLogin')[0]).toMatchObject({

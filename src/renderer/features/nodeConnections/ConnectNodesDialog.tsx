@@ -8,7 +8,7 @@ import { formatList, formatPlural } from '../../ui/format.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { SshHostFields } from '../connections/SshHostFields.tsx'
-import { HostKeyComparison } from '../connections/HostKeyComparison.tsx'
+import { HostKeyPrompt } from '../connections/HostKeyPrompt.tsx'
 import { describeSecretStorage } from '../connections/secretStorageNote.ts'
 import { NodeAuthPrompt } from './NodeAuthPrompt.tsx'
 import { isReady, type ConnectRow, type CredentialsChoice } from './connectDialogRows.ts'
@@ -30,10 +30,13 @@ export interface ConnectNodesDialogProps {
 export function ConnectNodesDialog({ connectionId, onClose }: ConnectNodesDialogProps) {
   const nodes = useConnectNodes(connectionId)
   const app = useQuery(appInfoQuery(useClient()))
-  const { rows, comparison, shared, setShared, errors, busy, ready, submit } = nodes
+  const { rows, shared, setShared, errors, busy, ready, submit } = nodes
   const unconnected = (rows ?? []).filter(({ link }) => !isReady(link))
   const sharedLoginRows = unconnected.filter(({ login }) => login === 'shared')
   const needsCredentials = unconnected.some(({ login }) => login !== 'connection')
+  const keys = unconnected.flatMap((row) =>
+    row.key === null ? [] : { key: row.key, label: row.link.hostname, row },
+  )
   const isDone = rows !== null && unconnected.length === 0
   return (
     <Modal
@@ -48,7 +51,7 @@ export function ConnectNodesDialog({ connectionId, onClose }: ConnectNodesDialog
       <form
         onSubmit={(event: FormEvent) => {
           event.preventDefault()
-          void submit()
+          void submit(ready)
         }}
         className={dialog.form}
         noValidate
@@ -77,16 +80,7 @@ export function ConnectNodesDialog({ connectionId, onClose }: ConnectNodesDialog
             />
           </fieldset>
         )}
-        {comparison.keys.length > 0 && (
-          <fieldset className={classes.part}>
-            <legend>{comparison.keys.length === 1 ? 'Host key' : 'Host keys'} to confirm</legend>
-            <p className={dialog.intro}>
-              Compare each key with the one shown on the server’s console or by your provider. Once you
-              confirm a key, Swarmdeck will reject any other key from that server.
-            </p>
-            <HostKeyComparison comparison={comparison} />
-          </fieldset>
-        )}
+        <HostKeyPrompt keys={keys} onTrusted={(trusted) => submit(trusted.map(({ row }) => row))} />
         <div className={`${dialog.foot} ${classes.foot}`}>
           <span className={dialog.note}>
             {needsCredentials ? describeSecretStorage(app.data?.secrets ?? null) : ''}
@@ -94,7 +88,7 @@ export function ConnectNodesDialog({ connectionId, onClose }: ConnectNodesDialog
           <Button variant={isDone ? 'filled' : 'default'} size="md" onClick={onClose}>
             Close
           </Button>
-          {!isDone && (
+          {unconnected.length > keys.length && (
             <Button type="submit" size="md" loading={busy} disabled={ready.length === 0}>
               {ready.length === 0 ? 'Connect' : `Connect ${formatPlural(ready.length, 'node')}`}
             </Button>

@@ -8,7 +8,6 @@ import { errorData } from '../../api/keepStreamOpen.ts'
 import { keys } from '../../api/queries.ts'
 import type { FieldErrors } from '../../ui/form/validation.ts'
 import type { HopForm } from '../connections/connectionForm.ts'
-import { trustKeys, useKeyComparison, type KeyComparison } from '../connections/HostKeyComparison.tsx'
 import { needsUserInput } from '../connections/sshErrorDetails.ts'
 import { notifyError } from '../../ui/notifyError.ts'
 import { useNodeConnections } from './useNodeConnections.ts'
@@ -31,7 +30,6 @@ export interface ConnectNodes {
   readonly rows: readonly ConnectRow[] | null
   /** Names of the nodes that were already connected. */
   readonly connected: readonly string[]
-  readonly comparison: KeyComparison
   readonly choose: (nodeId: string, login: CredentialsChoice) => void
   readonly shared: HopForm
   readonly setShared: (hop: HopForm) => void
@@ -40,9 +38,9 @@ export interface ConnectNodes {
   /** Validation errors by node ID. Errors in the shared credentials are under `SHARED_FORM_KEY`. */
   readonly errors: Readonly<Record<string, FieldErrors>>
   readonly busy: boolean
-  /** The nodes that `submit` would try to connect. */
+  /** The unconnected nodes that do not wait for a host key to be trusted. */
   readonly ready: readonly ConnectRow[]
-  readonly submit: () => Promise<void>
+  readonly submit: (rows: readonly ConnectRow[]) => Promise<void>
 }
 
 export function useConnectNodes(connectionId: string): ConnectNodes {
@@ -84,22 +82,16 @@ export function useConnectNodes(connectionId: string): ConnectNodes {
       const node = nodes.find(({ id }) => id === link.nodeId)
       return toConnectRow(link, node, loginErrors.get(link.nodeId), credentialsChoices.get(link.nodeId))
     })
-  const comparison = useKeyComparison(
-    rows.flatMap(({ key, link }) => (key === null ? [] : [{ key, label: link.hostname }])),
-  )
-  const trustedFingerprints = new Set(comparison.trusted.map(({ key }) => key.fingerprint))
-  const ready = rows.filter(
-    ({ link, key }) =>
-      !isReady(link) && !isInProgress(link) && (key === null || trustedFingerprints.has(key.fingerprint)),
-  )
+  const ready = rows.filter(({ link, key }) => !isReady(link) && !isInProgress(link) && key === null)
   const getNodeCredentials = (row: ConnectRow): HopForm =>
     credentialsByNode.get(row.link.nodeId) ?? getInitialCredentials(row, getDefaultCredentials(connection))
 
   /** Builds the request for each node. If any field is invalid, shows the errors and returns null. */
-  const prepareRequests = ():
-    readonly { readonly row: ConnectRow; readonly send: () => Promise<unknown> }[] | null => {
+  const prepareRequests = (
+    selected: readonly ConnectRow[],
+  ): readonly { readonly row: ConnectRow; readonly send: () => Promise<unknown> }[] | null => {
     const fieldErrors: Record<string, FieldErrors> = {}
-    const requests = ready.flatMap((row) => {
+    const requests = selected.flatMap((row) => {
       const node = row.link.nodeId
       if (row.login === 'connection')
         return { row, send: () => client.nodes.testLink({ connectionId, node, ask: true }) }
@@ -114,12 +106,11 @@ export function useConnectNodes(connectionId: string): ConnectNodes {
     setErrors(fieldErrors)
     return Object.keys(fieldErrors).length === 0 ? requests : null
   }
-  const submit = async (): Promise<void> => {
-    const requests = prepareRequests()
+  const submit = async (selected: readonly ConnectRow[]): Promise<void> => {
+    const requests = prepareRequests(selected)
     if (requests === null || busy) return
     setBusy(true)
     try {
-      await trustKeys(client, comparison.trusted)
       const results = await Promise.all(
         requests.map(async ({ row, send }) => {
           try {
@@ -146,7 +137,6 @@ export function useConnectNodes(connectionId: string): ConnectNodes {
   return {
     rows: links === null ? null : rows,
     connected: all.filter(({ nodeId }) => !listedNodeIds.has(nodeId)).map(({ hostname }) => hostname),
-    comparison,
     choose: (nodeId, login) => setCredentialsChoices(new Map(credentialsChoices).set(nodeId, login)),
     shared,
     setShared,

@@ -39,10 +39,7 @@ export function checkHeadline(
   const checkedCount = countChecked(setup)
   const isChecking = states.some((each) => each.isChecking)
   const isProbing = setup.reach.some(({ state }) => state === 'waiting' || state === 'probing')
-  const description =
-    setup.kind === 'new'
-      ? 'Swarmdeck will apply the selected fixes, then create the swarm. Deselect any fixes that you want to apply yourself. Managers control the swarm and run services; workers only run services.'
-      : 'Swarmdeck will apply the selected fixes, then add the servers. Deselect any fixes that you want to apply yourself. Managers control the swarm and run services; workers only run services.'
+  const description = `Swarmdeck will apply the selected fixes, then ${setup.kind === 'new' ? 'create the swarm' : 'add the servers'}. Managers control the swarm; all nodes run services.`
   const headline = (title: string): Headline => ({ title, description })
   const checkedText =
     checkedCount === 0 ? '' : total === 1 ? 'Server checked.' : `${checkedCount} of ${total} servers checked.`

@@ -52,7 +52,7 @@ describe('unknown host keys', () => {
   it('trusts the key and rechecks the server once the user confirms it', async () => {
     const page = renderSetup(withUnknownHostKey(setupNeedingRepairs(), 'm3'), 'check', accepting)
     await heading('2 of 3 servers checked. Verify the host key of 10.40.0.13 to continue.')
-    await userEvent.click(block('10.40.0.13').getByRole('checkbox', { name: /^I verified/ }))
+    await userEvent.click(screen.getByRole('button', { name: 'Trust this key' }))
     await waitFor(() => expect(checksOf(page)).toEqual([{ id: 's1', machineIds: ['m3'] }]))
     expect(page.inputsOf('connections.trustHostKey')).toMatchObject([{ host: '10.40.0.13', remember: 'app' }])
     expect(screen.queryByText('The host key is not known yet')).toBeNull()
@@ -66,18 +66,20 @@ describe('unknown host keys', () => {
       accepting,
     )
     await userEvent.click(await screen.findByRole('button', { name: 'How to verify' }))
-    await userEvent.click(screen.getByLabelText('Or paste the full output from all servers'))
+    await userEvent.click(screen.getByLabelText('Paste the output'))
     await userEvent.paste(`256 SHA256:${other} root@fra-2 (ED25519)`)
     await waitFor(() => expect(checksOf(page)).toEqual([{ id: 's1', machineIds: ['m2'] }]))
     expect(page.inputsOf('connections.trustHostKey')).toMatchObject([{ host: '10.40.0.12' }])
+    expect(screen.queryByText(/does not match/)).toBeNull()
   })
 
   it('does not trust the key if the pasted fingerprint differs', async () => {
     const page = renderSetup(withUnknownHostKey(setupNeedingRepairs(), 'm3'), 'check', accepting)
     await userEvent.click(await screen.findByRole('button', { name: 'How to verify' }))
-    await userEvent.click(screen.getByLabelText('Or paste the output'))
+    await userEvent.click(screen.getByLabelText('Paste the output'))
     await userEvent.paste('SHA256:C3Vw8mR1uTzY0c7JdLk5pXnB2sHfGa9eWoI6tKxC4vM')
     expect(await screen.findByText(/The fingerprint does not match/)).toBeVisible()
+    expect(screen.getByRole('button', { name: 'Trust this key' })).toBeDisabled()
     expect(page.inputsOf('connections.trustHostKey')).toEqual([])
   })
 })
@@ -145,6 +147,29 @@ describe('choosing fixes, roles and settings', () => {
     expect(block('fra-1').getByText(/cannot join without this fix/)).toBeVisible()
     await userEvent.click(block('fra-1').getByRole('button', { name: /^Show commands: Install Docker/ }))
     expect(block('fra-1').getByText('apt-get install -y docker.io')).toBeVisible()
+  })
+
+  it('shows a fix or a problem that several servers share once, and lets the user exclude a server', async () => {
+    const base = checkedSetup(3)
+    const warning = finding({ about: 'sshPasswords', severity: 'warning', text: 'SSH accepts passwords' })
+    const page = renderSetup(
+      {
+        ...base,
+        checks: base.checks.map((each) => ({ ...each, findings: [{ ...warning }] })),
+        repairs: ['m1', 'm3'].map((id) => repair({ id: `${id}/docker.install`, machineId: id })),
+      },
+      'check',
+    )
+    expect(await screen.findAllByText('SSH accepts passwords')).toHaveLength(1)
+    expect(block('All servers').getByText('SSH accepts passwords')).toBeVisible()
+    const box = screen.getByRole('checkbox', { name: /^Install Docker/ })
+    await userEvent.click(box)
+    const getChoices = () => Object.values(page.getSetup().choices.repairs)
+    await waitFor(() => expect(getChoices()).toEqual([false, false]))
+    await userEvent.click(block('fra-1 and fra-3').getByRole('button', { name: /^Choose servers/ }))
+    await userEvent.click(screen.getByRole('checkbox', { name: 'fra-1' }))
+    await waitFor(() => expect(getChoices()).toEqual([true, false]))
+    expect(screen.getByText(/^fra-3 cannot join without this fix/)).toBeVisible()
   })
 
   it('updates the fault tolerance when roles change', async () => {

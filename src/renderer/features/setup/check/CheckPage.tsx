@@ -4,11 +4,12 @@ import { Button } from '@mantine/core'
 import { IconPlayerStop, IconRefresh } from '@tabler/icons-react'
 import { useEffect, useMemo, useRef } from 'react'
 import type { Operation } from '../../../../shared/state/operation.ts'
-import { machineEndpoint } from '../../../../shared/model/setup.ts'
+import { machineEndpoint, type Repair } from '../../../../shared/model/setup.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useOperations } from '../../../api/clusterHooks.ts'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { Panel } from '../../../ui/Panel.tsx'
+import { HostKeyPrompt } from '../../connections/HostKeyPrompt.tsx'
 import { checkHeadline, runHeadline, describeRequiredInput } from '../checkPageHeadline.ts'
 import { mentions, groupSteps, type GroupedSteps } from '../run/groupSteps.ts'
 import { RunFooter, useRunControls } from '../run/RunFooter.tsx'
@@ -19,9 +20,10 @@ import { useSetup } from '../setupContext.ts'
 import { useAsyncRequest } from '../useAsyncRequest.ts'
 import { AdvancedPanel } from './AdvancedPanel.tsx'
 import { findUnknownKeys } from './hostKeys.ts'
-import { HostKeyPrompt } from './HostKeyPrompt.tsx'
 import { MachineStatusPanel } from './MachineStatusPanel.tsx'
 import { findSecretPrompt } from './credentialPrompts.ts'
+import { findSharedFindings } from './sharedFindings.ts'
+import { SharedFindingsPanel } from './SharedFindingsPanel.tsx'
 import { StepsPanel } from './StepsPanel.tsx'
 import { SwarmPreviewPanel } from './SwarmPreviewPanel.tsx'
 import { countChecked } from './groupCheckResults.ts'
@@ -41,6 +43,11 @@ export function CheckPage() {
     [setup, machines],
   )
   const groupedSteps = useMemo(() => groupSteps(setup, names, operation), [setup, names, operation])
+  // If the setup was interrupted, it may have applied some fixes since the last check.
+  const isPending = ({ machineId, title }: Repair) =>
+    groupedSteps.byMachine.get(machineId)?.some((step) => step.state === 'done' && step.title === title) !==
+    true
+  const shared = findSharedFindings(setup, isPending)
   const isRunning = setup.state === 'running'
   const failedIds = new Set(
     setup.state === 'stopped' && operation?.action.kind === 'swarm.addMachines'
@@ -82,18 +89,26 @@ export function CheckPage() {
             }
             flush
           >
-            {keys.length > 1 && !isRunning && (
+            {keys.length > 0 && !isRunning && (
               <div className={classes.allKeys}>
-                <HostKeyPrompt keys={keys} />
+                <HostKeyPrompt
+                  keys={keys}
+                  onTrusted={(trusted) => check.only(trusted.flatMap((each) => each.machineIds))}
+                />
               </div>
             )}
             <ul className={classes.machines}>
+              {!isRunning &&
+                shared.groups.map((group) => (
+                  <SharedFindingsPanel key={group.machineIds.join()} {...group} />
+                ))}
               {machines.map((machine) => (
                 <MachineStatusPanel
                   key={machine.id}
                   machine={machine}
                   keys={keys}
                   prompts={prompts}
+                  isShown={(item) => !shared.items.has(item) && ('about' in item || isPending(item))}
                   steps={groupedSteps.byMachine.get(machine.id) ?? []}
                   {...(failedIds.has(machine.id) && machines.length > 1
                     ? { onSkip: () => run.start([machine.id]) }
@@ -162,6 +177,7 @@ function useServerChecks() {
   return {
     error,
     again: () => void run(() => client.setup.check({ id })),
+    only: (machineIds: string[]) => run(() => client.setup.check({ id, machineIds })),
     stop: () => void run(() => client.setup.stopChecking({ id })),
   }
 }

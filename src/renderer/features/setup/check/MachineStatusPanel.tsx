@@ -4,7 +4,7 @@ import { Button, SegmentedControl, UnstyledButton } from '@mantine/core'
 import { IconCheck } from '@tabler/icons-react'
 import { useState } from 'react'
 import type { OperationStep } from '../../../../shared/state/operation.ts'
-import type { Repair, SetupMachine } from '../../../../shared/model/setup.ts'
+import type { Finding, Repair, SetupMachine } from '../../../../shared/model/setup.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { formatPlural } from '../../../ui/format.ts'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'
@@ -19,7 +19,6 @@ import { useSetup } from '../setupContext.ts'
 import { formatResources, formatOs } from './formatMachineFacts.ts'
 import { ManualFixRow } from './ManualFixRow.tsx'
 import type { UnknownKey } from './hostKeys.ts'
-import { HostKeyPrompt } from './HostKeyPrompt.tsx'
 import { summarizePassed, groupCheckResults } from './groupCheckResults.ts'
 import { AutomaticFixRow } from './AutomaticFixRow.tsx'
 import type { SecretPrompt } from './credentialPrompts.ts'
@@ -31,13 +30,15 @@ export interface MachineBlockProps {
   /** The unverified host keys of all servers. */
   readonly keys: readonly UnknownKey[]
   readonly prompts: readonly SecretPrompt[]
+  /** Whether to show a fix or a problem under this server. */
+  readonly isShown: (item: Repair | Finding) => boolean
   /** The setup steps for this server. Empty until the setup starts. */
   readonly steps: readonly OperationStep[]
   /** Resumes the setup without this server. Provided only if this server failed and there are other servers. */
   readonly onSkip?: () => void
 }
 
-export function MachineStatusPanel({ machine, keys, prompts, steps, onSkip }: MachineBlockProps) {
+export function MachineStatusPanel({ machine, keys, prompts, isShown, steps, onSkip }: MachineBlockProps) {
   const { setup, names, change } = useSetup()
   const { id } = machine
   const state = groupCheckResults(setup, id)
@@ -76,7 +77,7 @@ export function MachineStatusPanel({ machine, keys, prompts, steps, onSkip }: Ma
             state={state}
             keys={keys}
             prompts={prompts}
-            steps={steps}
+            isShown={isShown}
             hasJoined={hasJoined}
           />
         )}
@@ -98,29 +99,25 @@ export function MachineStatusPanel({ machine, keys, prompts, steps, onSkip }: Ma
   )
 }
 
-interface FindingsProps extends Pick<MachineBlockProps, 'machine' | 'keys' | 'prompts' | 'steps'> {
+interface FindingsProps extends Pick<MachineBlockProps, 'machine' | 'keys' | 'prompts' | 'isShown'> {
   readonly state: ReturnType<typeof groupCheckResults>
   readonly hasJoined: boolean
 }
 
-function Findings({ machine, state, keys, prompts, steps, hasJoined }: FindingsProps) {
+function Findings({ machine, state, keys, prompts, isShown, hasJoined }: FindingsProps) {
   const { setup, change } = useSetup()
   const client = useClient()
   const [isLoginOpen, setLoginOpen] = useState(false)
   const { id } = machine
   const key = keys.find((each) => each.machineIds.includes(id))
   const prompt = prompts.find((each) => each.machineId === id)
-  const unresolvedFindings = state.open.filter(
+  const unresolvedFindings = state.open.filter(isShown).filter(
     ({ error }) =>
       // Hide host key and authentication errors if a prompt to resolve them is already shown.
       !(key !== undefined && error?.code === 'ssh.hostKeyUnknown') &&
       !(prompt !== undefined && error !== null && isCoveredByPrompt(prompt, error.code)),
   )
   const hasLoginFailed = state.check?.state === 'done' && state.check.facts === null && key === undefined
-  // If setup was interrupted, it may have applied some fixes since the last check. Do not show those fixes as
-  // pending.
-  const isPending = (repair: Repair) =>
-    !steps.some((each) => each.state === 'done' && each.title === repair.title)
   const recheck = () => void client.setup.check({ id: setup.id, machineIds: [id] }).catch(notifyError)
   if (state.isChecking)
     return (
@@ -135,27 +132,16 @@ function Findings({ machine, state, keys, prompts, steps, hasJoined }: FindingsP
   return (
     <>
       <PassedChecks state={state} />
-      {key !== undefined &&
-        (keys.length === 1 ? (
-          <HostKeyPrompt keys={keys} />
-        ) : (
-          <p className={typography.note}>Verify the host key above to check this server.</p>
-        ))}
+      {key !== undefined && <p className={typography.note}>Waiting for you to trust the host key.</p>}
       {prompt !== undefined && (
         <CredentialPromptForm key={`${prompt.kind} ${prompt.hop}`} prompt={prompt} prompts={prompts} />
       )}
-      {state.repairs.filter(isPending).map((each) => (
-        <AutomaticFixRow key={each.id} repair={each} />
+      {state.repairs.filter(isShown).map((each) => (
+        <AutomaticFixRow key={each.id} repairs={[each]} />
       ))}
       {unresolvedFindings.map((each) => (
         <ManualFixRow key={each.about} machineId={id} finding={each} />
       ))}
-      {steps.length === 0 &&
-        state.fixedOnPeer.map((each) => (
-          <StatusLabel key={each.about} status="idle">
-            {each.text}. A fix on the other server will open the port.
-          </StatusLabel>
-        ))}
       {hasLoginFailed && !hasJoined && (
         <div className={classes.line}>
           {prompt === undefined && (

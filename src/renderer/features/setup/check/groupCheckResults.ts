@@ -21,8 +21,6 @@ export interface MachineState {
   readonly repairs: readonly Repair[]
   /** Problems that setup cannot fix automatically. */
   readonly open: readonly Finding[]
-  /** Connectivity problems that were found on this server but need a fix on the destination server. */
-  readonly fixedOnPeer: readonly Finding[]
   readonly passed: readonly Finding[]
 }
 
@@ -36,13 +34,11 @@ export function groupCheckResults(setup: Setup, id: string): MachineState {
     setup.repairs.some(
       (each) => each.machineId !== id && isRepairSelected(setup, each) && fixesFinding(id, finding, each),
     )
-  const remaining = problems.filter((each) => !isFixedLocally(each))
   return {
     check,
     isChecking: check !== null && check.state !== 'done',
     repairs,
-    open: remaining.filter((each) => !isFixedOnPeer(each)),
-    fixedOnPeer: remaining.filter(isFixedOnPeer),
+    open: problems.filter((each) => !isFixedLocally(each) && !isFixedOnPeer(each)),
     passed: findings.filter(({ severity }) => severity === 'fine'),
   }
 }

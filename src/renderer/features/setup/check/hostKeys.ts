@@ -1,14 +1,14 @@
 // Collects the host keys that the user has not verified yet.
 import type { Finding, Setup } from '../../../../shared/model/setup.ts'
 import { hostKeyOf, type HostKeyDetails } from '../../connections/sshErrorDetails.ts'
-import type { KeyToCompare } from '../../connections/HostKeyComparison.tsx'
+import type { KeyToVerify } from '../../connections/HostKeyPrompt.tsx'
 
 const unknownKeyOf = (findings: readonly Finding[]): HostKeyDetails | null => {
   const error = findings.find((each) => each.error?.code === 'ssh.hostKeyUnknown')?.error
   return error === undefined || error === null ? null : hostKeyOf(error)
 }
 
-export interface UnknownKey extends KeyToCompare {
+export interface UnknownKey extends KeyToVerify {
   /** The servers that cannot be reached until this key is trusted. A jump host's key can affect several. */
   readonly machineIds: readonly string[]
 }

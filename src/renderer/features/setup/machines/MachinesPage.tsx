@@ -19,6 +19,7 @@ import { saveHostInput, loadHostInput } from '../hostInputStorage.ts'
 import { addHosts, withConfiguredUsers, withoutMachine } from './addMachines.ts'
 import { DiscoveredMachines } from './DiscoveredMachines.tsx'
 import { SshSettingsDialog } from './SshSettingsDialog.tsx'
+import { SwarmNameInput } from '../SwarmNameInput.tsx'
 import { DefaultSshSettingsPanel } from './DefaultSshSettingsPanel.tsx'
 import classes from '../Setup.module.css'
 
@@ -82,6 +83,11 @@ export function MachinesPage() {
     >
       <div className={classes.columns}>
         <div className={classes.column}>
+          {setup.kind === 'new' && (
+            <div className={classes.swarmName}>
+              <SwarmNameInput />
+            </div>
+          )}
           <Panel title="Servers" count={machines.length === 0 ? undefined : machines.length}>
             <form
               className={classes.fields}
