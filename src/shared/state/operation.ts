@@ -161,7 +161,9 @@ export const operation = z.object({
   startedAt: z.iso.datetime(),
   endedAt: z.iso.datetime().nullable(),
   log: z.array(z.object({ at: z.iso.datetime(), text: z.string() })),
-  /** Null if the operation cannot be undone. */
+  /** The ID of a later operation that replaced this one's result, such as the rollback of a paused update. */
+  supersededBy: z.string().optional(),
+  /** Null if the operation cannot be undone, or can no longer be undone after a later operation. */
   undo: action.nullable(),
 })
 export type Operation = z.infer<typeof operation>

@@ -1,4 +1,5 @@
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
+import { action } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
 import { sampleOperation } from '../../../testing/shared/samples.ts'
 import { OperationList } from './operationList.ts'
@@ -23,4 +24,52 @@ it('removing a stack makes only the failed operations on it and its services obs
   })
   expect(list.findObsolete(removal)).toEqual(['deploy', 'service'])
   expect(list.findObsolete({ ...removal, state: 'failed' })).toEqual([])
+})
+
+describe('a later operation', () => {
+  const web = { kind: 'service', id: 's1', name: 'shop_web' } as const
+  const rollback = { kind: 'service.rollback', service: 'shop_web' } as const
+  const restart = { kind: 'service.restart', service: 'shop_web' } as const
+  const stack = (name: string) => ({
+    target: { kind: 'stack', id: null, name } as const,
+    action: action.parse({ kind: 'stack.deployNewest', stack: name }),
+  })
+  const rotation = (from: string, to: string) => {
+    const rotate = action.parse({ kind: 'secret.rotate', secret: from, data: { from: 'hidden' } })
+    return { target: { kind: 'secret', id: to, name: to } as const, action: rotate, undo: rotate }
+  }
+  const exec = action.parse({ kind: 'service.exec', service: 'shop_web', command: 'true' })
+
+  function run(earlier: Partial<Operation>, later: Partial<Operation>, state: Operation['state']) {
+    const list = new OperationList()
+    const paused = { target: web, action: restart, state: 'paused', undo: rollback } as const
+    list.add(sampleOperation({ id: 'earlier', ...paused, ...earlier }), () => {})
+    list.add(sampleOperation({ id: 'later', target: web, action: rollback, ...later }), () => {})
+    list.update('later', { state, progress: null, detail: '', log: [] })
+    const { supersededBy, undo } = list.get('earlier')
+    return { isSuperseded: supersededBy === 'later', canUndo: undo !== null }
+  }
+
+  it.each<[string, Partial<Operation>, Partial<Operation>, Operation['state'], boolean, boolean]>([
+    ['a rollback of the service', {}, {}, 'running', true, false],
+    ['a deploy of its stack', {}, stack('shop'), 'running', true, false],
+    ['a deploy of another stack', stack('shop'), stack('blog'), 'converged', false, true],
+    ['another service with the same name', {}, { target: { ...web, id: 's2' } }, 'converged', false, true],
+    ['another cluster', {}, { connectionId: 'other' }, 'converged', false, true],
+    ['an action that keeps the spec', {}, { action: exec }, 'converged', false, true],
+    [
+      'a change of a new service',
+      { undo: { kind: 'service.remove', service: 'web' } },
+      {},
+      'running',
+      true,
+      true,
+    ],
+    ['a successful retry', { action: exec }, { action: exec }, 'converged', true, true],
+    ['a failed retry', { action: exec }, { action: exec }, 'failed', false, true],
+    ['a rollout after another failure', { action: exec, undo: null }, {}, 'converged', false, false],
+    ['the next rotation', rotation('key', 'key_v2'), rotation('key_v2', 'key_v3'), 'running', false, false],
+  ])('%s', (_, earlier, later, state, isSuperseded, canUndo) => {
+    expect(run(earlier, later, state)).toEqual({ isSuperseded, canUndo })
+  })
 })

@@ -5,6 +5,7 @@ import type { Operation } from '../../../shared/state/operation.ts'
 import type { OperationList as Listed } from './operationChanges.ts'
 import type { StepStatus } from '../../core/actions/acceptedAction.ts'
 import type { PollStatus } from '../../core/actions/progressPoller.ts'
+import { isInStack, outdatesUndo, supersedes } from './supersede.ts'
 
 interface Entry {
   operation: Operation
@@ -27,6 +28,7 @@ export class OperationList implements Listed {
     this.#entries.set(operation.id, { operation, following: controller, onEnd })
     this.#dropOldest()
     this.#notify(operation.id)
+    if (operation.state === 'running') this.#reviseEarlier(operation)
     return controller.signal
   }
 
@@ -53,14 +55,13 @@ export class OperationList implements Listed {
    * After an object is removed, its other finished operations are obsolete. Returns their IDs. For a stack,
    * this includes operations on its services.
    */
-  findObsolete({ id, connectionId, action, target, state }: Operation): string[] {
+  findObsolete(removal: Operation): string[] {
+    const { id, connectionId, action, target, state } = removal
     if (state !== 'converged' || !action.kind.endsWith('.remove')) return []
-    const isGone = ({ kind, name }: Operation['target']): boolean =>
-      kind === target.kind
-        ? name === target.name
-        : target.kind === 'stack' && kind === 'service' && name.startsWith(`${target.name}_`)
+    const isGone = (each: Operation): boolean =>
+      each.target.kind === target.kind ? each.target.name === target.name : isInStack(each, removal)
     return this.all().flatMap((each) =>
-      each.id !== id && each.connectionId === connectionId && each.state !== 'running' && isGone(each.target)
+      each.id !== id && each.connectionId === connectionId && each.state !== 'running' && isGone(each)
         ? [each.id]
         : [],
     )
@@ -105,6 +106,7 @@ export class OperationList implements Listed {
     }
     if (ended) entry.onEnd(entry.operation)
     this.#notify(id)
+    if (ended) this.#reviseEarlier(entry.operation)
   }
 
   /**
@@ -130,6 +132,24 @@ export class OperationList implements Listed {
     for (const id of ids) {
       if (this.find(id)?.state === 'running' || !this.#entries.delete(id)) continue
       this.#notify(id)
+    }
+  }
+
+  #reviseEarlier(later: Operation): void {
+    for (const entry of this.#entries.values()) {
+      const earlier = entry.operation
+      if (earlier.id === later.id) return
+      // A running operation reports for itself whether it was superseded.
+      const isSuperseded =
+        earlier.state !== 'running' && earlier.supersededBy === undefined && supersedes(later, earlier)
+      const isUndoOutdated = outdatesUndo(later, earlier)
+      if (!isSuperseded && !isUndoOutdated) continue
+      entry.operation = {
+        ...earlier,
+        ...(isSuperseded && { supersededBy: later.id }),
+        ...(isUndoOutdated && { undo: null }),
+      }
+      this.#notify(earlier.id)
     }
   }
 

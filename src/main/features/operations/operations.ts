@@ -31,6 +31,7 @@ import {
 } from './cleanupOnQuit.ts'
 import type { OperationJournal } from './operationJournal.ts'
 import { getUnrevertableChanges, ProgressTracker } from './progressTracker.ts'
+import { hasSameTarget } from './supersede.ts'
 
 interface OperationsDeps {
   readonly clusters: Clusters
@@ -297,16 +298,10 @@ export class Operations {
   /**
    * A new operation replaces any interrupted operations on the same target, so remove those from the list.
    */
-  #clearInterrupted({ connectionId, target }: Operation): void {
+  #clearInterrupted(operation: Operation): void {
     const interrupted = this.#list
       .all()
-      .filter(
-        (each) =>
-          each.error?.details?.['cutOff'] === true &&
-          each.connectionId === connectionId &&
-          each.target.kind === target.kind &&
-          each.target.id === target.id,
-      )
+      .filter((each) => each.error?.details?.['cutOff'] === true && hasSameTarget(each, operation))
     this.clear(interrupted.map(({ id }) => id))
   }
 

@@ -67,7 +67,7 @@ const FrameLayout = memo(function FrameLayout({ connectionId, isSetup }: FrameLa
           )}
           <TerminalDock connectionId={connectionId} />
           <ForwardedPorts />
-          <OperationsTray />
+          <OperationsTray connectionId={connectionId} />
         </div>
         <Palette connectionId={connectionId} />
         <DesktopEvents />

@@ -19,7 +19,7 @@ import { CommandOutput } from './CommandOutput.tsx'
 import { getRetryAction, wasInterrupted } from './retryAction.ts'
 import { OperationSteps } from './OperationSteps.tsx'
 import { OperationProgress } from './OperationProgress.tsx'
-import { operationStatus } from './operationStatus.ts'
+import { byRelevance, needsAttention, operationStatus } from './operationStatus.ts'
 import classes from './Operations.module.css'
 
 export interface OperationListProps {
@@ -31,6 +31,8 @@ export function OperationList({ operations, onCleared }: OperationListProps) {
   const client = useClient()
   const { list } = useConnections()
   const finished = operations.filter((each) => each.state !== 'running')
+  const isCurrent = (each: Operation): number => Number(each.state === 'running' || needsAttention(each))
+  const sorted = operations.toSorted((a, b) => isCurrent(b) - isCurrent(a) || byRelevance(a, b))
   const clear = async () => {
     await client.actions.clear({ operationIds: finished.map((each) => each.id) })
     if (finished.length === operations.length) onCleared()
@@ -50,7 +52,7 @@ export function OperationList({ operations, onCleared }: OperationListProps) {
         </Button>
       </div>
       <ul className={classes.list}>
-        {operations.map((operation) => (
+        {sorted.map((operation) => (
           <OperationRow
             key={operation.id}
             operation={operation}
@@ -73,11 +75,12 @@ interface OperationRowProps {
 function OperationRow({ operation, cluster }: OperationRowProps) {
   const client = useClient()
   const act = useActionDialog(operation.connectionId)
-  const [isOpen, setOpen] = useState(operation.error !== null || hasStepsToShow(operation))
+  const isSuperseded = operation.supersededBy !== undefined
+  const [isOpen, setOpen] = useState((operation.error !== null && !isSuperseded) || hasStepsToShow(operation))
   const { status, word } = operationStatus(operation)
   const { undo, error, commands, log } = operation
   const isRunning = operation.state === 'running'
-  const retryAction = getRetryAction(operation)
+  const retryAction = isSuperseded ? null : getRetryAction(operation)
   const retryLabel = operation.state === 'failed' ? 'Try again' : 'Continue'
   const isStop = operation.ending === 'stop'
   const [isStopping, setStopping] = useState(false)
@@ -91,7 +94,7 @@ function OperationRow({ operation, cluster }: OperationRowProps) {
   return (
     <li className={classes.row}>
       <div className={classes.rowLine}>
-        <StatusGlyph status={status} size={15} label={word} />
+        <StatusGlyph status={isSuperseded && status !== 'ok' ? 'idle' : status} size={15} label={word} />
         <div className={classes.rowWords}>
           <span className={classes.rowTitle}>
             {cluster === null ? (

@@ -6,7 +6,7 @@ import { useDisclosure } from '@mantine/hooks'
 import { IconChevronDown, IconChevronUp, IconX } from '@tabler/icons-react'
 import type { Operation } from '../../../shared/state/operation.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useOperations } from '../../api/clusterHooks.ts'
+import { useConnections, useOperations } from '../../api/clusterHooks.ts'
 import { formatSeconds } from '../../ui/format.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import typography from '../../ui/typography.module.css'
@@ -18,6 +18,7 @@ import { OperationList } from './OperationList.tsx'
 import { OperationProgress } from './OperationProgress.tsx'
 import {
   selectTrayOperations,
+  needsAttention,
   operationStatus,
   formatCurrentStep,
   getDeployedUrl,
@@ -25,16 +26,35 @@ import {
 } from './operationStatus.ts'
 import classes from './Operations.module.css'
 
-export function OperationsTray() {
-  const operations = useOperations()
-  // The tray rerenders every second, so do not mount it if there are no operations.
-  return operations.length === 0 ? null : <Tray operations={operations} />
+export interface OperationsTrayProps {
+  /** The open cluster, or null on a page that belongs to no cluster. */
+  readonly connectionId: string | null
 }
 
-function Tray({ operations }: { readonly operations: readonly Operation[] }) {
+export function OperationsTray({ connectionId }: OperationsTrayProps) {
+  const { list } = useConnections()
+  const connections = new Map(list?.map(({ connection }) => [connection.id, connection]))
+  const operations = useOperations().filter(
+    (each) =>
+      each.connectionId === connectionId ||
+      (list !== null && connections.get(each.connectionId)?.demo !== true),
+  )
+  const getOtherCluster = (each: Operation): string | undefined =>
+    each.connectionId === connectionId ? undefined : connections.get(each.connectionId)?.name
+  // The tray rerenders every second, so do not mount it if there are no operations.
+  return operations.length === 0 ? null : <Tray operations={operations} getOtherCluster={getOtherCluster} />
+}
+
+interface TrayProps {
+  readonly operations: readonly Operation[]
+  readonly getOtherCluster: (operation: Operation) => string | undefined
+}
+
+function Tray({ operations, getOtherCluster }: TrayProps) {
   const [isOpen, { toggle, open, close }] = useDisclosure(false)
   const now = useNow()
   const trayOperations = selectTrayOperations(operations, now)
+  const unresolved = operations.filter((each) => needsAttention(each) && !trayOperations.includes(each))
   const finishedCount = operations.filter((each) => each.state !== 'running').length
   return (
     <section className={classes.tray} aria-label="Operations">
@@ -46,6 +66,7 @@ function Tray({ operations }: { readonly operations: readonly Operation[] }) {
               <StripItem
                 key={operation.id}
                 operation={operation}
+                cluster={getOtherCluster(operation)}
                 now={now}
                 isCollapsed={!isOpen}
                 onOpen={open}
@@ -53,6 +74,12 @@ function Tray({ operations }: { readonly operations: readonly Operation[] }) {
             ))}
           </ul>
         </div>
+        {unresolved.length > 0 && (
+          <button type="button" className={classes.unresolved} onClick={open}>
+            <StatusGlyph status={unresolved.some(({ state }) => state === 'failed') ? 'bad' : 'warn'} />
+            {unresolved.length} {unresolved.length === 1 ? 'needs' : 'need'} attention
+          </button>
+        )}
         {finishedCount > 0 && <span className={classes.faint}>{finishedCount} finished</span>}
         <Tooltip label={isOpen ? 'Collapse' : 'All operations'}>
           <ActionIcon
@@ -75,6 +102,8 @@ function Tray({ operations }: { readonly operations: readonly Operation[] }) {
 
 interface StripItemProps {
   readonly operation: Operation
+  /** The name of the operation's cluster, unless that cluster is open. */
+  readonly cluster: string | undefined
   readonly now: number
   /**
    * Only the collapsed tray shows the "Open" link and the "Undo" button. The expanded list has its own
@@ -85,7 +114,7 @@ interface StripItemProps {
   readonly onOpen: () => void
 }
 
-function StripItem({ operation, now, isCollapsed, onOpen }: StripItemProps) {
+function StripItem({ operation, cluster, now, isCollapsed, onOpen }: StripItemProps) {
   const client = useClient()
   const act = useActionDialog(operation.connectionId)
   const { id, title, state, detail, undo } = operation
@@ -105,6 +134,7 @@ function StripItem({ operation, now, isCollapsed, onOpen }: StripItemProps) {
     <li className={classes.item} data-state={state}>
       <button type="button" className={classes.open} title={detail} onClick={onOpen}>
         <StatusGlyph status={status} size={14} label={word} />
+        {cluster !== undefined && <span className={classes.cluster}>{cluster}</span>}
         <span className={classes.title}>{title}</span>
         <OperationProgress operation={operation} />
         {step !== null && <span className={typography.muted}>{step}</span>}

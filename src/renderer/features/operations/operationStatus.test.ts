@@ -14,8 +14,17 @@ const operation = (id: string, overrides: Partial<Operation>): Operation =>
   sampleOperation({ id, startedAt: ago(60), ...overrides })
 const ids = (operations: readonly Operation[]) => selectTrayOperations(operations, now).map((each) => each.id)
 
-test('shows running operations, oldest first', () => {
-  expect(ids([operation('new', { startedAt: ago(1) }), operation('old', {})])).toEqual(['old', 'new'])
+test('shows running operations first, oldest first, and then the latest result', () => {
+  const failed = (id: string, seconds: number) =>
+    operation(id, { state: 'failed', startedAt: ago(9000), endedAt: ago(seconds) })
+  expect(
+    ids([
+      failed('earlier', 7200),
+      failed('latest', 3600),
+      operation('new', { startedAt: ago(1) }),
+      operation('old', {}),
+    ]),
+  ).toEqual(['old', 'new', 'latest'])
 })
 
 test('shows a successful operation only briefly', () => {
@@ -34,7 +43,11 @@ test('shows the latest operation for longer if it can be undone or has a URL', (
   expect(ids([operation('undo', { ...ended, undo, endedAt: ago(180) })])).toEqual([])
 })
 
-test('keeps failed, rolled-back and paused operations until they are cleared', () => {
+test('hides a superseded operation at once', () => {
+  expect(ids([operation('a', { state: 'paused', endedAt: ago(1), supersededBy: 'b' })])).toEqual([])
+})
+
+test('keeps the latest result if it failed, rolled back or paused', () => {
   const ended = (['failed', 'rolledBack', 'paused', 'superseded', 'detached'] as const).map((state) =>
     operation(state, { state, endedAt: ago(3600) }),
   )

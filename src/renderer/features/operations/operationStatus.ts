@@ -24,8 +24,8 @@ export const operationStatus = ({
   return statuses[state]
 }
 
-/** How long a successful operation stays in the collapsed tray. */
-const SUCCESS_VISIBLE_MS = 12_000
+/** How long a finished operation stays in the collapsed tray. */
+const RESULT_VISIBLE_MS = 12_000
 /** The most recently finished operation stays visible longer if it has an Undo button or a URL to open. */
 const ACTIONABLE_VISIBLE_MS = 120_000
 
@@ -33,31 +33,42 @@ const ACTIONABLE_VISIBLE_MS = 120_000
 export const getDeployedUrl = ({ state, log }: Pick<Operation, 'state' | 'log'>): string | null =>
   state === 'converged' ? (/^Open (https?:\/\/\S+)/.exec(log.at(-1)?.text ?? '')?.[1] ?? null) : null
 
-/** Whether the operation stays in the collapsed tray until the user clears it. */
-export const needsAttention = (operation: Pick<Operation, 'state' | 'error'>): boolean =>
-  ['failed', 'paused', 'rolledBack'].includes(operation.state) || wasInterrupted(operation)
+/** Whether the tray points to the operation until the user clears it. */
+export const needsAttention = (operation: Pick<Operation, 'state' | 'error' | 'supersededBy'>): boolean =>
+  operation.supersededBy === undefined &&
+  (['failed', 'paused', 'rolledBack'].includes(operation.state) || wasInterrupted(operation))
 
 /**
- * Returns the operations that are running, have just finished or need attention. The oldest comes first, so
- * that a new operation does not shift the others.
+ * Sorts running operations first, and the oldest of them first, so that a new operation does not shift the
+ * others. Results follow, newest first.
  */
+export const byRelevance = (a: Operation, b: Operation): number =>
+  Number(b.state === 'running') - Number(a.state === 'running') ||
+  (b.endedAt ?? '').localeCompare(a.endedAt ?? '') ||
+  a.startedAt.localeCompare(b.startedAt)
+
+/** Returns the operations that are running or have just finished, and the latest result if it needs attention. */
 export function selectTrayOperations(operations: readonly Operation[], now: number): readonly Operation[] {
   const latest = operations.reduce<string>(
     (last, { endedAt }) => ((endedAt ?? '') > last ? (endedAt ?? '') : last),
     '',
   )
-  const getVisibleMs = (operation: Operation): number =>
-    operation.endedAt === latest && (operation.undo !== null || getDeployedUrl(operation) !== null)
+  const getVisibleMs = (operation: Operation): number => {
+    if (operation.endedAt !== latest) return RESULT_VISIBLE_MS
+    if (needsAttention(operation)) return Infinity
+    return operation.undo !== null || getDeployedUrl(operation) !== null
       ? ACTIONABLE_VISIBLE_MS
-      : SUCCESS_VISIBLE_MS
+      : RESULT_VISIBLE_MS
+  }
   return operations
     .filter(
       (operation) =>
         operation.state === 'running' ||
-        needsAttention(operation) ||
-        (operation.endedAt !== null && now - Date.parse(operation.endedAt) < getVisibleMs(operation)),
+        (operation.supersededBy === undefined &&
+          operation.endedAt !== null &&
+          now - Date.parse(operation.endedAt) < getVisibleMs(operation)),
     )
-    .sort((a, b) => (a.startedAt < b.startedAt ? -1 : 1))
+    .sort(byRelevance)
 }
 
 /**

@@ -5,7 +5,7 @@ import { Link, useParams } from 'react-router'
 import { type SwarmObject, pathInContainer, type ObjectKind } from '../../../shared/model/secretOrConfig.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { address } from '../../api/pageUrls.ts'
-import { useCluster } from '../../api/clusterHooks.ts'
+import { useCluster, useOperations } from '../../api/clusterHooks.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
 import { DetailHeader } from '../../ui/DetailHeader.tsx'
 import { DetailBody, DetailPage } from '../../ui/DetailPage.tsx'
@@ -24,6 +24,7 @@ import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { labelErrors, labelsOf, sameLabels } from '../labels/labelPairs.ts'
 import { useLabelEdit } from '../labels/useLabelEdit.ts'
+import { OperationSteps } from '../operations/OperationSteps.tsx'
 import { ConfigContent } from './ConfigContent.tsx'
 import classes from './Secrets.module.css'
 import { addressOf } from './secretAndConfigColumns.tsx'
@@ -203,9 +204,22 @@ export interface ObjectVersionsProps {
 export function ObjectVersions({ connectionId, row: { object, versions } }: ObjectVersionsProps) {
   const blocked = useDisabledReason()
   const used = versions.filter(isUsed)
+  const rotation = useOperations().find(
+    ({ connectionId: cluster, state, action, target }) =>
+      cluster === connectionId &&
+      state === 'running' &&
+      action.kind === `${object.kind}.rotate` &&
+      versions.some(({ id }) => id === target.id),
+  )
   return (
     <Panel title="Versions" count={versions.length} flush>
-      {used.length > 1 && (
+      {rotation !== undefined && (
+        <div className={classes.split}>
+          <p>Services are switching to {rotation.target.name}.</p>
+          <OperationSteps operation={rotation} />
+        </div>
+      )}
+      {rotation === undefined && used.length > 1 && (
         <p className={classes.split}>
           <StatusLabel status="warn">Services use {used.length} different versions.</StatusLabel> A rotation
           was interrupted, or someone changed a service. If the services should match, switch them all to one
@@ -232,6 +246,7 @@ export function ObjectVersions({ connectionId, row: { object, versions } }: Obje
           {
             align: 'right',
             render: (each) =>
+              rotation === undefined &&
               used.some((other) => other !== each) && (
                 <DisabledReason reason={blocked ?? getRotateDisabledReason(each)}>
                   <Button

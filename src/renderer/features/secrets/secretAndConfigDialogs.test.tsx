@@ -69,6 +69,18 @@ describe('the list of versions', () => {
     )
   })
 
+  it('shows the progress of a running rotation instead of the warning', async () => {
+    renderCluster(versions(secret('db_v2', 'web'), secret('db', 'api'))).emitOperation({
+      ...operation(),
+      state: 'running',
+      action: { kind: 'secret.rotate', secret: 'db', data: { from: 'hidden' }, keep: 1 },
+      target: { kind: 'secret', id: 'id-db_v2', name: 'db_v2' },
+      steps: [{ title: 'Update api', state: 'running', detail: '' }],
+    })
+    expect(await screen.findByText('Update api')).toBeVisible()
+    expect(screen.queryByText(/interrupted/)).toBeNull()
+  })
+
   it('offers only older versions if every service uses the newest', () => {
     renderCluster(versions(secret('db_v2', 'web'), secret('db')), { answers: responses })
     expect(screen.queryByText(/different versions/)).toBeNull()

@@ -1,0 +1,69 @@
+// Decides what a later operation means for an earlier one on the same object.
+import type { ActionKind } from '../../../shared/actions/index.ts'
+import type { Operation } from '../../../shared/state/operation.ts'
+
+/** Actions that only replace specs. Docker forgets the state of the previous update when it accepts one. */
+const ROLLOUTS: ReadonlySet<ActionKind> = new Set<ActionKind>([
+  'service.create',
+  'service.scale',
+  'service.image',
+  'service.edit',
+  'service.restart',
+  'service.rollback',
+  'volume.mount',
+  'volume.unmount',
+  'app.deploy',
+  'app.switch',
+  'app.settings',
+  'app.previews',
+  'stack.deploy',
+  'stack.deployNewest',
+  'stack.restore',
+])
+
+/** Some targets, such as stacks, have no ID. */
+export const hasSameTarget = (a: Operation, b: Operation): boolean =>
+  a.connectionId === b.connectionId &&
+  a.target.kind === b.target.kind &&
+  (a.target.id !== null && b.target.id !== null
+    ? a.target.id === b.target.id
+    : a.target.name === b.target.name)
+
+export const isInStack = ({ connectionId, target }: Operation, stack: Operation): boolean =>
+  connectionId === stack.connectionId &&
+  stack.target.kind === 'stack' &&
+  target.kind === 'service' &&
+  target.name.startsWith(`${stack.target.name}_`)
+
+const replacesRollout = (later: Operation, earlier: Operation): boolean =>
+  ROLLOUTS.has(later.action.kind) &&
+  ROLLOUTS.has(earlier.action.kind) &&
+  (hasSameTarget(later, earlier) || isInStack(earlier, later))
+
+/** The target of a rotation is the new version, and its action names the version that it replaces. */
+const rotatesResultOf = ({ connectionId, action }: Operation, earlier: Operation): boolean =>
+  connectionId === earlier.connectionId &&
+  action.kind === earlier.action.kind &&
+  ((action.kind === 'secret.rotate' && action.secret === earlier.target.name) ||
+    (action.kind === 'config.rotate' && action.config === earlier.target.name))
+
+/** Whether the result of `earlier` no longer describes its object. */
+export const supersedes = (later: Operation, earlier: Operation): boolean =>
+  replacesRollout(later, earlier) ||
+  (later.state === 'converged' &&
+    (rotatesResultOf(later, earlier) ||
+      (hasSameTarget(later, earlier) &&
+        later.action.kind === earlier.action.kind &&
+        later.title === earlier.title)))
+
+/** Whether the undo of `earlier` would fail, or would revert `later` instead. */
+export function outdatesUndo(later: Operation, earlier: Operation): boolean {
+  const kind = earlier.undo?.kind
+  if (kind === undefined) return false
+  // A new object can still be removed after it has changed.
+  if (replacesRollout(later, earlier)) return !kind.endsWith('.remove')
+  return (
+    rotatesResultOf(later, earlier) ||
+    (hasSameTarget(later, earlier) && (kind === later.action.kind || kind === later.undo?.kind))
+  )
+}
