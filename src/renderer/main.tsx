@@ -5,7 +5,8 @@ import { StrictMode } from 'react'
 import { createRoot } from 'react-dom/client'
 import { DesktopContext } from './api/desktop.ts'
 import { App } from './App.tsx'
-import { createLiveApi } from './api/liveApi.ts'
+import { createLiveApi, type LiveApi } from './api/liveApi.ts'
+import { protectSharedSettings } from './api/protectSharedSettings.ts'
 import { connectToActiveHost, ActiveHostContext } from './api/activeHost.ts'
 import { createRouter, preloadPages } from './routes.tsx'
 import { returnFocusAfterBusy } from './ui/restoreButtonFocus.ts'
@@ -19,7 +20,8 @@ window.addEventListener('hashchange', (event) => {
   window.location.reload()
 })
 const { backend, host, desktop } = connectToActiveHost()
-const api = createLiveApi(backend.client, backend.transportStatus, () => backend.retryNow())
+const client = protectSharedSettings(backend.client, () => api.connections.get().list ?? [])
+const api: LiveApi = createLiveApi(client, backend.transportStatus, () => backend.retryNow())
 returnFocusAfterBusy(document)
 handleNewWindowClicks()
 const root = document.querySelector('#root')

@@ -1,32 +1,33 @@
-// Shows firing alerts, alert rules, notification channels and the alert history.
+// Shows firing alerts, notification channels, alert rules and the alert history.
 import { Button } from '@mantine/core'
 import { IconBellOff, IconPlus } from '@tabler/icons-react'
 import { useState } from 'react'
 import { isOpenAndUnmuted, type AlertChannel, type AlertRule } from '../../../shared/state/alert.ts'
 import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
 import { errorData } from '../../api/keepStreamOpen.ts'
+import { DEMO_SHARED_SETTING } from '../../api/protectSharedSettings.ts'
 import { useBackgroundJobOwner } from '../../api/useBackgroundJobOwner.ts'
 import { DisabledFieldset } from '../../ui/DisabledFieldset.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
-import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { PageHeader } from '../../ui/PageHeader.tsx'
 import { Panel } from '../../ui/Panel.tsx'
+import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { useNow } from '../../ui/useNow.ts'
 import { useGlobalRoleBlock } from '../actions/useDisabledReason.ts'
 import { AlertRow, ResolvedAlert } from './AlertRow.tsx'
 import { ChannelsPanel } from './ChannelsPanel.tsx'
 import { MuteMenu } from './MuteMenu.tsx'
 import { RuleForm } from './RuleForm.tsx'
-import { RuleRow } from './RuleRow.tsx'
+import { RulesPanel } from './RulesPanel.tsx'
 import { useAlertRules } from '../../api/useAlertRules.ts'
 import { useAlerts } from './useAlerts.ts'
 import classes from './Alerts.module.css'
 import { useStacksBlock } from '../../api/useStackScope.ts'
 
-/** Limits the list of firing alerts, so that the rules below it stay in view. */
+/** Limits the list of firing alerts, so that the channels below it stay in view. */
 const MAX_FIRING_SHOWN = 10
 
 export function AlertsPage() {
@@ -36,16 +37,18 @@ export function AlertsPage() {
   const connectionId = useConnectionId()
   const names = useNames()
   const otherProcess = useBackgroundJobOwner()
-  const rulesBlocked = useGlobalRoleBlock('operator')
-  const channelsBlocked = useGlobalRoleBlock()
+  const demoBlock = useClusterSelect(({ connection }) => (connection.demo ? DEMO_SHARED_SETTING : null))
+  const rulesBlocked = useGlobalRoleBlock('operator') ?? demoBlock
+  const channelsBlocked = useGlobalRoleBlock() ?? demoBlock
   const canViewRules = useStacksBlock() === null
   const firing = (alerts.value ?? []).filter(({ endedAt }) => endedAt === null)
   const resolved = (alerts.value ?? []).filter(({ endedAt }) => endedAt !== null)
   const [isExpanded, setExpanded] = useState(false)
+  const [showsRules, setShowsRules] = useState(false)
   const unmuted = firing.filter((alert) => isOpenAndUnmuted(alert, now))
   const { rules: alertRules = [], channels = [] } = rules.data ?? {}
   const edit = (rule: AlertRule, isNew = false) =>
-    openDialog(isNew ? 'New rule' : rule.name, ({ close }) => (
+    openDialog(isNew ? 'New alert rule' : rule.name, ({ close }) => (
       <RuleForm
         connectionId={connectionId}
         rule={rule}
@@ -81,22 +84,25 @@ export function AlertsPage() {
                 <Button
                   leftSection={<IconPlus size={14} stroke={1.8} aria-hidden />}
                   disabled={rules.data === undefined}
-                  onClick={() => edit(newRule(channels), true)}
+                  onClick={() => {
+                    setShowsRules(true)
+                    edit(newRule(channels), true)
+                  }}
                 >
-                  New rule
+                  New alert rule
                 </Button>
               </DisabledReason>
             )}
           </>
         }
       />
-      <Panel title="Now" count={firing.length} flush={firing.length > 0}>
+      <Panel title="Open alerts" count={firing.length || undefined} flush={firing.length > 0}>
         {alerts.error !== null && <ErrorNotice error={alerts.error} />}
         {alerts.value === null && alerts.error === null && <LoadingRows label="Loading alerts" rows={2} />}
         {alerts.value !== null && firing.length === 0 && (
-          <EmptyState title="No active alerts">
-            No alert rule is firing in {canViewRules ? 'this cluster' : 'your stacks'}.
-          </EmptyState>
+          <StatusLabel status="ok">
+            No open alerts in {canViewRules ? 'this cluster' : 'your stacks'}.
+          </StatusLabel>
         )}
         {firing.length > 0 && (
           <ul className={classes.alerts} aria-label="Firing alerts">
@@ -111,31 +117,24 @@ export function AlertsPage() {
           </Button>
         )}
       </Panel>
-      {canViewRules && (
-        <Panel title="Rules" count="for all clusters" flush={alertRules.length > 0}>
-          {rules.isPending && <LoadingRows label="Loading rules" rows={6} />}
-          {rules.isError && (
-            <ErrorNotice error={errorData(rules.error)} onRetry={() => void rules.refetch()} />
-          )}
-          <DisabledFieldset reason={rulesBlocked}>
-            <ul className={classes.ruleRows} aria-label="Rules">
-              {alertRules.map((rule) => (
-                <RuleRow
-                  key={rule.id}
-                  rule={rule}
-                  channels={channels}
-                  alerts={(alerts.value ?? []).filter(({ ruleId }) => ruleId === rule.id)}
-                  onEdit={() => edit(rule)}
-                />
-              ))}
-            </ul>
-          </DisabledFieldset>
-        </Panel>
+      {canViewRules && rules.isError && (
+        <ErrorNotice error={errorData(rules.error)} onRetry={() => void rules.refetch()} />
       )}
       {rules.data !== undefined && (
-        <DisabledFieldset reason={channelsBlocked}>
-          <ChannelsPanel channels={channels} rules={alertRules} />
-        </DisabledFieldset>
+        <>
+          <DisabledFieldset reason={channelsBlocked}>
+            <ChannelsPanel channels={channels} rules={alertRules} />
+          </DisabledFieldset>
+          <RulesPanel
+            rules={alertRules}
+            channels={channels}
+            alerts={alerts.value ?? []}
+            disabledReason={rulesBlocked}
+            isOpen={showsRules}
+            onToggle={() => setShowsRules(!showsRules)}
+            onEdit={edit}
+          />
+        </>
       )}
       {resolved.length > 0 && (
         <Panel title="History" count={`${resolved.length} in the last 30 days`} flush>

@@ -28,7 +28,7 @@ export function ChannelsPanel({ channels, rules }: ChannelsPanelProps) {
   return (
     <Panel
       title="Channels"
-      count={channels.length}
+      count={channels.length || undefined}
       flush={channels.length > 0}
       action={
         <Button size="xs" variant="default" onClick={() => edit(null)}>

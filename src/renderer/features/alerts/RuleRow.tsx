@@ -26,16 +26,14 @@ export function RuleRow({ rule, channels, alerts, onEdit }: RuleRowProps) {
   const isCritical = firing.some(({ severity }) => severity === 'critical')
   return (
     <li className={classes.ruleRow}>
-      {!rule.on ? (
-        <StatusLabel status="idle">Off</StatusLabel>
-      ) : firing.length > 0 ? (
-        <StatusLabel status={isCritical ? 'bad' : 'warn'}>Firing</StatusLabel>
-      ) : (
-        <StatusLabel status="ok">Normal</StatusLabel>
-      )}
       <strong>{rule.name}</strong>
       <span className={classes.condition} title={description}>
         {description}
+      </span>
+      <span>
+        {rule.on && firing.length > 0 && (
+          <StatusLabel status={isCritical ? 'bad' : 'warn'}>Firing</StatusLabel>
+        )}
       </span>
       <span className={classes.channelNames} title={channelNames.join(', ')}>
         {channelNames.join(', ')}

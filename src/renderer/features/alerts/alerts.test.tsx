@@ -2,7 +2,14 @@
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { UNTIL_RESOLVED, type Alert, type AlertChannel, type AlertRule } from '../../../shared/state/alert.ts'
+import {
+  NO_CLUSTER,
+  UNTIL_RESOLVED,
+  type Alert,
+  type AlertChannel,
+  type AlertRule,
+} from '../../../shared/state/alert.ts'
+import { connection } from '../../../testing/renderer/apiFixtures.ts'
 import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { AlertsPage } from './AlertsPage.tsx'
 
@@ -129,5 +136,32 @@ it('matches alerts to rules by ID, even if another rule now has the name', async
       'alerts.watch': () => [[{ ...alert, ruleId: 'node' }]],
     },
   })
+  await userEvent.click(await screen.findByRole('button', { name: 'Show rules' }))
   expect((await screen.findByText('Firing')).closest('li')).toHaveTextContent('Renamed')
+})
+
+it('folds the rules, and does not let the demo change them or mute real alerts', async () => {
+  const rule: AlertRule = {
+    id: 'quorum',
+    name: 'Quorum lost',
+    on: true,
+    when: { kind: 'finding', findings: ['quorumLost'] },
+    minutes: 0,
+    only: [],
+    channels: [],
+    remindHours: 0,
+  }
+  renderCluster(<AlertsPage />, {
+    snapshot: { connection: connection({ demo: true }) },
+    answers: {
+      'alerts.rules': () => ({ rules: [rule], channels: [] }),
+      'alerts.watch': () => [[{ ...alert, connectionId: NO_CLUSTER }]],
+    },
+  })
+  expect(await screen.findByText('No open alerts in this cluster.')).toBeVisible()
+  expect(await screen.findByText('1 of 1 are on, for all clusters')).toBeVisible()
+  expect(screen.queryByText('Quorum lost')).toBeNull()
+  await press('Show rules')
+  expect(screen.getByRole('listitem')).toHaveTextContent(/^Quorum lostFires if the quorum is lost/)
+  expect(screen.getByRole('switch', { name: 'Enable Quorum lost' })).toBeDisabled()
 })

@@ -31,11 +31,11 @@ export const FINDING_LABELS: Partial<Record<Finding, string>> = {
 }
 export const METRIC_LABELS = { cpu: 'CPU', memory: 'Memory', disk: 'Disk' } as const
 
-/** For example, `A node is down (for 1 min), only on node3`. */
+/** For example, `Fires if a node is down (for 1 min), only on node3`. */
 export function describeRule({ when, minutes, only }: AlertRule): string {
   const duration = minutes === 0 ? '' : ` (for ${minutes} min)`
-  const [first = '', ...rest] = describeCondition(when)
-  return `${first.toUpperCase()}${rest.join('')}${duration}${only.length === 0 ? '' : `, only on ${only.join(', ')}`}`
+  const condition = describeCondition(when).replace(/^[A-Z](?![A-Z])/, (first) => first.toLowerCase())
+  return `Fires if ${condition}${duration}${only.length === 0 ? '' : `, only on ${only.join(', ')}`}`
 }
 
 const FAILURE_LABELS = {

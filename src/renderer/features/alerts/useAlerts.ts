@@ -4,7 +4,7 @@ import { useQueryClient, useMutation } from '@tanstack/react-query'
 import { useCallback } from 'react'
 import type { Alert } from '../../../shared/state/alert.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useConnectionId } from '../../api/clusterHooks.ts'
+import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
 import { keys } from '../../api/queries.ts'
 import { useLatestStreamItem, type LatestStreamItem } from '../../api/useLatestStreamItem.ts'
 import { notifyError } from '../../ui/notifyError.ts'
@@ -12,9 +12,14 @@ import { notifyError } from '../../ui/notifyError.ts'
 export function useAlerts(): LatestStreamItem<Alert[]> {
   const client = useClient()
   const connectionId = useConnectionId()
-  return useLatestStreamItem(
+  const isDemo = useClusterSelect(({ connection }) => connection.demo)
+  const alerts = useLatestStreamItem(
     useCallback((signal) => client.alerts.watch({ connectionId }, { signal }), [client, connectionId]),
   )
+  // Alerts about Swarmdeck itself are real, and muting one in the demo would mute it for every cluster.
+  return isDemo && alerts.value !== null
+    ? { ...alerts, value: alerts.value.filter((each) => each.connectionId === connectionId) }
+    : alerts
 }
 
 /** Runs a mutation, then refetches the alert rules and channels. */
