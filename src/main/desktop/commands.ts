@@ -100,6 +100,7 @@ export function createCommands({ application, windows, tray, options, dataDir }:
           loginItem.setEnabled(enabled)
           return settings()
         },
+        setTheme: async ({ theme }) => windows.setTheme(theme),
         choosePath: async ({ kind, title, defaultPath = '' }) => {
           const { canceled, filePaths } = await dialog.showOpenDialog(window.native, {
             title,

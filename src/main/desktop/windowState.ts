@@ -2,6 +2,7 @@
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
+import { nativeThemeSource } from '../../shared/contract/desktop.ts'
 
 interface Size {
   readonly width: number
@@ -17,6 +18,8 @@ const windowState = z.object({
   maximized: z.boolean(),
   /** Whether the user has been told that Swarmdeck keeps running in the tray after the window closes. */
   trayNoticeShown: z.boolean().default(false),
+  /** A copy of the page's color scheme, so that the next window has it before the page loads. */
+  theme: nativeThemeSource.optional(),
 })
 type WindowState = z.infer<typeof windowState>
 

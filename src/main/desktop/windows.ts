@@ -33,6 +33,13 @@ export class Windows {
 
   constructor(deps: WindowsDeps) {
     this.#deps = deps
+    nativeTheme.themeSource = readWindowState(deps.dataDir).theme ?? 'system'
+  }
+
+  setTheme(theme: typeof nativeTheme.themeSource): void {
+    if (nativeTheme.themeSource === theme) return
+    nativeTheme.themeSource = theme
+    updateWindowState(this.#deps.dataDir, { theme })
   }
 
   get all(): readonly AppWindow[] {

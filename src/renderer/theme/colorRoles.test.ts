@@ -14,6 +14,7 @@ const text: ReadonlyArray<readonly [Role, Role]> = [
         [status, `${status}-soft`],
       ] as const,
   ),
+  ['placeholder', 'surface'],
   ['on-accent', 'accent'],
   ['on-accent', 'accent-hover'],
   ['on-bad', 'bad'],

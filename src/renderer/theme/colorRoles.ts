@@ -20,6 +20,7 @@ export const roles = {
   text: pair('#142026', '#E4EBED'),
   text2: pair('#4A5A63', '#A9B8BF'),
   text3: pair('#56666F', '#8B9CA4'),
+  placeholder: pair('#68777F', '#7C8C94'),
   accent: pair('#0B736E', '#35BDB2'),
   'accent-hover': pair('#095F5B', '#58D0C6'),
   'on-accent': pair('#FFFFFF', '#04211F'),

@@ -40,7 +40,7 @@ const mantineVariables: Readonly<Record<string, string>> = {
   '--mantine-color-default-color': 'var(--sd-text)',
   '--mantine-color-default-border': 'var(--sd-line-strong)',
   '--mantine-color-anchor': 'var(--sd-accent-text)',
-  '--mantine-color-placeholder': 'var(--sd-text3)',
+  '--mantine-color-placeholder': 'var(--sd-placeholder)',
   '--mantine-color-error': 'var(--sd-bad)',
   '--mantine-color-disabled': 'var(--sd-line)',
   '--mantine-color-disabled-color': 'var(--sd-control)',

@@ -71,17 +71,7 @@ const shapes: Readonly<Record<Status, ReactNode>> = {
       d="m2.8 8.6 3.4 3.3 7-7.4"
     />
   ),
-  idle: (
-    <circle
-      cx="8"
-      cy="8"
-      r="6"
-      fill="none"
-      stroke="currentColor"
-      strokeWidth="1.6"
-      strokeDasharray="2.1 2.61"
-    />
-  ),
+  idle: <circle cx="8" cy="8" r="3" fill="currentColor" />,
 }
 
 const staticBusy = (

@@ -39,6 +39,8 @@ const desktopSettings = z.object({
 })
 export type DesktopSettings = z.infer<typeof desktopSettings>
 
+export const nativeThemeSource = z.enum(['system', 'light', 'dark'])
+
 export const desktopContract = {
   desktop: {
     /** Events that occur before the page subscribes are queued. */
@@ -46,6 +48,8 @@ export const desktopContract = {
     settings: query(z.void(), desktopSettings),
     /** Fails if the operating system does not apply the setting. */
     setStartAtLogin: command(z.object({ enabled: z.boolean() }), desktopSettings),
+    /** Applies the color scheme to the menu bar, title bars and native dialogs of all windows. */
+    setTheme: command(z.object({ theme: nativeThemeSource }), z.void()),
     /** Opens the native chooser. Returns an absolute path, or null if the user cancels. */
     choosePath: command(
       z.object({

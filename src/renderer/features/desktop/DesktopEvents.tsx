@@ -1,5 +1,5 @@
 // Handles events from the Electron shell: menu commands, clicks on notifications, and finished downloads.
-import { Button } from '@mantine/core'
+import { Button, useMantineColorScheme } from '@mantine/core'
 import { notifications } from '@mantine/notifications'
 import { spotlight } from '@mantine/spotlight'
 import { useContext, useEffect, useEffectEvent } from 'react'
@@ -51,6 +51,10 @@ export function DesktopEvents() {
     })
   }, [desktop])
   useEffect(() => (desktop === null ? undefined : keepFocusAfterAltShortcuts()), [desktop])
+  const { colorScheme } = useMantineColorScheme()
+  useEffect(() => {
+    desktop?.client.setTheme({ theme: colorScheme === 'auto' ? 'system' : colorScheme }).catch(notifyError)
+  }, [desktop, colorScheme])
   return null
 }
 
