@@ -113,6 +113,7 @@ export const hints = {
   'stack.fileUnchanged': 'Edit the stack file manually.',
   'stack.blocked': 'Fix the errors in the plan first.',
   'stack.jobRunning': 'Wait for the job to finish, or deploy the plan manually.',
+  'stack.stopped': 'Rules skip a stopped stack until you start it.',
   'stack.revisionNotFound': 'That revision is no longer stored. Choose another from the history.',
   'standalone.noCompose':
     'Install Compose on the host (docker-compose-plugin or docker-compose), or join the host to a swarm.',

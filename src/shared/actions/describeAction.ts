@@ -48,9 +48,12 @@ interface OfferOn<Kind extends string, Target, Input> {
   /** Returns null if the action does not currently apply to this object. */
   readonly toAction: (target: Target, context: OfferContext) => Input | null
 }
-/** An action's entry in the command palette. The entry targets a service, a node or the whole cluster. */
+/** An action's entry in the command palette. The entry targets a service, a stack, a node or the whole cluster. */
 export type Offer<Input> =
-  OfferOn<'service', Service, Input> | OfferOn<'node', SwarmNode, Input> | OfferOn<'cluster', null, Input>
+  | OfferOn<'service', Service, Input>
+  | OfferOn<'stack', { readonly name: string; readonly services: readonly Service[] }, Input>
+  | OfferOn<'node', SwarmNode, Input>
+  | OfferOn<'cluster', null, Input>
 
 export interface ActionDescription<Parsed, Input = Parsed> {
   readonly offers?: readonly Offer<Input>[]

@@ -69,6 +69,8 @@ const descriptions = [
   stacks.deployStack,
   stacks.deployNewest,
   stacks.restoreStack,
+  stacks.stopStack,
+  stacks.startStack,
   stacks.removeStack,
   stacks.projectUp,
   stacks.projectDown,

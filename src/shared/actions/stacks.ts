@@ -5,6 +5,7 @@ import { toSources } from '../access/access.ts'
 import { gitLocation, stackName } from '../model/stack.ts'
 import { shellLine } from '../text/shellQuote.ts'
 import { toStackResources } from '../access/stackScope.ts'
+import { isStackStopped, isStopped } from '../model/stoppedService.ts'
 import { acceptDataLoss, describeAction, labelsFor, acceptOutage } from './describeAction.ts'
 
 const onStack = labelsFor('stack')
@@ -13,6 +14,9 @@ const planId = z.string().min(1)
 const deployCommands = ({ stack }: { readonly stack: string }): string[] => [
   shellLine(['docker', 'stack', 'deploy', '-c', 'docker-compose.yml', stack]),
 ]
+
+const listServices = (stack: string, format: string): string =>
+  shellLine(['docker', 'stack', 'services', '--format', format, stack])
 
 /**
  * Applies a plan from `stacks.plan`. Throws AppError `stack.planGone` if the plan has expired, and
@@ -80,6 +84,48 @@ export const restoreStack = describeAction(
     sources: ({ revision }) => toSources('revision', revision),
     verb: () => 'Restore a revision of',
     labels: ({ stack }) => onStack(stack, `Restoring a revision of ${stack}`, 'deploy an earlier revision'),
+    commands: deployCommands,
+  },
+)
+
+/** Stops all services except jobs, and records in their labels how to start them again. */
+export const stopStack = describeAction(
+  z.object({ kind: z.literal('stack.stop'), stack: stackName, acceptDataLoss }),
+  {
+    repeats: true,
+    offers: [
+      {
+        on: 'stack',
+        label: 'Stop',
+        keywords: 'pause suspend shutdown halt',
+        toAction: ({ name, services }) =>
+          isStackStopped(services) ? null : { kind: 'stack.stop', stack: name },
+      },
+    ],
+    resources: ({ stack }) => toStackResources('stack', stack),
+    verb: () => 'Stop',
+    labels: ({ stack }) => onStack(stack, `Stopping ${stack}`, 'stop the stack'),
+    commands: ({ stack }) => [`docker service scale $(${listServices(stack, '{{.Name}}=0')})`],
+  },
+)
+
+/** Reverts `stack.stop`. Throws AppError `data.atRisk` if a service cannot return to the node with its data. */
+export const startStack = describeAction(
+  z.object({ kind: z.literal('stack.start'), stack: stackName, acceptDataLoss }),
+  {
+    repeats: true,
+    offers: [
+      {
+        on: 'stack',
+        label: 'Start',
+        keywords: 'resume unpause',
+        toAction: ({ name, services }) =>
+          services.some(isStopped) ? { kind: 'stack.start', stack: name } : null,
+      },
+    ],
+    resources: ({ stack }) => toStackResources('stack', stack),
+    verb: () => 'Start',
+    labels: ({ stack }) => onStack(stack, `Starting ${stack}`, 'start the stack'),
     commands: deployCommands,
   },
 )

@@ -270,6 +270,9 @@ export const isJob = (service: Pick<Service, 'mode'>): boolean =>
  */
 export const RUN_ONCE_LABEL = 'swarmdeck.run-once'
 
+/** Marks a service of a stopped stack. The value is the replica count before the stop, or `global`. */
+export const STOPPED_LABEL = 'swarmdeck.stopped'
+
 export const hasJobLabel = ({ labels }: Pick<Service, 'labels'>): boolean =>
   labels[RUN_ONCE_LABEL] === 'true' || labels['swarm.cronjob.schedule'] !== undefined
 
@@ -280,7 +283,8 @@ export const hasJobLabel = ({ labels }: Pick<Service, 'labels'>): boolean =>
 export const isRunOnce = ({ mode, restart, labels }: Pick<Service, 'mode' | 'restart' | 'labels'>): boolean =>
   restart === 'none' &&
   !isJob({ mode }) &&
-  ((mode.kind === 'replicated' && mode.replicas === 0) || hasJobLabel({ labels }))
+  ((mode.kind === 'replicated' && mode.replicas === 0 && (labels[STOPPED_LABEL] ?? '0') === '0') ||
+    hasJobLabel({ labels }))
 
 /**
  * Whether a run-once service is between runs. Avoid temporarily scaling such a service to 0: scaling it back

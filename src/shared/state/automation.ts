@@ -149,11 +149,20 @@ export const automationRun = z.object({
   commit: z.string().optional(),
   beganAt: z.iso.datetime(),
   endedAt: z.iso.datetime().nullable(),
-  /** `skipped`: the previous run was still in progress. `missed`: Swarmdeck was not running at the due time. */
+  /** `skipped`: `code` gives the reason. `missed`: Swarmdeck was not running at the due time. */
   outcome: z.enum(['running', 'done', 'failed', 'skipped', 'missed']),
   /** Why the run failed or was skipped. Runs stored by earlier releases have no code. */
   code: z
-    .enum(['actionFailed', 'timeout', 'interrupted', 'cancelled', 'conflict', 'overlap', 'noCapacity'])
+    .enum([
+      'actionFailed',
+      'timeout',
+      'interrupted',
+      'cancelled',
+      'conflict',
+      'overlap',
+      'noCapacity',
+      'stackStopped',
+    ])
     .optional()
     .catch(undefined),
   /** The exit code of the first command or job that failed. */

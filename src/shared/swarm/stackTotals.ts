@@ -1,6 +1,7 @@
 // Summarizes a stack for both the UI and the REST API.
 import type { Network } from '../model/network.ts'
 import { isJob, type Service, type ServiceHealth } from '../model/service.ts'
+import { isStackStopped } from '../model/stoppedService.ts'
 
 /** A stack's health is the health of its least healthy service, according to this order. */
 const worstFirst: readonly ServiceHealth[] = [
@@ -31,7 +32,9 @@ export function stackTotals(services: readonly Service[], networks: readonly Net
   return {
     running: longRunning.reduce((total, service) => total + service.running, 0),
     desired: longRunning.reduce((total, service) => total + service.desired, 0),
-    health: worstFirst.find((health) => services.some((service) => service.health === health)) ?? 'stopped',
+    health: isStackStopped(services)
+      ? 'stopped'
+      : (worstFirst.find((health) => services.some((service) => service.health === health)) ?? 'stopped'),
     updatedAt: times.sort().at(-1) ?? '',
   }
 }

@@ -97,6 +97,8 @@ export async function getActionInputs(marked: MarkedApp, target: Target): Promis
     'stack.deployNewest': { stack },
     'stack.remove': { stack },
     'stack.restore': { stack, revision },
+    'stack.start': { stack },
+    'stack.stop': { stack },
     'compose.up': { project: stack, held },
     'compose.down': { project: stack, held },
     'image.build': { context, image },

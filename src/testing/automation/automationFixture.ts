@@ -44,6 +44,7 @@ export async function testAutomation(overrides: Partial<AutomationDeps> = {}) {
     loadOf: () => null,
     listAutoscaled: () => [],
     isJobRunning: () => false,
+    isStackStopped: () => false,
     getStallReason: () => null,
     isConnected: () => true,
     alertsAfter: () => [],

@@ -47,6 +47,8 @@ export interface Proposal {
    * for changed nodes and mounts are then skipped.
    */
   readonly managesData?: boolean
+  /** True if the action stops or starts a stack, and so maintains the labels of its services itself. */
+  readonly managesStack?: boolean
 }
 
 export interface PreflightPass {

@@ -11,6 +11,7 @@ import { findCompletedTasks } from '../state/health/completedTasks.ts'
 import { evidenceOf, findUnresolvedFailures } from '../state/health/explainServiceState.ts'
 import { isUnexpectedExit } from '../state/health/restarts.ts'
 import { getSlotKey } from '../state/taskOrder.ts'
+import { STOPPED_CONSTRAINT } from '../../../shared/model/stoppedService.ts'
 import { formatTimeout, STALL_TIMEOUT_MS } from './timeouts.ts'
 import { StallTimer, type PollStatus } from './progressPoller.ts'
 import { describeDownNodes, explainTaskFailure, onNodes, describeTaskProblem } from './taskProblems.ts'
@@ -289,9 +290,10 @@ export class ServiceConvergence {
     const done = running + completed.size
     const stopping = reachable.filter(({ phase }) => phase === 'stopping').length
     const key = `${done}/${total}/${stopping}/${service.update.state}`
-    // An unchanged global service without tasks has no eligible node, which is like having 0 replicas.
+    // A stopped or unchanged global service without tasks has no eligible node, which is like having 0 replicas.
     const expectsTask =
-      this.#unchanged === undefined || findUnresolvedFailures(reachable, service.restart).length > 0
+      !service.constraints.includes(STOPPED_CONSTRAINT) &&
+      (this.#unchanged === undefined || findUnresolvedFailures(reachable, service.restart).length > 0)
     const missing = done < total || (service.mode.kind === 'global' && total === 0 && expectsTask)
     return {
       progress: { done: Math.min(done, total), total },

@@ -40,6 +40,7 @@ export function getRemovalStatus(
   total: number,
   unreachable: number,
   location = '',
+  result = 'Service and tasks removed',
 ): PollStatus {
   const progress = { done: total - remaining, total }
   if (remaining > 0) {
@@ -56,6 +57,6 @@ export function getRemovalStatus(
     unreachable === 0
       ? ''
       : `; ${unreachable === 1 ? '1 task' : `${unreachable} tasks`} on a down node will stop when the node is back`
-  const detail = `Service and tasks removed${rest}`
+  const detail = `${result}${rest}`
   return { state: 'converged', progress, detail, log: [detail] }
 }

@@ -94,6 +94,7 @@ function startProcess(): Automation {
         }
       }),
     isJobRunning: () => false,
+    isStackStopped: () => false,
     getStallReason: () => stalled,
     loadOf: () => load,
     listAutoscaled: () => labeled,

@@ -11,12 +11,16 @@ let ruleStore: Fixture['ruleStore']
 let started: Fixture['started']
 let finish: Fixture['finish']
 let id: string
+let isStackStopped = false
 let branchState: StackBranchStatus | Error
 
 beforeEach(async () => {
   const commits = () =>
     branchState instanceof Error ? Promise.reject(branchState) : Promise.resolve(branchState)
-  ;({ automation, ruleStore, started, finish } = await testAutomation({ commits }))
+  ;({ automation, ruleStore, started, finish } = await testAutomation({
+    commits,
+    isStackStopped: () => isStackStopped,
+  }))
   vi.useFakeTimers({ toFake: ['Date'] })
   const actions = [{ kind: 'stack.deployNewest', stack: 'shop' } as const]
   const draft = { connectionId: 'c1', name: 'Follow', on: true, overlap: 'skip', actions } as const
@@ -126,4 +130,16 @@ it('reports an unreachable repository, and raises an alert after an hour', async
   expect(automation.failures('c1')).toMatchObject([{ because: unreachable.message }])
   await check(matches('1'))
   expect(ruleStore.find(id)?.rule.problem).toBeNull()
+})
+
+it('skips a commit once while the stack is stopped, and deploys it after the start', async () => {
+  isStackStopped = true
+  await check(differs('2'))
+  await finish(new AppError('stack.stopped', 'The stack shop is stopped.'))
+  await check(differs('2'), 120)
+  expect([outcomes(), automation.failures('c1')]).toEqual([['skipped'], []])
+  isStackStopped = false
+  await check(differs('2'))
+  await finish()
+  expect(outcomes()).toEqual(['done', 'skipped'])
 })

@@ -27,7 +27,7 @@ export function followedStacks(deps: AutomationDeps, runner: Runner): FollowedSt
 
 /** Starts a deploy if the branch's files differ from the deployed files. */
 async function checkCommits(
-  { ruleStore, commits }: AutomationDeps,
+  { ruleStore, commits, isStackStopped }: AutomationDeps,
   runner: Runner,
   { id, connectionId }: AutomationRule,
   stack: string,
@@ -56,6 +56,10 @@ async function checkCommits(
     return
   }
   if (last?.outcome === 'failed' && last.commit === branchState.head && !isRetryDue(last, branchState)) return
+  // Record one skipped run for each commit, not one for each poll.
+  const [previous] = ruleStore.runsOf([id], 1)
+  const wasSkipped = previous?.code === 'stackStopped' && previous.commit === branchState.head
+  if (wasSkipped && isStackStopped(connectionId, stack)) return
   const commit = `commit ${newest.commit.slice(0, 7)}`
   if (runner.isBusy(rule)) {
     if (

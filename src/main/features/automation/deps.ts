@@ -31,6 +31,7 @@ export interface AutomationDeps {
   readonly isJobRunning: (connectionId: string, action: Action) => boolean
   /** Explains why none of the job's tasks can start. Returns null if the action has no stalled job. */
   readonly getStallReason: (connectionId: string, action: Action) => string | null
+  readonly isStackStopped: (connectionId: string, stack: string) => boolean
   readonly isConnected: (connectionId: string) => boolean
   /** Returns the alerts that an alert rule has raised since the given cursor, oldest first. */
   readonly alertsAfter: (connectionId: string, ruleId: string, cursor: AlertCursor) => readonly RaisedAlert[]

@@ -12,6 +12,7 @@ import type { Metrics } from '../metrics/index.ts'
 import type { Operations } from '../operations/index.ts'
 import { tokenStates } from '../accessTokens/index.ts'
 import type { Lease } from '../../core/store/crossProcessLease.ts'
+import { findStoppedStacks } from '../../../shared/model/stoppedService.ts'
 import { Automation, type RuleFailure } from './automation.ts'
 import { createRuleStore } from './ruleStore.ts'
 import { proposeCronjobRules } from './cronjobLabels.ts'
@@ -67,6 +68,8 @@ export function createAutomationFeature(
     },
     isJobRunning: jobs.isRunning,
     getStallReason: jobs.stallReason,
+    isStackStopped: (connectionId, stack) =>
+      findStoppedStacks(clusters.snapshot(connectionId)?.services.values() ?? []).has(stack),
     isConnected: (connectionId) => isLive(clusters.snapshot(connectionId)),
     alertsAfter: (connectionId, ruleId, mark) =>
       alerts.listAfter(connectionId, ruleId, mark).map(({ id, since, text, link }) => ({

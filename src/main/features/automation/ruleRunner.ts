@@ -31,6 +31,8 @@ interface RunReport {
   readonly lines: string[]
   readonly operations: Operation[]
   readonly failures: Array<Pick<Operation, 'detail' | 'error' | 'exitCode'>>
+  /** The reasons for the actions that were skipped because their stack is stopped. */
+  readonly skipped: string[]
 }
 
 export const CLUSTER_UNREACHABLE: Problem = {
@@ -208,7 +210,7 @@ export class Runner {
   ): Promise<RunReport> {
     const { run, isJobRunning, caller } = this.#deps
     const signal = AbortSignal.any([this.#closing.signal, cancelSignal])
-    const report: RunReport = { lines: [], operations: [], failures: [] }
+    const report: RunReport = { lines: [], operations: [], failures: [], skipped: [] }
     for (const action of actions) {
       try {
         cancelSignal.throwIfAborted()
@@ -226,7 +228,8 @@ export class Runner {
       } catch (thrown) {
         const error = this.#asAppError(thrown).toData()
         report.lines.push(error.message, ...(error.hint ? [error.hint] : []))
-        report.failures.push({ detail: error.message, error })
+        if (error.code === 'stack.stopped') report.skipped.push(error.message)
+        else report.failures.push({ detail: error.message, error })
       }
     }
     return report
@@ -234,13 +237,15 @@ export class Runner {
 
   #summarize(
     { actions, when }: AutomationRule,
-    { lines, operations, failures }: RunReport,
+    { lines, operations, failures, skipped }: RunReport,
     cancelSignal: AbortSignal,
   ): RunOutcome {
     const results = storedResults(operations.flatMap(commandResults))
     const output = { log: lines.slice(-MAX_LOG_LINES), ...(results.length > 0 && { results }) }
     const [first] = failures
     if (first === undefined) {
+      if (operations.length === 0 && skipped[0] !== undefined)
+        return { outcome: 'skipped', code: 'stackStopped', detail: skipped[0], ...output }
       // Report a count for multiple actions, because showing only the last result would be misleading.
       const detail =
         operations.length > 1 ? `${operations.length} actions succeeded` : (operations[0]?.detail ?? '')

@@ -26,6 +26,7 @@ import {
 import { dataIdOf, dataIdOfBackup } from './backupIdentity.ts'
 import { findOmittedFolders, type DataInstance, type DataVolume } from './hostPathData.ts'
 import { cleanSource, isHostPath } from '../../../shared/storage/hostPaths.ts'
+import { isStopped } from '../../../shared/model/stoppedService.ts'
 
 export type BackupAction = ActionOf<'backup.create'>
 
@@ -232,7 +233,8 @@ function databaseItems(reference: string, { state, volumes, all }: Context): Bac
         volume.on.flatMap((on) => (on.hostname === node ? volumeItem(volume, on, state) : [])),
       ),
     )
-  if (files.length > 0) return files
+  // A stopped database without a volume, such as a cache, has no data.
+  if (files.length > 0 || (isStopped(service) && database.mount === null)) return files
   return database.dumped
     ? failed(
         'engine.conflict',

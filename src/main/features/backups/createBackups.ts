@@ -13,6 +13,9 @@ import type { StepProgress } from '../../core/actions/steps.ts'
 import { runBatch, type BatchItem } from '../../core/actions/runBatch.ts'
 import { execStream } from '../../core/docker/containerExec.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
+import { findStoppedStacks } from '../../../shared/model/stoppedService.ts'
+import { toStackResources } from '../../../shared/access/stackScope.ts'
+import { assertNotStopped } from '../preflight/index.ts'
 import { nameOf, type BackupAction, type BackupItem, type BackupPlan } from './backupPlan.ts'
 import { backUpVolume, type BackupContext } from './backUpVolume.ts'
 import type { StoredBackup, NewBackup } from './backupTypes.ts'
@@ -47,6 +50,12 @@ export async function createBackups(
   const { tools } = context
   const plan = await readPlan(action, context)
   const series = await planDefinition(action, context)
+  if (series === null && plan.items.length === 0 && tools.caller.ruleId !== undefined) {
+    // The rule is skipped instead of failed if its only data was in the memory of a stopped stack.
+    const state = await tools.clusterState(context.signal)
+    const stacks = action.stack === undefined ? findStoppedStacks(state.services.values()) : [action.stack]
+    assertNotStopped(toStackResources('stack', ...stacks), state)
+  }
   if (series === null) checkNotEmpty(plan)
   const written = new Set<string>()
   const definition = series && createDefinitionSteps({ action, plan, series, written }, tools)

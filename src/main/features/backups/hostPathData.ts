@@ -6,6 +6,7 @@ import { backupLabel } from '../../../shared/databases/databaseStorage.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { ServiceMounts } from '../storage/index.ts'
+import { STOPPED_CONSTRAINT } from '../../../shared/model/stoppedService.ts'
 
 type SwarmObjects = Pick<ClusterState, 'services' | 'tasks' | 'nodes'>
 
@@ -55,7 +56,13 @@ export function listBindMounts(
       .filter(({ id }) => nodeIds.has(id))
       .filter(
         (node) =>
-          tasks.has(node.id) || stopped.some(({ constraints }) => meetsConstraints(node, constraints)),
+          tasks.has(node.id) ||
+          stopped.some(({ constraints }) =>
+            meetsConstraints(
+              node,
+              constraints.filter((each) => each !== STOPPED_CONSTRAINT),
+            ),
+          ),
       )
       .map(({ id, hostname }): NodeVolume => ({
         nodeId: id,

@@ -15,6 +15,7 @@ import type { ClusterState } from '../../core/state/clusterState.ts'
 import { replicasOf, type RawSpec } from '../../core/state/read/rawService.ts'
 import { formatPlacementFailures, toPlaceable } from '../services/index.ts'
 import { constraintsOf, withConstraints } from '../storage/index.ts'
+import { isStoppedSpec } from '../../core/state/read/stoppedSpec.ts'
 import { checkDigests } from './missingDigests.ts'
 import { mustKeep, pinSpec, placementOf, weighUnmet } from './nodeMapping.ts'
 import type { RebuildOptions } from './rebuildPlan.ts'
@@ -111,6 +112,7 @@ export function findUnplaced(
   const nodes = [...state.nodes.values()]
   const unplaced = new Map<string, Shortfall>()
   for (const spec of specs) {
+    if (isStoppedSpec(spec)) continue
     const service = { ...toPlaceable(spec.Name, spec), constraints: placementOf(spec) }
     const findFailure = (node: SwarmNode) => findPlacementFailure(node, service, loads.get(node.id))
     const available = nodes.filter((node) => findFailure(node) === null)

@@ -1,6 +1,6 @@
 // Runs the preflight for every action. An action proposes its changes first, so that its preview shows the
 // problems and a refusal leaves everything untouched. Any other write to a service is checked as it is sent.
-import type { Action } from '../../../shared/actions/index.ts'
+import { getAffectedResources, type Action } from '../../../shared/actions/index.ts'
 import type { ActionPreview } from '../../../shared/state/operation.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { PinJournal } from '../../core/actions/actionTools.ts'
@@ -11,6 +11,7 @@ import { runToEnd } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import {
   assertAccepted,
+  assertNotStopped,
   createPreflightContext,
   getStorageFingerprint,
   listRisks,
@@ -34,6 +35,9 @@ export interface ActionGuard {
   /** Throws if the action is certain to do harm that the user has not accepted. */
   run(action: Action, context: ActionContext): Promise<AcceptedAction>
 }
+
+const worksOnStoppedStack = ({ kind }: Action): boolean =>
+  kind === 'stack.start' || kind === 'stack.stop' || kind.startsWith('backup.')
 
 export function createActionGuard({ actions, store, journal }: ActionGuardDeps): ActionGuard {
   const contextOf = (context: ActionContext) =>
@@ -85,6 +89,8 @@ export function createActionGuard({ actions, store, journal }: ActionGuardDeps):
       acceptDataLoss: 'acceptDataLoss' in action && action.acceptDataLoss === true,
       acceptOutage: 'acceptOutage' in action && action.acceptOutage === true,
     }
+    const resources = consent.isRule && !worksOnStoppedStack(action) ? getAffectedResources([action]) : null
+    if (resources !== null) assertNotStopped(resources, await tools.clusterState(context.signal))
     const pins = journal(connectionId)
     const results: PreflightResult[] = []
     const writes = new ServiceWrites(pins, async (proposal, each) => {

@@ -4,6 +4,7 @@ import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { Log } from '../../core/deps.ts'
+import { isStopped } from '../../../shared/model/stoppedService.ts'
 import type { Operations } from './operations.ts'
 import type { AbandonedReplicaChange, ReplicaChangeStore } from './replicaChangeStore.ts'
 
@@ -29,6 +30,8 @@ export function restoreReplicas({
 }: RestoreReplicasDeps): () => void {
   let pending: readonly AbandonedReplicaChange[] = store.abandoned()
   if (pending.length === 0) return () => {}
+  const findService = (connectionId: string, serviceId: string) =>
+    clusters.snapshot(connectionId)?.services.get(serviceId)
   const check = (): void => {
     const readyToRestore = pending.filter(({ connectionId, id }) => replicasOf(connectionId, id) !== null)
     if (readyToRestore.length === 0) return
@@ -42,14 +45,15 @@ export function restoreReplicas({
 
   /** Returns null if the service is not in the cached cluster state, or is not a replicated service. */
   function replicasOf(connectionId: string, serviceId: string): number | null {
-    const mode = clusters.snapshot(connectionId)?.services.get(serviceId)?.mode
+    const mode = findService(connectionId, serviceId)?.mode
     return mode?.kind === 'replicated' ? mode.replicas : null
   }
 
   async function restore(change: AbandonedReplicaChange): Promise<void> {
     const { connectionId, id, name, from, to } = change
     try {
-      if (replicasOf(connectionId, id) === to) {
+      const service = findService(connectionId, id)
+      if (service !== undefined && !isStopped(service) && replicasOf(connectionId, id) === to) {
         log('info', 'Restoring the replica count after an interrupted operation', {
           connectionId,
           service: name,

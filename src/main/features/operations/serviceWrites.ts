@@ -17,6 +17,7 @@ import {
 import type { PreflightResult } from '../preflight/index.ts'
 import { isPreviousTaskConstraint, toNewService, toSpecChange } from '../services/index.ts'
 import { constraintsOf, createUpdatePin, pinService } from '../storage/index.ts'
+import { hasStoppedLabel, isStoppedSpec, withoutStoppedLabels } from '../../core/state/read/stoppedSpec.ts'
 import { UNUSED_ENGINE } from './actionRegistry.ts'
 
 type Context = Pick<ActionContext, 'engine' | 'signal'>
@@ -36,6 +37,7 @@ export class ServiceWrites {
   readonly #plannedPins = new Map<string, PlannedPin>()
   #hasProposed = false
   #managesData = false
+  #managesStack = false
 
   /** @param check runs the preflight, and throws if it refuses the change */
   constructor(
@@ -51,6 +53,7 @@ export class ServiceWrites {
     for (const { id } of services) this.#checked.add(id)
     this.#hasProposed = true
     this.#managesData ||= proposal.managesData === true
+    this.#managesStack ||= proposal.managesStack === true
     return {
       willPin: (id) => this.#plannedPins.has(id),
       pinNow: async () => {
@@ -81,13 +84,14 @@ export class ServiceWrites {
     return result
   }
 
-  async #intercept(request: EngineRequest, context: Context): Promise<EngineRequest> {
+  async #intercept(sent: EngineRequest, context: Context): Promise<EngineRequest> {
+    const request = this.#managesStack ? sent : await dropStoppedLabels(sent, context)
     // After a proposal, any other new service is one of the action's helpers, such as a canary or a test job.
     if (request.path === '/services/create' && !this.#hasProposed) {
       const spec = rawSpec.parse(request.body)
       await this.#runCheck({ services: [{ ...toNewService(spec.Name, spec), lookup: null }] }, context)
     }
-    const reference = /^\/services\/([^/]+)\/update$/.exec(request.path)?.[1]
+    const reference = findUpdatedService(request)
     if (reference === undefined || (this.#checked.has(reference) && !this.#plannedPins.has(reference)))
       return request
     const service = await readService(context.engine, decodeURIComponent(reference), context.signal)
@@ -126,6 +130,25 @@ export class ServiceWrites {
     const { Version } = await readService(engine, id, signal)
     return { ...request, query: { ...request.query, version: Version.Index }, body: withPin(after) }
   }
+}
+
+const findUpdatedService = ({ path }: EngineRequest): string | undefined =>
+  /^\/services\/([^/]+)\/update$/.exec(path)?.[1]
+
+/**
+ * Removes the labels of a stopped stack from a service that was started separately. Otherwise, the service would
+ * count as stopped whenever it has 0 replicas, as during a backup.
+ */
+async function dropStoppedLabels(
+  request: EngineRequest,
+  { engine, signal }: Context,
+): Promise<EngineRequest> {
+  const reference = findUpdatedService(request)
+  if (reference === undefined || !hasStoppedLabel(request.body)) return request
+  const after = rawSpec.parse(request.body)
+  const { Spec: before } = await readService(engine, decodeURIComponent(reference), signal)
+  const isOutdated = !isStoppedSpec(after) || (hasStoppedLabel(before) && !isStoppedSpec(before))
+  return isOutdated ? { ...request, body: withoutStoppedLabels(after) } : request
 }
 
 function hasSameNodes(one: RawSpec, other: RawSpec): boolean {

@@ -19,6 +19,7 @@ import {
   type DataLocation,
   type MountedTask,
 } from '../services/index.ts'
+import { readStoppedLocation } from '../../core/state/read/stoppedSpec.ts'
 import type { PreflightContext } from './check.ts'
 import {
   changesConstraints,
@@ -218,15 +219,17 @@ function locateOnMissingNode({ before }: SpecChange, { nodes }: AssessmentDeps):
 }
 
 async function locateStoppedServiceData(
-  { before, after }: SpecChange,
+  { id, before, after }: SpecChange,
   savedLocation: LastLocation | null,
   deps: AssessmentDeps,
 ): Promise<DataLocation | null> {
   const mounts = mountsOf(before)
-  if (savedLocation?.stoppedWith === getStorageFingerprint(before))
-    return { nodes: savedLocation.nodes, mounts }
+  // The label comes first, because another installation of Swarmdeck may have moved and stopped the service.
+  const saved = [readStoppedLocation(id, before), savedLocation].filter((each) => each !== null)
+  const current = saved.find(({ stoppedWith }) => stoppedWith === getStorageFingerprint(before))
+  if (current !== undefined) return { nodes: current.nodes, mounts }
   const { found, isComplete } = await findNodesWithData(before, deps)
-  if (found.length === 0) return isComplete ? null : { nodes: savedLocation?.nodes ?? [], mounts }
+  if (found.length === 0) return isComplete ? null : { nodes: saved[0]?.nodes ?? [], mounts }
   const narrow = (candidateNodes: readonly SwarmNode[], spec: Json): readonly SwarmNode[] => {
     const eligible = candidateNodes.filter((node) => meetsConstraints(node, summarizeSpec(spec).constraints))
     return eligible.length > 0 ? eligible : candidateNodes
@@ -234,7 +237,7 @@ async function locateStoppedServiceData(
   // Several nodes may have the data, because a move leaves an outdated copy on the previous node. Prefer
   // the nodes that match the service's current constraints. Among those, prefer the nodes that also match the
   // new constraints.
-  const candidates = narrow(narrow(found, before), after).map(({ id }) => id)
+  const candidates = narrow(narrow(found, before), after).map((node) => node.id)
   return { nodes: candidates, mounts, isAmbiguous: candidates.length > (replicaCount(after) ?? 0) }
 }
 

@@ -27,6 +27,7 @@ export interface Facts extends PreflightContext {
   /** The nodes as they will be after the change. */
   readonly nodes: ReadonlyMap<string, SwarmNode>
   readonly managesData: boolean
+  readonly managesStack: boolean
   readonly removedIds: ReadonlySet<string>
   readonly assessments: readonly Assessment[]
   /** The tasks that run now, read from Docker. Empty for a new service. */

@@ -10,11 +10,12 @@ import {
   summarizeSpec,
   toPlaceable,
 } from '../services/index.ts'
+import { isStoppedSpec } from '../../core/state/read/stoppedSpec.ts'
 import { forEachService, warning, type Check } from './check.ts'
 
 export const checkPlacement: Check = (services, { state }) =>
   findUnschedulable(
-    services.map(({ name, after }) => ({ name, spec: after })),
+    services.flatMap(({ name, after }) => (isStoppedSpec(after) ? [] : { name, spec: after })),
     [...state.nodes.values()],
   )
 

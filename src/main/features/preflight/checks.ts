@@ -7,8 +7,10 @@ import { checkImage } from './checkImage.ts'
 import { checkPlacement, checkStartFirst, checkStartInterval } from './checkPlacement.ts'
 import { checkExposure, checkPortConflicts, checkRoutingMesh } from './checkPorts.ts'
 import { checkRoutes } from './checkRoutes.ts'
+import { checkStoppedStack } from './checkStoppedStack.ts'
 
 export const CHECKS: readonly Check[] = [
+  checkStoppedStack,
   checkDatabaseVersion,
   checkDatabaseFolder,
   checkDatabaseMount,

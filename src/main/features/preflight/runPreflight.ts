@@ -27,6 +27,7 @@ export async function runPreflight(proposal: Proposal, context: PreflightContext
     ...context,
     ...location,
     managesData: proposal.managesData === true,
+    managesStack: proposal.managesStack === true,
     removedIds: new Set(proposal.removedIds),
     readRunningTasks: createTaskReader(context),
   }

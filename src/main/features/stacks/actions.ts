@@ -1,4 +1,4 @@
-// Deploys, restores and removes stacks.
+// Deploys, restores, stops, starts and removes stacks.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { ActionPreview } from '../../../shared/state/operation.ts'
 import { defineAction } from '../../core/actions/defineAction.ts'
@@ -11,6 +11,8 @@ import { removeStack } from './removeStack.ts'
 import { stackRemovalPreview } from './stackRemovalPreview.ts'
 import { planRestore, rollBackStack } from './rollBackStack.ts'
 import type { StackActionTools } from './stackActionTools.ts'
+import { startStack } from './startStack.ts'
+import { stopStack } from './stopStack.ts'
 
 const deploy = defineAction<'stack.deploy', StackActionTools>({
   preview: (action, { engine, tools, signal }) =>
@@ -39,6 +41,8 @@ export const stackActions = {
   'stack.deploy': deploy,
   'stack.deployNewest': newest,
   'stack.restore': restore,
+  'stack.stop': stopStack,
+  'stack.start': startStack,
   'stack.remove': remove,
 }
 

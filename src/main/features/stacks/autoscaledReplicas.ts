@@ -2,6 +2,7 @@
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import { getPath, recordOf } from '../../../shared/util/json.ts'
 import type { StackRequests } from '../../core/compose/buildDeployRequests.ts'
+import { toStartedSpec } from '../../core/state/read/stoppedSpec.ts'
 import type { LiveService } from './readLiveSwarm.ts'
 
 /** Each entry is a service name or a service ID. */
@@ -20,7 +21,7 @@ export function withCurrentReplicas(
   const findings: PlanFinding[] = []
   const services = requests.services.map((service) => {
     const existing = live.find(({ name }) => name === service.name)
-    const current = getPath(existing?.spec, 'Mode', 'Replicated', 'Replicas')
+    const current = getPath(existing && toStartedSpec(existing.spec), 'Mode', 'Replicated', 'Replicas')
     const requested = getPath(service.spec, 'Mode', 'Replicated', 'Replicas')
     if (
       existing === undefined ||

@@ -19,6 +19,8 @@ import {
 import type { Proposal } from '../../core/actions/proposal.ts'
 import type { DesiredService } from './pendingPlans.ts'
 import { getPath, numberOf, recordOf, stableStringify, textOf } from '../../../shared/util/json.ts'
+import { isStoppedSpec, toStartedSpec } from '../../core/state/read/stoppedSpec.ts'
+import { pluralize } from '../../core/actions/previewText.ts'
 import { hasNewerCredentials, keepsCredentials } from './serviceRegistryCredentials.ts'
 import { type LiveService, networkNames, type LiveSwarm } from './readLiveSwarm.ts'
 import type { LookedUpImage } from './lookUpImages.ts'
@@ -209,7 +211,11 @@ export function planService(
     }
   }
   const before = canonicalizeSpec(live.spec, context.networks)
-  const { fields, count: fieldCount } = diffFields(serviceFields(before), fieldsAfter, deployed)
+  const { fields, count: fieldCount } = diffFields(
+    serviceFields(toStartedSpec(before)),
+    fieldsAfter,
+    deployed,
+  )
   const changes = stableStringify(before) !== stableStringify(after)
   const base = { kind: 'service', name, id: live.id, fields, fieldCount } as const
   if (!changes) {
@@ -220,6 +226,10 @@ export function planService(
     return renewsCredentials && effect === null && !isUpdateInProgress(live.status.update)
       ? { item: { ...base, ...noRestart, verb: 'update', note: credentialsNote }, digests, changes: true }
       : { item: { ...base, ...noRestart, verb: 'leave', note: '' }, digests, changes }
+  }
+  if (isStoppedSpec(before)) {
+    const note = count === 0 ? 'No tasks will run' : `${pluralize(count, 'task')} will start`
+    return { item: { ...base, verb: 'update', restarts: false, tasks: count, note }, digests, changes }
   }
   const running = context.tasks.get(live.id) ?? countTasks(before, context)
   const restarts = restartsTasks(before, after)

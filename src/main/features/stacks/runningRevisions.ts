@@ -1,6 +1,7 @@
 // Finds the revision that each service is currently running. After a failed, stopped or rolled-back deploy, the
 // services of a stack can be on different revisions.
 import { canonicalizeSpec, findDrift, serviceFields, type FieldDigests } from '../services/index.ts'
+import { toStartedSpec } from '../../core/state/read/stoppedSpec.ts'
 import { networkNames, type LiveSwarm } from './readLiveSwarm.ts'
 import { isAutoscaled, type AutoscaledServices } from './autoscaledReplicas.ts'
 import type { StoredRevision } from './revisionTable.ts'
@@ -42,7 +43,7 @@ export function findLiveRevisions(
     if (owner !== stack) continue
     const countsAsDrift = (field: string): boolean =>
       field !== 'replicas' || !isAutoscaled(autoscaled, service)
-    const liveFields = serviceFields(canonicalizeSpec(spec, names))
+    const liveFields = serviceFields(canonicalizeSpec(toStartedSpec(spec), names))
     const [closestMatch] = candidates
       .flatMap((candidate) => {
         const deployed = candidate.document.digests[name]

@@ -2,6 +2,7 @@
 // result includes the current value and the deployed value.
 import type { ServiceDrift, StackSource } from '../../../shared/model/stack.ts'
 import { canonicalizeSpec, digestsOf, serviceFields, type Fields } from '../services/index.ts'
+import { toStartedSpec } from '../../core/state/read/stoppedSpec.ts'
 import { loadStackRequests } from './compareRevisions.ts'
 import { maskFields, findSecretValues } from './maskVariables.ts'
 import { networkNames, type LiveSwarm } from './readLiveSwarm.ts'
@@ -27,7 +28,7 @@ export function findStackDrift(
     const serviceRevision = liveRevisions.services.get(service.name)
     if (serviceRevision === undefined || serviceRevision.drift.length === 0) return []
     const deployed = serviceRevision.deployedBy.document.digests[service.name] ?? {}
-    const liveFields = serviceFields(canonicalizeSpec(service.spec, names))
+    const liveFields = serviceFields(canonicalizeSpec(toStartedSpec(service.spec), names))
     const spec = sources
       .get(serviceRevision.deployedBy)
       ?.requests?.services.find(({ name }) => name === service.name)?.spec

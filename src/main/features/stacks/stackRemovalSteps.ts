@@ -13,7 +13,6 @@ import { assertNotMounted } from '../storage/index.ts'
 import { runBatch } from '../../core/actions/runBatch.ts'
 import { parseList } from '../../core/docker/fieldSchemas.ts'
 import { removeObject } from './applyObjects.ts'
-import type { LiveService } from './readLiveSwarm.ts'
 import type { ObjectInUse } from './planStackRemoval.ts'
 import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
 import { pollAttempts, retry } from '../../core/jobs/waitUntil.ts'
@@ -90,13 +89,17 @@ function outcomeOf(
  * Waits for the tasks of the removed services to stop. The services no longer exist, so the tasks are found
  * by their stack label.
  */
-export function waitForTasksStep(stack: string, services: readonly LiveService[]): Step {
+export function waitForTasksStep(
+  stack: string,
+  services: ReadonlyArray<{ readonly id: string }>,
+  result?: string,
+): Step {
   const ids = new Set(services.map(({ id }) => id))
   return {
     title: 'Wait for tasks to stop',
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       let total = 0
-      const result = yield* watch(tools, signal, {
+      const status = yield* watch(tools, signal, {
         resume: () => {},
         poll: async (engine, nodes, each): Promise<PollStatus> => {
           const tasks = await readTasks(
@@ -118,11 +121,12 @@ export function waitForTasksStep(stack: string, services: readonly LiveService[]
             total,
             active.length - remainingTasks.length,
             onNodes(remainingTasks, nodes),
+            result,
           )
         },
       })
-      if (result === null) return { state: 'stopped' }
-      return { state: 'done', detail: result.detail }
+      if (status === null) return { state: 'stopped' }
+      return { state: 'done', detail: status.detail }
     },
   }
 }

@@ -81,6 +81,7 @@ export type { ShareProfiles } from './shareProfiles.ts'
 export {
   returnToNode,
   scaledTo,
+  replacePreviousSpec,
   restartServicesStep,
   stopServiceStep,
   suspendRecovery,

@@ -17,6 +17,7 @@ import {
 } from '../services/index.ts'
 import { addPin, checkPin, pinService, removePin, removePinCommand } from './temporaryConstraints.ts'
 import { pollAttempts } from '../../core/jobs/waitUntil.ts'
+import { isStoppedSpec } from '../../core/state/read/stoppedSpec.ts'
 
 const POLL_INTERVAL_MS = 500
 const START_TIMEOUT_MS = 180_000
@@ -162,7 +163,7 @@ export function restartServicesStep(
         for (const { id, name, replicas } of stoppedServices) {
           const start = async (engine: Engine, requestSignal: AbortSignal): Promise<void> => {
             const { Spec } = await readService(engine, id, requestSignal)
-            if (replicasOf(Spec) !== 0) return
+            if (replicasOf(Spec) !== 0 || isStoppedSpec(Spec)) return
             await updateServiceSpec(
               engine,
               id,

@@ -51,6 +51,7 @@ const statuses: Readonly<Record<Exclude<ErrorCode, ConnectionErrorCode>, number>
   'stack.planGone': 409,
   'stack.blocked': 409,
   'stack.jobRunning': 409,
+  'stack.stopped': 409,
   'stack.fileUnchanged': 409,
   'swarm.none': 409,
   'swarm.notManager': 409,

@@ -115,6 +115,12 @@ export function addActionEntries(
     }
     if (offer.on === 'cluster') {
       if (names.length === 0) addAction('', offer.toAction(null, context))
+    } else if (offer.on === 'stack') {
+      const byStack = Map.groupBy(services, ({ stack }) => stack)
+      const toAction = (name: string) => offer.toAction({ name, services: byStack.get(name) ?? [] }, context)
+      const isApplicable = ({ value }: SearchItem<string>): boolean => toAction(value) !== null
+      for (const { item } of findMatches(toStackItems(services), names, isApplicable).filter(isNameMatch))
+        addAction(` ${item.label}`, toAction(item.value))
     } else if (offer.on === 'service') {
       const isApplicable = ({ value }: SearchItem<Service>): boolean =>
         offer.toAction(value, context) !== null

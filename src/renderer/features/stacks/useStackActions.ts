@@ -4,9 +4,12 @@ import {
   IconFileExport,
   IconFileText,
   IconListCheck,
+  IconPlayerPlay,
+  IconPlayerStop,
   IconRestore,
   IconTrash,
 } from '@tabler/icons-react'
+import { isStackStopped, isStopped } from '../../../shared/model/stoppedService.ts'
 import { useConnectionId } from '../../api/clusterHooks.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useStacksBlock } from '../../api/useStackScope.ts'
@@ -38,9 +41,13 @@ export function useStackActions(name: string, stack: StackRow | null): ObjectAct
     run: () => openRebuildDialog(connectionId, { stack: name }),
   }
   if (stack === null) return [...editing, { ...restore, button: restore.label }]
+  const start = { label: 'Start…', icon: IconPlayerPlay, ...opens({ kind: 'stack.start', stack: name }) }
+  const stop = { label: 'Stop…', icon: IconPlayerStop, ...opens({ kind: 'stack.stop', stack: name }) }
   return [
     { label: 'Logs', icon: IconFileText, isRowOnly: true, to: address.stackLogs(connectionId, name) },
     ...editing,
+    ...(stack.services.some(isStopped) ? [start] : []),
+    ...(isStackStopped(stack.services) ? [] : [stop]),
     {
       label: 'Export to a stack file…',
       icon: IconFileExport,

@@ -7,6 +7,8 @@ import { requestJson } from '../../docker/readRequests.ts'
 import { parseList, parseRecord, stackLabel, stackOf } from '../../docker/fieldSchemas.ts'
 import { inspectService } from '../../state/read/services.ts'
 import { readUnlistedNetworks } from '../../state/read/unlistedNetworks.ts'
+import { toStartedSpec } from '../../state/read/stoppedSpec.ts'
+import { getPath, recordOf } from '../../../../shared/util/json.ts'
 import { exportStack } from './exportStack.ts'
 import {
   liveFileObject,
@@ -84,6 +86,12 @@ export async function readLiveStack(
   }
 }
 
+/** A stopped service is exported with the settings that it has when it runs. */
+const startedService = z.preprocess(
+  (raw) => ({ ...recordOf(raw), Spec: toStartedSpec(recordOf(getPath(raw, 'Spec'))) }),
+  liveService,
+)
+
 async function readServices(
   engine: Engine,
   options: ExportOptions,
@@ -91,14 +99,14 @@ async function readServices(
 ): Promise<{ readonly stack: string | null; readonly services: readonly LiveService[] }> {
   if (options.service !== undefined) {
     const raw = await inspectService(engine, options.service, signal)
-    const service = parseRecord(liveService, raw, `service ${options.service}`)
+    const service = parseRecord(startedService, raw, `service ${options.service}`)
     return { stack: stackOf(service.Spec.Labels), services: [service] }
   }
   const { stack } = options
   if (stack === undefined) {
     throw new AppError('input.invalid', 'Specify a stack or a service.', { field: 'stack' })
   }
-  const labeledServices = await listObjects(engine, '/services', liveService, signal, {
+  const labeledServices = await listObjects(engine, '/services', startedService, signal, {
     label: [`${stackLabel}=${stack}`],
   })
   const services = labeledServices.filter(({ Spec }) => stackOf(Spec.Labels) === stack)

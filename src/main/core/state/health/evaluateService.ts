@@ -12,6 +12,7 @@ import { detectCrashLoop, getCurrentExits, countRestarts, type Exits } from './r
 import { serviceHealthOf } from './serviceHealth.ts'
 import { getSlotKey } from '../taskOrder.ts'
 import { hasEnded } from '../taskPhase.ts'
+import { isStopped } from '../../../../shared/model/stoppedService.ts'
 
 export interface EvaluationContext extends DataContext {
   readonly exits: Exits
@@ -29,6 +30,7 @@ export function evaluateService(
   context: EvaluationContext,
 ): Service {
   const service = withFileSystems(reported, tasks, context)
+  if (isStopped(service)) return { ...service, running: 0, desired: 0, health: 'stopped' }
   const { now, exits, nodes } = context
   const counted = isJob(service) ? countJob(service, tasks, now) : countReplicas(service, tasks, context)
   const slots = getCurrentExits(exits, service)

@@ -5,15 +5,17 @@ import { serviceSeverity } from '../../../../shared/services/serviceSeverity.ts'
 import { isHostPath } from '../../../../shared/storage/hostPaths.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'
 import type { ClusterState } from '../clusterState.ts'
+import { findStoppedStacks, isCoveredByStop } from '../../../../shared/model/stoppedService.ts'
 import { finding, type Finding } from './finding.ts'
 
-export const serviceFindings = memoize((services: ClusterState['services'], nodes: ClusterState['nodes']) =>
-  [...services.values()].flatMap((service) => [
-    ...checkServiceOrJob(service),
-    ...checkDataLocation(service, nodes),
-    ...checkDatabaseMount(service),
-  ]),
-)
+export const serviceFindings = memoize((services: ClusterState['services'], nodes: ClusterState['nodes']) => {
+  const stoppedStacks = findStoppedStacks(services.values())
+  return [...services.values()].flatMap((service) =>
+    stoppedStacks.has(service.stack ?? '') && isCoveredByStop(service)
+      ? []
+      : [...checkServiceOrJob(service), ...checkDataLocation(service, nodes), ...checkDatabaseMount(service)],
+  )
+})
 
 /** Reports a service that runs without its current data. */
 function checkDataLocation(

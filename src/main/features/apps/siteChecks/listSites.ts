@@ -12,6 +12,7 @@ import {
 } from '../../../../shared/network/siteCheckUrls.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { isStopped } from '../../../../shared/model/stoppedService.ts'
 
 const MAX_SITES_PER_SERVICE = 20
 const MAX_SITES_PER_CLUSTER = 200
@@ -67,7 +68,8 @@ const collectSites = memoize(
       if (url === '' && problem === undefined)
         return `The label ${CHECK_LABEL} must list http:// or https:// URLs`
       if (isCheckDisabled(service)) return 'Checks are off for this service'
-      if (service.mode.kind === 'replicated' && service.mode.replicas === 0) return 'The service is stopped'
+      if (isStopped(service) || (service.mode.kind === 'replicated' && service.mode.replicas === 0))
+        return 'The service is stopped'
       if (isPortUnknown === true && problem === undefined)
         return `The port is unknown. Add the site’s URL to the ${CHECK_LABEL} label`
       if (isConditional === true)

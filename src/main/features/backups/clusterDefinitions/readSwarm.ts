@@ -16,6 +16,7 @@ import { collectFromServices } from '../../../core/state/read/rawServices.ts'
 import { inspectVolume, scratchLabel } from '../../storage/index.ts'
 import { readInventory } from '../readDataInventory.ts'
 import type { Inventory } from '../backupPlan.ts'
+import { readStoppedLocation } from '../../../core/state/read/stoppedSpec.ts'
 
 export interface SwarmSnapshot extends Pick<
   ClusterDefinition,
@@ -101,7 +102,9 @@ export async function readSwarm(stack: string | null, context: ActionContext): P
         withReplicas(each.spec, tools.replicaJournal.findOriginal?.(each.id)),
         tools.replicaJournal.pins?.get(each.id)?.constraints,
       ),
-      nodeIds: [...new Set(tasks.get(each.id)?.flatMap(({ nodeId }) => nodeId ?? []))],
+      nodeIds: readStoppedLocation(each.id, each.spec)?.nodes ?? [
+        ...new Set(tasks.get(each.id)?.flatMap(({ nodeId }) => nodeId ?? [])),
+      ],
     }))
   const networkIds = services.flatMap(({ spec }) =>
     pluck(getPath(spec, 'TaskTemplate', 'Networks') ?? spec['Networks'], 'Target'),
