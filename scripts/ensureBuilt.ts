@@ -91,6 +91,7 @@ export function fingerprint(folder: string): string {
     'README.md',
     'LICENSE',
     'scripts/renderManual.ts',
+    'scripts/manualSearch.ts',
     'scripts/manual.css',
     ...filesIn(folder, 'docs'),
   ]) {

@@ -1,15 +1,18 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { renderManual } from './renderManual.ts'
 import { root } from './nodeVersion.mjs'
+import { searchManual, type ManualSection } from './manualSearch.ts'
+import { clusterPages } from '../src/renderer/api/clusterPages.ts'
+
+const manual = await renderManual(root)
 
 it('has a target for every link, heading anchor and image in the docs', () => {
-  const manual = renderManual(root)
   const broken: string[] = []
   for (const [page, html] of manual) {
-    if (typeof html !== 'string') continue
+    if (typeof html !== 'string' || !page.endsWith('.html')) continue
     for (const [, link = ''] of html.matchAll(/ (?:href|src)="(?!\w+:|\/)([^"]+)"/g)) {
       const [file = '', anchor] = link.split('#')
       const target = manual.get(file || page)
@@ -21,7 +24,34 @@ it('has a target for every link, heading anchor and image in the docs', () => {
   expect(manual.get('index.html')).toMatch(/<main>.*href="clusters\.html/s)
 })
 
-it('lists the licenses of both bundles verbatim, each package once', ({ onTestFinished }) => {
+it('has the topic of every page of the app', () => {
+  expect(clusterPages.filter((page) => !manual.has(`${page.manual}.html`))).toEqual([])
+})
+
+describe('search', () => {
+  const index: ManualSection[] = JSON.parse(String(manual.get('search.json')))
+
+  it.each([
+    ['backups', 'backups.html'],
+    ['Slack', 'alerts.html'],
+    ['rotate secret', 'secrets.html'],
+    ['lost quorum', 'recovery.html'],
+  ])('ranks first for "%s": %s', (query, page) => {
+    expect(searchManual(index, query)[0]?.url.split('#')[0]).toBe(page)
+  })
+
+  it('requires every word, and ignores punctuation', () => {
+    expect(searchManual(index, 'backup xylophone')).toEqual([])
+    expect(searchManual(index, '(.*')).toEqual([])
+    expect(searchManual(index, '(drain')).toEqual(searchManual(index, 'drain'))
+  })
+
+  it('indexes text without markup', () => {
+    expect(index.filter(({ text }) => /<code>|&quot;|&#39;/.test(text))).toEqual([])
+  })
+})
+
+it('lists the licenses of both bundles verbatim, each package once', async ({ onTestFinished }) => {
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-manual-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const zod = '## zod - 4.6.7 (MIT)\n\nLicense of zod\n'
@@ -29,6 +59,7 @@ it('lists the licenses of both bundles verbatim, each package once', ({ onTestFi
     'README.md': '# Swarmdeck',
     LICENSE: 'MIT',
     'scripts/manual.css': '',
+    'scripts/manualSearch.ts': '',
     'docs/api.md': '# API',
     'out/main/licenses.md': `# Licenses\n\n## ssh2 - 1.17.0\n\n## Terms\nBrian <brian@example.com>\n\n${zod}`,
     'out/renderer/licenses.md': `# Licenses\n\n## react - 19.3.1 (MIT)\n\nLicense of React\n\n${zod}`,
@@ -36,7 +67,7 @@ it('lists the licenses of both bundles verbatim, each package once', ({ onTestFi
     mkdirSync(dirname(join(folder, file)), { recursive: true })
     writeFileSync(join(folder, file), text)
   }
-  const html = String(renderManual(folder).get('licenses.html'))
+  const html = String((await renderManual(folder)).get('licenses.html'))
   expect([...html.matchAll(/<h2>(\S+?)[ <]/g)].map(([, name]) => name)).toEqual([
     'Swarmdeck',
     'react',

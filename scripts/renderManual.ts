@@ -3,7 +3,8 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { dirname, extname, join, posix } from 'node:path'
 import { Marked } from 'marked'
 import { gfmHeadingId } from 'marked-gfm-heading-id'
-import type { Plugin } from 'vite'
+import { transformWithOxc, type Plugin } from 'vite'
+import type { ManualSection } from './manualSearch.ts'
 
 /** File contents by their path below /manual. */
 export type Manual = ReadonlyMap<string, string | Buffer>
@@ -22,6 +23,8 @@ const BUNDLE_LICENSES = ['out/main/licenses.md', 'out/renderer/licenses.md']
 const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',
   '.css': 'text/css; charset=utf-8',
+  '.js': 'text/javascript; charset=utf-8',
+  '.json': 'application/json; charset=utf-8',
   '.png': 'image/png',
   '.svg': 'image/svg+xml',
 }
@@ -29,25 +32,28 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
 /** Writes the manual into the renderer's output folder. The dev server renders it on each request instead. */
 export const manualPlugin = (root: string): Plugin => ({
   name: 'manual',
-  writeBundle({ dir = '' }) {
-    for (const [file, content] of renderManual(root)) {
+  async writeBundle({ dir = '' }) {
+    for (const [file, content] of await renderManual(root)) {
       const path = join(dir, 'manual', file)
       mkdirSync(dirname(path), { recursive: true })
       writeFileSync(path, content)
     }
   },
   configureServer({ middlewares }) {
-    middlewares.use('/manual', ({ url = '' }, response) => {
-      const content = renderManual(root).get(url.slice(1))
-      response.writeHead(content === undefined ? 404 : 200, {
-        'content-type': CONTENT_TYPES[extname(url)] ?? 'application/octet-stream',
-      })
-      response.end(content)
+    middlewares.use('/manual', ({ url = '' }, response, next) => {
+      void renderManual(root).then((manual) => {
+        const content = manual.get(url.slice(1))
+        return response
+          .writeHead(content === undefined ? 404 : 200, {
+            'content-type': CONTENT_TYPES[extname(url)] ?? 'application/octet-stream',
+          })
+          .end(content)
+      }, next)
     })
   },
 })
 
-export function renderManual(root: string): Manual {
+export async function renderManual(root: string): Promise<Manual> {
   const docs = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md'))
   // The navigation lists the pages in the same order as the README.
   const readme = readFileSync(join(root, 'README.md'), 'utf8')
@@ -62,13 +68,38 @@ export function renderManual(root: string): Manual {
     files.set(file, readFileSync(join(root, source)))
     return file
   }
-  const pages = [
-    ...sources.map((source) => renderPage(root, source, sources, addImage)),
-    renderLicenses(root),
-  ]
+  const topics = sources.map((source) => renderPage(root, source, sources, addImage))
+  const pages = [...topics, renderLicenses(root)]
   for (const page of pages) files.set(page.file, renderDocument(page, pages))
-  return files.set('manual.css', readFileSync(join(root, 'scripts/manual.css')))
+  const script = join(root, 'scripts/manualSearch.ts')
+  return files
+    .set(
+      'search.js',
+      (await transformWithOxc(readFileSync(script, 'utf8'), script, { tsconfig: false })).code,
+    )
+    .set('search.json', JSON.stringify(topics.flatMap(toSections)))
+    .set('manual.css', readFileSync(join(root, 'scripts/manual.css')))
 }
+
+function toSections({ file, title, html }: Page): ManualSection[] {
+  const [intro = '', ...parts] = html.replace(/<h1.*?<\/h1>/, '').split(/<h[23] id="([^"]*)">(.*?)<\/h[23]>/)
+  const sections = [{ url: file, page: title, heading: '', text: toText(intro) }]
+  for (let index = 0; index < parts.length; index += 3) {
+    const [id = '', heading = '', body = ''] = parts.slice(index, index + 3)
+    sections.push({ url: `${file}#${id}`, page: title, heading: toText(heading), text: toText(body) })
+  }
+  return sections
+}
+
+/** The entities that Marked writes. */
+const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', '#39': "'" }
+
+const toText = (html: string): string =>
+  html
+    .replaceAll(/<[^>]*>/g, '')
+    .replaceAll(/&(#?\w+);/g, (entity, name: string) => ENTITIES[name] ?? entity)
+    .replaceAll(/\s+/g, ' ')
+    .trim()
 
 const pageFile = (source: string): string =>
   source === 'README.md' ? 'index.html' : `${posix.basename(source, '.md')}.html`
@@ -140,11 +171,15 @@ function renderDocument(page: Page, pages: readonly Page[]): string {
 <title>${escapeHtml(page.title)} · Swarmdeck manual</title>
 <link rel="icon" href="/icon.png">
 <link rel="stylesheet" href="manual.css">
+<script type="module" src="search.js"></script>
 </head>
 <body>
-<nav aria-label="Manual"><strong>Swarmdeck manual</strong>${links.join('')}</nav>
+<nav aria-label="Manual"><strong>Swarmdeck manual</strong><input type="search" aria-label="Search the manual" placeholder="Search">${links.join('')}</nav>
 <main>
+<section id="search-results" aria-label="Search results" hidden></section>
+<article>
 ${page.html}
+</article>
 </main>
 </body>
 </html>

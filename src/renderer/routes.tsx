@@ -9,7 +9,7 @@ import { PageError } from './features/appShell/PageError.tsx'
 import { OverviewPage } from './features/overview/OverviewPage.tsx'
 import { WelcomePage } from './features/welcome/WelcomePage.tsx'
 
-const clusterPages: RouteObject[] = [
+export const clusterRoutes: RouteObject[] = [
   { index: true, element: <Navigate to="overview" replace /> },
   { path: 'overview', element: <OverviewPage /> },
   {
@@ -192,7 +192,7 @@ const routes: RouteObject[] = [
           {
             path: 'c/:connectionId',
             element: <ClusterPages />,
-            children: [{ errorElement: <PageError />, children: clusterPages }],
+            children: [{ errorElement: <PageError />, children: clusterRoutes }],
           },
           { path: '*', element: <NotFoundPage /> },
         ],
@@ -215,7 +215,7 @@ export async function preloadPages(): Promise<void> {
     await new Promise((resolve) =>
       'requestIdleCallback' in window ? requestIdleCallback(resolve) : setTimeout(resolve, 200),
     )
-    const { lazy } = clusterPages.find((route) => route.path === path) ?? {}
+    const { lazy } = clusterRoutes.find((route) => route.path === path) ?? {}
     if (typeof lazy === 'function') await lazy()
   }
 }

@@ -87,7 +87,7 @@ export function createCommands({ application, windows, tray, options, dataDir }:
     menuActions: {
       runInPage: (command) => windows.show().send({ kind: 'menu', command }),
       newWindow: () => void windows.open('/'),
-      showManual: () => windows.showManual(),
+      showManual: () => windows.showHelp(),
       openLog: () => void openLog(),
       copyDiagnostics: () => void copyDiagnostics().then(confirmCopied),
       checkForUpdates: releasePage === null ? null : () => void checkForUpdates(releasePage, parent),

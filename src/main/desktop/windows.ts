@@ -90,7 +90,15 @@ export class Windows {
     else window.send(event)
   }
 
-  showManual(url = `${APP_ORIGIN}/manual/index.html`): void {
+  /** The current window opens the manual, because it knows the topic of its page. */
+  showHelp(): void {
+    const window = this.#open.at(-1)
+    if (window === undefined) this.#showManual(`${APP_ORIGIN}/manual/getting-started.html`)
+    else if (BrowserWindow.getFocusedWindow() !== this.#manual || this.#manual === null)
+      window.send({ kind: 'menu', command: 'manual' })
+  }
+
+  #showManual(url: string): void {
     if (this.#manual === null || this.#manual.isDestroyed()) {
       this.#manual = this.#create({ width: 1000, height: 800, autoHideMenuBar: true })
     }
@@ -139,7 +147,7 @@ export class Windows {
 
   #openLink(url: string): void {
     if (!isAppUrl(url)) void openInBrowser(url, () => this.show().native)
-    else if (new URL(url).pathname.startsWith('/manual/')) this.showManual(url)
+    else if (new URL(url).pathname.startsWith('/manual/')) this.#showManual(url)
     else this.open(routeOf(url))
   }
 

@@ -4,6 +4,7 @@ import { matchPath } from 'react-router'
 import type { Connection } from '../../shared/model/connection.ts'
 import { allStacksRequiredMessage } from '../../shared/access/stackScope.ts'
 import { useConnections } from './clusterHooks.ts'
+import { matchClusterPage } from './clusterPages.ts'
 
 /**
  * Returns the stacks that the token is limited to, or null if there is no limit. The same limit applies in
@@ -16,22 +17,7 @@ export const useStackScope = (): readonly string[] | null =>
 export const useStacksBlock = (): string | null =>
   useStackScope() === null ? null : allStacksRequiredMessage
 
-const allowedRoutes = [
-  '',
-  'overview',
-  'services/*',
-  'logs',
-  'stacks/*',
-  'storage/*',
-  'secrets/*',
-  'networks/*',
-  'activity',
-  'alerts',
-  'automation',
-]
-const deniedSubroutes = /^\/c\/[^/]+\/(?:services\/new$|storage\/(?:\+|%2B))/i
-
-export const canOpenPage = ({ stacks }: Pick<Connection, 'stacks'>, page: string): boolean =>
+export const canOpenPage = ({ stacks }: Pick<Connection, 'stacks'>, url: string): boolean =>
   stacks === undefined ||
-  (!deniedSubroutes.test(page) &&
-    allowedRoutes.some((each) => matchPath(`/c/:id/${each}`, page.replace(/\?.*/, '')) !== null))
+  matchPath('/c/:connectionId', url) !== null ||
+  matchClusterPage(url)?.page.allowsStackScope === true

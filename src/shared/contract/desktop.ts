@@ -5,7 +5,7 @@ import { command, query, stream, type Contract } from './defineMethod.ts'
 const desktopEvent = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('menu'),
-    command: z.enum(['settings', 'addCluster', 'setUpSwarm', 'palette', 'back', 'forward']),
+    command: z.enum(['settings', 'addCluster', 'setUpSwarm', 'palette', 'manual', 'back', 'forward']),
   }),
   /**
    * The user clicked a cluster's notification or tray entry. `connectionId` always refers to a connection

@@ -1,25 +1,9 @@
 // Navigation for the current cluster, with an object count and the worst status next to each page.
 import { Tooltip } from '@mantine/core'
 import { shallowEqual, useMediaQuery } from '@mantine/hooks'
-import {
-  IconApps,
-  IconBell,
-  IconBox,
-  IconClockPlay,
-  IconDatabase,
-  IconHexagons,
-  IconHistory,
-  IconKey,
-  IconLayoutDashboard,
-  IconNetwork,
-  IconPhoto,
-  IconServer2,
-  IconStack2,
-  IconTopologyStar3,
-  type TablerIcon,
-} from '@tabler/icons-react'
+import type { TablerIcon } from '@tabler/icons-react'
 import { NavLink } from 'react-router'
-import { address } from '../../api/pageUrls.ts'
+import { clusterPages, getPageUrl, type ClusterPage } from '../../api/clusterPages.ts'
 import { useClusterSelect, useConnectionId, type ClusterSnapshot } from '../../api/clusterHooks.ts'
 import { formatCount } from '../../ui/format.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
@@ -34,31 +18,14 @@ import {
 import classes from './Sidebar.module.css'
 import { canOpenPage } from '../../api/useStackScope.ts'
 
-interface NavItem {
-  readonly name: string
-  readonly to: (connectionId: string) => string
-  readonly icon: TablerIcon
-  readonly getSummary?: (state: ClusterSnapshot) => SidebarSummary
-  /** Adds a gap above the item. */
-  readonly startsGroup?: boolean
+/** By the path of the page. */
+const summarizers: Readonly<Record<string, (state: ClusterSnapshot) => SidebarSummary>> = {
+  nodes: summarizeNodes,
+  services: summarizeServices,
+  stacks: summarizeStacks,
+  apps: summarizeApps,
+  networks: summarizeNetworks,
 }
-
-const navItems: readonly NavItem[] = [
-  { name: 'Overview', to: address.overview, icon: IconLayoutDashboard },
-  { name: 'Topology', to: address.topology, icon: IconTopologyStar3 },
-  { name: 'Nodes', to: address.nodes, icon: IconServer2, getSummary: summarizeNodes, startsGroup: true },
-  { name: 'Services', to: address.services, icon: IconBox, getSummary: summarizeServices },
-  { name: 'Stacks', to: address.stacks, icon: IconStack2, getSummary: summarizeStacks },
-  { name: 'Apps', to: address.apps, icon: IconApps, getSummary: summarizeApps },
-  { name: 'Storage', to: address.storage, icon: IconDatabase },
-  { name: 'Secrets & configs', to: address.secrets, icon: IconKey },
-  { name: 'Networks', to: address.networks, icon: IconNetwork, getSummary: summarizeNetworks },
-  { name: 'Images', to: address.images, icon: IconPhoto },
-  { name: 'Activity', to: address.activity, icon: IconHistory, startsGroup: true },
-  { name: 'Alerts', to: address.alerts, icon: IconBell },
-  { name: 'Automation', to: address.automation, icon: IconClockPlay },
-  { name: 'Cluster', to: address.cluster, icon: IconHexagons },
-]
 
 const emptySummary = (): SidebarSummary => ({ count: 0, worst: null, word: null })
 
@@ -66,44 +33,51 @@ export function Sidebar() {
   const isLive = useClusterSelect((state) => state.live)
   const connection = useClusterSelect((state) => state.connection)
   const isNarrow = useMediaQuery('(max-width: 1119px)', false, { getInitialValueInEffect: false })
-  const allowed = navItems.filter(({ to }) => canOpenPage(connection, to(connection.id)))
+  const allowed = clusterPages.filter((page) => canOpenPage(connection, getPageUrl(connection.id, page)))
   return (
     <nav className={classes.sidebar} aria-label="Cluster pages" data-stale={!isLive || undefined}>
       <ul className={classes.items}>
-        {allowed.map((item) => (
-          <li key={item.name} data-apart={item.startsGroup || undefined}>
-            <NavItemLink item={item} isNarrow={isNarrow} />
-          </li>
-        ))}
+        {allowed.map(
+          (page) =>
+            page.icon !== undefined && (
+              <li key={page.path} data-apart={page.startsGroup}>
+                <NavItemLink page={page} icon={page.icon} isNarrow={isNarrow} />
+              </li>
+            ),
+        )}
       </ul>
     </nav>
   )
 }
 
-function NavItemLink({ item, isNarrow }: { readonly item: NavItem; readonly isNarrow: boolean }) {
+interface NavItemLinkProps {
+  readonly page: ClusterPage
+  readonly icon: TablerIcon
+  readonly isNarrow: boolean
+}
+
+function NavItemLink({ page, icon: Icon, isNarrow }: NavItemLinkProps) {
+  const summarize = summarizers[page.path]
   const connectionId = useConnectionId()
-  const { count, worst, word } = useClusterSelect(item.getSummary ?? emptySummary, shallowEqual)
+  const { count, worst, word } = useClusterSelect(summarize ?? emptySummary, shallowEqual)
   const isKnown = useClusterSelect((state) => state.synced && state.problem === null)
-  const Icon = item.icon
   const link = (
-    <NavLink to={item.to(connectionId)} className={classes.item ?? ''}>
+    <NavLink to={getPageUrl(connectionId, page)} className={classes.item ?? ''}>
       <Icon size={16} stroke={1.6} aria-hidden />
-      <span className={classes.name}>{item.name}</span>
+      <span className={classes.name}>{page.title}</span>
       {isKnown && worst !== null && (
         <span className={classes.glyph}>
           <StatusGlyph status={worst} size={13} label={word ?? worst} />
         </span>
       )}
-      {isKnown && item.getSummary !== undefined && (
-        <span className={classes.count}>{formatCount(count)}</span>
-      )}
+      {isKnown && summarize !== undefined && <span className={classes.count}>{formatCount(count)}</span>}
     </NavLink>
   )
   // A wide sidebar needs no tooltip. Omit the Tooltip component, because it is slow to render even if
   // disabled.
   if (!isNarrow) return link
   return (
-    <Tooltip label={item.name} position="right">
+    <Tooltip label={page.title} position="right">
       {link}
     </Tooltip>
   )

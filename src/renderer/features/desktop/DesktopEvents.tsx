@@ -14,6 +14,7 @@ import { ConnectionDialogsContext } from '../connections/connectionDialogsContex
 import { notifyError } from '../../ui/notifyError.ts'
 import { openPalette } from '../../ui/openPalette.ts'
 import { useStartSetup } from '../setup/useStartSetup.ts'
+import { openManual } from '../../ui/openManual.ts'
 
 type EventOf<Kind> = Extract<DesktopEvent, { kind: Kind }>
 
@@ -84,6 +85,7 @@ function useMenuCommands(): (command: EventOf<'menu'>['command']) => void {
   // pages and dialogs are not mounted yet.
   const dialogs = useContext(ConnectionDialogsContext)
   return (command) => {
+    if (command === 'manual') return openManual()
     if (dialogs === null) {
       notifications.show({
         id: 'host-not-connected',

@@ -18,7 +18,9 @@ import type { PaletteCommand, PaletteEntry } from './entryTypes.ts'
 import { findPaletteEntries } from './paletteEntries.ts'
 import { useOpenTerminal } from '../terminals/useTerminals.ts'
 import { takeInitialQuery } from '../../ui/openPalette.ts'
-import { pressWhenShown } from './pageButtons.ts'
+import { revealControl } from './revealControl.ts'
+import { openManual } from '../../ui/openManual.ts'
+import { useDesktop } from '../../api/desktop.ts'
 import classes from './Palette.module.css'
 
 export function Palette({ connectionId }: { readonly connectionId: string | null }) {
@@ -91,6 +93,7 @@ function Entries({ query, connectionId, focused }: EntriesProps) {
   const states = useClusterSnapshots()
   const { list } = useConnections()
   const client = useClient()
+  const isDesktop = useDesktop() !== null
   const isEnabled = connectionId !== null && query !== ''
   const objects = useQuery({ ...objectNamesQuery(client, connectionId ?? ''), enabled: isEnabled }).data
   const volumes = useQuery({ ...volumeNamesQuery(client, connectionId ?? ''), enabled: isEnabled }).data
@@ -102,8 +105,9 @@ function Entries({ query, connectionId, focused }: EntriesProps) {
         query,
         connectionId,
         { secrets: objects?.secrets ?? [], configs: objects?.configs ?? [], volumes: volumes ?? [] },
+        isDesktop,
       ),
-    [states, list, query, connectionId, objects, volumes],
+    [states, list, query, connectionId, objects, volumes, isDesktop],
   )
   useFirstSelected(query)
   return (
@@ -139,6 +143,7 @@ function Entry({ entry, focused }: Pick<EntriesProps, 'focused'> & { readonly en
   const { effect, status, label, note, keys = [] } = entry
   const navigate = useNavigate()
   const run = useCommands()
+  const dialogs = useConnectionDialogs()
   const setup = useStartSetup()
   const openTerminal = useOpenTerminal()
   const act = useActionDialog(effect.kind === 'act' ? effect.connectionId : '')
@@ -146,8 +151,10 @@ function Entry({ entry, focused }: Pick<EntriesProps, 'focused'> & { readonly en
     // Restore focus first. Otherwise, a dialog that the command opens would later try to return focus to the
     // closed palette.
     if (focused.current instanceof HTMLElement) focused.current.focus({ preventScroll: true })
-    if (effect.kind === 'open' || effect.kind === 'press') void navigate(effect.to)
-    if (effect.kind === 'press') pressWhenShown(effect.to, effect.button)
+    if (effect.kind === 'open') {
+      void navigate(effect.to)
+      void revealControl(effect.to, effect)
+    } else if (effect.kind === 'connection') dialogs[effect.dialog](effect.connection)
     else if (effect.kind === 'act') act(effect.action)
     else if (effect.kind === 'terminal') openTerminal(effect.connectionId, effect.target)
     else if (effect.kind === 'setUp') void setup.start(effect.connectionId ?? undefined)
@@ -179,6 +186,7 @@ function useCommands(): (command: PaletteCommand) => void {
   const commands: Readonly<Record<PaletteCommand, () => void>> = {
     add: () => dialogs.add(),
     demo: () => void openDemo().catch(notifyError),
+    manual: openManual,
     schemeAuto: () => setColorScheme('auto'),
     schemeLight: () => setColorScheme('light'),
     schemeDark: () => setColorScheme('dark'),

@@ -3,18 +3,19 @@ import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { TerminalTarget } from '../../../shared/model/terminal.ts'
 import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
 import type { Status } from '../../ui/status.ts'
+import type { Connection } from '../../../shared/model/connection.ts'
+import type { PageControl } from './revealControl.ts'
 
 export type PaletteEffect =
-  | { readonly kind: 'open'; readonly to: string }
-  /** Opens a page and presses a button there. */
-  | { readonly kind: 'press'; readonly to: string; readonly button: string }
+  | ({ readonly kind: 'open'; readonly to: string } & PageControl)
+  | { readonly kind: 'connection'; readonly dialog: 'edit' | 'remove'; readonly connection: Connection }
   | { readonly kind: 'act'; readonly connectionId: string; readonly action: ActionInput }
   | { readonly kind: 'command'; readonly command: PaletteCommand }
   | { readonly kind: 'terminal'; readonly connectionId: string; readonly target: TerminalTarget }
   /** Starts the setup wizard. It adds nodes to the given cluster, or creates a swarm if `connectionId` is null. */
   | { readonly kind: 'setUp'; readonly connectionId: string | null }
 
-export type PaletteCommand = 'demo' | 'add' | 'schemeAuto' | 'schemeLight' | 'schemeDark'
+export type PaletteCommand = 'demo' | 'add' | 'manual' | 'schemeAuto' | 'schemeLight' | 'schemeDark'
 
 export interface PaletteEntry {
   readonly id: string

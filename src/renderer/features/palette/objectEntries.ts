@@ -4,7 +4,16 @@ import { address } from '../../api/pageUrls.ts'
 import { nodeStatus, serviceStatus, type Status } from '../../ui/status.ts'
 import type { PaletteClusterState, ExtraObjectNames, AddEntry } from './entryTypes.ts'
 import { findMatches, type Searchable, type SearchMatch } from './search.ts'
-import { toSearchItem, toServiceItems, toNodeItems, toStackItems, type SearchItem } from './searchItems.ts'
+import {
+  toAppItems,
+  toNameItems,
+  toSearchItem,
+  toServiceItems,
+  toNodeItems,
+  toStackItems,
+  type SearchItem,
+} from './searchItems.ts'
+import type { TaskReference } from './objectPages.ts'
 
 type FindMatches = <T extends Searchable>(items: Iterable<T>) => readonly SearchMatch<T>[]
 
@@ -46,6 +55,7 @@ export function addObjectEntries(
     (node) => nodeStatus(node, tasksByNode.get(node.id)?.length ?? 0).status,
   )
   addMatches('Stacks', find(toStackItems(services)), (stack) => address.stack(id, stack))
+  addMatches('Apps', find(toAppItems(services)), ({ name }) => address.app(id, name))
   addMatches('Tasks', findMatches(findTaskCandidates(state, words), words), ({ service, task }) =>
     address.task(id, service, task),
   )
@@ -58,10 +68,10 @@ export function addObjectEntries(
  * Returns tasks only if the query contains a slot number (`web.2`) or a task ID. A search for `web` should list
  * the service, not each of its tasks.
  */
-function findTaskCandidates(
+export function findTaskCandidates(
   { services, tasksByService }: PaletteClusterState,
   words: readonly string[],
-): readonly SearchItem<{ readonly service: string; readonly task: string }>[] {
+): readonly SearchItem<TaskReference>[] {
   const serviceNamePart = words.find((word) => /\.\d*$/.test(word))?.replace(/\.\d*$/, '')
   const ids = words.filter((word) => /^[a-z0-9]{8,}$/.test(word))
   if (serviceNamePart === undefined && ids.length === 0) return []
@@ -87,10 +97,7 @@ export function addExtraObjectEntries(
     ['Configs', configs, address.config],
     ['Volumes', volumes, address.volume],
   ] as const)
-    for (const { item, distance } of findMatches(
-      names.map((name) => toSearchItem(name, name)),
-      words,
-    )) {
+    for (const { item, distance } of findMatches(toNameItems(names), words)) {
       const effect = { kind: 'open', to: to(id, item.value) } as const
       addEntry(
         { id: `${group} ${item.value}`, group, label: item.value, note, status: null, effect },

@@ -6,8 +6,11 @@ export interface PageButton {
   readonly label: string
   readonly keywords: string
   readonly page: (connectionId: string) => string
-  /** The exact text or aria-label of the button to click. If omitted, the palette entry only opens the page. */
-  readonly buttonLabel?: string
+  /**
+   * The exact text or aria-label of the button to click. For a menu item, list the menu's button first. If
+   * omitted, the entry only opens the page.
+   */
+  readonly buttonLabel?: string | readonly string[]
   readonly allowedReadOnly?: true
 }
 
@@ -19,12 +22,6 @@ export const pageButtons: readonly PageButton[] = [
     buttonLabel: 'Free space…',
   },
   { label: 'Pull an image…', keywords: 'download fetch', page: address.images, buttonLabel: 'Pull…' },
-  {
-    label: 'Join tokens',
-    keywords: 'worker manager command docker swarm join add',
-    page: address.cluster,
-    allowedReadOnly: true,
-  },
   {
     label: 'Test connections',
     keywords: 'ssh reach nodes check links',
@@ -40,20 +37,20 @@ export const pageButtons: readonly PageButton[] = [
   },
   { label: 'Rebalance', keywords: 'spread tasks evenly', page: address.nodes, buttonLabel: 'Rebalance' },
   {
-    label: 'Create a secret…',
-    keywords: 'new add password key',
+    label: 'New secret…',
+    keywords: 'create add password key',
     page: address.secrets,
     buttonLabel: 'New secret',
   },
   {
-    label: 'Create a config…',
-    keywords: 'new add file',
+    label: 'New config…',
+    keywords: 'create add file',
     page: address.secrets,
     buttonLabel: 'New config',
   },
   {
-    label: 'Create a network…',
-    keywords: 'new add overlay subnet',
+    label: 'New network…',
+    keywords: 'create add overlay subnet',
     page: address.networks,
     buttonLabel: 'New network',
   },
@@ -65,7 +62,7 @@ export const pageButtons: readonly PageButton[] = [
   },
   {
     label: 'New automation rule…',
-    keywords: 'schedule cron later repeat job timer',
+    keywords: 'add create schedule later repeat timer',
     page: address.automation,
     buttonLabel: 'New rule',
   },
@@ -94,32 +91,15 @@ export const pageButtons: readonly PageButton[] = [
     buttonLabel: 'Restore a cluster…',
   },
   {
+    label: 'Restrict swarm ports…',
+    keywords: 'firewall ufw close block unrestrict',
+    page: address.cluster,
+    buttonLabel: 'Restrict swarm ports…',
+  },
+  {
     label: 'Change swarm settings…',
     keywords: 'raft edit history limit',
     page: address.cluster,
     buttonLabel: 'Edit the settings…',
   },
 ]
-
-const BUTTON_TIMEOUT_MS = 10_000
-
-/**
- * Waits for a button to appear on the given page, then focuses and clicks it. If the button is disabled, the
- * focus opens a tooltip that explains why.
- */
-export function pressWhenShown(page: string, name: string): void {
-  const deadline = Date.now() + BUTTON_TIMEOUT_MS
-  const poll = (): void => {
-    const buttons = document.querySelectorAll<HTMLButtonElement>(
-      `main[data-page="${CSS.escape(page)}"] button`,
-    )
-    const button = [...buttons].find((each) => (each.ariaLabel ?? each.textContent.trim()) === name)
-    if (button === undefined) {
-      if (Date.now() < deadline) setTimeout(poll, 50)
-      return
-    }
-    button.focus()
-    button.click()
-  }
-  poll()
-}

@@ -13,8 +13,9 @@ import {
   type AddEntry,
 } from './entryTypes.ts'
 import { addObjectEntries, addExtraObjectEntries } from './objectEntries.ts'
-import { findFuzzyMatches, MAX_RESULTS, findMatches } from './search.ts'
-import { clusterEntry, pageEntries, commandEntries } from './staticEntries.ts'
+import { Distance, findFuzzyMatches, MAX_RESULTS, findMatches, matchLabel } from './search.ts'
+import { clusterEntry, pageEntries, commandEntries, settingsEntries, settingsGroup } from './staticEntries.ts'
+import { addObjectPageEntries } from './objectPageEntries.ts'
 
 /** If several groups of results match the query equally well, they are listed in this order. */
 const groupOrder: readonly string[] = [
@@ -23,18 +24,22 @@ const groupOrder: readonly string[] = [
   'Services',
   'Nodes',
   'Stacks',
+  'Apps',
   'Tasks',
   'Secrets',
   'Configs',
   'Volumes',
   'Networks',
   'Pages',
+  settingsGroup,
   'Clusters',
   'Swarmdeck',
 ]
 
 /** Added to the match distance of results from other clusters, so that the current cluster's results come first. */
 const OTHER_CLUSTER_PENALTY = 10
+
+const noExtraNames: ExtraObjectNames = { secrets: [], configs: [], volumes: [] }
 
 /**
  * @param query the search text. It may combine a verb and a target, as in `scale shop` or `shop restart`.
@@ -45,7 +50,8 @@ export function findPaletteEntries(
   connections: readonly Connection[],
   query: string,
   currentConnectionId: string | null,
-  extraNames: ExtraObjectNames = { secrets: [], configs: [], volumes: [] },
+  extraNames = noExtraNames,
+  isDesktop = true,
 ): readonly PaletteEntry[] {
   const words = query.toLowerCase().split(/\s+/).filter(Boolean)
   const orderedStates = states.toSorted(
@@ -53,43 +59,47 @@ export function findPaletteEntries(
       Number(a.connection.id !== currentConnectionId) - Number(b.connection.id !== currentConnectionId),
   )
   const current = orderedStates.find(({ connection }) => connection.id === currentConnectionId)
-  const groups = new Map<string, { readonly entry: PaletteEntry; readonly distance: number }[]>()
-  /** Returns a function that adds a cluster's entries. Entries from the current cluster rank highest. */
-  const addEntryFor =
-    ({ connection }: PaletteClusterState): AddEntry =>
-    (entry, distance) =>
-      addEntry(entry, distance + (connection.id === currentConnectionId ? 0 : OTHER_CLUSTER_PENALTY))
   const stacks = connections[0]?.stacks
-  const addEntry: AddEntry = (entry, distance) => {
-    if (stacks !== undefined && !isAllowedForStacks(entry.effect, stacks)) return
-    const group = groups.get(entry.group) ?? []
-    group.push({ entry, distance })
-    groups.set(entry.group, group)
-  }
+  const found: { readonly entry: PaletteEntry; readonly distance: number; readonly isTypo: boolean }[] = []
+  const addEntryWith =
+    (penalty: number): AddEntry =>
+    (entry, distance) => {
+      if (stacks === undefined || isAllowedForStacks(entry.effect, stacks))
+        found.push({ entry, distance: distance + penalty, isTypo: distance >= Distance.typo })
+    }
+  const addEntry = addEntryWith(0)
+  const addEntryFor = (state: PaletteClusterState) =>
+    addEntryWith(state === current ? 0 : OTHER_CLUSTER_PENALTY)
   const staticEntries = [
     ...commandEntries,
     ...connections.map(clusterEntry),
     ...(current === undefined ? [] : pageEntries(current.connection)),
+    ...settingsEntries(isDesktop),
   ]
   if (words.length === 0) {
-    for (const { entry } of staticEntries) if (entry.group !== actionsGroup) addEntry(entry, 0)
+    for (const { entry } of staticEntries)
+      if (entry.group !== actionsGroup && entry.group !== settingsGroup) addEntry(entry, 0)
   } else {
     for (const state of orderedStates) {
       addActionEntries(state, words, addEntryFor(state))
+      addObjectPageEntries(state, state === current ? extraNames : noExtraNames, words, addEntryFor(state))
       addObjectEntries(state, (items) => findMatches(items, words), words, addEntryFor(state))
     }
     if (current !== undefined) addExtraObjectEntries(current.connection, extraNames, words, addEntry)
-    const found = findMatches(staticEntries, words)
-    for (const { item, distance } of found.length === 0 ? findFuzzyMatches(staticEntries, words) : found)
-      addEntry(item.entry, distance)
+    for (const { entry, keywords } of staticEntries) {
+      const distance = matchLabel(words, entry.label, keywords)
+      if (distance !== null) addEntry(entry, distance)
+    }
   }
-  if (groups.size === 0) {
+  // Guess at typos only if nothing matches the query as it was typed.
+  const exact = found.filter(({ isTypo }) => !isTypo)
+  if (exact.length === 0) {
     for (const state of orderedStates)
       addObjectEntries(state, (items) => findFuzzyMatches(items, words), words, addEntryFor(state))
   }
-  return [...groups]
-    .map(([group, found]) => {
-      const sorted = found.toSorted((a, b) => a.distance - b.distance)
+  return [...Map.groupBy(exact.length === 0 ? found : exact, ({ entry }) => entry.group)]
+    .map(([group, matches]) => {
+      const sorted = matches.toSorted((a, b) => a.distance - b.distance)
       return { group, entries: sorted.slice(0, MAX_RESULTS), nearest: sorted[0]?.distance ?? 0 }
     })
     .sort((a, b) => a.nearest - b.nearest || groupOrder.indexOf(a.group) - groupOrder.indexOf(b.group))
@@ -100,6 +110,6 @@ export function findPaletteEntries(
 function isAllowedForStacks(effect: PaletteEffect, stacks: string[]): boolean {
   if (effect.kind === 'act') return getAffectedResources([effect.action]) !== null
   if (effect.kind === 'terminal') return effect.target.kind === 'task'
-  if (effect.kind === 'command') return effect.command.startsWith('scheme')
-  return effect.kind !== 'setUp' && (!effect.to.startsWith('/c/') || canOpenPage({ stacks }, effect.to))
+  if (effect.kind === 'command') return effect.command !== 'add' && effect.command !== 'demo'
+  return effect.kind === 'open' && (!effect.to.startsWith('/c/') || canOpenPage({ stacks }, effect.to))
 }

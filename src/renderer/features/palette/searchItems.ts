@@ -1,7 +1,9 @@
 // Converts services, nodes and stacks into items that the command palette can search.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import type { Searchable } from './search.ts'
+import { Distance, type Searchable } from './search.ts'
+import { isApp } from '../../../shared/apps/appStateLabels.ts'
+import { readDatabaseRecord } from '../../../shared/databases/databaseStateLabels.ts'
 
 export interface SearchItem<T> extends Searchable {
   readonly value: T
@@ -50,6 +52,15 @@ const toServiceItem = memoize((service: Service) =>
   ]),
 )
 export const toServiceItems = memoize((services: readonly Service[]) => services.map(toServiceItem))
+export const toAppItems = memoize((services: readonly Service[]) =>
+  services.filter(({ labels }) => isApp(labels)).map((service) => toSearchItem(service, service.name)),
+)
+export const toDatabaseItems = memoize((services: readonly Service[]) =>
+  services.filter(({ labels }) => readDatabaseRecord(labels) !== null).map(toServiceItem),
+)
+export const toNameItems = memoize((names: readonly string[]) =>
+  names.map((name) => toSearchItem(name, name)),
+)
 export const toNodeItems = memoize((nodes: readonly SwarmNode[]) =>
   nodes.map((node) =>
     toSearchItem(node, node.hostname, [
@@ -67,4 +78,5 @@ export const toStackItems = memoize((services: readonly Service[]) =>
  * Whether the query matched the object's name, as opposed to a keyword such as a label or image. The palette
  * offers actions only for objects that match by name.
  */
-export const isNameMatch = ({ distance }: { readonly distance: number }): boolean => distance < 4
+export const isNameMatch = ({ distance }: { readonly distance: number }): boolean =>
+  distance < Distance.keyword

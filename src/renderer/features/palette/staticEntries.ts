@@ -4,15 +4,24 @@ import { address } from '../../api/pageUrls.ts'
 import { commandKey } from '../../ui/shortcuts.ts'
 import { actionsGroup, type PaletteEffect, type PaletteEntry } from './entryTypes.ts'
 import { pageButtons } from './pageButtons.ts'
-import type { Searchable } from './search.ts'
+import { clusterPanels, settingsPanels } from './pagePanels.ts'
+import {
+  clusterPages,
+  findParentPage,
+  getPageUrl,
+  matchClusterPage,
+  type ClusterPage,
+} from '../../api/clusterPages.ts'
 
-interface StaticEntry extends Searchable {
+export interface StaticEntry {
   readonly entry: PaletteEntry
+  readonly keywords: string
 }
+
+export const settingsGroup = 'Panels and settings'
 
 const toStaticEntry = (entry: Omit<PaletteEntry, 'status'>, keywords = ''): StaticEntry => ({
   entry: { ...entry, status: null },
-  name: entry.label.toLowerCase().replace(/…$/, ''),
   keywords,
 })
 
@@ -25,65 +34,64 @@ export const clusterEntry = ({ id, name, demo, address: clusterAddress }: Connec
     effect: { kind: 'open', to: address.overview(id) },
   })
 
-export function pageEntries({ id, name: note, readOnly }: Connection): readonly StaticEntry[] {
-  const pageEntry = (label: string, to: string, keywords = ''): StaticEntry =>
-    toStaticEntry({ id: `place ${to}`, group: 'Pages', label, note, effect: { kind: 'open', to } }, keywords)
-  const createEntry = (label: string, to: string, keywords: string): StaticEntry =>
-    toStaticEntry(
-      { id: `create ${to}`, group: actionsGroup, label, note, effect: { kind: 'open', to } },
-      keywords,
+export function pageEntries(connection: Connection): readonly StaticEntry[] {
+  const { id, name, readOnly } = connection
+  const entry = (
+    group: string,
+    label: string,
+    keywords: string,
+    effect: PaletteEffect,
+    parent?: ClusterPage,
+  ) => {
+    const note = parent === undefined ? name : `${parent.title} · ${name}`
+    return toStaticEntry({ id: `${group} ${label}`, group, label, note, effect }, keywords)
+  }
+  const pages = clusterPages.flatMap((page) => {
+    if (page.keywords === undefined || (page.isForm && readOnly)) return []
+    const effect = { kind: 'open', to: getPageUrl(id, page) } as const
+    return page.isForm
+      ? entry(actionsGroup, page.title, page.keywords, effect)
+      : entry('Pages', page.title, page.keywords, effect, findParentPage(page))
+  })
+  const buttons = pageButtons
+    .filter(({ allowedReadOnly }) => allowedReadOnly === true || !readOnly)
+    .map(({ label, keywords, page, buttonLabel = [] }) =>
+      entry(actionsGroup, label, keywords, { kind: 'open', to: page(id), buttons: [buttonLabel].flat() }),
     )
+  const panels = clusterPanels.map(({ label, heading = label, keywords, page }) => {
+    const to = page(id)
+    const effect = { kind: 'open', to, heading } as const
+    return entry(settingsGroup, label, `${keywords} ${heading}`, effect, matchClusterPage(to)?.page)
+  })
+  const addNode = entry(actionsGroup, 'Add a node…', 'machines join server worker manager scale out new', {
+    kind: 'setUp',
+    connectionId: id,
+  })
   return [
-    ...(readOnly
-      ? []
-      : [
-          toStaticEntry(
-            {
-              id: `machines ${id}`,
-              group: actionsGroup,
-              label: 'Add a node…',
-              note,
-              effect: { kind: 'setUp', connectionId: id },
-            },
-            'machines nodes join server worker manager scale out new',
-          ),
-          createEntry('Create a service', address.newService(id), 'new run add'),
-          createEntry('Deploy a stack', address.newStack(id), 'compose file yaml new create add template'),
-          createEntry('New app', address.newApp(id), 'create add git repository'),
-          createEntry('New volume', address.newVolume(id), 'create add nfs cifs share'),
-        ]),
-    ...pageButtons
-      .filter(({ allowedReadOnly }) => allowedReadOnly === true || !readOnly)
-      .map(({ label, keywords, page, buttonLabel }) => {
-        const to = page(id)
-        const effect: PaletteEffect =
-          buttonLabel === undefined ? { kind: 'open', to } : { kind: 'press', to, button: buttonLabel }
-        return toStaticEntry(
-          { id: `button ${id} ${label}`, group: actionsGroup, label, note, effect },
-          keywords,
-        )
-      }),
-    pageEntry('Overview', address.overview(id)),
-    pageEntry('Topology', address.topology(id)),
-    pageEntry('Nodes', address.nodes(id)),
-    pageEntry('Network test', address.networkTest(id), 'firewall ports reach packets'),
-    pageEntry('Services', address.services(id)),
-    pageEntry('Stacks', address.stacks(id)),
-    pageEntry('Apps', address.apps(id)),
-    pageEntry('Storage', address.storage(id), 'volumes nfs cifs'),
-    pageEntry('Secrets & configs', address.secrets(id), 'passwords'),
-    pageEntry('Networks', address.networks(id)),
-    pageEntry('Images', address.images(id), 'free space prune clean disk pull'),
-    pageEntry('Activity', address.activity(id), 'events audit history'),
-    pageEntry('Alerts', address.alerts(id)),
-    pageEntry('Automation', address.automation(id)),
-    pageEntry(
-      'Cluster',
-      address.cluster(id),
-      'join token unlock key autolock back up backup restore certificate swarm',
-    ),
+    ...(readOnly ? [] : [addNode]),
+    ...pages,
+    ...buttons,
+    ...panels,
+    entry(actionsGroup, 'Edit this connection…', 'rename cluster swarm name change address read-only', {
+      kind: 'connection',
+      dialog: 'edit',
+      connection,
+    }),
+    entry(actionsGroup, 'Remove this connection…', 'forget delete cluster', {
+      kind: 'connection',
+      dialog: 'remove',
+      connection,
+    }),
   ]
 }
+
+export const settingsEntries = (isDesktop: boolean): readonly StaticEntry[] =>
+  settingsPanels
+    .filter(({ isDesktopOnly }) => isDesktop || !isDesktopOnly)
+    .map(({ label, heading = label, keywords }) => {
+      const effect = { kind: 'open', to: address.settings, heading } as const
+      return toStaticEntry({ id: label, group: settingsGroup, label, note: 'Settings', effect }, keywords)
+    })
 
 const command = (
   label: string,
@@ -98,8 +106,20 @@ const command = (
   )
 export const commandEntries: readonly StaticEntry[] = [
   command('Your clusters', 'Open', { kind: 'open', to: address.welcome }),
-  command('Add a cluster by address…', '', { kind: 'command', command: 'add' }, undefined, 'connect ssh'),
-  command('Set up a new swarm', '', { kind: 'setUp', connectionId: null }, undefined, 'create machines'),
+  command(
+    'Add a cluster by address…',
+    '',
+    { kind: 'command', command: 'add' },
+    undefined,
+    'new connect connection ssh',
+  ),
+  command(
+    'Set up a new swarm',
+    '',
+    { kind: 'setUp', connectionId: null },
+    undefined,
+    'create init machines cluster',
+  ),
   command('Open the demo swarm', '', { kind: 'command', command: 'demo' }),
   command(
     'Settings',
@@ -108,13 +128,26 @@ export const commandEntries: readonly StaticEntry[] = [
     [commandKey, ','],
     'preferences options',
   ),
-  command('Color scheme: system', '', { kind: 'command', command: 'schemeAuto' }, undefined, 'colour theme'),
-  command('Color scheme: light', '', { kind: 'command', command: 'schemeLight' }, undefined, 'colour theme'),
+  command('Manual', '', { kind: 'command', command: 'manual' }, undefined, 'help docs documentation guide'),
+  command(
+    'Color scheme: system',
+    '',
+    { kind: 'command', command: 'schemeAuto' },
+    undefined,
+    'colour theme mode',
+  ),
+  command(
+    'Color scheme: light',
+    '',
+    { kind: 'command', command: 'schemeLight' },
+    undefined,
+    'colour theme mode',
+  ),
   command(
     'Color scheme: dark',
     '',
     { kind: 'command', command: 'schemeDark' },
     undefined,
-    'colour theme night',
+    'colour theme mode night',
   ),
 ]

@@ -164,7 +164,7 @@ function About() {
       )}
       <div className={classes.support}>
         {desktop !== null && <DesktopSupportButtons client={desktop.client} />}
-        <a href="/manual/index.html" target="_blank" rel="noreferrer">
+        <a href="/manual/getting-started.html" target="_blank" rel="noreferrer">
           Manual
         </a>
         <a href="/manual/licenses.html" target="_blank" rel="noreferrer">

@@ -30,7 +30,7 @@ const passwordLabels: Readonly<Record<ShareProfile['password'], string>> = {
 const idOf = ({ id }: ShareProfile): string => id
 const nameOf = ({ name }: ShareProfile): string => name
 const kindOf = ({ share }: ShareProfile): string => formatVolumeKind(share.kind)
-const addressOf = ({ share }: ShareProfile): string => shareAddress(shareOptions(share))
+const addressOf = ({ share }: ShareProfile): string => shareAddress(shareOptions(share)) ?? ''
 const passwordOf = ({ password }: ShareProfile): string => passwordLabels[password]
 const columns: readonly Column<ShareProfile>[] = [
   {

@@ -1,0 +1,231 @@
+// The pages of a cluster. The sidebar, the window title, the command palette, F1 and the check for stack-scoped
+// tokens all read this table.
+import {
+  IconApps,
+  IconBell,
+  IconBox,
+  IconClockPlay,
+  IconDatabase,
+  IconHexagons,
+  IconHistory,
+  IconKey,
+  IconLayoutDashboard,
+  IconNetwork,
+  IconPhoto,
+  IconServer2,
+  IconStack2,
+  IconTopologyStar3,
+  type TablerIcon,
+} from '@tabler/icons-react'
+import { matchPath } from 'react-router'
+
+export interface ClusterPage {
+  /** The same pattern as in `routes.tsx`. */
+  readonly path: string
+  /** `:name` stands for the first parameter of the path. */
+  readonly title: string
+  /** The page's topic, as a file name in `docs` without the extension. */
+  readonly manual: string
+  /** Lists the page in the sidebar. */
+  readonly icon?: TablerIcon
+  /** Adds a gap above the page in the sidebar. */
+  readonly startsGroup?: true
+  /** Lists the page in the command palette, with these synonyms, the most common first. */
+  readonly keywords?: string
+  /** The palette lists the page as an action, and omits it on a read-only connection. */
+  readonly isForm?: true
+  /** Tokens that are limited to certain stacks may open the page. */
+  readonly allowsStackScope?: true
+}
+
+const scoped = { allowsStackScope: true } as const
+const form = { isForm: true } as const
+
+/** In sidebar order. The first page that matches a URL is used. */
+export const clusterPages: readonly ClusterPage[] = [
+  {
+    path: 'overview',
+    title: 'Overview',
+    manual: 'clusters',
+    icon: IconLayoutDashboard,
+    keywords: 'dashboard home health status problems',
+    ...scoped,
+  },
+  {
+    path: 'topology',
+    title: 'Topology',
+    manual: 'clusters',
+    icon: IconTopologyStar3,
+    keywords: 'map graph diagram visualizer',
+  },
+  {
+    path: 'nodes',
+    title: 'Nodes',
+    manual: 'nodes',
+    icon: IconServer2,
+    startsGroup: true,
+    keywords: 'servers machines hosts workers',
+  },
+  {
+    path: 'nodes/network-test',
+    title: 'Network test',
+    manual: 'networks',
+    keywords: 'overlay connectivity ping packets open blocked ports firewall mtu',
+  },
+  { path: 'nodes/:node', title: ':name', manual: 'nodes' },
+  {
+    path: 'services',
+    title: 'Services',
+    manual: 'services',
+    icon: IconBox,
+    keywords: 'containers tasks workloads',
+    ...scoped,
+  },
+  {
+    path: 'services/new',
+    title: 'New service',
+    manual: 'services',
+    keywords: 'create add run container',
+    ...form,
+  },
+  { path: 'services/:service/edit', title: 'Edit :name', manual: 'services', ...scoped },
+  { path: 'services/:service/tasks/:task/:tab?', title: 'Task of :name', manual: 'services', ...scoped },
+  { path: 'services/:service/:tab?', title: ':name', manual: 'services', ...scoped },
+  { path: 'logs', title: 'Logs', manual: 'logs', ...scoped },
+  { path: 'stacks', title: 'Stacks', manual: 'stacks', icon: IconStack2, keywords: 'projects', ...scoped },
+  {
+    path: 'stacks/+new',
+    title: 'New stack',
+    manual: 'stacks',
+    keywords: 'create add deploy docker compose file yaml import',
+    ...form,
+    ...scoped,
+  },
+  {
+    path: 'stacks/+templates',
+    title: 'Templates',
+    manual: 'templates',
+    keywords: 'catalog marketplace store install',
+    ...scoped,
+  },
+  { path: 'stacks/:stack/edit', title: 'Edit :name', manual: 'stacks', ...scoped },
+  { path: 'stacks/:stack/history/:revision', title: ':name', manual: 'stacks', ...scoped },
+  { path: 'stacks/:stack/:tab?', title: ':name', manual: 'stacks', ...scoped },
+  { path: 'apps', title: 'Apps', manual: 'apps', icon: IconApps, keywords: 'applications builds' },
+  {
+    path: 'apps/+new',
+    title: 'New app',
+    manual: 'apps',
+    keywords: 'create add deploy git github repository source dockerfile',
+    ...form,
+  },
+  { path: 'apps/:app/:tab?', title: ':name', manual: 'apps' },
+  {
+    path: 'storage',
+    title: 'Storage',
+    manual: 'storage',
+    icon: IconDatabase,
+    keywords: 'volumes data',
+    ...scoped,
+  },
+  {
+    path: 'storage/+new',
+    title: 'New volume',
+    manual: 'storage',
+    keywords: 'create add share nfs cifs',
+    ...form,
+  },
+  {
+    path: 'storage/+backups',
+    title: 'Backups',
+    manual: 'backups',
+    keywords: 'restore snapshots retention test verify delete',
+  },
+  { path: 'storage/+shares', title: 'Shares', manual: 'storage', keywords: 'nfs cifs smb samba nas' },
+  { path: 'storage/:volume', title: ':name', manual: 'storage', ...scoped },
+  {
+    path: 'secrets',
+    title: 'Secrets & configs',
+    manual: 'secrets',
+    icon: IconKey,
+    keywords: 'passwords',
+    ...scoped,
+  },
+  { path: 'secrets/secret/:name', title: ':name', manual: 'secrets', ...scoped },
+  { path: 'secrets/config/:name', title: ':name', manual: 'secrets', ...scoped },
+  {
+    path: 'networks',
+    title: 'Networks',
+    manual: 'networks',
+    icon: IconNetwork,
+    keywords: 'overlay subnets ingress',
+    ...scoped,
+  },
+  { path: 'networks/:network', title: ':name', manual: 'networks', ...scoped },
+  {
+    path: 'images',
+    title: 'Images',
+    manual: 'images',
+    icon: IconPhoto,
+    keywords: 'tags outdated remove delete',
+  },
+  {
+    path: 'activity',
+    title: 'Activity',
+    manual: 'activity',
+    icon: IconHistory,
+    startsGroup: true,
+    keywords: 'events audit history timeline changes',
+    ...scoped,
+  },
+  {
+    path: 'alerts',
+    title: 'Alerts',
+    manual: 'alerts',
+    icon: IconBell,
+    keywords: 'alarms warnings monitoring',
+    ...scoped,
+  },
+  {
+    path: 'automation',
+    title: 'Automation',
+    manual: 'automation',
+    icon: IconClockPlay,
+    keywords: 'rules schedules cron jobs autoscale autoscaling',
+    ...scoped,
+  },
+  { path: 'cluster', title: 'Cluster', manual: 'clusters', icon: IconHexagons, keywords: 'swarm' },
+  {
+    path: 'cluster/recovery',
+    title: 'Recovery',
+    manual: 'recovery',
+    keywords: 'recover lost quorum force new cluster start docker disaster',
+  },
+]
+
+/** @param page a page whose path has no parameters */
+export const getPageUrl = (connectionId: string, { path }: ClusterPage): string =>
+  `/c/${[connectionId, ...path.split('/')].map(encodeURIComponent).join('/')}`
+
+/** Returns the sidebar page that contains `page`, or undefined if there is none. */
+export const findParentPage = ({ path }: ClusterPage): ClusterPage | undefined =>
+  clusterPages.find((each) => each.icon !== undefined && path.startsWith(`${each.path}/`))
+
+/** Returns the page that a URL opens, and the value of its first parameter. */
+export function matchClusterPage(url: string): { readonly page: ClusterPage; readonly name: string } | null {
+  const pathname = safeDecode(url.replace(/\?.*/, ''))
+  for (const page of clusterPages) {
+    const pattern: string = `/c/:connectionId/${page.path}`
+    const match = matchPath(pattern, pathname)
+    if (match !== null) return { page, name: Object.values(match.params)[1] ?? '' }
+  }
+  return null
+}
+
+function safeDecode(pathname: string): string {
+  try {
+    return decodeURIComponent(pathname)
+  } catch {
+    return pathname
+  }
+}

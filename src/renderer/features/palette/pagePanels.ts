@@ -1,0 +1,70 @@
+// The panels and settings that the command palette can scroll to.
+import { address } from '../../api/pageUrls.ts'
+
+export interface PagePanel {
+  readonly label: string
+  /** The panel's title on the page, if it differs from the label. */
+  readonly heading?: string
+  /** Synonyms, and the settings in the panel. */
+  readonly keywords: string
+  readonly isDesktopOnly?: true
+}
+
+export const clusterPanels: readonly (PagePanel & { readonly page: (connectionId: string) => string })[] = [
+  {
+    page: address.cluster,
+    label: 'Join tokens',
+    heading: 'Join this swarm',
+    keywords: 'worker manager command docker swarm',
+  },
+  {
+    page: address.cluster,
+    label: 'Exposure',
+    keywords: 'security review audit hardening open ports public ssh key passwords',
+  },
+  { page: address.cluster, label: 'Managers', keywords: 'quorum leader' },
+  { page: address.cluster, label: 'Certificates', keywords: 'ca tls expiry' },
+  {
+    page: address.cluster,
+    label: 'Site checks',
+    keywords: 'uptime website monitor url https ssl certificate',
+  },
+  { page: address.cluster, label: 'Autolock', keywords: 'lock unlock key encryption' },
+  {
+    page: address.cluster,
+    label: 'Raft and scheduling',
+    keywords: 'swarm snapshot interval election dispatcher heartbeat address pool data path',
+  },
+  { page: address.cluster, label: 'Engines', keywords: 'docker version' },
+  {
+    page: address.alerts,
+    label: 'Notification channels',
+    heading: 'Channels',
+    keywords: 'alerts notify slack discord mattermost teams telegram email webhook quiet hours',
+  },
+  { page: address.alerts, label: 'Alert rules', heading: 'Rules', keywords: 'thresholds' },
+  { page: address.alerts, label: 'Alert history', heading: 'History', keywords: 'resolved past' },
+  {
+    page: address.apps,
+    label: 'App infrastructure',
+    keywords: 'set up traefik reverse proxy https ssl letsencrypt',
+  },
+  { page: address.apps, label: 'Addresses and certificates', keywords: 'domains dns https ssl' },
+]
+
+export const settingsPanels: readonly PagePanel[] = [
+  { label: 'Appearance', keywords: 'look' },
+  {
+    label: 'Start at login',
+    heading: 'Desktop',
+    keywords: 'desktop autostart startup boot tray',
+    isDesktopOnly: true,
+  },
+  { label: 'Always-on host', keywords: 'move rules server remote attach', isDesktopOnly: true },
+  { label: 'Heartbeat', keywords: 'healthchecks dead man switch watchdog' },
+  { label: 'People and tokens', keywords: 'users accounts roles permissions access rest api key team' },
+  { label: 'Registries', keywords: 'registry login log in credentials docker hub ghcr private' },
+  { label: 'Git servers', keywords: 'credentials login github gitlab' },
+  { label: 'About', keywords: 'version check for updates data folder diagnostics licenses' },
+  { label: 'Keyboard shortcuts', heading: 'Keyboard', keywords: 'hotkeys keys' },
+]
