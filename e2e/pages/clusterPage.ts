@@ -1,4 +1,4 @@
-// The Cluster page, with its join commands and autolock setting.
+// The Cluster page, with its autolock setting.
 import { type Locator, expect } from '@playwright/test'
 import { ActionDialog } from './actionDialog.ts'
 import type { Screen } from './cluster.ts'
@@ -10,11 +10,6 @@ export class ClusterPage {
   constructor(screen: Screen) {
     this.#screen = screen
     this.dialog = new ActionDialog(screen.page)
-  }
-
-  joinCommand(role: 'worker' | 'manager'): JoinCommand {
-    const name = role === 'worker' ? 'Worker' : 'Manager'
-    return new JoinCommand(this.#screen.main.getByRole('group', { name: `${name} join command` }), role)
   }
 
   get autolock(): Locator {
@@ -41,22 +36,5 @@ export class ClusterPage {
     await page.keyboard.press('Escape')
     await expect(field).toBeHidden()
     return text
-  }
-}
-
-export class JoinCommand {
-  readonly text: Locator
-  readonly show: Locator
-  readonly hide: Locator
-  readonly copy: Locator
-  readonly rotate: Locator
-
-  constructor(root: Locator, role: string) {
-    const button = (name: string) => root.getByRole('button', { name, exact: true })
-    this.text = root.locator('pre')
-    this.show = button(`Show the ${role} token`)
-    this.hide = button(`Hide the ${role} token`)
-    this.copy = button(`Copy for ${role}s`)
-    this.rotate = button(`Rotate the ${role} token…`)
   }
 }

@@ -1,7 +1,7 @@
 // Tests the main workflow from the first launch, in the desktop app and on a real swarm.
 import { expect, keygenLine, test } from '../fixtures/connect.ts'
 import { Screen } from '../pages/cluster.ts'
-import { ClusterPage } from '../pages/clusterPage.ts'
+import { AddNodeDialog } from '../pages/addNodeDialog.ts'
 import { HostKeyDialog } from '../pages/hostKeyDialog.ts'
 import { Logs } from '../pages/logs.ts'
 import { StackScreen } from '../pages/stackScreen.ts'
@@ -47,12 +47,14 @@ test(
     })
 
     await test.step('copy the join command', async () => {
-      await screen.go('Cluster')
-      await new ClusterPage(screen).joinCommand('worker').copy.click()
+      const add = new AddNodeDialog(screen.page)
+      await add.open('With a join command')
+      await add.button('Copy').click()
       const command = /docker swarm join --token .*/.exec(
         await docker('node1', 'swarm', 'join-token', 'worker'),
       )
       await expect.poll(() => desktop.clipboardText()).toBe(command?.[0])
+      await add.button('Close').click()
     })
 
     await test.step('deploy a stack', async () => {

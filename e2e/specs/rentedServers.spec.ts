@@ -95,7 +95,8 @@ test(
     await test.step('reboot the connected manager', async () => {
       await machines.exec('node1', 'touch', '/run/reboot-required')
       await screen.go('Nodes')
-      await screen.button('Update nodes…').click()
+      await screen.button('Manage').click()
+      await page.getByRole('menuitem', { name: 'Update nodes…' }).click()
       await dialog.root.getByRole('checkbox', { name: 'Allow a temporary loss of quorum' }).check()
       await dialog.confirm('Update nodes')
       await screen.operations.expectDone('Updating nodes', 400_000)

@@ -18,16 +18,11 @@ test('a security finding is dismissed on the overview, then restored and fixed o
   await expect(panel).toContainText('Not fully checked')
   await panel.getByRole('button', { name: 'Show 1 dismissed' }).click()
   await panel.getByRole('button', { name: /^Restore: Swarm ports/ }).click()
-  await panel
-    .getByRole('list', { name: 'Findings', exact: true })
-    .getByRole('button', { name: 'Restrict ports…' })
-    .click()
+  const ports = demo.region('Swarm ports')
+  await ports.getByRole('button', { name: 'Restrict ports…' }).click()
   await expect(demo.dialog).toContainText('4789')
   await demo.dialog.getByRole('button', { name: /^Restrict/ }).click()
-  await expect(panel.getByRole('button', { name: 'Remove port restriction…' })).toBeVisible({
-    timeout: 60_000,
-  })
-  await expect(panel).not.toContainText('open to everyone')
+  await expect(ports).toContainText('Restricted on all nodes', { timeout: 60_000 })
 })
 
 test('the deployment plan offers to remove a published database port', async ({ demo }) => {
@@ -49,17 +44,17 @@ test('checks real nodes and installs an SSH key', { tag: '@lab' }, async ({ swar
   test.setTimeout(180_000)
   trustHosts(swarmdeck, lab, 'node1', 'node2')
   execFileSync('ssh-keygen', ['-qt', 'ed25519', '-N', '', '-f', join(swarmdeck.home, '.ssh/work')])
-  const id = await swarmdeck.save({ name: 'lab', endpoint: lab.ssh() })
-  const screen = await new Cluster(swarmdeck, id).open('overview')
+  const id = await swarmdeck.save({
+    name: 'lab',
+    endpoint: lab.ssh({ user: 'ops', auth: { kind: 'password', password: 'swarm' } }),
+  })
+  const screen = await new Cluster(swarmdeck, id).open('cluster')
   const panel = screen.page.getByRole('region', { name: 'Exposure' })
-  await screen.main.getByText(/^\d+ suggestions?$/).click({ timeout: 60_000 })
-  await expect(screen.main).toContainText('open to everyone on node1 and node2', { timeout: 60_000 })
-
-  await screen.goTo('cluster')
+  await expect(panel).toContainText('SSH accepts passwords on node1 and node2', { timeout: 60_000 })
   await expect(panel).toContainText('Not fully checked: node3')
   await panel.getByRole('button', { name: 'Install SSH key…' }).click()
   await expect(screen.dialog).toContainText('The public key for ~/.ssh/work')
   await screen.dialog.getByRole('button', { name: 'Install key' }).click()
   await screen.operations.expectDone('Installing the SSH key')
-  expect(await lab.exec('node2', 'cat', '/root/.ssh/authorized_keys')).toContain('added-by-swarmdeck')
+  expect(await lab.exec('node2', 'cat', '/home/ops/.ssh/authorized_keys')).toContain('added-by-swarmdeck')
 })

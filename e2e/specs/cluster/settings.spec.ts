@@ -1,5 +1,6 @@
 // The Cluster page: join commands, swarm settings and the CA, verified with the Docker CLI.
 import { expect, test } from '../../fixtures/cluster.ts'
+import { AddNodeDialog } from '../../pages/addNodeDialog.ts'
 import { ClusterPage } from '../../pages/clusterPage.ts'
 
 test(
@@ -14,26 +15,27 @@ test(
     const line = (secret: string) => `docker swarm join --token ${secret} ${address}:2377`
 
     const old = await token('worker')
-    const worker = page.joinCommand('worker')
-    await expect(worker.text).toContainText(/^docker swarm join --token SWMTKN-1-[a-z0-9]{4}/)
-    await expect(worker.text).not.toContainText(old)
-    await worker.show.click()
-    await expect(worker.text).toHaveText(line(old))
-    await worker.hide.click()
-    await expect(worker.text).not.toContainText(old)
-    await page.joinCommand('manager').copy.click()
-    const managerLine = line(await token('manager'))
-    await expect.poll(() => page.clipboard()).toBe(managerLine)
-
-    await worker.show.click()
-    await worker.rotate.click()
+    const add = new AddNodeDialog(screen.page)
+    await add.open('With a join command')
+    await expect(add.joinCommand).toContainText(/^docker swarm join --token SWMTKN-1-[a-z0-9]{4}/)
+    await expect(add.joinCommand).not.toContainText(old)
+    await add.button('Show the token').click()
+    await expect(add.joinCommand).toHaveText(line(old))
+    await add.root.getByText('Details', { exact: true }).click()
+    await add.button('Rotate the worker token…').click()
     await expect(dialog.commands).toHaveText(['docker swarm join-token --rotate worker'])
     await dialog.confirm('Rotate token')
-    await expect(worker.text, 'rotating hides the old token').not.toContainText(old)
-    const fresh = await token('worker')
-    expect(fresh).not.toBe(old)
-    await worker.show.click()
-    await expect(worker.text).toHaveText(line(fresh))
+    await expect.poll(() => token('worker')).not.toBe(old)
+
+    await add.open('With a join command')
+    await add.button('Show the token').click()
+    await expect(add.joinCommand).toHaveText(line(await token('worker')))
+    await add.root.getByText('Manager', { exact: true }).click()
+    await add.button('Copy').click()
+    await expect(add.button('Copied')).toBeVisible()
+    await add.button('Close').click()
+    expect(await page.clipboard()).toBe(line(await token('manager')))
+    await screen.go('Cluster')
 
     const raft = screen.region('Raft and scheduling')
     await screen.button('Edit the settings…').click()

@@ -1,5 +1,6 @@
 // Adding real servers to an existing swarm with the setup wizard.
 import { expect, test } from '../../fixtures/machines.ts'
+import { AddNodeDialog } from '../../pages/addNodeDialog.ts'
 import { Cluster } from '../../pages/cluster.ts'
 import { SetupPages } from '../../pages/setupPages.ts'
 
@@ -14,7 +15,7 @@ test(
     await machines.exec('node1', 'usermod', '-aG', 'docker', 'admin')
     const id = await swarmdeck.save({ name: 'prod', endpoint: machines.ssh('node1', 'admin') })
     const { page } = await new Cluster(swarmdeck, id).open('cluster')
-    await page.getByRole('button', { name: 'Add servers…' }).click({ timeout: 30_000 })
+    await new AddNodeDialog(page).open('Over SSH')
 
     const setup = new SetupPages(page)
     await setup.check(

@@ -1,5 +1,6 @@
 // Tests that the setup wizard detects problems on previously used servers before it starts the setup.
 import { expect, test } from '../../fixtures/machines.ts'
+import { AddNodeDialog } from '../../pages/addNodeDialog.ts'
 import { SetupPages } from '../../pages/setupPages.ts'
 
 const longTimeout = { timeout: 60_000 }
@@ -64,7 +65,7 @@ test(
       await machines.exec('node3', 'sh', '-c', `echo '${entry}' > /etc/apt/sources.list.d/${name}.list`)
     }
     await page.getByRole('link', { name: /^Nodes/ }).click()
-    await page.getByRole('button', { name: 'Add a node' }).click()
+    await new AddNodeDialog(page).open('Over SSH')
     await setup.check(login('node3'))
     await setup.compareKeys(1)
     await expect(setup.headline).toHaveText('node3 needs your attention.', longTimeout)

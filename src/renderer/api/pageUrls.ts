@@ -9,6 +9,9 @@ export const address = {
   overview: (connectionId: string) => clusterPath(connectionId, 'overview'),
   topology: (connectionId: string) => clusterPath(connectionId, 'topology'),
   nodes: (connectionId: string) => clusterPath(connectionId, 'nodes'),
+  /** Opens the Add a node dialog. `command` skips the choice between SSH and a join command. */
+  addNode: (connectionId: string, step: 'choose' | 'command' = 'choose') =>
+    `${clusterPath(connectionId, 'nodes')}?add=${step}`,
   networkTest: (connectionId: string) => clusterPath(connectionId, 'nodes', 'network-test'),
   node: (
     connectionId: string,

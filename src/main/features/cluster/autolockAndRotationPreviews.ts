@@ -45,7 +45,7 @@ export async function autolockPreview(
           consequence(
             'warn',
             'After Docker restarts, a manager will stay locked until someone unlocks it.',
-            'Reboots and upgrades also restart Docker. A locked manager does not count toward quorum.',
+            'This includes reboots and upgrades. It does not count toward quorum until then.',
           ),
           consequence('ok', 'The managers’ keys will be encrypted on disk.'),
           keepKey
@@ -62,7 +62,7 @@ export async function autolockPreview(
           ...(isSaved
             ? [
                 consequence(
-                  'warn',
+                  'hold',
                   'The new key will replace the key saved in Swarmdeck.',
                   'While any manager is unreachable, Swarmdeck will also keep the old key.',
                 ),
@@ -162,14 +162,14 @@ export async function tokenPreview(
     intro: '',
     consequences: [
       consequence(
+        'hold',
+        `The old ${role} token will stop working.`,
+        'If a script, template or unfinished setup uses the old token, it will fail until you give it the new token.',
+      ),
+      consequence(
         'ok',
         'Existing nodes will not be affected.',
         'A token is needed only when a node joins the swarm.',
-      ),
-      consequence(
-        'warn',
-        `The old ${role} token will stop working.`,
-        'If a script, template or unfinished setup uses the old token, it will fail until you give it the new token.',
       ),
     ],
     confirm: 'Rotate token',
@@ -215,7 +215,7 @@ export async function caPreview(engine: Engine, signal: AbortSignal): Promise<Pr
       consequence(
         'warn',
         'Both join tokens will change when the rotation finishes.',
-        'Tokens are tied to the root CA. Any script or unfinished setup that uses the old tokens will fail.',
+        'Scripts that use the old tokens will fail.',
       ),
     ],
     confirm: 'Rotate CA',

@@ -84,12 +84,12 @@ export async function joinPreview(
   const managers = action.remoteAddrs.map(withPort).join(', ')
   return {
     title: `Join ${name} to the swarm at ${managers}?`,
-    intro: 'The token determines whether the node becomes a worker or a manager.',
+    intro: `That swarm’s managers will be able to run anything on ${name}, as root.`,
     consequences: [
       consequence(
         'ok',
         `${name} will join the swarm by connecting to ${managers}.`,
-        'That swarm’s managers can then run anything on this node, as root.',
+        'The token determines whether the node becomes a worker or a manager.',
       ),
       consequence(
         'hold',

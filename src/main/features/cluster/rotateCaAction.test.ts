@@ -9,8 +9,8 @@ describe('rotating the CA', () => {
   ] as const)('the %s token changes nothing else', async (role, query) => {
     const swarm = await createTestSwarm()
     expect(texts(await preview(swarm, { kind: 'swarm.rotateToken', role }))).toEqual([
-      'Existing nodes will not be affected.',
       `The old ${role} token will stop working.`,
+      'Existing nodes will not be affected.',
     ])
     await run(swarm, { kind: 'swarm.rotateToken', role })
     expect(updates(swarm)[0]?.query.toString()).toBe(query)

@@ -19,7 +19,7 @@ export async function settingsPreview(
   const changed = changedSettings(current, next)
   return {
     title: 'Change the swarm settings?',
-    intro: '',
+    intro: changed.length > 1 ? `${changed.length} settings will change.` : '',
     consequences:
       changed.length === 0
         ? [consequence('idle', 'Nothing will change.')]

@@ -27,7 +27,7 @@ export async function unlockPreview(
   const { name } = membership
   return {
     title: `Unlock the swarm on ${name}?`,
-    intro: action.key === undefined ? 'Swarmdeck will use the saved key.' : '',
+    intro: action.key === undefined ? `Swarmdeck will unlock ${name} with the saved key.` : '',
     consequences: [
       consequence(
         'ok',

@@ -72,8 +72,7 @@ export async function previewUpdate(
         )
   return {
     title: `Update ${subject}?`,
-    intro:
-      'Nodes will be updated one at a time. Each node will be drained, upgraded, rebooted if required, and tested. The update will stop at the first failure.',
+    intro: 'One node at a time will be drained, upgraded and rebooted if required.',
     consequences: [
       ...describeDowntime(moves),
       ...(nodes.some(({ manager }) => manager !== null)
@@ -85,7 +84,7 @@ export async function previewUpdate(
     confirm: 'Update nodes',
     destructive: true,
     typedName: null,
-    note: 'Updates cannot be undone. Swarmdeck refreshes the package lists first, so it may install more updates than are listed here.',
+    note: 'The update will stop at the first failure, and cannot be undone. Swarmdeck refreshes the package lists first, so it may install more updates than are listed here.',
   }
 }
 
@@ -128,12 +127,12 @@ function describeDowntime(moves: readonly ServiceMove[]): Consequence[] {
   return [
     ...describe(
       'Services that will be down during the node update',
-      'Tasks with local data will stay stopped for the whole upgrade and reboot, usually several minutes.',
+      'They have local data, so they stay stopped for several minutes.',
       hasLocalData,
     ),
     ...describe(
       'Services that will be down or have fewer replicas',
-      'The affected tasks cannot run on another node.',
+      'Their tasks cannot run on another node.',
       (move) =>
         isStateless(move)
           ? move.placed < move.tasks
@@ -141,7 +140,7 @@ function describeDowntime(moves: readonly ServiceMove[]): Consequence[] {
     ),
     ...describe(
       'Services that will be down briefly',
-      'A service with one task will be down until that task restarts on another node.',
+      'Their only task restarts on another node.',
       (move) => isStateless(move) && move.placed > 0 && move.service.desired === 1,
     ),
     ...describe(
@@ -165,7 +164,7 @@ function describeQuorum(all: readonly SwarmNode[], hasAutolock: boolean): Conseq
     consequence(
       'warn',
       'You will not be able to manage the swarm while a manager restarts.',
-      'Tasks on other nodes will keep running, but failed tasks will not be replaced. If the manager does not start again, you will need to recover the swarm.',
+      'If it does not start again, you will need to recover the swarm.',
     ),
     ...(hasAutolock
       ? [

@@ -18,7 +18,7 @@ export function labelsPreview(
   const effects = describeEffects({ ...node, labels: { ...after } })
   return {
     title: `Change the labels of ${node.hostname}?`,
-    intro: '',
+    intro: changedKeys.size > 1 ? `${changedKeys.size} labels will change.` : '',
     consequences: [
       ...added.map((key) => consequence('ok', `Adds ${key}=${after[key] ?? ''}.`)),
       ...changed.map((key) =>

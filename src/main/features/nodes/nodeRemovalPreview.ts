@@ -2,7 +2,7 @@ import type { Consequence } from '../../../shared/state/operation.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { describeLastActiveNodes } from './availabilityPreview.ts'
 import { getNodeReference } from './nodeCommands.ts'
-import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
+import { consequence, formatList } from '../../core/actions/previewText.ts'
 import type { SliceableWork } from '../../core/jobs/runInSlices.ts'
 import { planDrain, type DrainContext } from './drainPlan.ts'
 import { describeDrain, toPlacementRows } from './drainEffects.ts'
@@ -28,7 +28,7 @@ export function* nodeRemovalPreview(
   return {
     subject: hostname,
     title: `Remove ${hostname} from the swarm?`,
-    intro: plan.demote ? `${hostname} is one of ${pluralize(demotion.before.managers, 'manager')}.` : '',
+    intro: `${hostname} will be ${formatList([...(plan.demote ? ['demoted'] : []), ...(plan.drain ? ['drained'] : []), 'removed'])}.`,
     consequences: [
       ...(plan.demote
         ? [...describeQuorumAfterDemotion(demotion), ...describeHandover(node, nodes.values(), null)]

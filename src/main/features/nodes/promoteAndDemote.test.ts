@@ -28,7 +28,7 @@ test('demoting one of three managers warns about the quorum and requires typing 
   expect(getPreview('worker', createContext(3, 'node3'))).toEqual({
     subject: 'node3',
     title: 'Demote node3 to worker?',
-    intro: 'node3 is one of 3 managers.',
+    intro: 'node3 will become a worker, which leaves 2 managers.',
     consequences: [
       {
         tone: 'warn',

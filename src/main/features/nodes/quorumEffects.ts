@@ -53,7 +53,7 @@ export function describeRestartRisk({ hostname, state }: SwarmNode): Consequence
     consequence(
       'warn',
       `Keep ${hostname} running until the demotion has finished.`,
-      'If the node or Docker restarts sooner, the node can rejoin as an unreachable manager and break the quorum.',
+      'An earlier restart can break the quorum.',
     ),
   ]
 }

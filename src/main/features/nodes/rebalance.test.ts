@@ -75,7 +75,7 @@ test('warns about downtime and data that stays behind', () => {
   )
   expect(previewLines([serviceOf('db', { data: risky })], tasksOnNode1('db', 2), { db: risky })).toEqual([
     expect.stringMatching(/^2 tasks of db will restart, all at once/),
-    'db will be unavailable during the restart. All of the service’s old tasks will stop before the first new task is running.',
+    'db will be unavailable during the restart. Its old tasks will stop before a new task is running.',
     'Local volumes used by db will not move. Tasks that move to another node will start with no data in pg.',
   ])
 })

@@ -94,7 +94,7 @@ function describeRestart(service: Service, { nodes, tasks, loads, facts }: Rebal
           consequence(
             'warn',
             `${name} will be unavailable during the restart.`,
-            'All of the service’s old tasks will stop before the first new task is running.',
+            'Its old tasks will stop before a new task is running.',
           ),
         ]
       : []),

@@ -76,7 +76,7 @@ test('does not demote a node that has the manager role but never joined the mana
 
 test('demotes a manager first and describes the quorum', () => {
   const preview = getPreview(createContext('node3', threeManagers), reached)
-  expect(preview.intro).toBe('node3 is one of 3 managers.')
+  expect(preview.intro).toBe('node3 will be demoted, drained and removed.')
   expect(preview.consequences[0]?.text).toBe('2 managers will remain, and both are needed for a quorum.')
   expect(preview.commands![0]).toBe('docker node demote node3')
 })

@@ -5,7 +5,7 @@ import { staleValueError } from '../services/index.ts'
 import { getNodeCommands } from './nodeCommands.ts'
 import { consequence, pluralize } from '../../core/actions/previewText.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
-import { simulateDemotion, guardQuorum } from './quorum.ts'
+import { simulateDemotion, guardQuorum, quorumOf } from './quorum.ts'
 import {
   describeQuorumAfterPromotion,
   describeHandover,
@@ -51,7 +51,7 @@ export function rolePreview(action: RoleAction, context: RoleContext & Connected
   if (role === 'manager') {
     return {
       ...common,
-      intro: '',
+      intro: `${hostname} will become one of ${quorumOf(nodes.values()).managers + 1} managers.`,
       consequences: [
         ...describeQuorumAfterPromotion(node, nodes.values()),
         ...describeRoleEffects(context, role),
@@ -66,7 +66,7 @@ export function rolePreview(action: RoleAction, context: RoleContext & Connected
   const isConnectedNode = node.id === context.connected
   return {
     ...common,
-    intro: `${hostname} is one of ${pluralize(demotion.before.managers, 'manager')}.`,
+    intro: `${hostname} will become a worker, which leaves ${pluralize(demotion.after.managers, 'manager')}.`,
     consequences: [
       ...describeQuorumAfterDemotion(demotion),
       ...describeHandover(node, nodes.values(), context.connected),

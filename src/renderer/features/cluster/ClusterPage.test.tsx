@@ -23,7 +23,7 @@ it('shows every panel under its heading', async () => {
   renderCluster(<ClusterPage />, { answers })
   expect(await screen.findByRole('region', { name: 'Raft and scheduling' })).toBeVisible()
   expect(screen.getAllByRole('heading', { level: 2 }).map((each) => each.textContent)).toEqual([
-    'Join this swarm',
+    'Swarm ports',
     'Exposure',
     'Managers',
     'Certificates',
@@ -49,7 +49,7 @@ it('shows a load error once and keeps the panels that do not depend on it', asyn
   expect(await screen.findByText("The swarm's settings could not be read.")).toBeVisible()
   expect(screen.getAllByRole('alert')).toHaveLength(1)
   expect(screen.getByRole('table', { name: 'Managers' })).toBeVisible()
-  expect(screen.queryByText(/^Loading (?:settings|the CA|join tokens)/)).toBeNull()
+  expect(screen.queryByText(/^Loading (?:settings|the CA)/)).toBeNull()
   const before = view.inputsOf('swarm.details').length
   await userEvent.click(screen.getByRole('button', { name: 'Retry' }))
   await waitFor(() => expect(view.inputsOf('swarm.details').length).toBeGreaterThan(before))
@@ -62,7 +62,6 @@ it('warns about a stale manager address and offers to update it', async () => {
     answers: { ...answers, 'swarm.details': () => details({ oldAddress: old }) },
   })
   expect(await screen.findByText('Docker sends new managers to node1’s old address')).toBeVisible()
-  expect(screen.getByText(/^do not use yet: a new manager would be unable to reach node1/)).toBeVisible()
   await userEvent.click(screen.getByRole('button', { name: 'Update address…' }))
   await waitFor(() =>
     expect(view.inputsOf('actions.preview')).toContainEqual({
@@ -112,8 +111,8 @@ describe('leaving', () => {
     await screen.findByRole('list', { name: 'Backups' })
     const changing = [
       'Leave swarm…',
-      'Add servers…',
-      'Rotate the worker token…',
+      'Add a node',
+      'Change',
       'Rotate the CA…',
       'Back up now…',
       'Restore…',

@@ -1,8 +1,8 @@
-// Swarm-wide settings: joining, managers, certificates, backups, autolock and Docker versions.
+// Swarm-wide settings: ports, managers, certificates, backups, autolock and Docker versions.
 import { Button } from '@mantine/core'
 import { shallowEqual } from '@mantine/hooks'
 import { useMemo } from 'react'
-import { Link } from 'react-router'
+import { Link, useNavigate } from 'react-router'
 import { byName } from '../../../shared/text/naturalSort.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { OldAddress } from '../../../shared/model/swarm.ts'
@@ -22,12 +22,13 @@ import { ActionButton } from '../actions/ActionButton.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { ExposurePanel } from '../exposureReview/ExposurePanel.tsx'
+import { SwarmPortsPanel } from '../exposureReview/SwarmPortsPanel.tsx'
+import { AddNodeButton } from '../nodes/addNode/AddNodeButton.tsx'
 import { SiteChecksPanel } from '../siteChecks/SiteChecksPanel.tsx'
 import { AutolockPanel } from './AutolockPanel.tsx'
 import { BackupPanel } from './BackupPanel.tsx'
 import { CertificatesPanel } from './CertificatesPanel.tsx'
 import classes from './Cluster.module.css'
-import { JoinPanel } from './JoinPanel.tsx'
 import { ManagersPanel } from './ManagersPanel.tsx'
 import { RaftPanel } from './RaftPanel.tsx'
 import { StaleAddressNotice } from './recovery/StaleAddressNotice.tsx'
@@ -39,6 +40,7 @@ export function ClusterPage() {
     shallowEqual,
   )
   const { id } = connection
+  const navigate = useNavigate()
   const { details, error, retry } = useSwarmDetails(id)
   const swarmId = details?.swarmId ?? info?.swarmId ?? null
   const createdAt = details?.createdAt ?? info?.createdAt ?? null
@@ -63,7 +65,12 @@ export function ClusterPage() {
             )}
           </span>
         }
-        actions={<ActionButton action={{ kind: 'swarm.leave', force: true }}>Leave swarm…</ActionButton>}
+        actions={
+          <>
+            <AddNodeButton onClick={() => void navigate(address.addNode(id))} />
+            <ActionButton action={{ kind: 'swarm.leave', force: true }}>Leave swarm…</ActionButton>
+          </>
+        }
       />
       {error !== null && (live || failedToLoad) && (
         <div className={classes.notice}>
@@ -82,7 +89,7 @@ export function ClusterPage() {
       )}
       <div className={classes.columns}>
         <div className={classes.column}>
-          {!failedToLoad && <JoinPanel {...panels} />}
+          <SwarmPortsPanel />
           <ExposurePanel />
           <ManagersPanel />
           {!failedToLoad && <CertificatesPanel {...panels} />}

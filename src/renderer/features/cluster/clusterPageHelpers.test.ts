@@ -11,31 +11,11 @@ import {
 import { ready } from '../../../testing/renderer/nodeFixtures.ts'
 import { backup, certificate } from '../../../testing/renderer/clusterFixtures.ts'
 import { engineCounts } from './ClusterPage.tsx'
-import { describeExtraManager, formatOrdinal } from './JoinPanel.tsx'
 import { managerRows, summarizeQuorum } from './ManagersPanel.tsx'
 
 const now = Date.parse('2026-06-01T00:00:00.000Z')
 const DAY_MS = 86_400_000
 const at = (days: number): string => new Date(now + days * DAY_MS).toISOString()
-
-describe('advice on adding a manager', () => {
-  it.each([
-    [1, 'a 2nd manager adds no fault tolerance, so aim for 3'],
-    [2, 'with a 3rd manager, the swarm can tolerate 1 manager failure'],
-    [3, 'a 4th manager adds no fault tolerance, so aim for 5'],
-    [4, 'with a 5th manager, the swarm can tolerate 2 manager failures'],
-    [7, 'more than 7 managers add little fault tolerance and slow down every change'],
-    [0, ''],
-  ])('with %i managers: %s', (managers, message) => {
-    expect(describeExtraManager(managers)).toBe(message)
-  })
-
-  it('formats ordinals', () => {
-    expect([1, 2, 3, 4, 11, 12, 13, 21, 22, 103, 111].map(formatOrdinal)).toEqual(
-      '1st 2nd 3rd 4th 11th 12th 13th 21st 22nd 103rd 111th'.split(' '),
-    )
-  })
-})
 
 describe('the managers', () => {
   const manager = (id: string, leader: boolean, reachability: 'reachable' | 'unreachable' = 'reachable') =>

@@ -2,7 +2,7 @@
 // problems that the user dismissed.
 import { Button, Group } from '@mantine/core'
 import { useDisclosure } from '@mantine/hooks'
-import type { ExposureReview } from '../../../shared/state/exposure.ts'
+import type { ExposureFinding, ExposureReview } from '../../../shared/state/exposure.ts'
 import { errorData } from '../../api/keepStreamOpen.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
@@ -11,7 +11,6 @@ import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { formatList } from '../../ui/format.ts'
 import typography from '../../ui/typography.module.css'
-import { ActionButton } from '../actions/ActionButton.tsx'
 import { useRoleBlock } from '../actions/useDisabledReason.ts'
 import failure from '../nodes/NodeFailure.module.css'
 import { FailureImpactItem } from '../nodes/FailureImpactItem.tsx'
@@ -20,6 +19,9 @@ import { useExposure, type ExposureState } from './useExposure.ts'
 
 const MAX_ROWS = 6
 
+/** `SwarmPortsPanel` shows the finding about open swarm ports. */
+const isListed = ({ dismissed, kind }: ExposureFinding): boolean => !dismissed && kind !== 'swarmPorts'
+
 export function ExposurePanel() {
   const exposure = useExposure()
   const { review, change } = exposure
@@ -27,7 +29,7 @@ export function ExposurePanel() {
   return (
     <Panel
       title="Exposure"
-      count={review.data?.findings.filter(({ dismissed }) => !dismissed).length || undefined}
+      count={review.data?.findings.filter(isListed).length || undefined}
       action={
         <DisabledReason reason={blocked}>
           <Button
@@ -62,7 +64,7 @@ export function ExposurePanel() {
 function Review({ data, exposure }: { readonly data: ExposureReview; readonly exposure: ExposureState }) {
   const [showsAll, { toggle: toggleAll }] = useDisclosure(false)
   const [showsDismissed, { toggle: toggleDismissed }] = useDisclosure(false)
-  const open = data.findings.filter((each) => !each.dismissed)
+  const open = data.findings.filter(isListed)
   const dismissed = data.findings.filter((each) => each.dismissed)
   const unchecked = [...Map.groupBy(data.unchecked, ({ reason }) => reason)]
   const limit = showsAll ? undefined : MAX_ROWS
@@ -70,14 +72,16 @@ function Review({ data, exposure }: { readonly data: ExposureReview; readonly ex
     <>
       <FindingList label="Findings" findings={open.slice(0, limit)} exposure={exposure} />
       <ul className={failure.list}>
-        {open.length + unchecked.length === 0 && exposure.review.error === null && (
-          <FailureImpactItem
-            tone="ok"
-            title="No open findings."
-            detail="All services and nodes were checked."
-            remedies={[]}
-          />
-        )}
+        {dismissed.length === data.findings.length &&
+          unchecked.length === 0 &&
+          exposure.review.error === null && (
+            <FailureImpactItem
+              tone="ok"
+              title="No open findings."
+              detail="All services and nodes were checked."
+              remedies={[]}
+            />
+          )}
         {unchecked.slice(0, limit).map(([reason, nodes]) => (
           <FailureImpactItem
             key={reason}
@@ -105,11 +109,6 @@ function Review({ data, exposure }: { readonly data: ExposureReview; readonly ex
           <Button size="xs" variant="subtle" aria-expanded={showsDismissed} onClick={toggleDismissed}>
             {showsDismissed ? 'Hide' : 'Show'} {dismissed.length} dismissed
           </Button>
-        )}
-        {data.hasPortRules && (
-          <ActionButton size="xs" action={{ kind: 'cluster.unrestrictPorts' }}>
-            Remove port restriction…
-          </ActionButton>
         )}
       </Group>
       {showsDismissed && <FindingList label="Dismissed findings" findings={dismissed} exposure={exposure} />}

@@ -32,7 +32,6 @@ export function InstallKeyDialog({ action, ...props }: InstallKeyDialogProps) {
     <DraftActionForm {...props} action={form.data} masked={{ passphrase: '' }} confirm="Install key">
       <Select
         label="Key"
-        description="A key pair in ~/.ssh on the computer that runs Swarmdeck."
         data={files ?? []}
         {...form.select('keyFile')}
         value={chooseKey(form.values.keyFile)}
@@ -40,7 +39,7 @@ export function InstallKeyDialog({ action, ...props }: InstallKeyDialogProps) {
       />
       <PasswordInput
         label="Passphrase"
-        description="Leave empty if the key has no passphrase or is already in your SSH agent. The passphrase is not saved."
+        description="Only if the key has one and is not in your SSH agent."
         autoComplete="off"
         {...form.text('passphrase')}
       />

@@ -106,7 +106,7 @@ export function NodeUsage({ nodeId, of: metric, trend = false }: NodeUsageProps)
       </span>
       {metric === 'disk' && node.diskTotal !== null && node.diskUsed !== null && (
         <span className={classes.free} data-level={level}>
-          {formatBytes(node.diskTotal - node.diskUsed)}
+          {formatBytes(node.diskTotal - node.diskUsed)} free
         </span>
       )}
     </span>

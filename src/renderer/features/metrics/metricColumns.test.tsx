@@ -47,7 +47,7 @@ it('shows node metrics, the reason for missing values and the age of stale value
   renderCluster(<NodesPage />, { answers: watching(metrics) })
   await screen.findByText('31%')
   const healthy = await cellsOf('node1')
-  expect(healthy).toEqual(expect.arrayContaining(['31%', '44%', '52%46 GiB', '4.2', '6.1', '41 d']))
+  expect(healthy).toEqual(expect.arrayContaining(['31%', '44%', '52%46 GiB free', '4.2', '6.1', '41 d']))
   expect((await cellsOf('node2')).some((text) => text?.includes('2 min') && text.includes('57%'))).toBe(true)
 
   const row = await screen.findByRole('row', { name: /node3/ })

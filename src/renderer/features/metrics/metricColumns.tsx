@@ -91,7 +91,7 @@ export function nodeMetricColumns<Row>(
   const usageColumn = (of: 'cpu' | 'memory' | 'disk', label: string): Column<Row> => ({
     id: `${of}Share`,
     label,
-    width: of === 'disk' ? 166 : 110,
+    width: of === 'disk' ? 190 : 110,
     highestFirst: true,
     sortSource: throttledMetrics,
     sortBy: (row) => {

@@ -1,9 +1,8 @@
 import { Button, type ButtonProps } from '@mantine/core'
 import { useState, type ReactNode } from 'react'
-import { useClusterSelect } from '../../api/clusterHooks.ts'
-import { useMetrics } from '../../api/useMetrics.ts'
 import { formatPlural } from '../../ui/format.ts'
 import { ConnectNodesDialog } from './ConnectNodesDialog.tsx'
+import { useUnconnectedNodes } from './useNodeConnections.ts'
 import { useGlobalRoleBlock } from '../actions/useDisabledReason.ts'
 
 export interface ConnectNodesButtonProps extends Pick<ButtonProps, 'size'> {
@@ -43,17 +42,11 @@ export function ConnectNodesButton({
   )
 }
 
-/**
- * Offers to connect the nodes that are ready in the swarm but provide no metrics. The usual cause is that
- * Swarmdeck lacks their SSH host keys or credentials.
- */
 export function ConnectMissingNodesButton({
   connectionId,
   size,
 }: Pick<ConnectNodesButtonProps, 'connectionId' | 'size'>) {
-  const { missing } = useMetrics()
-  const nodes = useClusterSelect((state) => state.nodes)
-  const count = nodes.filter(({ id, state }) => state === 'ready' && missing.has(id)).length
+  const count = useUnconnectedNodes().length
   return (
     <ConnectNodesButton connectionId={connectionId} size={size} hidden={count === 0}>
       Connect {formatPlural(count, 'node')}…

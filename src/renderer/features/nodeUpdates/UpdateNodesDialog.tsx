@@ -2,7 +2,7 @@ import { Checkbox, Group, MultiSelect } from '@mantine/core'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { useClusterSnapshots } from '../../api/clusterHooks.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
-import type { ActionFormProps } from '../actions/ActionForm.tsx'
+import type { ActionFormProps, ActionFormState } from '../actions/ActionForm.tsx'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { CheckUpdatesButton } from './CheckUpdatesButton.tsx'
 
@@ -25,6 +25,15 @@ export function UpdateNodesDialog({ action, ...props }: UpdateNodesDialogProps) 
   const managers = all.filter(({ manager }) => manager !== null)
   const losesQuorum =
     managers.length < 3 && managers.some(({ id }) => nodes.length === 0 || nodes.includes(id))
+  const downtimeCheckbox = (
+    <Checkbox label="Continue if tasks cannot move" {...form.checkbox('acceptDowntime')} />
+  )
+  const renderDetails = ({ refusal }: ActionFormState) => (
+    <>
+      <Checkbox label="Install a new major version of Docker" {...form.checkbox('dockerMajor')} />
+      {refusal === null && downtimeCheckbox}
+    </>
+  )
   return (
     <DraftActionForm
       {...props}
@@ -40,6 +49,9 @@ export function UpdateNodesDialog({ action, ...props }: UpdateNodesDialogProps) 
       confirm="Update nodes"
       provisional="Update nodes"
       hasField={false}
+      showDetails={form.initial.dockerMajor || form.initial.acceptDowntime}
+      details={renderDetails}
+      afterError={() => downtimeCheckbox}
     >
       <Group align="flex-end" gap="xs" wrap="nowrap">
         <MultiSelect
@@ -53,14 +65,8 @@ export function UpdateNodesDialog({ action, ...props }: UpdateNodesDialogProps) 
         />
         <CheckUpdatesButton connectionId={props.connectionId} />
       </Group>
-      <Checkbox label="Install a new major version of Docker" {...form.checkbox('dockerMajor')} />
-      <Checkbox label="Continue if tasks cannot move" {...form.checkbox('acceptDowntime')} />
       {losesQuorum && (
-        <Checkbox
-          label="Allow a temporary loss of quorum"
-          description="With fewer than three managers, you cannot manage the swarm while a manager restarts. Every change needs a majority of managers (a quorum)."
-          {...form.checkbox('acceptQuorumLoss')}
-        />
+        <Checkbox label="Allow a temporary loss of quorum" {...form.checkbox('acceptQuorumLoss')} />
       )}
     </DraftActionForm>
   )

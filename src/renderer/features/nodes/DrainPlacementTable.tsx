@@ -18,22 +18,10 @@ const order = Object.keys(outcomes)
 
 export interface PlacementTableProps {
   readonly placements: readonly ServiceRelocation[]
-  readonly collapsed?: boolean
 }
 
-export function DrainPlacementTable({ placements, collapsed = false }: PlacementTableProps) {
+export function DrainPlacementTable({ placements }: PlacementTableProps) {
   if (placements.length === 0) return null
-  if (!collapsed) return <Table placements={placements} />
-  const tasks = placements.reduce((sum, placement) => sum + placement.tasks, 0)
-  return (
-    <details className={classes.collapsed}>
-      <summary>Where the {tasks === 1 ? 'task' : `${formatCount(tasks)} tasks`} will go</summary>
-      <Table placements={placements} />
-    </details>
-  )
-}
-
-function Table({ placements }: Pick<PlacementTableProps, 'placements'>) {
   const sorted = [...placements].sort((a, b) => order.indexOf(a.fate) - order.indexOf(b.fate))
   return (
     // A scrollable region must be focusable for keyboard users.

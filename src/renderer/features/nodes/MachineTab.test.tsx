@@ -13,7 +13,7 @@ import {
 import { MachineTab } from './MachineTab.tsx'
 import { machine, nodeConnectionInfo } from '../../../testing/renderer/nodeFixtures.ts'
 import { NodesPage } from './NodesPage.tsx'
-import { TestConnectionsButton } from './TestConnectionsButton.tsx'
+import { ManageNodesMenu } from './ManageNodesMenu.tsx'
 
 const failed = (
   code: ErrorCode,
@@ -327,14 +327,15 @@ it('the table warns about a nearly full disk and offers a fix', async () => {
 })
 
 it('tests all connections at once and reports errors', async () => {
-  const view = renderCluster(<TestConnectionsButton connectionId="c1" />, {
+  const view = renderCluster(<ManageNodesMenu onConnect={() => {}} />, {
     answers: {
       'nodes.testLink': () => {
         throw new AppError('connection.notConnected', 'This connection was disconnected by hand.')
       },
     },
   })
-  await press('Test connections')
+  await press('Manage')
+  await userEvent.click(await screen.findByRole('menuitem', { name: 'Test connections' }))
   expect(view.inputsOf('nodes.testLink')).toEqual([{ connectionId: 'c1' }])
   expect(await screen.findByText('This connection was disconnected by hand.')).toBeVisible()
 })

@@ -1,4 +1,6 @@
+import { useDisclosure } from '@mantine/hooks'
 import { useCallback, useMemo, type ReactNode } from 'react'
+import { useSearchParams } from 'react-router'
 import type { HealthReason } from '../../../shared/state/cluster.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
@@ -12,9 +14,10 @@ import type { Status } from '../../ui/status.ts'
 import type { Facet } from '../../ui/table/column.ts'
 import { currentTasks } from '../../ui/taskPhases.ts'
 import type { RowMenu } from '../../ui/table/RowMenu.tsx'
-import { UpdateNodesButton } from '../nodeUpdates/UpdateNodesButton.tsx'
-import { AddMachinesButton } from '../setup/AddMachinesButton.tsx'
-import { ConnectMissingNodesButton } from '../nodeConnections/ConnectNodesButton.tsx'
+import { ConnectNodesDialog } from '../nodeConnections/ConnectNodesDialog.tsx'
+import { AddNodeButton } from './addNode/AddNodeButton.tsx'
+import { AddNodeDialog } from './addNode/AddNodeDialog.tsx'
+import { ManageNodesMenu } from './ManageNodesMenu.tsx'
 import { NodesTabs } from './network/NodesTabs.tsx'
 import { NodeBulkActions } from './NodeBulkActions.tsx'
 import { nodeColumns, nodeReason, nodeStatusOrder, statusOfRow, type NodeRow } from './nodeColumns.tsx'
@@ -22,9 +25,8 @@ import { linkStatus } from '../nodeConnections/formatNodeConnection.ts'
 import { formatAvailability, formatLabels, formatRole } from '../nodeConnections/nodeHelpers.ts'
 import { NodeMenuItems } from './NodeMenu.tsx'
 import { NodePane } from './NodePane.tsx'
-import { RebalanceButton } from './RebalanceButton.tsx'
-import { TestConnectionsButton } from './TestConnectionsButton.tsx'
 import { useNodeConnections } from '../nodeConnections/useNodeConnections.ts'
+import { UnconnectedNodesNote } from './UnconnectedNodesNote.tsx'
 import { useNodeShortcuts } from './useNodeShortcuts.ts'
 
 const idOf = (row: NodeRow): string => row.node.id
@@ -101,6 +103,15 @@ export function NodesPage() {
       }),
     [nodes, tasksByNode, links, problems],
   )
+  const [isConnecting, connect] = useDisclosure(false)
+  const [params, setParams] = useSearchParams()
+  const addStep = params.get('add')
+  const setAddStep = (step: 'choose' | 'command' | null) => {
+    const next = new URLSearchParams(params)
+    if (step === null) next.delete('add')
+    else next.set('add', step)
+    setParams(next, { replace: true })
+  }
   const handleShortcut = useNodeShortcuts()
   const onLetter = useCallback(
     (key: string, { node }: NodeRow) => handleShortcut(key, node),
@@ -124,23 +135,24 @@ export function NodesPage() {
       paneBelow
       menu={menu}
       bulk={bulkActions}
+      note={<UnconnectedNodesNote onConnect={connect.open} />}
       create={
         <>
-          <TestConnectionsButton connectionId={connection.id} />
-          <UpdateNodesButton />
-          <ConnectMissingNodesButton connectionId={connection.id} />
-          <RebalanceButton />
-          <AddMachinesButton connectionId={connection.id} isPrimary>
-            Add a node
-          </AddMachinesButton>
+          <ManageNodesMenu onConnect={connect.open} />
+          <AddNodeButton isPrimary onClick={() => setAddStep('choose')} />
         </>
       }
-      empty={
-        <EmptyState title="No nodes">
-          To add a node, get the “docker swarm join” command from a manager and run it on the new server.
-        </EmptyState>
-      }
-    />
+      empty={<EmptyState title="No nodes">Select “Add a node” to add a server to the swarm.</EmptyState>}
+    >
+      {addStep !== null && (
+        <AddNodeDialog
+          usesCommand={addStep === 'command'}
+          onUseCommand={() => setAddStep('command')}
+          onClose={() => setAddStep(null)}
+        />
+      )}
+      {isConnecting && <ConnectNodesDialog connectionId={connection.id} onClose={connect.close} />}
+    </ListPage>
   )
 }
 

@@ -2,7 +2,7 @@
 import { useMemo } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
-import { ActionForm } from '../actions/ActionForm.tsx'
+import { ActionForm, type ActionFormState } from '../actions/ActionForm.tsx'
 import { createForceSlots } from './ForceCheckbox.tsx'
 import { withSelectedNodes } from './withSelectedNodes.ts'
 import { DrainPlacementTable } from './DrainPlacementTable.tsx'
@@ -16,6 +16,10 @@ export interface RemoveNodeDialogProps {
   readonly onTitle: (title: string) => void
   readonly onClose: () => void
 }
+
+const renderPlacements = ({ preview }: ActionFormState) => (
+  <DrainPlacementTable placements={preview?.places ?? []} />
+)
 
 export function RemoveNodeDialog({ actions: requested, ...common }: RemoveNodeDialogProps) {
   const form = useFormState({ initial: { force: requested[0].force ?? false } })
@@ -39,13 +43,9 @@ export function RemoveNodeDialog({ actions: requested, ...common }: RemoveNodeDi
       provisional={title}
       hasField={false}
       afterError={forceSlots.afterError}
+      details={renderPlacements}
     >
-      {({ preview, refusal }) => (
-        <>
-          <DrainPlacementTable placements={preview?.places ?? []} collapsed />
-          {forceSlots.inForm(refusal)}
-        </>
-      )}
+      {({ refusal }) => forceSlots.inForm(refusal)}
     </ActionForm>
   )
 }

@@ -20,20 +20,19 @@ export function RestrictPortsDialog({ action, ...props }: RestrictPortsDialogPro
       validateAction({ ...action, allow: split(allow), revoke: split(revoke) }),
   })
   return (
-    <DraftActionForm {...props} action={form.data} confirm="Restrict ports">
+    <DraftActionForm
+      {...props}
+      action={form.data}
+      confirm="Restrict ports"
+      showDetails={form.initial.revoke !== '' || form.errors['revoke'] !== undefined}
+      details={<TextInput label="Addresses to remove" {...form.text('revoke')} {...monoText} />}
+    >
       <TextInput
         label="Addresses to allow"
-        description="Optional. Addresses or subnets of servers that you plan to add to the swarm manually."
-        placeholder="10.0.0.7, 10.0.1.0/24"
+        description="Optional. IP addresses or subnets in addition to the nodes."
         {...form.text('allow')}
         {...monoText}
         data-autofocus
-      />
-      <TextInput
-        label="Addresses to remove"
-        description="Optional. Addresses or subnets to remove from the allowed list."
-        {...form.text('revoke')}
-        {...monoText}
       />
     </DraftActionForm>
   )

@@ -32,8 +32,7 @@ export const testOverlay = defineAction<'cluster.testOverlay', NodeTools>({
     const count = getActiveNodeNames(await tools.clusterState(signal)).size
     return {
       title: 'Test the overlay network?',
-      intro:
-        'An overlay network connects containers across nodes. The regular network test checks only the ports. This test sends real requests between containers.',
+      intro: 'Temporary containers will send requests to each other across the nodes.',
       consequences: [
         consequence(
           'busy',

@@ -1,0 +1,107 @@
+// A server joins with the Docker CLI after the wizard has set up the swarm with its defaults. node3 has no
+// firewall of its own, so it gets Swarmdeck's port restriction. The other servers use ufw.
+import { expect, test } from '../../fixtures/machines.ts'
+import { AddNodeDialog } from '../../pages/addNodeDialog.ts'
+import { Screen } from '../../pages/cluster.ts'
+import { SetupPages } from '../../pages/setupPages.ts'
+
+const longTimeout = { timeout: 120_000 }
+const nodes = ['node1', 'node2', 'node3']
+
+test.use({ hosts: { hosts: 4, system: 'server' } })
+
+test(
+  'the join command works behind the wizard’s firewall rules',
+  { tag: '@lab' },
+  async ({ machines, swarmdeck, cli }) => {
+    test.setTimeout(900_000)
+    await machines.exec('node3', 'ufw', 'disable')
+    const page = await swarmdeck.open()
+    const setup = new SetupPages(page)
+    await setup.open()
+    await setup.check(...nodes.map((node) => `ssh -i ${machines.key} admin@${machines.address(node)}`))
+    await setup.compareKeys(3)
+    await setup.setTestImage('registry.lab:5000/web:1.0')
+    await setup.run()
+    await setup.expectReady()
+
+    const screen = await Screen.ofOverview(page)
+    const ports = screen.region('Swarm ports')
+    const add = new AddNodeDialog(page)
+    const readRules = () =>
+      Promise.all(
+        nodes.map((node) =>
+          machines.exec(node, 'sh', '-c', 'ufw show added; iptables -t security -S; iptables -t mangle -S'),
+        ),
+      )
+    const listReachable = async () => {
+      const probe = (node: string) =>
+        `timeout 3 bash -c '</dev/tcp/${machines.address(node)}/2377' && echo ${node}`
+      return (await machines.exec('node4', 'sh', '-c', `${nodes.map(probe).join('; ')}; true`))
+        .split(/\s+/)
+        .filter(Boolean)
+    }
+    const allowNewServer = async () => {
+      await add.open('With a join command')
+      await add.address.fill(machines.address('node4'), longTimeout)
+      await add.button('Allow address').click()
+      await expect(add.root).toContainText('is allowed on 3 of 3 nodes', longTimeout)
+    }
+
+    await test.step('the new swarm has no security warning', async () => {
+      await screen.go('Cluster')
+      await expect(ports).toHaveText(/Restricted on all nodes$/, longTimeout)
+      await expect(screen.region('Exposure')).toContainText('SSH accepts passwords')
+      await expect(screen.button('Install SSH key…')).toBeHidden()
+      expect(await listReachable()).toEqual([])
+    })
+
+    await test.step('an address that does not join can be removed', async () => {
+      const before = await readRules()
+      await allowNewServer()
+      expect(await listReachable()).toEqual(nodes)
+      await add.button('Close').click()
+      await screen.go('Cluster')
+      await ports.getByRole('button', { name: 'Remove…' }).click(longTimeout)
+      await screen.dialog.getByRole('button', { name: 'Remove address' }).click()
+      await screen.operations.expectDone('Closing the swarm ports', longTimeout.timeout)
+      expect(await readRules()).toEqual(before)
+    })
+
+    await test.step('the server joins as a manager with the displayed commands', async () => {
+      await allowNewServer()
+      await add.root.getByText('Manager', { exact: true }).click()
+      await add.button('Show the token').click()
+      await expect(add.joinCommand).not.toContainText('•')
+      for (const command of [add.firewallCommand, add.joinCommand])
+        await machines.exec('node4', 'bash', '-ec', await command.innerText())
+      await expect(add.root).toContainText('node4 joined the swarm', longTimeout)
+      await add.root.getByRole('button', { name: 'Connect 1 node…' }).click(longTimeout)
+      const connect = page.getByRole('dialog', { name: 'Connect nodes' })
+      await connect.getByRole('button', { name: 'Trust this key' }).click(longTimeout)
+      await expect(connect).not.toContainText('Host key not confirmed', longTimeout)
+      await connect.getByRole('button', { name: 'Close' }).click()
+      await add.button('Done').click()
+      expect(await cli('node1', 'node', 'inspect', 'node4', '-f', '{{.ManagerStatus.Reachability}}')).toMatch(
+        /^reachable/,
+      )
+    })
+
+    await test.step('containers on all four nodes reach each other', async () => {
+      await cli('node1', 'network', 'create', '-d', 'overlay', 'mesh')
+      await cli(
+        'node1',
+        ...'service create -d --name web --mode global --network mesh --endpoint-mode dnsrr registry.lab:5000/web:1.0'.split(
+          ' ',
+        ),
+      )
+      const fetchAll = `docker exec $(docker ps -q) sh -c 'for ip in $(nslookup -type=a tasks.web | sed -n "s/^Address: //p"); do wget -qT3 -O /dev/null $ip && echo ok; done'`
+      await expect(async () =>
+        expect((await machines.exec('node4', 'sh', '-c', fetchAll)).match(/ok/g)).toHaveLength(4),
+      ).toPass(longTimeout)
+      await screen.go('Cluster')
+      await expect(ports).toContainText(/Restricted on \S+ nodes/, longTimeout)
+      await expect(ports).not.toContainText('also allowed')
+    })
+  },
+)

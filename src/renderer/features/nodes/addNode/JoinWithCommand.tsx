@@ -1,0 +1,213 @@
+// The steps of a join with the Docker CLI: allow the server's address if a firewall would block it, then show the
+// commands and wait for the node.
+import { Button, Group, SegmentedControl, TextInput } from '@mantine/core'
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
+import type { JoinRole } from '../../../../shared/model/swarm.ts'
+import type { ExposureReview } from '../../../../shared/state/exposure.ts'
+import type { Operation } from '../../../../shared/state/operation.ts'
+import { useClient } from '../../../api/ApiProvider.tsx'
+import { useClusterSelect, useConnectionId, useOperations } from '../../../api/clusterHooks.ts'
+import { exposureQuery } from '../../../api/queries.ts'
+import { useSwarmDetails } from '../../../api/useSwarmDetails.ts'
+import { AttentionNotice } from '../../../ui/AttentionNotice.tsx'
+import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
+import { DialogForm } from '../../../ui/form/DialogForm.tsx'
+import { monoText } from '../../../ui/form/inputProps.ts'
+import { useFormState } from '../../../ui/form/useFormState.ts'
+import { formatList } from '../../../ui/format.ts'
+import { StatusLabel } from '../../../ui/StatusLabel.tsx'
+import { useDisabledReason } from '../../actions/useDisabledReason.ts'
+import { validateAction } from '../../actions/validateAction.ts'
+import { ConnectNodesButton } from '../../nodeConnections/ConnectNodesButton.tsx'
+import { JoinInstructions } from './JoinInstructions.tsx'
+import { describeExtraManager } from './managerAdvice.ts'
+import dialog from '../../../ui/DialogForm.module.css'
+
+type SwarmPorts = ExposureReview['swarmPorts']
+type Step =
+  | { readonly kind: 'address'; readonly ports: SwarmPorts }
+  | { readonly kind: 'opening'; readonly ports: SwarmPorts; readonly operation: Operation }
+  /** `ports` is null if the user did not wait for the check. */
+  | { readonly kind: 'command'; readonly ports: SwarmPorts | null }
+
+const formatNames = (nodes: SwarmPorts['open']): string => formatList(nodes.map(({ name }) => name))
+
+/** Checks all nodes, and returns the first step as soon as it is known. */
+function useFirstStep(enabled: boolean): Step | null {
+  const client = useClient()
+  const connectionId = useConnectionId()
+  const serviceCount = useClusterSelect(({ services }) => services.length)
+  const review = useQuery({ ...exposureQuery(client, connectionId, serviceCount), enabled })
+  const check = useQuery({
+    queryKey: ['joinFirewallCheck', connectionId],
+    queryFn: ({ signal }) => client.exposure.check({ connectionId }, { signal }),
+    enabled,
+    gcTime: 0,
+    retry: false,
+  })
+  const ports = (check.data ?? review.data)?.swarmPorts ?? null
+  if (ports !== null && ports.restricted.length > 0) return { kind: 'address', ports }
+  return check.isPending ? null : { kind: 'command', ports: check.data?.swarmPorts ?? null }
+}
+
+export function JoinWithCommand({ onClose }: { readonly onClose: () => void }) {
+  const client = useClient()
+  const connectionId = useConnectionId()
+  const blocked = useDisabledReason('admin')
+  const operations = useOperations()
+  const [role, setRole] = useState<JoinRole>('worker')
+  // The step is stored, because each firewall change and each new node resets the results of the check.
+  const [step, setStep] = useState<Step | null>(null)
+  const firstStep = useFirstStep(step === null)
+  if (step === null && firstStep !== null) setStep(firstStep)
+  const form = useFormState({
+    initial: { address: '' },
+    showErrors: 'afterSubmit',
+    validate: ({ address }) => validateAction({ kind: 'cluster.allowAddress', address: address.trim() }),
+  })
+  // The operation leaves the list when the user clears it, so its last state is stored in the step.
+  const latest = operations.find(({ id }) => step?.kind === 'opening' && id === step.operation.id)
+  if (step?.kind === 'opening' && latest !== undefined && latest !== step.operation)
+    setStep({ ...step, operation: latest })
+  const operation = step?.kind === 'opening' ? step.operation : null
+  const roleField = <RoleField role={role} onChange={setRole} />
+
+  if (step?.kind === 'command' || (step?.kind === 'opening' && operation?.state === 'converged')) {
+    const { ports } = step
+    return (
+      <JoinInstructions
+        role={role}
+        allowedAddress={operation?.action.kind === 'cluster.allowAddress' ? operation.action.address : null}
+        onBack={ports?.restricted.length ? () => setStep({ kind: 'address', ports }) : null}
+        onClose={onClose}
+      >
+        {roleField}
+        {operation === null ? (
+          <UnchangedFirewalls ports={ports} />
+        ) : (
+          <OpenedFirewalls operation={operation} />
+        )}
+      </JoinInstructions>
+    )
+  }
+  const isOpening = operation?.state === 'running'
+  return (
+    <DialogForm
+      form={{ ...form, isPending: form.isPending || isOpening }}
+      onSubmit={async (action) => {
+        if (step === null || isOpening) return
+        const started = await client.actions.run({ connectionId, action })
+        setStep({ kind: 'opening', ports: step.ports, operation: started })
+      }}
+      onCancel={onClose}
+      cancelLabel={isOpening ? 'Close' : 'Cancel'}
+      submitLabel="Allow address"
+      disabled={step === null || blocked !== null}
+      note={blocked}
+      errorTitle="The address was not allowed."
+      extraButton={
+        !isOpening && (
+          <Button
+            variant="subtle"
+            size="md"
+            onClick={() => setStep({ kind: 'command', ports: step?.ports ?? null })}
+          >
+            Skip to the command
+          </Button>
+        )
+      }
+    >
+      {roleField}
+      {step === null ? (
+        <StatusLabel status="busy">Checking the nodes’ firewalls</StatusLabel>
+      ) : (
+        <TextInput
+          label="Address of the new server"
+          description="The swarm ports are restricted. Enter the IP address from which the server will reach the nodes."
+          {...form.text('address')}
+          {...monoText}
+          disabled={isOpening}
+          autoFocus
+        />
+      )}
+      {operation !== null && (
+        <div role="status">
+          <StatusLabel status={isOpening ? 'busy' : 'hold'} wrap>
+            {isOpening ? operation.title : 'The address may be allowed on some nodes only.'}
+          </StatusLabel>
+        </div>
+      )}
+      {operation?.error && <ErrorNotice error={operation.error} />}
+    </DialogForm>
+  )
+}
+
+function RoleField({
+  role,
+  onChange,
+}: {
+  readonly role: JoinRole
+  readonly onChange: (role: JoinRole) => void
+}) {
+  const managers = useClusterSelect(({ nodes }) => nodes.filter(({ manager }) => manager !== null).length)
+  const oldAddress = useSwarmDetails(useConnectionId()).details?.oldAddress ?? null
+  return (
+    <>
+      <Group gap="sm" wrap="nowrap">
+        <SegmentedControl
+          aria-label="Role"
+          flex="none"
+          data={[
+            { value: 'worker', label: 'Worker' },
+            { value: 'manager', label: 'Manager' },
+          ]}
+          value={role}
+          onChange={(value) => onChange(value === 'manager' ? 'manager' : 'worker')}
+        />
+        <span className={dialog.intro}>
+          {role === 'worker' ? 'Runs tasks.' : `Also controls the swarm. ${describeExtraManager(managers)}`}
+        </span>
+      </Group>
+      {role === 'manager' && oldAddress !== null && (
+        <AttentionNotice tone="warn" title="Do not add a manager yet">
+          It could not reach {oldAddress.name}, and the swarm would lose quorum. First update that node’s
+          address on the Cluster page.
+        </AttentionNotice>
+      )}
+    </>
+  )
+}
+
+function OpenedFirewalls({ operation }: { readonly operation: Operation }) {
+  const connectionId = useConnectionId()
+  if (operation.steps.every(({ state }) => state === 'done'))
+    return (
+      <StatusLabel status="ok" wrap>
+        {operation.detail}
+      </StatusLabel>
+    )
+  return (
+    <AttentionNotice
+      tone="warn"
+      title="Some nodes may still block the server"
+      actions={<ConnectNodesButton connectionId={connectionId} size="xs" />}
+    >
+      {operation.detail}. Once those nodes are connected, go back and allow the address again.
+    </AttentionNotice>
+  )
+}
+
+function UnchangedFirewalls({ ports }: { readonly ports: SwarmPorts | null }) {
+  const describe = (): string => {
+    if (ports === null) return 'The nodes’ firewalls were not checked.'
+    if (ports.restricted.length > 0)
+      return ports.extraAddresses.length === 0
+        ? 'The swarm ports are restricted, so the command works only from an allowed address.'
+        : `The swarm ports are restricted. Allowed to join: ${formatList(ports.extraAddresses)}.`
+    return ports.unknown.length === 0
+      ? 'No node’s firewall blocks the swarm ports.'
+      : `Swarmdeck cannot read the firewall on ${formatNames(ports.unknown)}, which must accept the new server.`
+  }
+  return <p className={dialog.intro}>{describe()}</p>
+}
