@@ -57,7 +57,7 @@ test('a worker is drained, leaves and is removed, and the preview lists the data
   })
   expect(previewLines(createContext('node3'), reached)).toEqual([
     '1 task will move. web',
-    'web will be down briefly. All its tasks are on this node and will stop before their replacements start.',
+    'web will be down briefly. All its tasks are on this node.',
     'node3 will leave the swarm. Swarmdeck will send the leave command to root@10.0.0.13.',
     'Images, volumes and stopped containers will stay on the server. This includes pg. Tasks that use this volume will start on another node without the data.',
     'The node and its labels will be deleted from the swarm. The server can rejoin as a new node.',

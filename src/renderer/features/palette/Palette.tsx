@@ -157,7 +157,7 @@ function Entry({ entry, focused }: Pick<EntriesProps, 'focused'> & { readonly en
     } else if (effect.kind === 'connection') dialogs[effect.dialog](effect.connection)
     else if (effect.kind === 'act') act(effect.action)
     else if (effect.kind === 'terminal') openTerminal(effect.connectionId, effect.target)
-    else if (effect.kind === 'setUp') void setup.start(effect.connectionId ?? undefined)
+    else if (effect.kind === 'setUp') void setup.start()
     else if (effect.kind === 'command') run(effect.command)
   }
   return (

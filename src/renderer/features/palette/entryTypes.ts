@@ -12,8 +12,8 @@ export type PaletteEffect =
   | { readonly kind: 'act'; readonly connectionId: string; readonly action: ActionInput }
   | { readonly kind: 'command'; readonly command: PaletteCommand }
   | { readonly kind: 'terminal'; readonly connectionId: string; readonly target: TerminalTarget }
-  /** Starts the setup wizard. It adds nodes to the given cluster, or creates a swarm if `connectionId` is null. */
-  | { readonly kind: 'setUp'; readonly connectionId: string | null }
+  /** Starts the setup wizard for a new swarm. */
+  | { readonly kind: 'setUp' }
 
 export type PaletteCommand = 'demo' | 'add' | 'manual' | 'schemeAuto' | 'schemeLight' | 'schemeDark'
 

@@ -26,8 +26,20 @@ export const pageButtons: readonly PageButton[] = [
     label: 'Test connections',
     keywords: 'ssh reach nodes check links',
     page: address.nodes,
-    buttonLabel: 'Test connections',
+    buttonLabel: ['Manage', 'Test connections'],
     allowedReadOnly: true,
+  },
+  {
+    label: 'Connect nodes…',
+    keywords: 'ssh host key trust login credentials',
+    page: address.nodes,
+    buttonLabel: ['Manage', 'Connect nodes…'],
+    allowedReadOnly: true,
+  },
+  {
+    label: 'Join command…',
+    keywords: 'token tokens worker manager docker swarm allow address',
+    page: (connectionId) => address.addNode(connectionId, 'command'),
   },
   {
     label: 'Set up a registry…',
@@ -35,7 +47,12 @@ export const pageButtons: readonly PageButton[] = [
     page: address.apps,
     buttonLabel: 'Set up registry…',
   },
-  { label: 'Rebalance', keywords: 'spread tasks evenly', page: address.nodes, buttonLabel: 'Rebalance' },
+  {
+    label: 'Rebalance…',
+    keywords: 'spread tasks evenly',
+    page: address.nodes,
+    buttonLabel: ['Manage', 'Rebalance…'],
+  },
   {
     label: 'New secret…',
     keywords: 'create add password key',
@@ -92,9 +109,9 @@ export const pageButtons: readonly PageButton[] = [
   },
   {
     label: 'Restrict swarm ports…',
-    keywords: 'firewall ufw close block unrestrict',
+    keywords: 'firewall close block',
     page: address.cluster,
-    buttonLabel: 'Restrict swarm ports…',
+    buttonLabel: ['Change', 'Restrict ports…'],
   },
   {
     label: 'Change swarm settings…',

@@ -13,9 +13,8 @@ export interface PagePanel {
 export const clusterPanels: readonly (PagePanel & { readonly page: (connectionId: string) => string })[] = [
   {
     page: address.cluster,
-    label: 'Join tokens',
-    heading: 'Join this swarm',
-    keywords: 'worker manager command docker swarm',
+    label: 'Swarm ports',
+    keywords: 'firewall ufw allowed addresses unrestrict remove restriction',
   },
   {
     page: address.cluster,

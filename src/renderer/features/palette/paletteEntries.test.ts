@@ -39,8 +39,8 @@ describe('the palette', () => {
   test('offers to set up a swarm, and to add nodes unless the cluster is read-only', () => {
     const effects = (query: string, readOnly = false) =>
       find(query, [createState('lab', readOnly)]).map((entry) => entry.effect)
-    expect(effects('new swarm')[0]).toEqual({ kind: 'setUp', connectionId: null })
-    expect(effects('add machines')).toEqual([{ kind: 'setUp', connectionId: 'lab' }])
+    expect(effects('new swarm')[0]).toEqual({ kind: 'setUp' })
+    expect(effects('add machines')).toEqual([{ kind: 'open', to: '/c/lab/nodes?add=choose' }])
     expect(effects('add machines', true)).toEqual([])
   })
 
@@ -110,7 +110,7 @@ describe('the palette', () => {
 
   test.each([
     ['free space', 'Free space…'],
-    ['join token', 'Join tokens'],
+    ['join token', 'Join command…'],
     ['add node', 'Add a node…'],
     ['rollback', 'Roll back api…'],
     ['rollback api', 'Roll back api…'],

@@ -63,10 +63,15 @@ export function pageEntries(connection: Connection): readonly StaticEntry[] {
     const effect = { kind: 'open', to, heading } as const
     return entry(settingsGroup, label, `${keywords} ${heading}`, effect, matchClusterPage(to)?.page)
   })
-  const addNode = entry(actionsGroup, 'Add a node…', 'machines join server worker manager scale out new', {
-    kind: 'setUp',
-    connectionId: id,
-  })
+  const addNode = entry(
+    actionsGroup,
+    'Add a node…',
+    'machines join server worker manager scale out new ssh',
+    {
+      kind: 'open',
+      to: address.addNode(id),
+    },
+  )
   return [
     ...(readOnly ? [] : [addNode]),
     ...pages,
@@ -113,13 +118,7 @@ export const commandEntries: readonly StaticEntry[] = [
     undefined,
     'new connect connection ssh',
   ),
-  command(
-    'Set up a new swarm',
-    '',
-    { kind: 'setUp', connectionId: null },
-    undefined,
-    'create init machines cluster',
-  ),
+  command('Set up a new swarm', '', { kind: 'setUp' }, undefined, 'create init machines cluster'),
   command('Open the demo swarm', '', { kind: 'command', command: 'demo' }),
   command(
     'Settings',
