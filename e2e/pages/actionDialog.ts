@@ -45,6 +45,12 @@ export class ActionDialog {
     if ((await details.getAttribute('open')) === null) await details.locator('> summary').click()
   }
 
+  /** Makes the dialog create a scheduled rule. */
+  async schedule(): Promise<void> {
+    await this.button('More options').click()
+    await this.root.page().getByRole('menuitem', { name: 'On a schedule…' }).click()
+  }
+
   /** Clicks the confirm button and waits until the action has been accepted. */
   async confirm(name: string): Promise<void> {
     await this.button(name).click()

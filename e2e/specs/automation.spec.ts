@@ -17,7 +17,7 @@ test('a service is restarted by a rule', { tag: '@core' }, async ({ cluster, doc
   await expect(schedule).toHaveAttribute('aria-invalid', 'true')
   await expect(dialog.getByRole('button', { name: 'Create rule' })).toBeDisabled()
   await schedule.fill('weekdays at 8')
-  await expect(dialog.getByRole('list', { name: 'Next run times' }).getByRole('listitem')).toHaveCount(3)
+  await expect(dialog.getByText(/^Next: .*08:00/)).toBeVisible()
   await dialog.getByRole('button', { name: 'Create rule' }).click()
 
   const row = screen.main.getByRole('row', { name: /^Active Restart / })

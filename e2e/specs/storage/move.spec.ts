@@ -49,6 +49,7 @@ test(
     await target.click()
     await expect(page.getByRole('option')).toContainText(['node1', 'node3', 'node2 (current node)'])
     await page.getByRole('option', { name: 'node3' }).click()
+    await dialog.openDetails()
     await dialog.field('Helper image for the copy').fill('registry.lab:5000/missing:1')
     await confirm.click()
     await expect(dialog.error).toContainText('helper', longTimeout)

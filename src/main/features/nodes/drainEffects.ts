@@ -28,7 +28,10 @@ export function describeDrain(
     ...(volumes.length > 0 && scaleUpFirst !== null
       ? [
           consequence(
-            'warn',
+            // The preflight already refuses to move the only task of a service away from its data.
+            relocated.some((move) => move.localVolumes.length > 0 && move.service.desired > 1)
+              ? 'warn'
+              : 'hold',
             `Local volumes will stay on ${hostname}.`,
             `${formatList(volumes)}: the task will start with an empty volume on the new node.`,
           ),

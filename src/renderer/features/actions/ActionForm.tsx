@@ -1,7 +1,7 @@
 // The form that all action dialogs share. It shows the preview, runs the action and shows any error.
 import { Button, Checkbox } from '@mantine/core'
 import { useQueries } from '@tanstack/react-query'
-import { createElement, Fragment, useEffect, type ReactNode, useState, useEffectEvent, useMemo } from 'react'
+import { useEffect, type ReactNode, useState, useEffectEvent, useMemo } from 'react'
 import { mayRepeat, type ActionInput } from '../../../shared/actions/index.ts'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { ActionPreview, Consequence, Operation } from '../../../shared/state/operation.ts'
@@ -54,7 +54,9 @@ export interface ActionFormProps {
   /** The form's fields, or a render function that receives the current preview and error. */
   readonly children?: ReactNode | ((state: ActionFormState) => ReactNode)
   /** Rare options, shown under Details. */
-  readonly details?: ActionFormProps['children']
+  readonly details?: ReactNode
+  /** Use it instead of `details` if the options depend on the preview or the trigger. */
+  readonly renderDetails?: (state: ActionFormState) => ReactNode
   /** Opens Details. Set it if an option there is invalid, or starts with a value other than its default. */
   readonly showDetails?: boolean
   /** Renders content below the error, such as a button that lets the user proceed. */
@@ -149,23 +151,27 @@ export function ActionForm(props: ActionFormProps) {
     retry()
   }
   const canRecheck = refusal !== null && (run.error === null || refusal.code === 'engine.conflict')
-  const render = (part: ActionFormProps['children']) =>
-    typeof part === 'function' ? part({ preview, refusal, kind: isLater ? kind : 'now' }) : part
-  const content = render(children)
+  const state: ActionFormState = { preview, refusal, kind: isLater ? kind : 'now' }
+  const content = typeof children === 'function' ? children(state) : children
   const scaleTarget =
     actions.length === 1 && first?.kind === 'service.scale' ? { connectionId, service: first.service } : null
-  const details = [
-    render(props.details),
-    isLater && !isEditing && kind === 'schedule' && <ScheduleOptions trigger={trigger} />,
-    isLater && preview?.stackFile && (
-      <Checkbox
-        label={`Update ${preview.stackFile.path} on each run`}
-        checked={ruleChangesFile}
-        onChange={(event) => setRuleChangesFile(event.currentTarget.checked)}
-      />
-    ),
-    changesFile && preview?.stackFile && <StackFileDiff {...preview.stackFile} />,
-  ]
+  const options = props.renderDetails?.(state) ?? props.details
+  const hasSchedule = isLater && !isEditing && kind === 'schedule'
+  const stackFile = preview?.stackFile
+  const details = (Boolean(options) || hasSchedule || stackFile !== undefined) && (
+    <>
+      {options}
+      {hasSchedule && <ScheduleOptions trigger={trigger} />}
+      {isLater && stackFile && (
+        <Checkbox
+          label={`Update ${stackFile.path} on each run`}
+          checked={ruleChangesFile}
+          onChange={(event) => setRuleChangesFile(event.currentTarget.checked)}
+        />
+      )}
+      {changesFile && stackFile && <StackFileDiff {...stackFile} />}
+    </>
+  )
   const note = isLater ? null : (preview?.note ?? null)
   // Fields normally appear above the list of consequences. A form with a consent checkbox (`isConsentMissing`)
   // shows its fields below that list.
@@ -190,7 +196,7 @@ export function ActionForm(props: ActionFormProps) {
       confirmMenu={
         canSchedule && !isEditing && <TriggerMenuItems trigger={trigger} scaleTarget={scaleTarget} />
       }
-      details={details.some(Boolean) && createElement(Fragment, null, ...details)}
+      details={details}
       showDetails={props.showDetails ?? false}
       destructive={!isLater && (preview?.destructive ?? false)}
       busy={run.busy || ruleSaver.busy}

@@ -9,6 +9,7 @@ import type { ServiceChange } from '../../../shared/services/serviceChange.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
 import { notifyError } from '../../ui/notifyError.ts'
+import { Details } from '../../ui/Details.tsx'
 
 type Risk = Omit<DataRisk, 'volumes'> & { readonly isOutage: boolean }
 
@@ -77,13 +78,14 @@ export function RiskNotice({
   explained = [],
 }: RiskNoticeProps) {
   const { risks, isAccepted, setAccepted, onFixed } = consent
-  if (risks.length === 0) return null
+  const [worst] = risks
+  if (worst === undefined) return null
   const fixable = risks.filter((risk) => findFix(risk) !== null)
   const losesData = risks.some(({ isOutage }) => !isOutage)
   return (
     <AttentionNotice
       tone="warn"
-      title={losesData ? 'Data is at risk' : 'This change would cause an outage'}
+      title={worst.text}
       actions={
         fixable.length === 0
           ? undefined
@@ -93,10 +95,13 @@ export function RiskNotice({
       }
     >
       <Stack gap={6}>
-        {risks.map(({ text, detail }) => (
-          <p key={text}>
-            <b>{text}</b> {!explained.includes(text) && detail}
-          </p>
+        {risks.map(({ text, detail, isOutage }) => (
+          <div key={text}>
+            {text !== worst.text && <b>{text} </b>}
+            {/* The advice for data lists several remedies, which would hide the other warnings. */}
+            {!explained.includes(text) &&
+              (isOutage ? detail : <Details label="What to do">{detail}</Details>)}
+          </div>
         ))}
         {isRule && <p>The rule will fail as long as this risk exists.</p>}
         {!isRule && (

@@ -65,7 +65,7 @@ export function DrainDialog({ actions: requested, ...common }: DrainDialogProps)
       hasField={false}
       isConsentMissing={moves.isRunning && !isScheduled}
       onLater={setScheduled}
-      details={({ preview }) => <DrainPlacementTable placements={preview?.places ?? []} />}
+      renderDetails={({ preview }) => <DrainPlacementTable placements={preview?.places ?? []} />}
       onRecheck={() => setBaseActions(withoutPreconditions(baseActions))}
     >
       {({ preview }) => (

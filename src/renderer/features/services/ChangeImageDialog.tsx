@@ -115,7 +115,7 @@ export function ChangeImageDialog({ actions: all, ...common }: ImageDialogProps)
       onRecheck={() => setBaseActions(withoutPreconditions(baseActions))}
       afterError={offerUpgrade}
       showDetails={firstAction.withRegistryAuth === true}
-      details={({ kind }) => (
+      renderDetails={({ kind }) => (
         <>
           {!showsVersion(kind) && versionField}
           <Checkbox

@@ -1,5 +1,5 @@
 // A dialog that moves a service and its local data to another node.
-import { Group, Select, TextInput } from '@mantine/core'
+import { Select, TextInput } from '@mantine/core'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { ClusterContext, nodeOf, serviceOf, useCluster, useLiveCluster } from '../../api/clusterHooks.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
@@ -45,31 +45,31 @@ function MoveForm({ action, draining = [], ...props }: MoveDialogProps) {
       {...props}
       action={{ ...action, node, image: image.trim() || undefined }}
       isReady={node !== ''}
-      confirm="Move"
-      provisional={title}
-    >
-      <Group grow align="flex-start">
-        <Select
-          label="Move to"
-          placeholder="Choose a node"
-          data={targets}
-          value={nodeOf(state, node)?.id ?? null}
-          onChange={(id) => form.set({ node: id ?? '' })}
-          error={available.length === 0 && 'No other node is available. Add or activate a node first.'}
-          // Pressing Enter to choose a node must not start the move. If the key reached the form, the form
-          // would submit as soon as the preview loaded.
-          onKeyDown={(event) => event.key === 'Enter' && event.stopPropagation()}
-          allowDeselect={false}
-          searchable={targets.length > 8}
-          data-autofocus
-        />
+      details={
         <TextInput
           label="Helper image for the copy"
           placeholder="Automatic"
           {...form.text('image')}
           spellCheck={false}
         />
-      </Group>
+      }
+      confirm="Move"
+      provisional={title}
+    >
+      <Select
+        label="Move to"
+        placeholder="Choose a node"
+        data={targets}
+        value={nodeOf(state, node)?.id ?? null}
+        onChange={(id) => form.set({ node: id ?? '' })}
+        error={available.length === 0 && 'No other node is available. Add or activate a node first.'}
+        // Pressing Enter to choose a node must not start the move. If the key reached the form, the form
+        // would submit as soon as the preview loaded.
+        onKeyDown={(event) => event.key === 'Enter' && event.stopPropagation()}
+        allowDeselect={false}
+        searchable={targets.length > 8}
+        data-autofocus
+      />
     </DraftActionForm>
   )
 }

@@ -50,7 +50,7 @@ export function ScaleDialog({ actions: initialActions, ...common }: ScaleDialogP
         scaleBack.save(operations)
         common.onClose()
       }}
-      details={({ kind }) => kind === 'now' && scaleBack.field}
+      renderDetails={({ kind }) => kind === 'now' && scaleBack.field}
       onRecheck={() => setBaseActions(withoutPreconditions(baseActions))}
     >
       {({ kind }) =>
