@@ -5,7 +5,7 @@ import type { Service } from '../../../shared/model/service.ts'
 import { actionsGroup, type PaletteEffect, type PaletteClusterState, type AddEntry } from './entryTypes.ts'
 import { matchVerb, type VerbMatch } from './matchVerb.ts'
 import { findMatches } from './search.ts'
-import { toServiceItems, toNodeItems, isNameMatch, type SearchItem } from './searchItems.ts'
+import { toServiceItems, toStackItems, toNodeItems, isNameMatch, type SearchItem } from './searchItems.ts'
 import { addTerminalEntries } from './terminalEntries.ts'
 
 /** Keyboard shortcuts by action label. They work on a service's page and on its row in the services table. */
