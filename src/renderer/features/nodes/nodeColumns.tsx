@@ -54,7 +54,7 @@ interface NodeTasksProps {
   readonly tasks: readonly Task[]
 }
 
-const MAX_TASK_CELLS = 11
+const MAX_TASK_CELLS = 8
 
 /** Shows a node's tasks in a table row, with one cell per task. Shows a bar if there are too many tasks. */
 function NodeTasks({ node, tasks }: NodeTasksProps) {
@@ -132,7 +132,7 @@ export function nodeColumns(connectionId: string, sortMetrics: ThrottledMetrics)
     {
       id: 'tasks',
       label: 'Tasks',
-      width: 152,
+      width: 132,
       sortBy: (row) => row.running,
       cell: ({ node, tasks }) => <NodeTasks node={node} tasks={tasks} />,
     },

@@ -21,7 +21,7 @@ export function AddNodeDialog({ usesCommand, onUseCommand, onClose }: AddNodeDia
   const blocked = useDisabledReason('admin')
   const setupBlocked = useGlobalRoleBlock() ?? blocked
   return (
-    <Modal opened onClose={onClose} title="Add a node" size={usesCommand ? 680 : 520} withCloseButton={false}>
+    <Modal opened onClose={onClose} title="Add a node" size={usesCommand ? 780 : 520} withCloseButton={false}>
       {usesCommand ? (
         <JoinWithCommand onClose={onClose} />
       ) : (
