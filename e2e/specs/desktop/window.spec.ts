@@ -106,6 +106,12 @@ test(
       await expect(page).toHaveURL(/\/alerts$/)
     })
 
+    await test.step('the color scheme also applies to the menu bar', async () => {
+      await native.clickMenuItem('Settings…')
+      await main.getByRole('radiogroup', { name: 'Color scheme' }).getByText('Dark').click()
+      await expect.poll(() => app.evaluate(({ nativeTheme }) => nativeTheme.themeSource)).toBe('dark')
+    })
+
     await test.step('diagnostics name the versions, but no cluster and no secret', async () => {
       expect(await native.menuLabels('Help')).not.toContain('Check for Updates…')
       await native.clickMenuItem('Copy Diagnostics')

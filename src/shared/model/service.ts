@@ -250,6 +250,8 @@ export const service = z.object({
       final: z.boolean().optional(),
       /** True if Swarm has given up on a replica, which stays down until the service is restarted. */
       needsRestart: z.boolean().optional(),
+      /** The IDs of down, drained or paused nodes, if they explain every missing replica. */
+      unavailableNodes: z.array(z.string()).optional(),
     })
     .nullable(),
   createdAt: z.string(),

@@ -96,7 +96,7 @@ function ProblemLine({ problem, isFirst, affected, onDismiss }: ProblemLineProps
           details.map((detail) => <p key={detail}>{detail}</p>)
         ) : (
           <p>
-            <RelativeTime at={at} suffix="ago" />: {details.join(' ')}
+            <RelativeTime at={at} suffix="ago" />, {details.join(' ')}
           </p>
         )}
       </div>

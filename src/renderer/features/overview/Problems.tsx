@@ -24,7 +24,7 @@ export interface ProblemsProps {
 }
 
 export function Problems({ state, events }: ProblemsProps) {
-  const { connection, health, nodes, nodesById, services, servicesById, tasksByService } = state
+  const { connection, health, nodesById, services, servicesById } = state
   const connectionId = connection.id
   // Tokens that are limited to certain stacks cannot read cluster-wide checks.
   const enabled = connection.stacks === undefined
@@ -36,12 +36,12 @@ export function Problems({ state, events }: ProblemsProps) {
     () =>
       buildProblemRows({
         connectionId,
-        cluster: { health, nodes, nodesById, servicesById, tasksByService },
+        cluster: { health, nodesById, servicesById },
         exposure: exposure ?? [],
         events: events ?? [],
         now,
       }),
-    [connectionId, health, nodes, nodesById, servicesById, tasksByService, exposure, events, now],
+    [connectionId, health, nodesById, servicesById, exposure, events, now],
   )
   const suggestions = useMemo(() => {
     const listed = new Set(rows.flatMap(({ id, affected }) => [id, ...affected.map((each) => each.id)]))

@@ -1,10 +1,9 @@
 import { expect, test } from 'vitest'
 import type { Service } from '../../../shared/model/service.ts'
-import type { Task } from '../../../shared/model/task.ts'
 import type { HealthReason, SwarmEvent } from '../../../shared/state/cluster.ts'
 import type { ExposureFinding } from '../../../shared/state/exposure.ts'
 import type { FailureCause, SinglePoint } from '../../../shared/state/nodeFailure.ts'
-import { health, node, reason, service, task } from '../../../testing/renderer/apiFixtures.ts'
+import { health, node, reason, service } from '../../../testing/renderer/apiFixtures.ts'
 import { buildProblemRows, buildSuggestions } from './problemRows.ts'
 
 const now = Date.parse('2026-01-02T12:00:00.000Z')
@@ -25,13 +24,8 @@ const about = (id: string, kind: HealthReason['kind'], severity: HealthReason['s
     text: `${id} ${kind}`,
     link: { kind: kind.startsWith('node') ? 'node' : 'service', id, name: id },
   })
-const degraded = (id: string, overrides: Partial<Service> = {}) =>
-  service({ id, name: id, health: 'degraded', ...overrides })
-/** The tasks of one replica, oldest first. */
-const replica = (serviceId: string, slot: number, ...history: Partial<Task>[]): Task[] =>
-  history.map((each, index) => task({ serviceId, slot, createdAt: `2026-01-0${index + 1}`, ...each }))
-const onLostNode = { nodeId: 'lost', phase: 'ended', desiredState: 'shutdown' } as const
-const pending = { nodeId: null, phase: 'pending', state: 'pending' } as const
+const degraded = (id: string, ...unavailableNodes: string[]) =>
+  service({ id, name: id, health: 'degraded', reason: { plain: '', engine: null, unavailableNodes } })
 
 const finding = (
   kind: ExposureFinding['kind'],
@@ -65,16 +59,13 @@ function describeRows({
   reasons = [] as HealthReason[],
   ongoing = [] as HealthReason[],
   services = [] as Service[],
-  tasks = [] as Task[],
   exposure = [] as ExposureFinding[],
   events = [] as SwarmEvent[],
 }): string[] {
   const cluster = {
     health: health({ reasons, ongoing }),
-    nodes,
     nodesById: new Map(nodes.map((each) => [each.id, each])),
     servicesById: new Map(services.map((each) => [each.id, each])),
-    tasksByService: Map.groupBy(tasks, ({ serviceId }) => serviceId),
   }
   return buildProblemRows({ connectionId: 'c', cluster, exposure, events, now }).map(
     ({ status, problems, affected }) =>
@@ -90,36 +81,30 @@ test('a node that is down is one row, which names the services that it affects',
       reason({ kind: 'quorumTight', text: 'quorum at risk', link: null }),
       about('api', 'serviceDegraded', 'degraded'),
     ],
-    services: [degraded('api'), degraded('db', { constraints: ['node.hostname==lost'] })],
-    tasks: [...replica('api', 1, { nodeId: 'up' }), ...replica('api', 2, onLostNode, pending)],
+    services: [degraded('api', 'lost'), degraded('db', 'lost')],
     events: [exit('db', 1)],
   })
   expect(rows).toEqual(['bad: lost nodeDown + quorum at risk > db > api'])
 })
 
-test.each<[string, Task[]]>([
-  [
-    'its replacement fails',
-    replica('api', 1, onLostNode, { nodeId: 'up', phase: 'failed', state: 'failed' }),
-  ],
-  [
-    'another replica never had a node',
-    [...replica('api', 1, onLostNode, pending), ...replica('api', 2, pending)],
-  ],
-  ['its task had stopped before', replica('api', 1, { ...onLostNode, state: 'shutdown' }, pending)],
-])('a service keeps its own row if %s', (_, tasks) => {
-  const reasons = [about('lost', 'nodeDown'), about('api', 'serviceDown')]
-  expect(describeRows({ reasons, services: [degraded('api')], tasks })).toEqual([
-    'bad: lost nodeDown',
-    'bad: api serviceDown',
-  ])
+test('a service keeps its own row if it has another problem', () => {
+  const rows = describeRows({
+    reasons: [
+      about('lost', 'nodeDown'),
+      about('api', 'serviceDown'),
+      about('db', 'serviceDown'),
+      about('db', 'dataLeft'),
+    ],
+    services: [degraded('api'), degraded('db', 'lost')],
+  })
+  expect(rows).toEqual(['bad: lost nodeDown', 'bad: api serviceDown', 'bad: db serviceDown + db dataLeft'])
 })
 
 test('a drained node is critical if a service cannot run elsewhere', () => {
   const rows = describeRows({
     reasons: [about('db', 'serviceDown'), about('api', 'throttled', 'degraded')],
     ongoing: [about('drained', 'nodeDraining', 'degraded')],
-    services: [degraded('db', { constraints: ['node.hostname==drained'] })],
+    services: [degraded('db', 'drained')],
   })
   expect(rows).toEqual(['bad: drained nodeDraining > db', 'warn: api throttled'])
 })
@@ -172,8 +157,7 @@ test('groups 10,000 affected services in one row', () => {
   const ids = Array.from({ length: 10_000 }, (_, index) => `s${index}`)
   const rows = describeRows({
     reasons: [about('lost', 'nodeDown'), ...ids.map((id) => about(id, 'serviceDown'))],
-    services: ids.map((id) => degraded(id)),
-    tasks: ids.flatMap((id) => replica(id, 1, onLostNode, pending)),
+    services: ids.map((id) => degraded(id, 'lost')),
   })
   expect(rows.map((row) => row.split(' > ').length)).toEqual([10_001])
 })

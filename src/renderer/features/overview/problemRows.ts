@@ -6,7 +6,6 @@ import type { ClusterObjects } from '../../api/applyClusterChanges.ts'
 import { address } from '../../api/pageUrls.ts'
 import type { Status } from '../../ui/status.ts'
 import { isAdvice, reasonAddress, toneOf } from './healthSentence.ts'
-import { createNodeCauseFinder } from './unavailableNodeCause.ts'
 
 type Subject = NonNullable<HealthReason['link']>
 
@@ -35,7 +34,7 @@ export interface ProblemRow {
   readonly affected: readonly Subject[]
 }
 
-type Cluster = Pick<ClusterObjects, 'health' | 'nodes' | 'nodesById' | 'servicesById' | 'tasksByService'>
+type Cluster = Pick<ClusterObjects, 'health' | 'nodesById' | 'servicesById'>
 
 export interface ProblemSources {
   readonly connectionId: string
@@ -127,7 +126,6 @@ function findAffectedServices(
   byObject: ReadonlyMap<string, readonly HealthReason[]>,
   cluster: Cluster,
 ): ReadonlyMap<string, readonly AffectedService[]> {
-  const findCauses = createNodeCauseFinder(cluster)
   const hasRow = (nodeId: string): boolean =>
     byObject.get(nodeId)?.some(({ kind }) => NODE_KINDS.has(kind)) === true
   const affected = new Map<string, AffectedService[]>()
@@ -135,13 +133,11 @@ function findAffectedServices(
     const service = cluster.servicesById.get(id)
     const [worst] = reasons
     if (service === undefined || !worst?.link) continue
-    const isOnlyMissingReplicas =
-      (service.health === 'degraded' || service.health === 'starting') &&
-      reasons.every(
-        ({ kind, cause }) => REPLICA_KINDS.has(kind) || (kind === 'siteDown' && cause === 'service'),
-      )
+    const isOnlyMissingReplicas = reasons.every(
+      ({ kind, cause }) => REPLICA_KINDS.has(kind) || (kind === 'siteDown' && cause === 'service'),
+    )
     if (!isOnlyMissingReplicas) continue
-    for (const nodeId of findCauses(service).filter(hasRow)) {
+    for (const nodeId of (service.reason?.unavailableNodes ?? []).filter(hasRow)) {
       const services = affected.get(nodeId) ?? []
       services.push({ subject: worst.link, status: toneOf(worst) })
       affected.set(nodeId, services)

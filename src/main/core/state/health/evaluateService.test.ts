@@ -65,6 +65,22 @@ describe('replicas on a node that is down', () => {
     })
   })
 
+  it('name the node as the cause only if it explains every missing replica', () => {
+    const lost = task(1, 'running', 0, 1, { nodeId: 'dead', desiredState: 'shutdown' })
+    const pending = (slot: number) =>
+      task(slot, 'pending', 100, 100, { nodeId: null, error: 'no suitable node' })
+    const causes = (tasks: readonly Task[], service: Partial<Service> = {}) =>
+      evaluate({ mode: { kind: 'replicated', replicas: 2 }, ...service }, tasks, 200).reason?.unavailableNodes
+    const running = task(2, 'running', 0, 1, { nodeId: 'node1' })
+    expect(causes([lost, pending(1), running])).toEqual(['dead'])
+    expect(causes([pending(1), pending(2)], { constraints: ['node.id==dead'] })).toEqual(['dead'])
+    expect(causes([lost, pending(1), pending(2)])).toBeUndefined()
+    expect(
+      causes([lost, task(1, 'failed', 100, 101, { ...crash, nodeId: 'node2' }), running]),
+    ).toBeUndefined()
+    expect(causes([task(1, 'shutdown', 0, 1, { nodeId: 'dead' }), pending(1), running])).toBeUndefined()
+  })
+
   it('leave their local volumes behind, so their replacements are flagged as missing data', () => {
     const lost = task(1, 'running', 0, 1, { nodeId: 'dead', desiredState: 'shutdown' })
     const next = task(1, 'running', 100, 101, { nodeId: 'node1' })

@@ -10,6 +10,7 @@ import { findTasksWithoutData, withFileSystems, type DataContext } from './dataF
 import { explainServiceState } from './explainServiceState.ts'
 import { detectCrashLoop, getCurrentExits, countRestarts, type Exits } from './restarts.ts'
 import { serviceHealthOf } from './serviceHealth.ts'
+import { findUnavailableNodes } from './unavailableNodes.ts'
 import { getSlotKey } from '../taskOrder.ts'
 import { hasEnded } from '../taskPhase.ts'
 import { isStopped } from '../../../../shared/model/stoppedService.ts'
@@ -51,9 +52,15 @@ export function evaluateService(
   )
   const withHealth = { ...evaluated, health, withoutData: findTasksWithoutData(service, tasks, context) }
   const reason = explainServiceState(withHealth, tasks, nodes, now) ?? checkNoEligibleNode(withHealth, nodes)
+  if (reason === null) return { ...withHealth, reason }
+  const unavailableNodes = findUnavailableNodes(withHealth, tasks, nodes)
   return {
     ...withHealth,
-    reason: reason !== null && hasJobFailed(withHealth, tasks) ? { ...reason, final: true } : reason,
+    reason: {
+      ...reason,
+      ...(hasJobFailed(withHealth, tasks) && { final: true }),
+      ...(unavailableNodes.length > 0 && { unavailableNodes }),
+    },
   }
 }
 
