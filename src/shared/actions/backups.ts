@@ -46,6 +46,11 @@ export const backUpData = describeAction(
      * 7, and 0 disables the tests.
      */
     testEveryDays: z.number().int().min(0).max(365).optional(),
+    /**
+     * If true, a rule also tests its first backup of each volume and host folder, if the node has space for it.
+     * Has no effect if `testEveryDays` is 0.
+     */
+    testVolumes: z.boolean().optional(),
     /** What happens to tasks that write to a volume during its backup. Databases keep running while they are dumped. */
     meanwhile: z.enum(['run', 'pause', 'stop']).default('run'),
     /**

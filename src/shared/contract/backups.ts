@@ -19,9 +19,9 @@ const admin = { role: 'admin', clusters: 'all' } as const
 export const backupsContract = {
   /**
    * Emits the cached list of backups, then queries every node and destination once. Emits an updated list
-   * after each response, and ends after the last response.
+   * after each response, and ends after the last response. `sizes` also measures the volumes, which can be slow.
    */
-  read: stream('latest', onConnection, backupOverview),
+  read: stream('latest', onConnection.extend({ sizes: z.boolean().optional() }), backupOverview),
   /**
    * Returns the newest usable backup of each volume and database. Uses the cached backup lists, so no server is
    * contacted.
@@ -50,6 +50,8 @@ export const backupsContract = {
     hostPathSize,
     { role: 'operator' },
   ),
+  /** Describes how a backup would read the data, and what it would skip. The destination need not exist yet. */
+  previewData: query(onConnection.extend({ action: backUpData.schema }), z.array(consequence)),
   /** Lists the backups that the rule's next run would delete. `nextAt` is null if the rule has no schedule. */
   previewRetention: query(
     onConnection.extend({

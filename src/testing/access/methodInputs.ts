@@ -330,6 +330,7 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
       read: [target],
       newest: [target],
       definitions: [target],
+      previewData: [{ connectionId, action: { kind: 'backup.create', sources: [], destination: 'disk' } }],
       previewRetention: [
         {
           connectionId,

@@ -64,7 +64,7 @@ test('backs up all data, then tests, restores and removes backups', async () => 
     '2 databases will be dumped while running: auth_db and shop_cache.',
     '3 volumes will be copied: monitoring_prometheus and shop_search-index.',
     'monitoring_prometheus and shop_search will keep running.',
-    'Data will be saved without the cluster definition, because disk is not encrypted.',
+    'Services, stack files and secrets will not be saved, because disk has no passphrase.',
     'The backups will be saved to disk.',
     'No existing backups will be deleted.',
   ])

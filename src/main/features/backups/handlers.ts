@@ -16,8 +16,8 @@ import type { Destinations } from './destinations.ts'
 import type { DataSnapshot } from './findClusterData.ts'
 import { belongsTo, dataIdOfBackup } from './backupIdentity.ts'
 import { measureHostPath } from './measureHostPath.ts'
-import { previewRetention } from './previewBackup.ts'
-import { readData } from './readDataInventory.ts'
+import { describePlan, previewRetention } from './previewBackup.ts'
+import { readData, readPlan } from './readDataInventory.ts'
 import { findDropsFromOtherNodes, findSizeDrops } from './retention.ts'
 import { createScopedBackups } from './scopedBackups.ts'
 import type { BackupTools } from './backupTools.ts'
@@ -86,7 +86,7 @@ export function backupsHandlers(deps: BackupHandlerDeps): Handlers['backups'] {
     }
   }
   return {
-    read: async function* ({ connectionId }, { signal, caller }) {
+    read: async function* ({ connectionId, sizes = false }, { signal, caller }) {
       const { id, name } = clusters.connection(connectionId)
       const engine = await clusters.engine(connectionId, signal)
       const state = await clusters.get(connectionId).feed.synced(signal)
@@ -101,7 +101,7 @@ export function backupsHandlers(deps: BackupHandlerDeps): Handlers['backups'] {
         }),
       )
       let snapshot: DataSnapshot = { nodes: [], data: [], unsupported: [], ended: false }
-      for await (snapshot of readData({ engine, state, tools: deps.tools({ id, name }) }, false, signal))
+      for await (snapshot of readData({ engine, state, tools: deps.tools({ id, name }) }, sizes, signal))
         yield buildResponse(connectionId, caller, snapshot, false)
       while (pendingListings.size > 0) {
         pendingListings.delete(await Promise.race(pendingListings.values()))
@@ -138,6 +138,11 @@ export function backupsHandlers(deps: BackupHandlerDeps): Handlers['backups'] {
         [...state.services.values()],
         signal,
       )
+    },
+    previewData: async ({ connectionId, action }, { signal }) => {
+      const tools = deps.tools(clusters.connection(connectionId))
+      const engine = await clusters.engine(connectionId, signal)
+      return describePlan(await readPlan(action, { engine, tools, signal }), action)
     },
     previewRetention: async ({ connectionId, ruleId, nextAt, action }, { signal, caller }) => {
       const connection = clusters.connection(connectionId)

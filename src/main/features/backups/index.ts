@@ -83,6 +83,7 @@ export function createBackupsFeature(core: Core, featureDeps: BackupsFeatureDeps
     read: (input, context) => catalogOf(input.connectionId).handlers.read(input, context),
     newest: async (input, context) => catalogOf(input.connectionId).handlers.newest(input, context),
     definitions: async (input, context) => catalogOf(input.connectionId).handlers.definitions(input, context),
+    previewData: async (input, context) => catalogOf(input.connectionId).handlers.previewData(input, context),
     previewRetention: async (input, context) =>
       catalogOf(input.connectionId).handlers.previewRetention(input, context),
     acceptSize: async (input, context) => catalogOf(input.connectionId).handlers.acceptSize(input, context),

@@ -35,7 +35,7 @@ export async function previewBackup(
   return {
     subject,
     title: `Back up ${subject}?`,
-    intro: '',
+    intro: describeOutcome(items, action, hasDefinition),
     consequences: [
       ...describePlan(plan, action),
       ...describeDefinition(action, hasDefinition, context.tools),
@@ -46,6 +46,22 @@ export async function previewBackup(
     typedName: null,
     note: null,
   }
+}
+
+function describeOutcome(
+  items: readonly BackupItem[],
+  { destination, secretValues }: BackupAction,
+  hasDefinition: boolean,
+): string {
+  const nouns = items.flatMap((item) =>
+    item.kind === 'missing' ? [] : item.kind === 'volume' && isHostPath(item.data.name) ? 'host path' : item.kind,
+  )
+  const contents = [
+    ...[...Map.groupBy(nouns, (noun) => noun)].map(([noun, { length }]) => pluralize(length, noun)),
+    ...(hasDefinition ? ['stack files'] : []),
+    ...(hasDefinition && secretValues === true ? ['secrets'] : []),
+  ]
+  return contents.length === 0 ? '' : `Saves ${formatList(contents, contents.length)} to ${destination}.`
 }
 
 const isOrAre = (count: number): string => (count === 1 ? 'is' : 'are')
@@ -96,7 +112,7 @@ export function describePlan(
 
 function describeProblem(item: BackupItem): Consequence[] {
   if (item.kind === 'missing')
-    return [consequence('bad', `${item.name} cannot be backed up.`, item.error.message)]
+    return [consequence('bad', `Cannot back up ${item.name}.`, item.error.message)]
   if (item.kind === 'volume')
     return item.abandoned === undefined
       ? []
@@ -125,9 +141,9 @@ function describeInterruptions(
   }
   const databases = [...new Set(volumes.flatMap((item) => item.databases.map(({ name }) => name)))]
   const pauseReason = {
-    run: `${formatList(databases)} ${isOrAre(databases.length)} copied as files, and a copy of a running database can be inconsistent. `,
+    run: `${formatList(databases)} ${isOrAre(databases.length)} copied as files, and a copy of a running database can be inconsistent.`,
     pause: '',
-    stop: 'Global services, jobs, standalone containers and databases in anonymous volumes will be paused instead of stopped. ',
+    stop: 'Global services, jobs, standalone containers and databases in anonymous volumes will be paused instead of stopped.',
   }[meanwhile]
   const describeInterruption = (names: ReadonlySet<string>, verb: string, detail: string): Consequence[] => {
     const its = names.size === 1 ? 'its volume is' : 'their volumes are'
@@ -138,14 +154,11 @@ function describeInterruptions(
   const running = [...groups.run].filter((name) => !groups.pause.has(name))
   return [
     ...describeInterruption(
-      groups.stop,
-      'stopped',
-      'Afterward, the replicas will start again on the nodes that hold their data.',
-    ),
+groups.stop, 'stopped', ''    ),
     ...describeInterruption(
       groups.pause,
       'paused',
-      `${pauseReason}Requests will be delayed until the copy finishes.`,
+      pauseReason,
     ),
     ...(running.length === 0
       ? []

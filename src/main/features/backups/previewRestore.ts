@@ -39,7 +39,6 @@ export async function previewRestore(
     readers = [],
   } = plan
   const names = formatList(users.map(({ name }) => name))
-  const isSingleService = users.length === 1
   const backupTime = formatUtcTime(backup.createdAt)
   const constraintChanges = users.flatMap((service) => {
     const newConstraints = pinConstraints(node, service.constraints, state)
@@ -77,7 +76,7 @@ export async function previewRestore(
         ]),
     ...constraintChanges.map(({ name, removed, added }) =>
       consequence(
-        'warn',
+        'hold',
         `${name} will run only on ${node.hostname}, where its data is stored.`,
         [
           removed.length === 0 ? '' : `Placement constraints to remove: ${formatList(removed)}.`,
@@ -91,15 +90,18 @@ export async function previewRestore(
   const kept = (hostPath?.keep ?? []).flatMap(({ path, ifMissing }) =>
     ifMissing === true ? [] : `${hostPath?.path}/${path}`,
   )
+  const previousDataLocation =
+    hostPath !== undefined
+      ? `a folder ${SHARE_BEFORE_PREFIX}… next to it`
+      : share === null
+        ? `the volume ${volume}-before-DATE`
+        : `the folder ${SHARE_BEFORE_PREFIX}DATE on the share`
   const replaceConsequences = [
     consequence(
       'bad',
-      `The data in ${volume} will be replaced with the backup from ${backupTime}.`,
-      hostPath !== undefined
-        ? `The current content will be moved to a folder ${SHARE_BEFORE_PREFIX}… next to it. Remove that folder after you have checked the restore.${kept.length === 0 ? '' : ` ${formatList(kept)} will stay in place.`}`
-        : share === null
-          ? `The current files will be moved to a volume named ${volume}-before-DATE. Remove that volume after you have checked the restore.`
-          : `All current files will be moved to the folder ${SHARE_BEFORE_PREFIX}DATE on the share. Remove that folder after you have checked the restore.`,
+      `The data in ${volume} will be replaced with the backup from ${backupTime}.`),
+    consequence('idle', 'Remove the previous data after you have checked the restore.',
+kept.length === 0 ? '' : `${formatList(kept)} will stay in place.`,
     ),
     ...(users.length === 0
       ? []
@@ -107,7 +109,7 @@ export async function previewRestore(
           consequence(
             'warn',
             `${names} will be stopped ${share === null ? 'for a few seconds' : 'on every node'} at the end of the restore.`,
-            `${isSingleService ? 'The service' : 'The services'} will keep running while the backup loads.${share === null ? '' : ' If clients outside this swarm use the share, stop them manually.'}`,
+            share === null ? '' : 'If clients outside this swarm use the share, stop them manually.',
           ),
         ]),
     ...(readers.length === 0
@@ -118,9 +120,12 @@ export async function previewRestore(
   const body: PreviewBody = {
     subject: backup.name,
     title: isInPlace ? `Restore ${backup.name} in place?` : `Restore ${backup.name} into ${volume}?`,
-    intro: `Backup from ${backupTime} (${formatPreciseBytes(backup.bytes)}), made on ${backup.node}.`,
+    intro: isInPlace
+      ? `The current data will be kept in ${previousDataLocation}.`
+      : `Loads the backup into the new volume ${volume} on ${node.hostname}${users.length === 0 ? '' : `, where ${names} will then run`}.`,
     consequences: [
       ...getSourceWarnings(plan, tools),
+      consequence('idle', `Backup from ${backupTime} (${formatPreciseBytes(backup.bytes)}), made on ${backup.node}.`),
       loadConsequence,
       ...(isInPlace ? replaceConsequences : moveConsequences),
       // Files restored to a network share need no space on the node. A database dump always does, because it

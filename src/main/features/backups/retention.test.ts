@@ -4,7 +4,7 @@ import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import type { ScopedBackups, StoredBackup } from './backupTypes.ts'
 import { backupAt, LEGACY } from '../../../testing/backups/backupFixture.ts'
-import { testAndPruneBackups, isTestDue } from './testAndPruneBackups.ts'
+import { fitsOnDisk, testAndPruneBackups, isTestDue } from './testAndPruneBackups.ts'
 import {
   getInheritedFields,
   DAY_MS,
@@ -116,8 +116,8 @@ describe('size drops', () => {
 })
 
 test('tests a database weekly even if the tested backup is deleted, and retests after a failure', () => {
-  const isDue = ({ series }: History, change: Partial<StoredBackup> = {}, everyDays?: number): boolean =>
-    series.slice(0, 1).some((copy) => isTestDue({ ...copy, kind: 'postgres', ...change }, series, everyDays))
+  const isDue = ({ series }: History, change: Partial<StoredBackup> = {}, testEveryDays?: number): boolean =>
+    series.slice(0, 1).some((copy) => isTestDue({ ...copy, kind: 'postgres', ...change }, series, { testEveryDays }))
   const untested = new History().run(1, 'a', 1)
   expect(isDue(untested)).toBe(true)
   expect([
@@ -129,6 +129,17 @@ test('tests a database weekly even if the tested backup is deleted, and retests 
   expect(isDue(history.run(6, 'a', 1))).toBe(false)
   expect(isDue(history.run(1, 'a', 1))).toBe(true)
   expect(isDue(history.run(1, 'a', 1, result(9, false)).run(1, 'a', 1))).toBe(true)
+})
+
+test('tests a volume on request, until one test passes, and only if it leaves space on the node', () => {
+  const isDue = ({ series }: History): boolean =>
+    series.slice(0, 1).some((copy) => isTestDue({ ...copy, kind: 'volume' }, series, { testVolumes: true }))
+  expect(isDue(new History().run(1, 'a', 1))).toBe(true)
+  expect(isDue(new History().run(1, 'a', 1, result(1, false)).run(1, 'a', 1))).toBe(true)
+  expect(isDue(new History().run(1, 'a', 1, result(1, true)).run(10, 'a', 1))).toBe(false)
+  const GIB = 1024 ** 3
+  expect([fitsOnDisk(4 * GIB, 10 * GIB), fitsOnDisk(1024, undefined)]).toEqual([true, true])
+  expect([fitsOnDisk(6 * GIB, 10 * GIB), fitsOnDisk(GIB, undefined)]).toEqual([false, false])
 })
 
 test('a failed restore test fails the backup and prevents deletion of older backups', async () => {

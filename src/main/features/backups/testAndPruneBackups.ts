@@ -6,6 +6,7 @@ import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import { pluralize } from '../../core/actions/previewText.ts'
 import type { StepProgress } from '../../core/actions/steps.ts'
 import type { StoredBackup } from './backupTypes.ts'
+import { getFreeDiskBytes } from './diskSpace.ts'
 import { DAY_MS, latestTest, findSizeDrops } from './retention.ts'
 import { runTest, planTest } from './testBackup.ts'
 import type { BackupTools } from './backupTools.ts'
@@ -17,32 +18,44 @@ const DEFAULT_TEST_EVERY_DAYS = 7
  */
 const TEST_MARGIN_MS = DAY_MS / 4
 
-/** After a failed test, every new backup is tested until one passes. */
+/** The largest volume to test on a node whose free disk space is unknown. */
+const MAX_UNCHECKED_TEST_BYTES = 256 * 1024 ** 2
+
+type TestOptions = Pick<ActionOf<'backup.create'>, 'testEveryDays' | 'testVolumes'>
+
+/** After a failed test, every new backup is tested until one passes. A volume is not tested again after that. */
 export function isTestDue(
   backup: StoredBackup,
   series: readonly StoredBackup[],
-  everyDays = DEFAULT_TEST_EVERY_DAYS,
+  { testEveryDays = DEFAULT_TEST_EVERY_DAYS, testVolumes = false }: TestOptions,
 ): boolean {
-  if (backup.ruleId === undefined || backup.kind === 'volume' || everyDays === 0) return false
+  if (backup.ruleId === undefined || testEveryDays === 0) return false
   const last = latestTest(series)
+  if (backup.kind === 'volume') return testVolumes && last?.passed !== true
   if (last?.passed !== true) return true
-  return Date.parse(backup.createdAt) - Date.parse(last.at) >= everyDays * DAY_MS - TEST_MARGIN_MS
+  return Date.parse(backup.createdAt) - Date.parse(last.at) >= testEveryDays * DAY_MS - TEST_MARGIN_MS
 }
+
+/** A test unpacks a second copy of the files on a node that runs services, so it may use half of the free space. */
+export const fitsOnDisk = (bytes: number, freeBytes: number | undefined): boolean =>
+  bytes <= (freeBytes === undefined ? MAX_UNCHECKED_TEST_BYTES : freeBytes / 2)
 
 /** Returns notes to show with the step, such as "deleted 2 older backups". Throws if the restore test fails. */
 export async function* testAndPruneBackups(
   backup: StoredBackup,
-  { keep, testEveryDays }: Pick<ActionOf<'backup.create'>, 'keep' | 'testEveryDays'>,
+  { keep, ...testOptions }: TestOptions & Pick<ActionOf<'backup.create'>, 'keep'>,
   { tools, steps }: { readonly tools: BackupTools; readonly steps: StepTools },
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, string[]> {
   const { destination, path, name } = backup
   const notes: string[] = []
-  if (isTestDue(backup, tools.copies.seriesOf(backup), testEveryDays)) {
+  if (isTestDue(backup, tools.copies.seriesOf(backup), testOptions)) {
     try {
       const engine = await steps.engine(signal)
       const plan = await planTest({ destination, copy: path, name }, { engine, tools, signal })
-      notes.push(`restore tested: ${yield* runTest(plan, tools, signal)}`)
+      if (backup.kind !== 'volume' || fitsOnDisk(backup.bytes, getFreeDiskBytes(tools).get(plan.node.id)))
+        notes.push(`restore tested: ${yield* runTest(plan, tools, signal)}`)
+      else notes.push(`not tested, because ${plan.node.hostname} may not have space for a second copy`)
     } catch (error) {
       if (signal.aborted || !(error instanceof AppError)) throw error
       const message = `The backup of ${name} was written, but its restore test failed, so no older backup was deleted: ${error.message}`

@@ -67,16 +67,13 @@ export async function previewTest(
   return {
     subject: backup.name,
     title: `Test ${subject}?`,
-    intro: `Backup from ${formatUtcTime(backup.createdAt)}, ${formatPreciseBytes(backup.bytes)}.`,
+    intro: `Loads the backup from ${formatUtcTime(backup.createdAt)} (${formatPreciseBytes(backup.bytes)}) into a temporary container on ${node.hostname}.`,
     consequences: [
       consequence(
-        'busy',
-        server === null
-          ? `The files will be unpacked in a temporary container on ${node.hostname}.`
-          : `The backup will be loaded into an empty database in a temporary container on ${node.hostname}, without network access.`,
-        'The container will be removed afterward.',
+        'ok',
+        'Services and their data will not be affected.',
+        `The container ${server === null ? '' : 'has no network access and '}will be removed afterward.`,
       ),
-      consequence('ok', 'Services and their data will not be affected.'),
       ...checkDiskSpace(node, backup.bytes, context.tools),
     ],
     confirm: `Test ${subject}`,

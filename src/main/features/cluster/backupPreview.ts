@@ -51,7 +51,7 @@ export async function backupPreview(
   }
   const standalone = await previewStandaloneContainers(getNodeEngine, name, signal)
   return {
-    title: `Back up ${name}?`,
+    title: `Back up the Raft state of ${name}?`,
     intro: `Docker on ${name} will stop for a few seconds while its Raft state is copied.`,
     consequences: [
       quorumConsequence(node, remaining),

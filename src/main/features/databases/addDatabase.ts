@@ -198,18 +198,14 @@ export const add = defineAction<'database.add'>({
     const freeBytes = getFreeDiskBytes(context.tools).get(node.id) ?? Infinity
     return {
       title: `Add ${title} to ${action.app}?`,
-      intro: '',
+      intro: `${formatMajorVersion(action.engine, image)} will start on ${node.hostname} with ${retained === null ? `the new volume ${volume}` : `the data from the removed database ${name}`}, and ${action.app} will restart.`,
       consequences: [
         retained === null
-          ? consequence(
-              'busy',
-              `${formatMajorVersion(action.engine, image)} will start on ${node.hostname} with the new volume ${volume}.`,
-              `The database will run only on ${node.hostname} and will be unavailable whenever that node is down.`,
-            )
+          ? consequence('idle', `The database will be unavailable whenever ${node.hostname} is down.`)
           : consequence(
               'hold',
-              `${formatMajorVersion(action.engine, image)} will start on ${node.hostname} with the data from the removed database ${name}.`,
-              `The volume ${volume} and the previous password will be reused. To start with an empty database, choose another name.`,
+              `The volume ${volume} and the previous password will be reused.`,
+              'To start with an empty database, choose another name.',
             ),
         ...(await nodeWarnings(action.engine, image, node, context)),
         ...(freeBytes < LOW_DISK_BYTES

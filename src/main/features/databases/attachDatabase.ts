@@ -59,7 +59,7 @@ export const attach = defineAction<'database.attach'>({
     const { database, app, record } = await planAttach(action, context)
     return {
       title: `Attach ${database.name} to ${action.app}?`,
-      intro: '',
+      intro: `${action.app} will restart with access to ${database.name}.`,
       consequences: [
         ...describeAccess(app.Spec, database.name, record),
         consequence('ok', `${database.name} will keep running.`),
@@ -126,8 +126,8 @@ export const detach = defineAction<'database.detach'>({
     const { name, record, consequence: restart } = await planDetach(service, context)
     return {
       title: `Detach ${name} from ${record.app}?`,
-      intro: '',
-      consequences: [restart, consequence('ok', `${name} will keep running with all its data.`)],
+      intro: `${name} will keep running with all its data.`,
+      consequences: [restart],
       confirm: `Detach ${name}`,
       destructive: false,
       typedName: null,

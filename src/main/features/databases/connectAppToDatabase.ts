@@ -146,12 +146,12 @@ export function describeAccess(app: RawSpec, name: string, record: DatabaseRecor
       ? consequence(
           'warn',
           `${app.Name} must read the password from ${passwordFile(name)}.`,
-          `${prefix}_URL will not include the password, so this variable alone is not enough to log in.`,
+          `${prefix}_URL will not include it.`,
         )
       : consequence(
           'warn',
           `${prefix}_URL and ${prefix}_PASSWORD will contain the password as plain text.`,
-          `Anyone who can inspect ${app.Name}, including Swarmdeck users with the Viewer role, will be able to read the password.`,
+          `Anyone who can inspect ${app.Name} can read it, including viewers.`,
         ),
   ]
 }

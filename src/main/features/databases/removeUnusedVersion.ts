@@ -19,14 +19,13 @@ export const prune = defineAction<'database.prune'>({
     const { node, image } = findOtherVersionData(found, volume)
     return {
       title: `Remove ${volume}?`,
-      intro: '',
+      intro: `${found.name} will keep running with its current data.`,
       consequences: [
         consequence(
           'bad',
           `The volume ${volume} on ${node} and all its data will be deleted.`,
           `You will no longer be able to switch ${found.name} to ${formatMajorVersion(found.record.engine, image)}.`,
         ),
-        consequence('ok', `${found.name} will keep running with its current data.`),
       ],
       confirm: `Remove ${volume}`,
       destructive: true,

@@ -48,7 +48,7 @@ export const switchVersion = defineAction<'database.switch'>({
     const newVersion = formatMajorVersion(record.engine, target.image)
     return {
       title: `Switch ${name} to ${newVersion}?`,
-      intro: '',
+      intro: `${name} will restart, and its current data will be kept in ${current.volume}.`,
       consequences: [
         consequence(
           'bad',
@@ -58,8 +58,7 @@ export const switchVersion = defineAction<'database.switch'>({
         ...(target.node === current.node
           ? []
           : [consequence('warn', `${name} will move to ${target.node}, which stores that volume.`)]),
-        consequence('busy', `${name} will restart, disconnecting its clients for a few seconds.`),
-        consequence('ok', `The current data will be kept in ${current.volume}.`),
+        consequence('busy', 'Clients will be disconnected for a few seconds.'),
       ],
       confirm: `Switch to ${newVersion}`,
       destructive: true,

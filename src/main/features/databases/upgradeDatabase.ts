@@ -115,15 +115,10 @@ export const upgrade = defineAction<'database.raise'>({
           : consequence(
               'bad',
               `${clients} will be stopped until the new version is running.`,
-              'The downtime will last until the data has been copied. No writes will be lost.',
             ),
-        consequence(
-          'busy',
-          `All data and users will be dumped and loaded into the new volume ${volume} on ${node.hostname}.`,
-          record.engine === 'postgres'
-            ? 'Settings made with ALTER SYSTEM or in postgresql.conf will not be copied.'
-            : '',
-        ),
+        ...(record.engine === 'postgres'
+          ? [consequence('idle', 'Settings made with ALTER SYSTEM or in postgresql.conf will not be copied.')]
+          : []),
         consequence(
           'idle',
           `The new volume needs about as much space as ${oldData.volume}.`,

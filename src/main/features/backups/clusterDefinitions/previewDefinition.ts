@@ -20,8 +20,7 @@ export function describeDefinition(
     return [
       consequence(
         'warn',
-        `Data will be saved without the cluster definition, because ${destination} is not encrypted.`,
-        'To rebuild the cluster, you also need its services, configs and stack files. To save them, use a destination with a passphrase.',
+        `Services, stack files and secrets will not be saved, because ${destination} has no passphrase.`,
       ),
     ]
   if (!isSaved) return []
@@ -33,7 +32,7 @@ export function describeDefinition(
     ),
     secretValues === true
       ? consequence(
-          'warn',
+          'idle',
           'Anyone with the backup and its passphrase can read the secret values.',
           `Swarmdeck will read the values from running containers, or through a temporary ${READER_IMAGE} service.`,
         )

@@ -120,7 +120,7 @@ export const testDefinition = defineAction<'backup.testDefinition', BackupTools>
     const count = countMissing(gaps)
     return {
       ...common,
-      intro: `Backup from ${formatUtcTime(definition.createdAt)}: ${describeContents(definition)}.`,
+      intro: `Verifies the backup from ${formatUtcTime(definition.createdAt)} (${describeContents(definition)}).`,
       consequences: [
         ...(count === 0
           ? []
