@@ -80,7 +80,15 @@ for (const { colorScheme, ...size } of windows) {
     await scan('new volume')
     await screen.goTo('storage/+backups')
     await expect(screen.table('Backups').rows.first()).toBeVisible()
+    await screen.main.getByText('Advanced', { exact: true }).click()
     await scan('backups')
+    for (const button of ['Back up Raft state…', 'Restore Raft state…']) {
+      await screen.button(button).click()
+      await expect(screen.dialog.getByRole('button', { name: 'Cancel' })).toBeVisible()
+      await scan(button)
+      await screen.page.keyboard.press('Escape')
+      await expect(screen.dialog).toBeHidden()
+    }
     await screen.goTo('storage/+shares')
     await expect(screen.main.getByRole('heading', { name: 'No shares saved' })).toBeVisible()
     await scan('shares')
@@ -240,8 +248,6 @@ for (const { colorScheme, ...size } of windows) {
     for (const button of [
       'Rotate the manager token…',
       'Rotate the CA…',
-      'Back up now…',
-      'Restore…',
       'Edit the settings…',
       'Leave swarm…',
     ]) {

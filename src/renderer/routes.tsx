@@ -110,7 +110,7 @@ export const clusterRoutes: RouteObject[] = [
   },
   {
     path: 'storage/+backups',
-    lazy: async () => ({ Component: (await import('./features/storage/BackupsPage.tsx')).BackupsPage }),
+    lazy: async () => ({ Component: (await import('./features/backupsPage/BackupsPage.tsx')).BackupsPage }),
   },
   {
     path: 'storage/:volume',

@@ -4,12 +4,12 @@ import { expect, test } from '../../fixtures/cluster.ts'
 test('testing a backup reports whether it is complete and what is missing', async ({ demo }) => {
   const { dialog, page } = demo
   await demo.goTo('storage/+backups')
+  await demo.main.getByText('Advanced', { exact: true }).click()
   const definitions = demo.main.getByRole('table', { name: 'Cluster definitions' })
   await expect(definitions).toContainText('Without secret values', { timeout: 60_000 })
 
   await demo.button('Back up all…').click()
-  await dialog.getByRole('checkbox', { name: 'Include secret values' }).check()
-  await expect(dialog).toContainText('can read the secret values')
+  await expect(dialog).toContainText('stack files and secrets to Demo disk')
   await dialog.getByRole('button', { name: 'Back up all data' }).click()
   await expect(definitions).toContainText('Complete', { timeout: 60_000 })
   await definitions.getByRole('button', { name: 'Test…' }).press('Enter')

@@ -51,6 +51,8 @@ test(
       for (const label of ['Passphrase', 'Repeat the passphrase'])
         await dialog.root.getByLabel(label, { exact: true }).fill(PASSPHRASE)
       await dialog.button('Add destination').click()
+      await dialog.root.getByText('Details', { exact: true }).click(slow)
+      await dialog.root.getByRole('checkbox', { name: 'Include secret values' }).uncheck()
       await dialog.confirm('Back up all data')
       await screen.operations.expectDone('Backing up', slow.timeout)
     })

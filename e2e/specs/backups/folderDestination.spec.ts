@@ -37,7 +37,7 @@ test(
     ])
 
     await row.getByRole('button', { name: 'Restore shop_db' }).click()
-    await expect(dialog).toContainText(/never.*restored/)
+    await expect(dialog).toContainText('Not tested')
     await dialog.getByRole('textbox', { name: 'Name' }).fill('shop_db-again')
     await expect(dialog).toContainText(/shop_db-again.*node1/)
     await dialog.getByRole('button', { name: 'Restore into new volume' }).click()

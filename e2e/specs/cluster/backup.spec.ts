@@ -37,9 +37,9 @@ test(
     const id = await swarmdeck.save({ name: 'prod', endpoint: machines.ssh('node1') })
     const spare = await swarmdeck.save({ name: 'spare', endpoint: machines.ssh('node4') })
 
-    const screen = await new Cluster(swarmdeck, id).open('cluster')
+    const screen = await new Cluster(swarmdeck, id).open('storage/+backups?open=advanced')
     const page = new ClusterPage(screen)
-    await screen.main.getByRole('button', { name: 'Back up now…' }).click()
+    await screen.main.getByRole('button', { name: 'Back up Raft state…' }).click()
     await expect(page.dialog.consequences.first()).toBeVisible(longTimeout)
     const confirmButton = page.dialog.root.getByRole('button', { name: /^Back up node\d$/ })
     const chosen = (await confirmButton.innerText()).replace('Back up ', '')
@@ -83,7 +83,7 @@ test(
 
     await machines.lab('kill', 'node1')
     await screen.page.evaluate((hash_) => (location.hash = hash_), `/c/${spare}/overview`)
-    await problem.button('Restore a backup…').click()
+    await problem.button('Restore Raft state…').click()
     await page.dialog.button('Preview restore').click()
     await page.dialog.typedName.fill('node4')
     await page.dialog.button('Restore backup').click()

@@ -65,6 +65,7 @@ for (const { title, tag, usesSignal } of [
     await screen.dialog.getByRole('textbox', { name: 'Name' }).fill('disk')
     await screen.dialog.getByRole('textbox', { name: 'Folder' }).fill(folder)
     await screen.dialog.getByRole('button', { name: 'Add destination' }).click()
+    await screen.dialog.getByText('Details', { exact: true }).click()
     await screen.dialog.getByRole('combobox', { name: 'During the backup' }).click()
     await screen.page.getByRole('option', { name: 'Stop services that write to the volumes' }).click()
     await screen.dialog.getByRole('button', { name: /back up/i }).click()

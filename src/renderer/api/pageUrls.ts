@@ -79,6 +79,9 @@ export const address = {
   newVolume: (connectionId: string) => clusterPath(connectionId, 'storage', '+new'),
   shares: (connectionId: string) => clusterPath(connectionId, 'storage', '+shares'),
   backups: (connectionId: string) => clusterPath(connectionId, 'storage', '+backups'),
+  /** The Backups page with a dialog or its Advanced section open. */
+  openOnBackups: (connectionId: string, open: 'setup' | 'backUpAll' | 'destinations' | 'advanced') =>
+    `${clusterPath(connectionId, 'storage', '+backups')}?open=${open}`,
   volume: (connectionId: string, volume: string) => clusterPath(connectionId, 'storage', volume),
   /** Secrets and configs. */
   secrets: (connectionId: string) => clusterPath(connectionId, 'secrets'),

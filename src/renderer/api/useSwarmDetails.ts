@@ -47,7 +47,8 @@ export function useSwarmOperations(connectionId: string): readonly Operation[] {
   )
 }
 
-function useRefetchOnOperation(connectionId: string): void {
+/** Reloads the swarm's details and Raft backups when a swarm operation starts or finishes. */
+export function useRefetchOnOperation(connectionId: string): void {
   const queryClient = useQueryClient()
   const states = useSwarmOperations(connectionId)
     .map(({ id, state }) => `${id} ${state}`)

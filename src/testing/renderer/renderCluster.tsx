@@ -212,6 +212,7 @@ function Path({ onPath }: { readonly onPath: (path: string) => void }) {
 
 const voidMethods: readonly string[] = [
   'swarm.removeBackup',
+  'automation.change',
   'connections.connect',
   'connections.connectAll',
   'connections.trustHostKey',

@@ -95,6 +95,7 @@ test('backs up all data, then tests, restores and removes backups', async () => 
   const into = { kind: 'newVolume', volume: 'auth_db-data', node: 'demo-node5', move: true } as const
   const preview = await demo.preview({ kind: 'backup.restore', ...newest('auth_db'), into })
   expect(preview.consequences.map(({ text }) => text)).toEqual([
+    expect.stringMatching(/^Backup from .*, made on demo-node4/),
     'The backup will be loaded into the new volume auth_db-data on demo-node5.',
     'auth_db will restart with the new volume.',
     'auth_db will run only on demo-node5, where its data is stored.',

@@ -54,7 +54,11 @@ function describeOutcome(
   hasDefinition: boolean,
 ): string {
   const nouns = items.flatMap((item) =>
-    item.kind === 'missing' ? [] : item.kind === 'volume' && isHostPath(item.data.name) ? 'host path' : item.kind,
+    item.kind === 'missing'
+      ? []
+      : item.kind === 'volume' && isHostPath(item.data.name)
+        ? 'host path'
+        : item.kind,
   )
   const contents = [
     ...[...Map.groupBy(nouns, (noun) => noun)].map(([noun, { length }]) => pluralize(length, noun)),
@@ -111,8 +115,7 @@ export function describePlan(
 }
 
 function describeProblem(item: BackupItem): Consequence[] {
-  if (item.kind === 'missing')
-    return [consequence('bad', `Cannot back up ${item.name}.`, item.error.message)]
+  if (item.kind === 'missing') return [consequence('bad', `Cannot back up ${item.name}.`, item.error.message)]
   if (item.kind === 'volume')
     return item.abandoned === undefined
       ? []
@@ -153,13 +156,8 @@ function describeInterruptions(
   }
   const running = [...groups.run].filter((name) => !groups.pause.has(name))
   return [
-    ...describeInterruption(
-groups.stop, 'stopped', ''    ),
-    ...describeInterruption(
-      groups.pause,
-      'paused',
-      pauseReason,
-    ),
+    ...describeInterruption(groups.stop, 'stopped', ''),
+    ...describeInterruption(groups.pause, 'paused', pauseReason),
     ...(running.length === 0
       ? []
       : [

@@ -97,11 +97,11 @@ export async function previewRestore(
         ? `the volume ${volume}-before-DATE`
         : `the folder ${SHARE_BEFORE_PREFIX}DATE on the share`
   const replaceConsequences = [
+    consequence('bad', `The data in ${volume} will be replaced with the backup from ${backupTime}.`),
     consequence(
-      'bad',
-      `The data in ${volume} will be replaced with the backup from ${backupTime}.`),
-    consequence('idle', 'Remove the previous data after you have checked the restore.',
-kept.length === 0 ? '' : `${formatList(kept)} will stay in place.`,
+      'idle',
+      'Remove the previous data after you have checked the restore.',
+      kept.length === 0 ? '' : `${formatList(kept)} will stay in place.`,
     ),
     ...(users.length === 0
       ? []
@@ -125,7 +125,10 @@ kept.length === 0 ? '' : `${formatList(kept)} will stay in place.`,
       : `Loads the backup into the new volume ${volume} on ${node.hostname}${users.length === 0 ? '' : `, where ${names} will then run`}.`,
     consequences: [
       ...getSourceWarnings(plan, tools),
-      consequence('idle', `Backup from ${backupTime} (${formatPreciseBytes(backup.bytes)}), made on ${backup.node}.`),
+      consequence(
+        'idle',
+        `Backup from ${backupTime} (${formatPreciseBytes(backup.bytes)}), made on ${backup.node}.`,
+      ),
       loadConsequence,
       ...(isInPlace ? replaceConsequences : moveConsequences),
       // Files restored to a network share need no space on the node. A database dump always does, because it

@@ -117,7 +117,9 @@ describe('size drops', () => {
 
 test('tests a database weekly even if the tested backup is deleted, and retests after a failure', () => {
   const isDue = ({ series }: History, change: Partial<StoredBackup> = {}, testEveryDays?: number): boolean =>
-    series.slice(0, 1).some((copy) => isTestDue({ ...copy, kind: 'postgres', ...change }, series, { testEveryDays }))
+    series
+      .slice(0, 1)
+      .some((copy) => isTestDue({ ...copy, kind: 'postgres', ...change }, series, { testEveryDays }))
   const untested = new History().run(1, 'a', 1)
   expect(isDue(untested)).toBe(true)
   expect([

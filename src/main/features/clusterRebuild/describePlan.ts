@@ -36,7 +36,7 @@ export function describePlan(
   return {
     title:
       definition.stack === null ? `Restore ${definition.cluster}?` : `Restore stack ${definition.stack}?`,
-    intro: `Restores the backup of ${definition.cluster} (created ${formatTime(definition.createdAt)}) to ${tools.connection.name}.`,
+    intro: `Restores ${pluralize(services.length, 'service')}${restored} from ${formatTime(definition.createdAt)} to ${tools.connection.name}.`,
     result: `Restored ${pluralize(services.length, 'service')}${restored}${unchanged}`,
     consequences: [
       ...plan.fit.notes,
@@ -87,7 +87,7 @@ export function describePlan(
         findNames(({ spec }) => spec.Mode.ReplicatedJob ?? spec.Mode.GlobalJob),
       ),
       ...describeList(
-        'warn',
+        'idle',
         'Services that will stay stopped (backed up with 0 replicas)',
         findNames(({ spec }) => spec.Mode.Replicated?.Replicas === 0),
       ),
@@ -114,7 +114,7 @@ export function describePlan(
       ),
       ...describeList('warn', 'Rules that this version of Swarmdeck cannot read', plan.unreadable),
       ...describeList(
-        'warn',
+        'idle',
         'Canaries and previews will be skipped',
         namesOf(definition.services.filter(isTemporary)),
       ),

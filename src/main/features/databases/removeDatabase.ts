@@ -34,7 +34,9 @@ export const remove = defineAction<'database.remove'>({
     const volumes = formatList(all.map(({ volume, node }) => `${volume} on ${node}`))
     return {
       title: `Remove ${name}?`,
-      intro: action.withData ? 'Only the database’s backups will be kept.' : 'The data and backups will be kept.',
+      intro: action.withData
+        ? 'Only the database’s backups will be kept.'
+        : 'The data and backups will be kept.',
       consequences: [
         ...(detach === null ? [] : [detach.consequence]),
         consequence(

@@ -99,7 +99,7 @@ function settingsOf(spec: RawSpec): Pick<NewServer, 'env' | 'args' | 'user'> {
 export const upgrade = defineAction<'database.raise'>({
   propose: async () => ({ managesData: true }),
   preview: async (action, context) => {
-    const { name, record, oldData, node, volume, servicesToStop, oldVersion, newVersion } = await planUpgrade(
+    const { name, record, oldData, node, servicesToStop, oldVersion, newVersion } = await planUpgrade(
       action,
       context,
     )
@@ -112,10 +112,7 @@ export const upgrade = defineAction<'database.raise'>({
         ...(await nodeWarnings(record.engine, action.image, node, context)),
         servicesToStop.length === 0
           ? consequence('ok', 'Other services will keep running, because they cannot write to the database.')
-          : consequence(
-              'bad',
-              `${clients} will be stopped until the new version is running.`,
-            ),
+          : consequence('bad', `${clients} will be stopped until the new version is running.`),
         ...(record.engine === 'postgres'
           ? [consequence('idle', 'Settings made with ALTER SYSTEM or in postgresql.conf will not be copied.')]
           : []),

@@ -2,45 +2,18 @@ import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
 import type { ActionOf } from '../../../shared/actions/index.ts'
+import { dataWithBackups, destinationState } from '../../../testing/renderer/backupFixtures.ts'
 import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { InitialTriggerContext } from '../ruleTriggers/useTrigger.ts'
 import { BackUpDialog, type BackUpDialogProps } from './BackUpDialog.tsx'
 
-const destination = {
-  name: 'disk',
-  place: { kind: 'folder', path: '/backups' },
-  encrypted: false,
-  seenAt: null,
-  problem: null,
-  copies: 0,
-  storedBytes: 0,
-}
-const uploads = {
-  source: { kind: 'volume', volume: 'uploads', node: 'node1' },
-  kind: 'volume',
-  name: 'uploads',
-  services: ['web'],
-  stack: null,
-  node: 'node1',
-  image: null,
-  version: null,
-  sizeBytes: null,
-  excluded: false,
-  dataId: 'volume:uploads@node1',
-  state: 'none',
-  why: null,
-  cluster: null,
-  copies: [],
-}
+const uploads = dataWithBackups()
 const answers = {
   'backups.previewRetention': () => ({
     tone: 'warn',
     text: 'The next run deletes 1 older backup.',
     detail: '',
   }),
-  'backups.read': () => [
-    { nodes: [], data: [uploads], unsupported: [], destinations: [destination], ended: true },
-  ],
   'actions.preview': () => ({
     title: 'Back up all data?',
     intro: '',
@@ -61,7 +34,7 @@ const answers = {
 }
 const base = { kind: 'backup.create', sources: [], destination: 'disk', meanwhile: 'run', hostFolders: true }
 
-function open(when: 'now' | 'schedule', more: Partial<BackUpDialogProps> = {}) {
+function open(when: 'now' | 'schedule', more: Partial<BackUpDialogProps> = {}, encrypted = false) {
   const control = { close: () => {}, setTitle: () => {}, setLocked: () => {} }
   return renderCluster(
     <InitialTriggerContext value={when}>
@@ -72,7 +45,20 @@ function open(when: 'now' | 'schedule', more: Partial<BackUpDialogProps> = {}) {
         {...more}
       />
     </InitialTriggerContext>,
-    { answers },
+    {
+      answers: {
+        ...answers,
+        'backups.read': () => [
+          {
+            nodes: [],
+            data: [uploads],
+            unsupported: [],
+            destinations: [destinationState({ encrypted })],
+            ended: true,
+          },
+        ],
+      },
+    },
   )
 }
 
@@ -90,6 +76,25 @@ it.each([
   if (deletes) await userEvent.click(checkbox)
   await press('Back up all data')
   expect(inputsOf('actions.run')).toEqual([{ connectionId: 'c1', action }])
+})
+
+it('includes secrets if the destination is encrypted', async () => {
+  const { inputsOf } = open('now', {}, true)
+  await screen.findByRole('combobox', { name: 'Destination' })
+  await press('Back up all data')
+  expect(inputsOf('actions.run')).toMatchObject([{ action: { secretValues: true } }])
+})
+
+it('does not add secrets to a saved rule', async () => {
+  const onApply = vi.fn()
+  const action: ActionOf<'backup.create'> = {
+    kind: 'backup.create',
+    sources: [],
+    destination: 'disk',
+    meanwhile: 'run',
+  }
+  open('now', { editing: { rule: { id: 'nightly', nextAt: null }, action, stacks: [], onApply } }, true)
+  expect(await screen.findByRole('checkbox', { name: 'Include secret values' })).not.toBeChecked()
 })
 
 it('saves a new rule with a retention policy and a restore test, and shows no deletions in its preview', async () => {
@@ -125,7 +130,7 @@ it("edits a rule's action, previews its deletions and keeps its other fields", a
   const { inputsOf } = open('now', {
     editing: { rule: { id: 'nightly', nextAt: null }, action, stacks: [], onApply },
   })
-  await userEvent.type(await screen.findByLabelText('Backups to keep for this rule'), '0')
+  await userEvent.type(await screen.findByLabelText('Backups to keep'), '0')
   await screen.findByText('The next run deletes 1 older backup.')
   expect(inputsOf('backups.previewRetention').at(-1)).toMatchObject({
     ruleId: 'nightly',

@@ -1,14 +1,12 @@
 // Dialog for running a backup, scheduling a backup or editing a backup rule.
-import { Button, Checkbox, MultiSelect, NumberInput, Select } from '@mantine/core'
+import { Button, Checkbox, MultiSelect, Select } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState, type ReactNode } from 'react'
-import type { ActionInput, ActionOf } from '../../../shared/actions/index.ts'
+import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { AutomationState } from '../../../shared/state/automation.ts'
 import { isLeftOut, matchesSource, type DataSource } from '../../../shared/storage/backup.ts'
 import { isAvailable, type DataWithBackups } from '../../../shared/storage/backupOverview.ts'
-import { cleanSource } from '../../../shared/storage/hostPaths.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useConnections } from '../../api/clusterHooks.ts'
 import { errorData } from '../../api/keepStreamOpen.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
@@ -19,11 +17,19 @@ import type { DialogControl } from '../../ui/openDialog.tsx'
 import { searchableSelectProps } from '../../theme/searchableSelectProps.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { sourceName } from './backupLabels.ts'
+import { DefinitionFields, RetentionFields, ServiceModeField, TestFields } from './BackupOptionFields.tsx'
+import {
+  initialOptions,
+  toRetention,
+  toTestInterval,
+  type BackupAction,
+  type BackupOptions,
+} from './backupOptions.ts'
 import { DestinationForm } from './DestinationForm.tsx'
 import { HostFolderList } from './HostFolderList.tsx'
 import { addFolders, findIncludedFolders, findSkippedFolders } from './hostFolders.ts'
 import { HostFolderOffer } from './SkippedHostFolders.tsx'
-import { useBackups, useDemoDisabledReason } from './useBackups.ts'
+import { useBackups, useDemoDisabledReason, useIsAdmin } from './useBackups.ts'
 import classes from './Backups.module.css'
 
 export type BackupSelection =
@@ -34,8 +40,6 @@ export type BackupSelection =
   | { readonly kind: 'sources'; readonly sources: readonly DataSource[] }
   | { readonly kind: 'services'; readonly names: readonly string[] }
   | { readonly kind: 'stack'; readonly name: string }
-
-type BackupAction = ActionOf<'backup.create'>
 
 export interface BackUpDialogProps {
   readonly connectionId: string
@@ -53,14 +57,6 @@ interface EditedRule {
   readonly onApply: (action: BackupAction) => void
 }
 
-type ServiceMode = BackupAction['meanwhile']
-
-const SERVICE_MODE_OPTIONS: readonly { readonly value: ServiceMode; readonly label: string }[] = [
-  { value: 'run', label: 'Keep services running' },
-  { value: 'pause', label: 'Pause containers that write to the volumes' },
-  { value: 'stop', label: 'Stop services that write to the volumes' },
-]
-
 export function describeSelection(selection: BackupSelection): string {
   if (selection.kind === 'stack') return selection.name
   const names = selection.kind === 'services' ? selection.names : selection.sources.map(sourceName)
@@ -77,39 +73,25 @@ const isSelected = (
     ? stack === selection.name && !excluded
     : selection.kind === 'services' && services.some((name) => selection.names.includes(name)))
 
-const DEFAULT_TEST_EVERY_DAYS = 7
-
-const isIntegerInRange = (value: string | number, min: number, max: number): value is number =>
-  typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max
-
 const sourceLabel = (source: DataSource): string =>
   source.kind === 'volume' ? `${source.volume} on ${source.node}` : `${source.service} (database)`
 
-interface BackupValues {
+interface BackupValues extends BackupOptions {
   /** The name of the backup destination that the user selected, or null to use the default destination. */
   readonly chosen: string | null
   readonly sources: readonly DataSource[]
   readonly stack: string | undefined
   /** Undefined for a rule from an earlier release, until the user adds the folders. */
   readonly hostFolders: boolean | undefined
-  readonly exclude: readonly string[]
-  readonly meanwhile: ServiceMode
-  readonly secretValues: boolean
-  readonly images: boolean
   readonly deletesOlder: boolean
-  readonly copies: string | number
-  readonly days: string | number
-  readonly testsRestore: boolean
-  readonly testEveryDays: string | number
 }
 
 export function BackUpDialog({ connectionId, selection, control, editing }: BackUpDialogProps) {
   const initial = editing?.action
   const { reading, error, refresh } = useBackups(connectionId)
   const demoBlock = useDemoDisabledReason(connectionId)
-  const role =
-    useConnections().list?.find(({ connection }) => connection.id === connectionId)?.connection.role ??
-    'admin'
+  const isAdmin = useIsAdmin(connectionId)
+  const options = initialOptions(initial)
   const [isAdding, setAdding] = useState(false)
   const form = useFormState<BackupValues>({
     initial: {
@@ -117,30 +99,12 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
       sources: initial?.sources ?? [],
       stack: initial?.stack,
       hostFolders: initial === undefined || initial.hostFolders,
-      exclude: initial?.exclude?.map(cleanSource) ?? [],
-      meanwhile: initial?.meanwhile ?? 'run',
-      secretValues: initial?.secretValues ?? false,
-      // Include images by default, but not when editing a saved rule (which already has a destination).
-      images: initial?.images ?? !initial?.destination,
       deletesOlder: false,
-      copies: initial?.keep?.copies ?? 7,
-      days: initial?.keep?.days ?? 0,
-      testsRestore: initial?.testEveryDays !== 0,
-      testEveryDays: initial?.testEveryDays || DEFAULT_TEST_EVERY_DAYS,
+      ...options,
+      secretValues: isAdmin ? options.secretValues : initial?.secretValues === true,
     },
   })
-  const {
-    chosen,
-    sources,
-    stack,
-    exclude,
-    meanwhile,
-    deletesOlder,
-    copies,
-    days,
-    testsRestore,
-    testEveryDays,
-  } = form.values
+  const { chosen, sources, stack, exclude, meanwhile, deletesOlder, copies, days } = form.values
   const [isRule, setRule] = useState(editing !== undefined)
   const destinations = reading?.destinations ?? []
   const selectedSources = useMemo(() => {
@@ -187,13 +151,9 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
     isEncrypted && (selection.kind === 'stack' || selectedSources.length === 0)
   const secretValues = (includesClusterDefinition && form.values.secretValues) || undefined
   const images = (includesClusterDefinition && form.values.images) || undefined
-  const keep = useMemo(
-    () =>
-      isIntegerInRange(copies, 1, 1000) && isIntegerInRange(days, 0, 3650) ? { copies, days } : undefined,
-    [copies, days],
-  )
+  const keep = useMemo(() => toRetention({ copies, days }), [copies, days])
   const hasRetention = isRule || deletesOlder
-  const testInterval = !testsRestore ? 0 : isIntegerInRange(testEveryDays, 1, 365) ? testEveryDays : undefined
+  const testInterval = toTestInterval(form.values)
   const isValid =
     destination !== '' &&
     !isAllLeftOut &&
@@ -296,6 +256,7 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
   )
   const scope = { ...ruleAction, sources: selection.kind === 'stack' ? [] : [...selectedSources] }
   const skippedFolders = findSkippedFolders(scope, reading?.data ?? [])
+  const optionProps = { values: form.values, onChange: form.set }
   const fields = (
     <div className={classes.form}>
       {initial !== undefined && (
@@ -345,59 +306,17 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
           />
         </div>
       )}
-      {hasSource('volume') && (
-        <Select label="During the backup" data={[...SERVICE_MODE_OPTIONS]} {...form.select('meanwhile')} />
-      )}
-      {includesClusterDefinition && (
-        <>
-          <Checkbox
-            label="Include secret values"
-            description={
-              role === 'admin'
-                ? 'Also includes the registry and Git credentials that the services need.'
-                : 'Requires the Admin role.'
-            }
-            disabled={role !== 'admin'}
-            {...form.checkbox('secretValues')}
-          />
-          <Checkbox label="Include images that exist only on the nodes" {...form.checkbox('images')} />
-        </>
-      )}
+      {isRule && <RetentionFields {...optionProps} label="Backups to keep" />}
+    </div>
+  )
+  const details = (
+    <div className={classes.form}>
+      {hasSource('volume') && <ServiceModeField {...optionProps} />}
+      {includesClusterDefinition && <DefinitionFields {...optionProps} isAdmin={isAdmin} />}
       {!isRule && <Checkbox label="Delete older manual backups" {...form.checkbox('deletesOlder')} />}
-      {hasRetention && (
-        <div className={classes.pair}>
-          <NumberInput
-            label={isRule ? 'Backups to keep for this rule' : 'Manual backups to keep'}
-            {...form.field('copies')}
-            min={1}
-            max={1000}
-            clampBehavior="none"
-            error={isIntegerInRange(copies, 1, 1000) ? undefined : 'Enter a number from 1 to 1000.'}
-          />
-          <NumberInput
-            label="Minimum days to keep backups"
-            {...form.field('days')}
-            min={0}
-            max={3650}
-            clampBehavior="none"
-            error={isIntegerInRange(days, 0, 3650) ? undefined : 'Enter a number from 0 to 3650.'}
-          />
-        </div>
-      )}
-      {isRule && hasSource('database') && (
-        <Checkbox label="Test database restores" {...form.checkbox('testsRestore')} />
-      )}
-      {isRule && testsRestore && (hasSource('database') || testInterval === undefined) && (
-        <div className={classes.pair}>
-          <NumberInput
-            label="Days between tests"
-            {...form.field('testEveryDays')}
-            min={1}
-            max={365}
-            clampBehavior="none"
-            error={testInterval === undefined && 'Enter a number from 1 to 365.'}
-          />
-        </div>
+      {!isRule && deletesOlder && <RetentionFields {...optionProps} label="Manual backups to keep" />}
+      {isRule && (
+        <TestFields {...optionProps} hasTests={hasSource('database') || initial?.testVolumes === true} />
       )}
     </div>
   )
@@ -408,7 +327,12 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
         edited={{ ...editing, action: ruleAction }}
         isValid={isValid}
         onClose={control.close}
-        fields={fields}
+        fields={
+          <>
+            {fields}
+            {details}
+          </>
+        }
       />
     )
   return (
@@ -422,6 +346,8 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
       confirm={`Back up ${describeSelection(selection)}`}
       provisional={`Back up ${describeSelection(selection)}`}
       isReady={isValid}
+      details={details}
+      showDetails={isRule ? testInterval === undefined : deletesOlder && keep === undefined}
     >
       {fields}
     </ActionForm>

@@ -18,47 +18,31 @@ import typography from '../../ui/typography.module.css'
 import { useGlobalRoleBlock } from '../actions/useDisabledReason.ts'
 import { formatLocation } from './backupLabels.ts'
 import { DestinationForm } from './DestinationForm.tsx'
-import { useDemoDisabledReason } from './useBackups.ts'
+import { destinationsQuery, useDemoDisabledReason } from './useBackups.ts'
 import classes from './Backups.module.css'
 
-const destinationsKey = ['backupDestinations'] as const
-
-export function openDestinations(connectionId: string, onChanged: () => void, startWithForm = false): void {
+export const openDestinations = (connectionId: string, onChanged: () => void): void =>
   openDialog(
-    startWithForm ? 'Where to keep backups' : 'Destinations',
-    ({ close }) => (
-      <Destinations
-        connectionId={connectionId}
-        onChanged={onChanged}
-        onClose={close}
-        startWithForm={startWithForm}
-      />
-    ),
+    'Destinations',
+    ({ close }) => <Destinations connectionId={connectionId} onChanged={onChanged} onClose={close} />,
     600,
   )
-}
 
 interface DestinationsProps {
   readonly connectionId: string
   readonly onChanged: () => void
   readonly onClose: () => void
-  readonly startWithForm: boolean
 }
 
-function Destinations({ connectionId, onChanged, onClose, startWithForm }: DestinationsProps) {
+function Destinations({ connectionId, onChanged, onClose }: DestinationsProps) {
   const client = useClient()
   const queryClient = useQueryClient()
-  const list = useQuery({
-    queryKey: [...destinationsKey, connectionId],
-    queryFn: () => client.backups.destinations({ connectionId }),
-  })
+  const list = useQuery(destinationsQuery(client, connectionId))
   const demoBlock = useDemoDisabledReason(connectionId)
   const blocked = useGlobalRoleBlock() ?? demoBlock
-  const [editedDestination, setEditedDestination] = useState<DestinationState | 'new' | null>(
-    startWithForm && blocked === null ? 'new' : null,
-  )
+  const [editedDestination, setEditedDestination] = useState<DestinationState | 'new' | null>(null)
   const handleChange = () => {
-    void queryClient.invalidateQueries({ queryKey: destinationsKey })
+    void queryClient.invalidateQueries(destinationsQuery(client, connectionId))
     onChanged()
   }
   if (editedDestination !== null)
@@ -67,10 +51,9 @@ function Destinations({ connectionId, onChanged, onClose, startWithForm }: Desti
         destination={editedDestination === 'new' ? null : editedDestination}
         onSaved={() => {
           handleChange()
-          if (startWithForm) onClose()
-          else setEditedDestination(null)
+          setEditedDestination(null)
         }}
-        onCancel={() => (startWithForm ? onClose() : setEditedDestination(null))}
+        onCancel={() => setEditedDestination(null)}
       />
     )
   return (

@@ -112,12 +112,6 @@ export function RestoreDialog({ connectionId, data, control }: RestoreDialogProp
   const isShare = typeof data.share === 'string'
   const isUnreached = state === 'unreached'
   const { isBindMount } = defaults
-  const keptIn =
-    isBindMount || data.hostPath !== undefined
-      ? 'a hidden folder on the node'
-      : isShare
-        ? 'a hidden folder on the share'
-        : 'another volume'
   const lastFullBackup =
     backup.undersized === true ? copies.find((each) => each.protected === true) : undefined
   const newest = copies.find(isUsable)
@@ -139,9 +133,7 @@ export function RestoreDialog({ connectionId, data, control }: RestoreDialogProp
     >
       <div className={classes.columns}>
         <fieldset className={classes.column}>
-          <legend>
-            Backup to restore <span className={typography.faint}>{copies.length} available</span>
-          </legend>
+          <legend>Backup to restore</legend>
           <div className={classes.backupList} tabIndex={-1}>
             {copies.map((each) => (
               <label
@@ -163,7 +155,7 @@ export function RestoreDialog({ connectionId, data, control }: RestoreDialogProp
             ))}
           </div>
           <span className={typography.faint}>
-            {formatDataKind(data)}, stored in {backup.destination}. Restoring does not change the backup.
+            {formatDataKind(data)}, stored in {backup.destination}.
           </span>
           {backup.undersized === true && (
             <StatusLabel status="warn">
@@ -177,7 +169,7 @@ export function RestoreDialog({ connectionId, data, control }: RestoreDialogProp
           )}
           {backup.tested === undefined && isUsable(backup) && (
             <span className={classes.inlineRow}>
-              <StatusLabel status="warn">This backup has never been restored</StatusLabel>
+              <StatusLabel status="idle">Not tested</StatusLabel>
               <Button
                 size="xs"
                 variant="default"
@@ -203,14 +195,13 @@ export function RestoreDialog({ connectionId, data, control }: RestoreDialogProp
               />
               <div>
                 <b>A new volume</b>
-                <small>
-                  The current data will not be changed.{' '}
-                  {isShare
-                    ? 'The new volume will be on one node’s disk, not on the network share.'
-                    : isBindMount
-                      ? 'Services will keep using the host folder.'
-                      : 'You can switch services to the new volume.'}
-                </small>
+                {(isShare || isBindMount) && (
+                  <small>
+                    {isShare
+                      ? 'On one node’s disk, not on the network share.'
+                      : 'Services will keep using the host folder.'}
+                  </small>
+                )}
               </div>
             </label>
           )}
@@ -253,7 +244,7 @@ export function RestoreDialog({ connectionId, data, control }: RestoreDialogProp
                 {isUnreached
                   ? `${data.node ?? backup.node} cannot be reached.${isBindMount ? ' To restore this data on another node, open the page of the lost node.' : ''}`
                   : isUsed
-                    ? `Replaces the current data of ${serviceNames}. The previous data will be kept in ${keptIn}.`
+                    ? `Replaces the current data of ${serviceNames}.`
                     : 'No service in this cluster currently uses this data.'}
               </small>
             </div>

@@ -1,16 +1,16 @@
 // Offers to add host folders to a backup rule that skips them. A rule never gains them without the user's consent.
 import { Button } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
-import { useCallback, type ReactNode } from 'react'
+import type { ReactNode } from 'react'
 import type { AutomationRule } from '../../../shared/state/automation.ts'
 import type { DataWithBackups } from '../../../shared/storage/backupOverview.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useLatestStreamItem } from '../../api/useLatestStreamItem.ts'
 import { formatBytes, formatList, formatPlural } from '../../ui/format.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { notifyError } from '../../ui/notifyError.ts'
 import notice from '../nodeConnections/UnreachableNodesNotice.module.css'
 import { addFolders, findIncludedFolders, findSkippedFolders } from './hostFolders.ts'
+import { useRules } from './useBackups.ts'
 import { toPathsOnNodes, useHostPathSize } from './useHostPathSize.ts'
 
 interface OfferProps {
@@ -65,9 +65,7 @@ interface SkippedHostFoldersProps {
 /** Shows an offer for each rule whose user has not decided yet, unless other rules back up its folders. */
 export function SkippedHostFolders({ connectionId, data, onChanged }: SkippedHostFoldersProps) {
   const client = useClient()
-  const { value } = useLatestStreamItem(
-    useCallback((signal) => client.automation.watch({ connectionId }, { signal }), [client, connectionId]),
-  )
+  const rules = useRules(connectionId)?.filter(({ on }) => on) ?? []
   const decide = useMutation({
     mutationFn: ({ rule, adds }: { readonly rule: AutomationRule; readonly adds: boolean }) => {
       const actions = rule.actions.map((action) =>
@@ -83,7 +81,6 @@ export function SkippedHostFolders({ connectionId, data, onChanged }: SkippedHos
     onSuccess: onChanged,
     onError: notifyError,
   })
-  const rules = value?.rules.filter(({ on }) => on) ?? []
   const covered = new Set(rules.flatMap(backupsOf).flatMap((action) => findIncludedFolders(action, data)))
   return rules.map((rule) => {
     const skipped = backupsOf(rule).flatMap((action) =>

@@ -20,6 +20,8 @@ import classes from './Backups.module.css'
 interface ColumnActions {
   /** Why the actions are disabled, or null if they are enabled. */
   readonly blocked: string | null
+  /** If true, data without a backup is not shown as a problem. */
+  readonly isQuiet: boolean
   readonly onBackUp: (data: DataWithBackups) => void
   readonly onAcceptSize: (data: DataWithBackups) => void
   readonly onRestore: (data: DataWithBackups) => void
@@ -29,6 +31,7 @@ const sizeOf = ({ sizeBytes, copies }: DataWithBackups): number | null => copies
 
 export const backupColumns = ({
   blocked,
+  isQuiet,
   onBackUp,
   onAcceptSize,
   onRestore,
@@ -36,14 +39,14 @@ export const backupColumns = ({
   {
     id: 'state',
     label: 'Status',
-    width: 116,
+    width: 124,
     hideable: false,
     sortBy: (data) => stateOrder.indexOf(getDataStatus(data).word),
     cell: (data) => {
       const { status, word } = getDataStatus(data)
       return (
         <span title={data.excluded ? 'Excluded by its label swarmdeck.backup=false' : undefined}>
-          <StatusLabel status={status}>{word}</StatusLabel>
+          <StatusLabel status={isQuiet ? 'idle' : status}>{word}</StatusLabel>
         </span>
       )
     },
@@ -51,7 +54,7 @@ export const backupColumns = ({
   {
     id: 'name',
     label: 'Data',
-    width: 180,
+    width: 130,
     characters: ({ name }) => name.length,
     hideable: false,
     sortBy: ({ name }) => name,
@@ -66,9 +69,8 @@ export const backupColumns = ({
   {
     id: 'kind',
     label: 'Kind',
-    width: 150,
+    width: 130,
     characters: (data) => formatDataKind(data).length + 2,
-    priority: 2,
     sortBy: formatDataKind,
     text: formatDataKind,
     cell: formatDataKind,
@@ -93,6 +95,7 @@ export const backupColumns = ({
     id: 'size',
     label: 'Size',
     width: 80,
+    priority: 2,
     align: 'right',
     highestFirst: true,
     sortBy: sizeOf,
@@ -105,6 +108,7 @@ export const backupColumns = ({
     id: 'kept',
     label: 'Destination',
     width: 110,
+    priority: 3,
     characters: (data) => formatDestinations(data).length,
     sortBy: (data) => formatDestinations(data) || null,
     text: formatDestinations,
@@ -115,7 +119,7 @@ export const backupColumns = ({
     label: 'Backups',
     width: 64,
     align: 'right',
-    priority: 3,
+    priority: 4,
     sortBy: ({ copies }) => copies.length,
     cell: ({ copies }) => (copies.length === 0 ? <Dash label="none" /> : copies.length),
   },

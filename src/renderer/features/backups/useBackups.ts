@@ -1,8 +1,12 @@
 // Loads a cluster's volumes and databases with their backups, and refreshes them every minute.
+import { queryOptions } from '@tanstack/react-query'
 import { useCallback } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
 import type { BackupOverview } from '../../../shared/storage/backupOverview.ts'
+import type { AutomationState } from '../../../shared/state/automation.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnections } from '../../api/clusterHooks.ts'
+import { useLatestStreamItem } from '../../api/useLatestStreamItem.ts'
 import { useNodeScan, type NodeScan } from '../../api/useNodeScan.ts'
 
 export function useBackups(connectionId: string): NodeScan<BackupOverview> {
@@ -12,6 +16,25 @@ export function useBackups(connectionId: string): NodeScan<BackupOverview> {
   )
   return useNodeScan({ connectionId, read, changedBy: 'backup.', intervalMs: 60_000 })
 }
+
+export const destinationsQuery = (client: Client, connectionId: string) =>
+  queryOptions({
+    queryKey: ['backupDestinations', connectionId],
+    queryFn: ({ signal }) => client.backups.destinations({ connectionId }, { signal }),
+  })
+
+/** The cluster's automation rules, or null until they have loaded. */
+export function useRules(connectionId: string): readonly AutomationState[] | null {
+  const client = useClient()
+  const { value } = useLatestStreamItem(
+    useCallback((signal) => client.automation.watch({ connectionId }, { signal }), [client, connectionId]),
+  )
+  return value?.rules ?? null
+}
+
+export const useIsAdmin = (connectionId: string): boolean =>
+  (useConnections().list?.find(({ connection }) => connection.id === connectionId)?.connection.role ??
+    'admin') === 'admin'
 
 /**
  * In the demo, returns a message that explains why backup destinations are read-only. Returns null for a

@@ -9,13 +9,12 @@ import {
   type FakeHandlers,
 } from '../../../testing/renderer/renderCluster.tsx'
 import { ClusterPage } from './ClusterPage.tsx'
-import { backup, certificate, details, operation } from '../../../testing/renderer/clusterFixtures.ts'
+import { certificate, details, operation } from '../../../testing/renderer/clusterFixtures.ts'
 import { preview } from '../../../testing/renderer/previewFixture.ts'
 
 const answers: FakeHandlers = {
   'swarm.details': () => details(),
   'swarm.certificates': () => [[certificate()]],
-  'swarm.backups': () => [backup()],
   'actions.preview': () => preview({ title: 'Leave the swarm?', confirm: 'Leave swarm', typedName: 'prod' }),
 }
 
@@ -28,14 +27,12 @@ it('shows every panel under its heading', async () => {
     'Managers',
     'Certificates',
     'Site checks',
-    'Backup',
     'Autolock',
     'Raft and scheduling',
     'Engines',
   ])
   expect(await screen.findByText('kx2m9v7q1t4w')).toBeVisible()
   expect(await screen.findByRole('list', { name: 'Node certificates' })).toBeVisible()
-  expect(await screen.findByRole('list', { name: 'Backups' })).toBeVisible()
   expect(await accessibilityFindings()).toEqual([])
 })
 
@@ -73,20 +70,20 @@ it('warns about a stale manager address and offers to update it', async () => {
 
 it('reloads when a swarm operation starts or finishes', async () => {
   const view = renderCluster(<ClusterPage />, { answers })
-  await screen.findByRole('list', { name: 'Backups' })
-  const requestCount = () => view.inputsOf('swarm.details').length + view.inputsOf('swarm.backups').length
+  await screen.findByRole('list', { name: 'Node certificates' })
+  const requestCount = () => view.inputsOf('swarm.details').length
   const first = requestCount()
   view.emitOperation(operation({ action: { kind: 'swarm.backup', node: 'n2', consent: false } }))
-  await waitFor(() => expect(requestCount()).toBe(first + 2))
+  await waitFor(() => expect(requestCount()).toBe(first + 1))
   view.emitOperation(
     operation({ action: { kind: 'swarm.backup', node: 'n2', consent: false }, state: 'converged' }),
   )
-  await waitFor(() => expect(requestCount()).toBe(first + 4))
+  await waitFor(() => expect(requestCount()).toBe(first + 2))
 })
 
 it('ignores operations on other clusters', async () => {
   const view = renderCluster(<ClusterPage />, { answers })
-  await screen.findByRole('list', { name: 'Backups' })
+  await screen.findByRole('list', { name: 'Node certificates' })
   view.emitOperation(operation({ id: 'o2', connectionId: 'c2', action: { kind: 'swarm.rotateCa' } }))
   view.emitOperation(operation({ id: 'o3', action: { kind: 'swarm.rotateCa' } }))
   await screen.findByText('The CA is being rotated')
@@ -108,14 +105,12 @@ describe('leaving', () => {
 
   it('is disabled on a read-only connection, like all other changes', async () => {
     renderCluster(<ClusterPage />, { answers, snapshot: { connection: connection({ readOnly: true }) } })
-    await screen.findByRole('list', { name: 'Backups' })
+    await screen.findByRole('list', { name: 'Node certificates' })
     const changing = [
       'Leave swarm…',
       'Add a node',
       'Change',
       'Rotate the CA…',
-      'Back up now…',
-      'Restore…',
       'Edit the settings…',
     ]
     for (const name of changing) {

@@ -26,7 +26,6 @@ import { SwarmPortsPanel } from '../exposureReview/SwarmPortsPanel.tsx'
 import { AddNodeButton } from '../nodes/addNode/AddNodeButton.tsx'
 import { SiteChecksPanel } from '../siteChecks/SiteChecksPanel.tsx'
 import { AutolockPanel } from './AutolockPanel.tsx'
-import { BackupPanel } from './BackupPanel.tsx'
 import { CertificatesPanel } from './CertificatesPanel.tsx'
 import classes from './Cluster.module.css'
 import { ManagersPanel } from './ManagersPanel.tsx'
@@ -96,7 +95,6 @@ export function ClusterPage() {
           <SiteChecksPanel />
         </div>
         <div className={classes.column}>
-          <BackupPanel connectionId={id} />
           {!failedToLoad && <AutolockPanel {...panels} />}
           {!failedToLoad && <RaftPanel {...panels} />}
           <EnginesPanel />

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { node } from '../../../testing/renderer/apiFixtures.ts'
-import { backupAge, backupChoices, backupFileName, describeBackupQuorum } from './raftBackupHelpers.ts'
+import { backupChoices, backupFileName, backupKeepsQuorum } from './raftBackupHelpers.ts'
 import {
   certificateRows,
   findCommonError,
@@ -138,12 +138,6 @@ describe('Docker versions', () => {
 })
 
 describe('backups', () => {
-  it('show a warning if missing or older than a week', () => {
-    expect(backupAge(null, now)).toEqual({ status: 'warn', word: 'None yet' })
-    expect(backupAge(backup({ at: at(-6) }), now)).toEqual({ status: 'ok', word: '6 d old' })
-    expect(backupAge(backup({ at: at(-9) }), now)).toEqual({ status: 'warn', word: '9 d old' })
-  })
-
   it('prefer a reachable manager that is neither the leader nor the connected node', () => {
     const create = (id: string, leader: boolean, reachable = true) =>
       node({
@@ -183,17 +177,12 @@ describe('backups', () => {
   })
 
   it.each([
-    [3, 3, true, 'Quorum will be maintained with 2 of 3 managers.'],
-    [
-      3,
-      2,
-      false,
-      'Quorum will be lost during the backup. Only 1 of 3 managers will be reachable, but 2 are needed.',
-    ],
-    [1, 1, false, 'This node is the only manager, so the swarm cannot be changed during the backup.'],
-    [5, 4, true, 'Quorum will be maintained with 3 of 5 managers.'],
-  ])('describe quorum with %i managers, %i of them up', (managers, reachable, keepsQuorum, message) => {
-    expect(describeBackupQuorum(managers, reachable)).toEqual({ keepsQuorum, message })
+    [3, 3, true],
+    [3, 2, false],
+    [1, 1, false],
+    [5, 4, true],
+  ])('check quorum with %i managers, %i of them up', (managers, reachable, keepsQuorum) => {
+    expect(backupKeepsQuorum(managers, reachable)).toBe(keepsQuorum)
   })
 
   it('get file names that are valid on every OS', () => {

@@ -4,20 +4,6 @@ import { majority } from '../../../shared/swarm/majority.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'
-import type { LabeledStatus } from '../../ui/status.ts'
-import { formatAge } from '../../ui/format.ts'
-
-const DAY_MS = 86_400_000
-/** If the latest backup is older than this, its age is shown as a warning. */
-const STALE_AFTER_MS = 7 * DAY_MS
-
-/** Describes the age of the latest backup, such as `None yet`, `2 h old` or `9 d old`. */
-export function backupAge(last: Backup | null, now: number): LabeledStatus {
-  if (last === null) return { status: 'warn', word: 'None yet' }
-  const age = formatAge(last.at, now)
-  const word = age === 'now' ? 'Just now' : `${age} old`
-  return { status: now - Date.parse(last.at) > STALE_AFTER_MS ? 'warn' : 'ok', word }
-}
 
 export interface BackupChoice {
   readonly id: string
@@ -70,22 +56,9 @@ function describeAccessProblem(link: NodeConnectionInfo['state'] | undefined): s
   return link?.state === 'ready' && link.root === 'none' ? 'no root access' : null
 }
 
-export function describeBackupQuorum(
-  managers: number,
-  reachable: number,
-): { readonly keepsQuorum: boolean; readonly message: string } {
-  const needed = majority(managers)
-  const remaining = reachable - 1
-  return remaining >= needed
-    ? { keepsQuorum: true, message: `Quorum will be maintained with ${remaining} of ${managers} managers.` }
-    : {
-        keepsQuorum: false,
-        message:
-          managers === 1
-            ? 'This node is the only manager, so the swarm cannot be changed during the backup.'
-            : `Quorum will be lost during the backup. Only ${remaining} of ${managers} managers will be reachable, but ${needed} are needed.`,
-      }
-}
+/** Whether the swarm keeps its quorum while one reachable manager is stopped. */
+export const backupKeepsQuorum = (managers: number, reachable: number): boolean =>
+  reachable - 1 >= majority(managers)
 
 /** Builds a file name that is valid on every OS, such as `prod-eu-node3-2026-11-20-1404.tar.gz`. */
 export function backupFileName({ connectionName, node, at }: Backup): string {

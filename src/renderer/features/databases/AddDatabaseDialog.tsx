@@ -111,6 +111,12 @@ function AddDatabaseDialog({ app, engine, control }: AddDatabaseDialogProps) {
       action={{ kind: 'database.add', app, engine, ...values, image, node, prefix }}
       confirm={`Add ${engines[engine].title}`}
       control={control}
+      details={{
+        fields: ['prefix'],
+        render: (errors) => (
+          <AccessFields value={{ ...values, prefix }} onChange={form.set} errors={errors} />
+        ),
+      }}
     >
       {(errors) => (
         <>
@@ -138,7 +144,9 @@ function AddDatabaseDialog({ app, engine, control }: AddDatabaseDialogProps) {
           </div>
           <Autocomplete
             label="Image"
-            description="The image must accept the same environment variables as the official image."
+            description={
+              !offeredImages(engine).includes(image) && 'It must accept the variables of the official image.'
+            }
             data={offeredImages(engine)}
             filter={({ options }) => options}
             {...form.field('image')}
@@ -146,7 +154,6 @@ function AddDatabaseDialog({ app, engine, control }: AddDatabaseDialogProps) {
             error={errors['image']}
             {...plainText}
           />
-          <AccessFields value={{ ...values, prefix }} onChange={form.set} errors={errors} />
         </>
       )}
     </DatabaseActionForm>

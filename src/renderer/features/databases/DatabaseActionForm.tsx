@@ -6,6 +6,7 @@ import { passwordAs, type DatabaseRecord } from '../../../shared/databases/datab
 import { plainText } from '../../ui/form/inputProps.ts'
 import type { FieldErrors } from '../../ui/form/validation.ts'
 import type { DialogControl } from '../../ui/openDialog.tsx'
+import type { ActionFormState } from '../actions/ActionForm.tsx'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
 import classes from './Databases.module.css'
@@ -23,6 +24,11 @@ interface DatabaseFormProps {
   readonly confirm: string
   readonly control: DialogControl
   readonly children: (errors: FieldErrorStates) => ReactNode
+  /** Rare fields. Details opens if any of the named fields is invalid. */
+  readonly details?: {
+    readonly fields: readonly string[]
+    readonly render: (errors: FieldErrorStates) => ReactNode
+  }
 }
 
 export function DatabaseActionForm({
@@ -32,8 +38,11 @@ export function DatabaseActionForm({
   confirm,
   control,
   children,
+  details,
 }: DatabaseFormProps) {
   const result = validateAction(action, errors)
+  const errorsOf = ({ refusal }: ActionFormState): FieldErrorStates =>
+    result.errors ?? (refusal?.field === undefined ? {} : { [refusal.field]: true })
   return (
     <DraftActionForm
       connectionId={connectionId}
@@ -42,10 +51,10 @@ export function DatabaseActionForm({
       onClose={control.close}
       confirm={confirm}
       provisional={confirm}
+      details={details && ((state) => details.render(errorsOf(state)))}
+      showDetails={details?.fields.some((field) => result.errors?.[field] !== undefined) === true}
     >
-      {({ refusal }) =>
-        children(result.errors ?? (refusal?.field === undefined ? {} : { [refusal.field]: true }))
-      }
+      {(state) => children(errorsOf(state))}
     </DraftActionForm>
   )
 }

@@ -1,15 +1,12 @@
 // Shows a database's last backup, and suggests a backup rule if it has none.
 import { Anchor, Button } from '@mantine/core'
-import { useCallback } from 'react'
 import { Link } from 'react-router'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { AutomationRule } from '../../../shared/state/automation.ts'
 import type { DataWithBackups } from '../../../shared/storage/backupOverview.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { address } from '../../api/pageUrls.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/clusterHooks.ts'
-import { useLatestStreamItem } from '../../api/useLatestStreamItem.ts'
 import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
@@ -20,7 +17,7 @@ import { InitialTriggerContext } from '../ruleTriggers/useTrigger.ts'
 import { formatSchedule } from '../ruleTriggers/ruleLabels.ts'
 import { BackUpDialog } from '../backups/BackUpDialog.tsx'
 import { getDataStatus } from '../backups/backupLabels.ts'
-import { useBackups } from '../backups/useBackups.ts'
+import { useBackups, useRules } from '../backups/useBackups.ts'
 import classes from './Databases.module.css'
 
 export interface DatabaseBackups {
@@ -47,20 +44,17 @@ const backsUp = ({ on, actions }: AutomationRule, { name, stack }: DatabaseServi
   )
 
 export function useDatabaseBackups(): (service: DatabaseService) => DatabaseBackups {
-  const client = useClient()
   const connectionId = useConnectionId()
   const { reading, error } = useBackups(connectionId)
-  const { value } = useLatestStreamItem(
-    useCallback((signal) => client.automation.watch({ connectionId }, { signal }), [client, connectionId]),
-  )
+  const rules = useRules(connectionId)
   return (service) => {
     const data = reading?.data.find(
       (each) => each.kind !== 'volume' && each.name === service.name && each.cluster === null,
     )
-    const isKnown = value !== null && data?.excluded !== true
+    const isKnown = rules !== null && data?.excluded !== true
     return {
       data: data ?? (reading?.ended === true ? null : undefined),
-      rule: isKnown ? (value.rules.find((rule) => backsUp(rule, service)) ?? null) : undefined,
+      rule: isKnown ? (rules.find((rule) => backsUp(rule, service)) ?? null) : undefined,
       error,
     }
   }

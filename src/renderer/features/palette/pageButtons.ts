@@ -90,16 +90,16 @@ export const pageButtons: readonly PageButton[] = [
     buttonLabel: 'Mute all…',
   },
   {
-    label: 'Back up the swarm…',
+    label: 'Back up Raft state…',
     keywords: 'backup raft save',
-    page: address.cluster,
-    buttonLabel: 'Back up now…',
+    page: (connectionId) => address.openOnBackups(connectionId, 'advanced'),
+    buttonLabel: 'Back up Raft state…',
   },
   {
-    label: 'Restore the swarm…',
+    label: 'Restore Raft state…',
     keywords: 'backup raft recover',
-    page: address.cluster,
-    buttonLabel: 'Restore…',
+    page: (connectionId) => address.openOnBackups(connectionId, 'advanced'),
+    buttonLabel: 'Restore Raft state…',
   },
   {
     label: 'Restore a cluster…',

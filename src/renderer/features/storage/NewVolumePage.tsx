@@ -129,19 +129,19 @@ export function NewVolumePage() {
                     onChange={change}
                     hasPassword={hasSavedPassword}
                   />
-                  <div>
-                    <DisabledReason
-                      reason={share === null ? 'Enter the share’s details first' : blockedReason}
-                    >
-                      <Button
-                        variant="default"
-                        leftSection={<IconDeviceFloppy size={14} stroke={1.6} aria-hidden />}
-                        onClick={save}
-                      >
-                        Save this share…
-                      </Button>
-                    </DisabledReason>
-                  </div>
+                  {share !== null && (
+                    <div>
+                      <DisabledReason reason={blockedReason}>
+                        <Button
+                          variant="default"
+                          leftSection={<IconDeviceFloppy size={14} stroke={1.6} aria-hidden />}
+                          onClick={save}
+                        >
+                          Save this share…
+                        </Button>
+                      </DisabledReason>
+                    </div>
+                  )}
                 </>
               )}
             </div>
@@ -149,15 +149,17 @@ export function NewVolumePage() {
         </div>
         <div className={classes.column}>
           {!isLocal && (
-            <ShareTestPanel
-              connectionId={connectionId}
-              kind={form.kind}
-              share={share}
-              password={form.password}
-              profile={profile?.id}
-              run={run}
-              onChange={change}
-            />
+            <div hidden={share === null && run.test === null}>
+              <ShareTestPanel
+                connectionId={connectionId}
+                kind={form.kind}
+                share={share}
+                password={form.password}
+                profile={profile?.id}
+                run={run}
+                onChange={change}
+              />
+            </div>
           )}
           <VolumeTargetPanel
             options={options}
@@ -253,8 +255,6 @@ function ShareTestPanel({
   const imageQuery = useQuery(testImageQuery(client, connectionId))
   const image = typedImage ?? imageQuery.data?.image ?? ''
   const test = run.testedShare?.kind === kind ? run.test : null
-  const missingInputReason =
-    share === null ? 'Enter the share’s details first' : image === '' ? 'Enter an image' : null
   // A failed test can suggest a fix. Offer that fix only if the share has not been edited since the test.
   const fix =
     test?.ended === true && JSON.stringify(run.testedShare) === JSON.stringify(share) ? test.fix : undefined
@@ -280,18 +280,18 @@ function ShareTestPanel({
             Stop the test
           </Button>
         ) : (
-          <DisabledReason reason={blocked ?? missingInputReason}>
-            <Button
-              size="xs"
-              variant={test === null ? 'filled' : 'default'}
-              leftSection={<IconPlayerPlay size={13} stroke={1.6} aria-hidden />}
-              onClick={() => {
-                if (share !== null) run.start({ share, password, profile, image })
-              }}
-            >
-              Test on every node
-            </Button>
-          </DisabledReason>
+          share !== null && (
+            <DisabledReason reason={blocked ?? (image === '' ? 'Enter an image' : null)}>
+              <Button
+                size="xs"
+                variant={test === null ? 'filled' : 'default'}
+                leftSection={<IconPlayerPlay size={13} stroke={1.6} aria-hidden />}
+                onClick={() => run.start({ share, password, profile, image })}
+              >
+                Test on every node
+              </Button>
+            </DisabledReason>
+          )
         )
       }
     >

@@ -134,7 +134,7 @@ function AddToStackSection({
       )}
       <div>
         <DisabledReason reason={disabledReason}>
-          <Button onClick={() => addToStack({ name, options, password })}>Use in a stack…</Button>
+          <Button onClick={() => addToStack({ name, options, password })}>Create in a stack…</Button>
         </DisabledReason>
       </div>
     </>
@@ -161,7 +161,7 @@ function MountInServiceSection({ name, options, profile, disabledReason }: Secti
       </p>
       <div>
         <DisabledReason reason={blocked ?? disabledReason ?? noServicesReason}>
-          <Button onClick={mount}>Mount in a service…</Button>
+          <Button onClick={mount}>Create in a service…</Button>
         </DisabledReason>
       </div>
     </>

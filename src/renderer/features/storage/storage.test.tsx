@@ -181,9 +181,7 @@ describe('a new volume', () => {
   it('is tested on every node, and shows either the measured speed or the reason for the failure', async () => {
     renderCluster(<NewVolumePage />, { answers })
     await screen.findByDisplayValue('busybox:1.36')
-    expect(screen.getByRole('button', { name: 'Test on every node' })).toHaveAccessibleDescription(
-      'Enter the share’s details first',
-    )
+    expect(screen.queryByRole('button', { name: /^(?:Test on|Save this)/ })).toBeNull()
     await fillShareForm()
     await userEvent.click(screen.getByRole('button', { name: 'Test on every node' }))
     const table = await screen.findByRole('table', { name: 'Test on each node' })
@@ -214,7 +212,7 @@ describe('a new volume', () => {
     await fillShareForm()
     await userEvent.type(screen.getByRole('textbox', { name: 'Volume name' }), 'site')
     const buttons = () =>
-      ['Save this share…', 'Use in a stack…'].map((name) => screen.getByRole('button', { name }))
+      ['Save this share…', 'Create in a stack…'].map((name) => screen.getByRole('button', { name }))
     for (const each of buttons())
       expect(each).toHaveAccessibleDescription('Test the share on every node first')
     await userEvent.click(screen.getByRole('button', { name: 'Continue without testing' }))

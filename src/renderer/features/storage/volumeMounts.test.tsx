@@ -34,7 +34,7 @@ it('opens the stack editor with the volume and its mount added', async () => {
     snapshot: { services: [web] },
   })
   await userEvent.type(screen.getByRole('textbox', { name: 'Volume name' }), 'site')
-  await userEvent.click(screen.getByRole('button', { name: 'Use in a stack…' }))
+  await userEvent.click(screen.getByRole('button', { name: 'Create in a stack…' }))
   const dialog = within(await screen.findByRole('dialog'))
   await userEvent.click(dialog.getByRole('combobox', { name: 'Stack' }))
   await userEvent.click(await screen.findByRole('option', { name: 'shop' }))

@@ -21,9 +21,7 @@ export function MissingSecrets({ secrets, values, onChange }: MissingSecretsProp
         const value = values.get(name) ?? ''
         const notes = [
           services.length > 0 && `Used by ${formatList(services, 3)}.`,
-          isDatabasePassword
-            ? 'If the restore plan asks for the previous password, enter it. Otherwise, you can choose a new one.'
-            : 'Enter the secret’s current value.',
+          isDatabasePassword && 'You can choose a new password, unless a warning asks for the previous one.',
           /\s$/.test(value) && 'The trailing space or line break will become part of the secret.',
         ]
         // Use a textarea, because a password field would drop the line breaks of a pasted key or certificate.

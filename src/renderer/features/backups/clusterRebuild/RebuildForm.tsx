@@ -1,6 +1,7 @@
 // The form for restoring a cluster, a stack or a lost node from backups. The user chooses a replacement for
 // each old node, enters the values of missing secrets, and reviews the restore plan.
 import { useQuery } from '@tanstack/react-query'
+import type { KeyboardEvent } from 'react'
 import type { ActionOf } from '../../../../shared/actions/index.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { errorData } from '../../../api/keepStreamOpen.ts'
@@ -31,6 +32,13 @@ interface RebuildValues {
   readonly secretValues: ReadonlyMap<string, string>
   readonly chosenBackups: ReadonlyMap<string, string>
   readonly options: RebuildOptionValues
+}
+
+/** Choosing a node or a backup with Enter must not start the restore. */
+function keepEnterFromSubmitting(event: KeyboardEvent): void {
+  if (event.key !== 'Enter' || !(event.target instanceof HTMLInputElement)) return
+  event.preventDefault()
+  event.stopPropagation()
 }
 
 export function RebuildForm({ scope, ...props }: RebuildFormProps) {
@@ -78,26 +86,9 @@ export function RebuildForm({ scope, ...props }: RebuildFormProps) {
     ([name, value]) => secretNames.includes(name) && value !== '',
   )
   const missingSecretNames = secretNames.filter((name) => !secretValues.get(name))
-  // The fields are outside the `form` element, so that choosing a node with Enter cannot start the restore.
   return (
     <div className={classes.form}>
-      <NodeMapping
-        connectionId={connectionId}
-        oldNodes={nodes}
-        mapping={mapping}
-        onChange={(key, nodeId) => form.set({ chosenNodes: new Map(chosenNodes).set(key, nodeId) })}
-      />
       <UnconnectedNodes connectionId={connectionId} nodeIds={[...mapping.values()]} />
-      <BackupChoices
-        choices={backups}
-        values={backupPaths}
-        onChange={(key, path) => form.set({ chosenBackups: new Map(chosenBackups).set(key, path) })}
-      />
-      <MissingSecrets
-        secrets={secrets}
-        values={secretValues}
-        onChange={(name, value) => form.set({ secretValues: new Map(secretValues).set(name, value) })}
-      />
       <DraftActionForm
         {...props}
         action={{
@@ -126,6 +117,24 @@ export function RebuildForm({ scope, ...props }: RebuildFormProps) {
                 Enter a value for {formatList(missingSecretNames, 2)} to continue
               </StatusLabel>
             )}
+            <div className={classes.form} onKeyDown={keepEnterFromSubmitting}>
+              <MissingSecrets
+                secrets={secrets}
+                values={secretValues}
+                onChange={(name, value) => form.set({ secretValues: new Map(secretValues).set(name, value) })}
+              />
+              <BackupChoices
+                choices={backups}
+                values={backupPaths}
+                onChange={(key, path) => form.set({ chosenBackups: new Map(chosenBackups).set(key, path) })}
+              />
+              <NodeMapping
+                connectionId={connectionId}
+                oldNodes={nodes}
+                mapping={mapping}
+                onChange={(key, nodeId) => form.set({ chosenNodes: new Map(chosenNodes).set(key, nodeId) })}
+              />
+            </div>
           </>
         )}
       </DraftActionForm>

@@ -41,7 +41,7 @@ export function NoSwarmPage({ connection, onRefresh }: ProblemPageProps) {
     openDialog('Join a swarm', (control) => <JoinDialog connection={connection} control={control} />)
   const restore = () =>
     openDialog(
-      'Restore a backup',
+      'Restore the Raft state',
       (control) => <RestoreDialog connectionId={connection.id} control={control} />,
       560,
     )
@@ -90,7 +90,7 @@ export function NoSwarmPage({ connection, onRefresh }: ProblemPageProps) {
             button={
               <DisabledReason reason={blocked}>
                 <Button variant="default" onClick={restore}>
-                  Restore a backup…
+                  Restore Raft state…
                 </Button>
               </DisabledReason>
             }

@@ -91,13 +91,13 @@ function StepButton({ connection, step, manager }: StepButtonProps) {
             variant="default"
             onClick={() =>
               openDialog(
-                'Restore a backup',
+                'Restore the Raft state',
                 (control) => <RestoreDialog connectionId={connection.id} control={control} />,
                 560,
               )
             }
           >
-            Restore a backup…
+            Restore Raft state…
           </Button>
         </DisabledReason>
       )

@@ -146,7 +146,7 @@ describe('a server that is not in a swarm', () => {
   it('disables create, join and restore during a recovery', async () => {
     const view = show('swarm.none')
     view.emitOperation(operation({ action: { kind: 'swarm.forceNew' } }))
-    for (const name of ['Create a swarm…', 'Join a swarm…', 'Restore a backup…']) {
+    for (const name of ['Create a swarm…', 'Join a swarm…', 'Restore Raft state…']) {
       await waitFor(() =>
         expect(screen.getByRole('button', { name })).toHaveAccessibleDescription(
           'A recovery with --force-new-cluster is in progress',
@@ -157,7 +157,7 @@ describe('a server that is not in a swarm', () => {
 
   it('disables changes with a reason on a read-only connection', async () => {
     show('swarm.none', {}, { readOnly: true })
-    for (const name of ['Create a swarm…', 'Join a swarm…', 'Restore a backup…']) {
+    for (const name of ['Create a swarm…', 'Join a swarm…', 'Restore Raft state…']) {
       const button = screen.getByRole('button', { name })
       expect(button).toHaveAccessibleDescription('This connection is read-only')
       await userEvent.click(button)
@@ -360,7 +360,10 @@ describe('a lost quorum', () => {
         'A recovery with --force-new-cluster is in progress',
       ),
     )
-    expect(screen.getByRole('button', { name: 'Restore a backup…' })).toHaveAttribute('aria-disabled', 'true')
+    expect(screen.getByRole('button', { name: 'Restore Raft state…' })).toHaveAttribute(
+      'aria-disabled',
+      'true',
+    )
   })
 
   it('shows an error if the managers cannot be checked', async () => {
@@ -376,7 +379,7 @@ it('shows the error and offers a restore for a manager that dropped out of its s
   const view = show('engine.failed', { 'swarm.recovery': () => recovery() }, { name: 'prod' })
   expect(screen.getByRole('heading', { level: 1, name: 'prod could not be loaded' })).toBeVisible()
   expect(screen.getByRole('alert')).toHaveTextContent('Docker reported an error.')
-  expect(await screen.findByRole('button', { name: 'Restore a backup…' })).toBeVisible()
+  expect(await screen.findByRole('button', { name: 'Restore Raft state…' })).toBeVisible()
   expect(await accessibilityFindings()).toEqual([])
   await press('Check again')
   expect(view.looked()).toBe(1)

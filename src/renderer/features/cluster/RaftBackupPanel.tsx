@@ -1,6 +1,5 @@
-// Shows the age of the latest Raft backup, and offers to create, restore and manage backups.
+// Creates, lists and restores backups of the swarm's Raft state.
 import { Checkbox, Radio, Button } from '@mantine/core'
-import { IconDownload } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
 import { useEffect, useMemo, useRef } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
@@ -14,23 +13,20 @@ import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
-import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusLabel } from '../../ui/StatusLabel.tsx'
-import { formatBytes } from '../../ui/format.ts'
 import { type DialogControl, openDialog } from '../../ui/openDialog.tsx'
-import { useNow } from '../../ui/useNow.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { useNodeConnections } from '../nodeConnections/useNodeConnections.ts'
 import { RaftBackupList } from './RaftBackupList.tsx'
 import classes from './Cluster.module.css'
 import { RestoreDialog } from './RestoreDialog.tsx'
-import { describeBackupQuorum, type BackupChoice, backupAge, backupChoices } from './raftBackupHelpers.ts'
-import { useSwarmOperations } from '../../api/useSwarmDetails.ts'
+import { backupKeepsQuorum, type BackupChoice, backupChoices } from './raftBackupHelpers.ts'
+import { useRefetchOnOperation, useSwarmOperations } from '../../api/useSwarmDetails.ts'
 
-export function BackupPanel({ connectionId }: { readonly connectionId: string }) {
+export function RaftBackupPanel({ connectionId }: { readonly connectionId: string }) {
   const client = useClient()
   const backups = useQuery(backupsQuery(client, connectionId))
+  useRefetchOnOperation(connectionId)
   const blocked = useDisabledReason()
   const restoreBlockedReason = useDisabledReason('admin')
   const isRunning = useSwarmOperations(connectionId).some(
@@ -40,25 +36,23 @@ export function BackupPanel({ connectionId }: { readonly connectionId: string })
   const nodeId = useClusterSelect(({ info }) => info?.nodeId ?? null)
   const choices = useManagerChoices(connectionId, nodes, nodeId)
   const list = backups.data
-  const latestBackup = list?.[0] ?? null
-  const recommendedManager = choices[0]
   const disabledReason = isRunning
     ? 'A backup is in progress'
-    : recommendedManager === undefined
+    : choices.length === 0
       ? 'The list of managers has not loaded yet'
       : null
   const backUp = () =>
-    openDialog('Back up the swarm', (control) => (
+    openDialog('Back up the Raft state', (control) => (
       <BackUpDialog connectionId={connectionId} nodes={nodes} nodeId={nodeId} control={control} />
     ))
   const restore = () =>
     openDialog(
-      'Restore a backup',
+      'Restore the Raft state',
       (control) => <RestoreDialog connectionId={connectionId} control={control} />,
       560,
     )
   return (
-    <Panel title="Backup" flush action={list !== undefined && <BackupAgeLabel last={latestBackup} />}>
+    <Panel title="Raft backups" flush>
       <div className={classes.body}>
         {backups.error !== null && (
           <ErrorNotice
@@ -68,50 +62,26 @@ export function BackupPanel({ connectionId }: { readonly connectionId: string })
           />
         )}
         {list === undefined && backups.error === null && <LoadingRows label="Loading backups" rows={2} />}
-        {list !== undefined && (
-          <p className={classes.description}>
-            {latestBackup === null ? (
-              'This swarm has no backup yet. If you lose all managers, you will lose the Raft state: the definitions of all services, secrets, configs and networks.'
-            ) : (
-              <>
-                The Raft state was last backed up <RelativeTime at={latestBackup.at} suffix="ago" />.
-              </>
-            )}
-          </p>
-        )}
+        <p className={classes.description}>
+          A copy of the managers’ internal database, for recovering this swarm if it loses all managers. It
+          contains no volumes. Creating it stops Docker on one manager for a few seconds.
+        </p>
         <div className={classes.buttons}>
           <DisabledReason reason={blocked ?? disabledReason}>
-            <Button leftSection={<IconDownload size={15} stroke={1.6} aria-hidden />} onClick={backUp}>
-              Back up now…
+            <Button variant="default" onClick={backUp}>
+              Back up Raft state…
             </Button>
           </DisabledReason>
           <DisabledReason reason={restoreBlockedReason}>
             <Button variant="default" onClick={restore}>
-              Restore…
+              Restore Raft state…
             </Button>
           </DisabledReason>
         </div>
-        {recommendedManager !== undefined && (
-          <p className={classes.note}>
-            Stops Docker on {recommendedManager.name} for a few seconds, copies
-            {latestBackup === null ? ' the Raft state' : ` about ${formatBytes(latestBackup.bytes)}`}, then
-            restarts Docker.{' '}
-            {describeBackupQuorum(choices.length, choices.filter((each) => each.reachable).length).message}
-          </p>
-        )}
       </div>
       {list !== undefined && list.length > 0 && <RaftBackupList backups={list} />}
     </Panel>
   )
-}
-
-/**
- * Shows the backup's age, which updates every second. This is a separate component so that the rest of the
- * panel does not rerender.
- */
-function BackupAgeLabel({ last: latestBackup }: { readonly last: Parameters<typeof backupAge>[0] }) {
-  const { status, word } = backupAge(latestBackup, useNow())
-  return <StatusLabel status={status}>{word}</StatusLabel>
 }
 
 interface BackUpDialogProps {
@@ -130,10 +100,7 @@ function BackUpDialog({ connectionId, nodes, nodeId, control }: BackUpDialogProp
     suggested: { node: choices[0]?.reference ?? '' },
   })
   const { node, consent } = form.values
-  const { keepsQuorum } = describeBackupQuorum(
-    choices.length,
-    choices.filter((each) => each.reachable).length,
-  )
+  const keepsQuorum = backupKeepsQuorum(choices.length, choices.filter((each) => each.reachable).length)
   // A backup that interrupts quorum requires `consent`. Set it in advance, so that the user can read the
   // preview before agreeing. The button stays disabled until the user checks the consent box.
   const previewActions = useMemo<readonly [ActionInput]>(

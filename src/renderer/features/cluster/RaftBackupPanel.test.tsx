@@ -9,7 +9,7 @@ import {
   type FakeHandlers,
   type RenderClusterOptions,
 } from '../../../testing/renderer/renderCluster.tsx'
-import { BackupPanel } from './BackupPanel.tsx'
+import { RaftBackupPanel } from './RaftBackupPanel.tsx'
 import { backup, operation } from '../../../testing/renderer/clusterFixtures.ts'
 import { preview } from '../../../testing/renderer/previewFixture.ts'
 
@@ -25,7 +25,7 @@ const answers: FakeHandlers = {
   'actions.run': () => operation({ action: { kind: 'swarm.backup', node: 'n2', consent: false } }),
 }
 const renderPanel = (options: RenderClusterOptions = {}) =>
-  renderCluster(<BackupPanel connectionId="c1" />, {
+  renderCluster(<RaftBackupPanel connectionId="c1" />, {
     ...options,
     answers: { ...answers, ...options.answers },
   })
@@ -41,37 +41,35 @@ const openMenu = async (name: string) => {
   await userEvent.click(await screen.findByRole('button', { name: `Actions for the backup of ${name}` }))
 }
 
-describe('the backup age', () => {
-  it('is shown above the backup list and becomes a warning after a week', async () => {
+describe('the list', () => {
+  it('shows each backup', async () => {
     renderPanel()
-    expect(await screen.findByText('9 d old')).toBeVisible()
-    expect(screen.getByText(/The Raft state was last backed up/)).toHaveTextContent('9 d ago')
+    expect(await screen.findByText('9 d ago')).toBeVisible()
     expect(screen.getByText(/requires its original unlock key/)).toBeVisible()
-    expect(screen.getByText(/Stops Docker on node2 for a few seconds/)).toHaveTextContent(
-      'Quorum will be maintained with 2 of 3 managers.',
-    )
     expect(await accessibilityFindings()).toEqual([])
   })
 
-  it('explains the risk if there is no backup', async () => {
-    renderPanel({ answers: { 'swarm.backups': () => [] } })
-    expect(await screen.findByText('None yet')).toBeVisible()
-    expect(screen.getByText(/This swarm has no backup yet/)).toBeVisible()
+  it('reloads when a backup finishes', async () => {
+    const view = renderPanel()
+    await screen.findByText('9 d ago')
+    view.emitOperation(
+      operation({ action: { kind: 'swarm.backup', node: 'n2', consent: false }, state: 'converged' }),
+    )
+    await waitFor(() => expect(view.inputsOf('swarm.backups')).toHaveLength(2))
   })
 
-  it('is hidden if the list cannot be loaded', async () => {
+  it('shows why it cannot be loaded', async () => {
     renderPanel({
       answers: { 'swarm.backups': () => Promise.reject(new AppError('internal', 'The folder is gone.')) },
     })
     expect(await screen.findByText('The folder is gone.')).toBeVisible()
-    expect(screen.queryByText(/old$/)).toBeNull()
   })
 })
 
 describe('creating a backup', () => {
   it('recommends a non-leader and backs up the selected manager', async () => {
     const view = renderPanel()
-    await userEvent.click(await screen.findByRole('button', { name: 'Back up now…' }))
+    await userEvent.click(await screen.findByRole('button', { name: 'Back up Raft state…' }))
     expect(await screen.findByRole('radio', { name: 'node2' })).toBeChecked()
     expect(screen.getByRole('radio', { name: 'node2' })).toHaveAccessibleDescription('recommended')
     expect(screen.getByRole('radio', { name: 'node1' })).toHaveAccessibleDescription(/leader/)
@@ -89,8 +87,7 @@ describe('creating a backup', () => {
 
   it('requires explicit confirmation if the swarm has only one manager', async () => {
     const view = renderPanel({ snapshot: { nodes: oneManager } })
-    expect(await screen.findByText(/This node is the only manager/)).toBeVisible()
-    await userEvent.click(screen.getByRole('button', { name: 'Back up now…' }))
+    await userEvent.click(await screen.findByRole('button', { name: 'Back up Raft state…' }))
     const confirm = await screen.findByRole('button', { name: /^Back up node/ })
     expect(await screen.findByText('Something follows.')).toBeVisible()
     expect(confirm).toBeDisabled()
@@ -106,10 +103,10 @@ describe('creating a backup', () => {
 
   it('is disabled while another backup is running', async () => {
     const view = renderPanel()
-    await screen.findByText('9 d old')
+    await screen.findByText('9 d ago')
     view.emitOperation(operation({ action: { kind: 'swarm.backup', node: 'n2', consent: false } }))
     await waitFor(() =>
-      expect(screen.getByRole('button', { name: 'Back up now…' })).toHaveAccessibleDescription(
+      expect(screen.getByRole('button', { name: 'Back up Raft state…' })).toHaveAccessibleDescription(
         'A backup is in progress',
       ),
     )
@@ -210,7 +207,7 @@ describe('restoring', () => {
           }),
       },
     })
-    await userEvent.click(await screen.findByRole('button', { name: 'Restore…' }))
+    await userEvent.click(await screen.findByRole('button', { name: 'Restore Raft state…' }))
     const dialog = within(await screen.findByRole('dialog'))
     await userEvent.click(await dialog.findByRole('radio', { name: /node2/ }))
     expect(await accessibilityFindings()).toEqual([])
@@ -238,7 +235,7 @@ describe('restoring', () => {
 
   it('does not ask for a key if autolock was off', async () => {
     renderPanel()
-    await userEvent.click(await screen.findByRole('button', { name: 'Restore…' }))
+    await userEvent.click(await screen.findByRole('button', { name: 'Restore Raft state…' }))
     await userEvent.click(await screen.findByRole('radio', { name: /node3/ }))
     await userEvent.click(screen.getByRole('button', { name: 'Preview restore' }))
     expect(await screen.findByRole('textbox', { name: /Advertise address/ })).toBeVisible()
@@ -248,7 +245,7 @@ describe('restoring', () => {
   it('explains where to copy a backup file and finds it on refresh', async () => {
     let stored: readonly unknown[] = []
     renderPanel({ answers: { 'swarm.backups': () => stored } })
-    await userEvent.click(await screen.findByRole('button', { name: 'Restore…' }))
+    await userEvent.click(await screen.findByRole('button', { name: 'Restore Raft state…' }))
     expect(await screen.findByText(/No backups found/)).toBeVisible()
     expect(await screen.findByText('/data/backups')).toBeVisible()
     const go = screen.getByRole('button', { name: 'Preview restore' })
@@ -264,7 +261,7 @@ describe('restoring', () => {
 
 it('allows only saving backups on a read-only connection', async () => {
   renderPanel({ snapshot: { connection: connection({ readOnly: true }) } })
-  for (const name of ['Back up now…', 'Restore…']) {
+  for (const name of ['Back up Raft state…', 'Restore Raft state…']) {
     const button = await screen.findByRole('button', { name })
     expect(button).toHaveAccessibleDescription('This connection is read-only')
     await userEvent.click(button)

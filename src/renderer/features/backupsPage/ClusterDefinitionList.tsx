@@ -4,15 +4,16 @@ import { useCallback } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
 import type { DefinitionSummary } from '../../../shared/storage/clusterDefinitionManifest.ts'
 import { useClusterSelect } from '../../api/clusterHooks.ts'
-import { useNodeScan } from '../../api/useNodeScan.ts'
+import { useNodeScan, type NodeScan } from '../../api/useNodeScan.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { SimpleTable, type SimpleColumn } from '../../ui/SimpleTable.tsx'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
-import { RebuildButton } from './clusterRebuild/RebuildButton.tsx'
-import { getDefinitionStatus } from './clusterRebuild/selectClusterDefinition.ts'
-import classes from './Backups.module.css'
+import { RebuildButton } from '../backups/clusterRebuild/RebuildButton.tsx'
+import { getDefinitionStatus } from '../backups/clusterRebuild/selectClusterDefinition.ts'
+import classes from '../backups/Backups.module.css'
 
 interface Row extends DefinitionSummary {
   readonly name: string
@@ -36,7 +37,7 @@ function renderStatus(row: Row) {
 
 const columns: readonly SimpleColumn<Row>[] = [
   {
-    label: 'Cluster definition',
+    label: 'Cluster or stack',
     isRowHeader: true,
     render: (row) => <DefinitionName {...row} />,
   },
@@ -73,30 +74,25 @@ const columns: readonly SimpleColumn<Row>[] = [
 const rowId = ({ destination, swarmId, stack }: DefinitionSummary): string =>
   `${destination}/${swarmId}/${stack ?? ''}`
 
-export function ClusterDefinitionList({ connectionId }: { readonly connectionId: string }) {
+type Definitions = NodeScan<{ readonly rows: readonly Row[]; readonly ended: boolean }>
+
+export function useDefinitions(connectionId: string): Definitions {
   const read = useCallback(
     (client: Client, signal: AbortSignal) => readRows(client, connectionId, signal),
     [connectionId],
   )
-  const { reading, error, refresh } = useNodeScan({
-    connectionId,
-    read,
-    changedBy: 'backup.',
-    intervalMs: 60_000,
-  })
+  return useNodeScan({ connectionId, read, changedBy: 'backup.', intervalMs: 60_000 })
+}
+
+export function ClusterDefinitionList({ definitions }: { readonly definitions: Definitions }) {
+  const { reading, error, refresh } = definitions
   if (error !== null)
     return <ErrorNotice error={error} title="The cluster definitions could not be read." onRetry={refresh} />
   if (reading === null || reading.rows.length === 0) return null
   return (
-    <div className={classes.definitions}>
-      <SimpleTable
-        label="Cluster definitions"
-        rows={reading.rows}
-        columns={columns}
-        rowId={rowId}
-        stickyHeader
-      />
-    </div>
+    <Panel title="Cluster definitions" flush>
+      <SimpleTable label="Cluster definitions" rows={reading.rows} columns={columns} rowId={rowId} />
+    </Panel>
   )
 }
 

@@ -1,44 +1,38 @@
 // Lists the cluster's volumes, host folders and databases with their backup status.
 import { Button, Menu } from '@mantine/core'
-import { IconArchive, IconMapPin } from '@tabler/icons-react'
-import { useCallback, useMemo } from 'react'
-import {
-  isAvailable,
-  type DataWithBackups,
-  type BackupOverview,
-} from '../../../shared/storage/backupOverview.ts'
+import { IconArchive } from '@tabler/icons-react'
+import { useCallback, useEffect, useEffectEvent, useMemo, useState } from 'react'
+import { useSearchParams } from 'react-router'
+import type { DataWithBackups } from '../../../shared/storage/backupOverview.ts'
 import { isHostPath } from '../../../shared/storage/hostPaths.ts'
-import { useConnectionId } from '../../api/clusterHooks.ts'
+import { useClusterSelect, useConnectionId, useOperations } from '../../api/clusterHooks.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
-import { formatBytes } from '../../ui/format.ts'
 import { ListPage } from '../../ui/ListPage.tsx'
 import type { Facet, RowReason } from '../../ui/table/column.ts'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { UnreachableNodesNotice } from '../nodeConnections/UnreachableNodesNotice.tsx'
 import { formatReadProgress } from '../nodeConnections/nodeHelpers.ts'
-import { StorageTabs } from './StorageTabs.tsx'
+import { StorageTabs } from '../storage/StorageTabs.tsx'
 import { openAcceptSize } from '../backups/AcceptBackupSizeDialog.tsx'
 import { backupColumns } from '../backups/backupColumns.tsx'
-import {
-  hasSizeWarning,
-  idOf,
-  findLastGoodBackup,
-  stateOrder,
-  getDataStatus,
-} from '../backups/backupLabels.ts'
-import { ClusterDefinitionList } from '../backups/ClusterDefinitionList.tsx'
+import { hasSizeWarning, idOf, stateOrder, getDataStatus } from '../backups/backupLabels.ts'
 import { openDestinations } from '../backups/DestinationsDialog.tsx'
 import { RebuildButton } from '../backups/clusterRebuild/RebuildButton.tsx'
 import { openRemoveBackups } from '../backups/RemoveBackupsDialog.tsx'
 import { openRestore } from '../backups/RestoreDialog.tsx'
+import { openSetUpBackups } from '../backups/SetUpBackupsDialog.tsx'
 import { SkippedHostFolders } from '../backups/SkippedHostFolders.tsx'
 import { UnsupportedMounts } from '../backups/UnsupportedMounts.tsx'
 import { useBackUpDialog } from '../backups/useBackUpDialog.tsx'
-import { useBackups } from '../backups/useBackups.ts'
+import { useBackups, useRules } from '../backups/useBackups.ts'
 import { useRestoreLink } from '../backups/useRestoreLink.tsx'
-import classes from '../backups/Backups.module.css'
+import { RaftBackupPanel } from '../cluster/RaftBackupPanel.tsx'
+import { BackupStatusBar } from './BackupStatusBar.tsx'
+import { getClusterBackupStatus } from './clusterBackupStatus.ts'
+import { ClusterDefinitionList, useDefinitions } from './ClusterDefinitionList.tsx'
+import classes from './BackupsPage.module.css'
 
 const nameOf = ({ name }: DataWithBackups): string => name
 const DEFAULT_SORT = { column: 'state', descending: false } as const
@@ -69,6 +63,25 @@ const rowMenu = (onAcceptSize: RowItemsProps['onAcceptSize']) => (data: DataWith
 export function BackupsPage() {
   const connectionId = useConnectionId()
   const { reading, error, refresh } = useBackups(connectionId)
+  const rules = useRules(connectionId)
+  const definitions = useDefinitions(connectionId)
+  const swarmId = useClusterSelect(({ info }) => info?.swarmId)
+  const isRunning = useOperations().some(
+    (each) =>
+      each.connectionId === connectionId && each.action.kind === 'backup.create' && each.endedAt === null,
+  )
+  const status =
+    reading?.ended !== true || rules === null || (definitions.reading === null && definitions.error === null)
+      ? null
+      : getClusterBackupStatus({
+          overview: reading,
+          rules,
+          definitions: definitions.reading?.rows.filter((each) => each.swarmId === swarmId) ?? [],
+          isRunning,
+        })
+  // Until the cluster has its first backup, the status says it all, and the rows do not warn.
+  const isQuiet =
+    reading?.data.every(({ cluster, copies }) => cluster !== null || copies.length === 0) === true
   const backUp = useBackUpDialog()
   const blocked = useDisabledReason()
   const restore = useCallback((data: DataWithBackups) => openRestore(connectionId, data), [connectionId])
@@ -87,11 +100,12 @@ export function BackupsPage() {
     () =>
       backupColumns({
         blocked,
+        isQuiet,
         onBackUp: (data) => backUpRows([data]),
         onAcceptSize: acceptSize,
         onRestore: restore,
       }),
-    [blocked, backUpRows, acceptSize, restore],
+    [blocked, isQuiet, backUpRows, acceptSize, restore],
   )
   const bulk = useCallback(
     (rows: readonly DataWithBackups[]) => {
@@ -112,7 +126,19 @@ export function BackupsPage() {
     [blocked, backUpRows],
   )
   const isLoading = reading === null || (!reading.ended && reading.data.length === 0)
-  const hasDestination = (reading?.destinations.length ?? 0) > 0
+  const offersSetup = status !== null && status.nextRule === undefined
+  const [isAdvancedOpen, setAdvancedOpen] = useState(false)
+  const showDestinations = () =>
+    openDestinations(connectionId, () => {
+      refresh()
+      definitions.refresh()
+    })
+  useOpenLink({
+    setup: () => openSetUpBackups(connectionId),
+    backUpAll: () => backUpRows([]),
+    destinations: showDestinations,
+    advanced: () => setAdvancedOpen(true),
+  })
   return (
     <ListPage
       label="Backups"
@@ -124,8 +150,7 @@ export function BackupsPage() {
       rowId={idOf}
       rowName={nameOf}
       defaultSort={DEFAULT_SORT}
-      reason={reasonOf}
-
+      {...(!isQuiet && { reason: reasonOf })}
       onOpen={(data) => (data.copies.length > 0 ? restore(data) : backUpRows([data]))}
       menu={menu}
       bulk={bulk}
@@ -135,37 +160,35 @@ export function BackupsPage() {
       loading={isLoading ? formatReadProgress(reading?.nodes ?? []) : null}
       create={
         <>
-          <Button
-            variant="default"
-            leftSection={<IconMapPin size={14} stroke={1.6} aria-hidden />}
-            onClick={() => openDestinations(connectionId, refresh)}
-          >
-            Destinations…
-          </Button>
           <RebuildButton />
           <DisabledReason reason={blocked}>
             <Button
+              variant={offersSetup ? 'default' : 'filled'}
               leftSection={<IconArchive size={14} stroke={1.6} aria-hidden />}
-              onClick={() => backUp({ kind: 'sources', sources: [] })}
+              onClick={() => backUpRows([])}
             >
               Back up all…
             </Button>
           </DisabledReason>
         </>
       }
-      empty={
-        <EmptyState
-          title="No backups yet."
-          action={
-            hasDestination ? undefined : (
-              <Button onClick={() => openDestinations(connectionId, refresh, true)}>
-                Add a destination…
+      note={
+        <BackupStatusBar status={status}>
+          <Button size="xs" variant="default" onClick={showDestinations}>
+            Destinations…
+          </Button>
+          {offersSetup && (
+            <DisabledReason reason={blocked}>
+              <Button size="xs" onClick={() => openSetUpBackups(connectionId)}>
+                Set up backups…
               </Button>
-            )
-          }
-        >
-          No service in this cluster stores data. Volumes, host folders and databases appear here once they
-          are in use.
+            </DisabledReason>
+          )}
+        </BackupStatusBar>
+      }
+      empty={
+        <EmptyState title="No service stores data.">
+          Volumes, host folders and databases appear here once they are in use.
         </EmptyState>
       }
     >
@@ -177,18 +200,40 @@ export function BackupsPage() {
           onRetry={refresh}
         />
       )}
-      {hasDestination && (
-        <ClusterDefinitionList key={reading?.destinations.length} connectionId={connectionId} />
-      )}
       {blocked === null && reading?.data.some(({ name }) => isHostPath(name)) === true && (
         <SkippedHostFolders connectionId={connectionId} data={reading.data} onChanged={refresh} />
       )}
       {reading !== null && <UnsupportedMounts mounts={reading.unsupported} />}
-      {reading !== null && reading.data.length > 0 && (
-        <Summary reading={reading} onChoose={() => openDestinations(connectionId, refresh, true)} />
-      )}
+      <details
+        className={classes.advanced}
+        open={isAdvancedOpen}
+        onToggle={(event) => setAdvancedOpen(event.currentTarget.open)}
+      >
+        <summary>Advanced</summary>
+        {isAdvancedOpen && (
+          <div className={classes.sections}>
+            <ClusterDefinitionList definitions={definitions} />
+            <RaftBackupPanel connectionId={connectionId} />
+          </div>
+        )}
+      </details>
     </ListPage>
   )
+}
+
+/** Calls the handler that a link names in `?open=`, and removes the parameter. */
+function useOpenLink(handlers: Readonly<Record<string, () => void>>): void {
+  const [params, setParams] = useSearchParams()
+  const name = params.get('open')
+  const open = useEffectEvent((key: string) => {
+    const rest = new URLSearchParams(params)
+    rest.delete('open')
+    setParams(rest, { replace: true })
+    if (Object.hasOwn(handlers, key)) handlers[key]?.()
+  })
+  useEffect(() => {
+    if (name !== null) open(name)
+  }, [name])
 }
 
 interface RowItemsProps {
@@ -235,40 +280,5 @@ function RowItems({ data, onAcceptSize }: RowItemsProps) {
         Remove backups…
       </Menu.Item>
     </>
-  )
-}
-
-function Summary({ reading, onChoose }: { readonly reading: BackupOverview; readonly onChoose: () => void }) {
-  const { data, destinations } = reading
-  const dataNeedingBackup = data.filter(({ state }) => state !== 'unused' && state !== 'excluded')
-  const backedUp = dataNeedingBackup.filter(
-    (each) =>
-      findLastGoodBackup(each) !== undefined && !['untrusted', 'damaged', 'undersized'].includes(each.state),
-  )
-  const failingDestinations = destinations.filter(({ problem }) => problem !== null)
-  return (
-    <div className={classes.status} role="status">
-      <span>
-        {backedUp.length} of {dataNeedingBackup.length} backed up
-      </span>
-      {destinations.length === 0 && (
-        <Button size="xs" variant="subtle" onClick={onChoose}>
-          Add a backup destination…
-        </Button>
-      )}
-      {destinations
-        .filter(({ copies }) => copies > 0)
-        .map(({ name, storedBytes }) => (
-          <span key={name}>
-            {formatBytes(storedBytes)} in {name}
-          </span>
-        ))}
-      {failingDestinations.map(({ name, problem }) => (
-        <span key={name}>
-          {name}: {problem?.message}{' '}
-          {isAvailable(problem) ? problem?.hint : 'Showing the last known backups at this destination.'}
-        </span>
-      ))}
-    </div>
   )
 }

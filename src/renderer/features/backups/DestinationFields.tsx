@@ -1,0 +1,153 @@
+// The fields of a backup destination, which is S3 storage, an SSH host or a folder.
+import { Input, PasswordInput, SegmentedControl, Switch, TextInput } from '@mantine/core'
+import { plainText } from '../../ui/form/inputProps.ts'
+import type { FormState } from '../../ui/form/useFormState.ts'
+import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { PathInput } from '../../ui/PathInput.tsx'
+import { JumpHostFields } from '../connections/JumpHostFields.tsx'
+import { hostKeyOf } from '../connections/sshErrorDetails.ts'
+import { SshHostFields } from '../connections/SshHostFields.tsx'
+import { VerifyHostKeyDialog } from '../connections/VerifyHostKeyDialog.tsx'
+import dialog from '../connections/Dialog.module.css'
+import type { DestinationValues } from './destinationValues.ts'
+import classes from './Backups.module.css'
+
+interface FieldsProps {
+  readonly form: Omit<FormState<DestinationValues, unknown>, 'data' | 'submit' | 'onSubmit'>
+}
+
+const KINDS = [
+  { value: 's3', label: 'S3 storage' },
+  { value: 'ssh', label: 'SSH host' },
+  { value: 'folder', label: 'Folder' },
+] as const
+
+type TextField = 'path' | 'url' | 'region' | 'bucket' | 'folder' | 'accessKey'
+
+export const KindField = ({ form }: FieldsProps) => (
+  <SegmentedControl
+    aria-label="Destination type"
+    {...form.field('kind')}
+    data={KINDS.map((each) => ({ ...each }))}
+  />
+)
+
+export function LocationFields({
+  form,
+  isNew,
+  autoFocus = false,
+}: FieldsProps & { readonly isNew: boolean; readonly autoFocus?: boolean }) {
+  const { values, errors, set } = form
+  const { kind } = values
+  const renderTextField = (field: TextField, label: string, placeholder: string) => (
+    <TextInput label={label} placeholder={placeholder} {...form.text(field)} {...plainText} />
+  )
+  return (
+    <>
+      {kind === 'folder' && (
+        <PathInput
+          kind="folder"
+          label="Folder"
+          placeholder="/mnt/backups"
+          description="On the computer that runs Swarmdeck."
+          autoFocus={autoFocus}
+          {...form.field('path')}
+        />
+      )}
+      {kind === 'ssh' && (
+        <>
+          <fieldset className={dialog.group}>
+            <SshHostFields
+              hop={values.ssh.target}
+              onChange={(target) => set({ ssh: { ...values.ssh, target } })}
+              onJump={(jump, target) =>
+                set({ ssh: { ...values.ssh, target, jump: [...values.ssh.jump, ...jump] } })
+              }
+              errors={errors}
+              path="target"
+              secretKnown={!isNew}
+            />
+          </fieldset>
+          {renderTextField('path', 'Remote folder', '/srv/backups')}
+          <JumpHostFields
+            jump={values.ssh.jump}
+            onChange={(jump) => set({ ssh: { ...values.ssh, jump } })}
+            errors={errors}
+            secretKnown={!isNew}
+          />
+        </>
+      )}
+      {kind === 's3' && (
+        <>
+          <div className={dialog.two}>
+            {renderTextField('url', 'Address', 'https://s3.eu-central-1.amazonaws.com')}
+            {renderTextField('region', 'Region', 'us-east-1')}
+          </div>
+          <div className={dialog.two}>
+            {renderTextField('bucket', 'Bucket', 'backups')}
+            {renderTextField('folder', 'Folder (optional)', 'swarms')}
+          </div>
+          <div className={dialog.two}>
+            {renderTextField('accessKey', 'Access key', '')}
+            <PasswordInput
+              label="Secret key"
+              placeholder={isNew ? '' : 'Leave empty to keep the saved key'}
+              {...form.text('secretKey')}
+              autoComplete="off"
+              visibilityToggleButtonProps={{ 'aria-label': 'Show the secret key' }}
+            />
+          </div>
+        </>
+      )}
+    </>
+  )
+}
+
+/** The fields for a destination that has no passphrase yet. */
+export const NewPassphraseFields = ({ form }: FieldsProps) => (
+  <>
+    <Switch label="Encrypt backups with a passphrase" {...form.checkbox('encrypts')} />
+    {form.values.encrypts && (
+      <div className={classes.passphrase}>
+        <div className={classes.pair}>
+          <PasswordInput
+            label="Passphrase"
+            {...form.text('passphrase')}
+            autoComplete="new-password"
+            visibilityToggleButtonProps={{ 'aria-label': 'Show the passphrase' }}
+          />
+          <PasswordInput
+            label="Repeat the passphrase"
+            {...form.text('repeatedPassphrase')}
+            autoComplete="new-password"
+            visibilityToggleButtonProps={{ 'aria-label': 'Show the passphrase confirmation' }}
+          />
+        </div>
+        <Input.Description>
+          Keep it in your password manager. You cannot restore without it.
+        </Input.Description>
+      </div>
+    )}
+  </>
+)
+
+/** Shows why the form failed, or asks the user to verify the key of a new SSH host. */
+export function DestinationFailure({
+  form,
+  title,
+  onRetry,
+}: FieldsProps & { readonly title: string; readonly onRetry: () => void }) {
+  const { failure, values } = form
+  if (failure === null) return null
+  const hostKey = failure.code === 'ssh.hostKeyUnknown' ? hostKeyOf(failure) : null
+  return hostKey === null ? (
+    <ErrorNotice error={failure} title={title} />
+  ) : (
+    <VerifyHostKeyDialog
+      name={values.name.trim() || hostKey.host}
+      hostKey={hostKey}
+      onClose={() => form.setFailure(null)}
+      onTrusted={onRetry}
+    />
+  )
+}

@@ -1,0 +1,94 @@
+import { Anchor } from '@mantine/core'
+import { useQuery } from '@tanstack/react-query'
+import type { ReactNode } from 'react'
+import { Link } from 'react-router'
+import type { AutomationState } from '../../../shared/state/automation.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { address } from '../../api/pageUrls.ts'
+import { backgroundQuery } from '../../api/queries.ts'
+import { formatList } from '../../ui/format.ts'
+import { RelativeTime } from '../../ui/RelativeTime.tsx'
+import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
+import { useNowSelector } from '../../ui/useNow.ts'
+import { formatRunTime, formatTimeUntil } from '../ruleTriggers/ruleLabels.ts'
+import type { ClusterBackupStatus } from './clusterBackupStatus.ts'
+import classes from './BackupsPage.module.css'
+
+interface StatusProps {
+  /** Null while loading. */
+  readonly status: ClusterBackupStatus | null
+}
+
+const GLYPHS = { none: 'idle', running: 'busy', backedUp: 'ok' } as const
+
+export function BackupStatusBar({ status, children }: StatusProps & { readonly children: ReactNode }) {
+  return (
+    <section className={classes.status} aria-label="Backup status">
+      {status !== null && (
+        <StatusGlyph status={status.kind === 'problem' ? status.status : GLYPHS[status.kind]} size={16} />
+      )}
+      <p className={classes.summary} role="status">
+        <Summary status={status} />
+      </p>
+      {children}
+    </section>
+  )
+}
+
+function Summary({ status }: StatusProps) {
+  if (status === null) return null
+  if (status.kind === 'problem')
+    return (
+      <>
+        <b>{status.text}</b> <span>{status.detail}</span>
+      </>
+    )
+  if (status.kind === 'running') return <b>Backing up…</b>
+  const { nextRule } = status
+  if (status.kind !== 'backedUp')
+    return (
+      <>
+        <b>No backups yet</b>{' '}
+        {nextRule === undefined ? (
+          <span>Save your data, stack files and secrets every night.</span>
+        ) : (
+          <NextRun rule={nextRule} />
+        )}
+      </>
+    )
+  const { at, total, tested, hasDefinition, destinations } = status
+  return (
+    <>
+      <b>
+        Backed up <RelativeTime at={at} suffix="ago" /> to {formatList(destinations, 2)}
+      </b>{' '}
+      {total > 0 && (
+        <span>
+          {tested === total ? 'Restore tested' : tested === 0 ? 'Not tested' : `${tested} of ${total} tested`}
+        </span>
+      )}{' '}
+      {!hasDefinition && <span>Without stack files and secrets</span>}{' '}
+      {nextRule === undefined ? <NoSchedule /> : <NextRun rule={nextRule} />}
+    </>
+  )
+}
+
+function NextRun({ rule: { id, connectionId, nextAt } }: { readonly rule: AutomationState }) {
+  const timeLeft = useNowSelector((now) => (nextAt === null ? '' : formatTimeUntil(nextAt, now)))
+  return (
+    <Anchor
+      component={Link}
+      to={`${address.automation(connectionId)}?rule=${id}`}
+      title={nextAt === null ? undefined : formatRunTime(nextAt)}
+      inherit
+    >
+      Next backup {timeLeft}
+    </Anchor>
+  )
+}
+
+/** The rules of an always-on host are not listed on this computer. */
+function NoSchedule() {
+  const host = useQuery(backgroundQuery(useClient())).data?.alwaysOn
+  return <span>{host?.here === false ? 'No schedule on this computer' : 'No schedule'}</span>
+}

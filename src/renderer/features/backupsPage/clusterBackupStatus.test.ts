@@ -1,0 +1,78 @@
+import { expect, test } from 'vitest'
+import { AppError } from '../../../shared/errors.ts'
+import type { BackupSummary, DataWithBackups } from '../../../shared/storage/backupOverview.ts'
+import { backupRule, dataWithBackups, destinationState } from '../../../testing/renderer/backupFixtures.ts'
+import { getClusterBackupStatus, type BackupStatusInput } from './clusterBackupStatus.ts'
+
+const day = (number: number): string => `2026-01-0${number}T03:00:00.000Z`
+const backedUp = (createdAt: string, more: Partial<BackupSummary> = {}): DataWithBackups =>
+  dataWithBackups({
+    state: 'backedUp',
+    copies: [
+      {
+        createdAt,
+        node: 'node1',
+        bytes: 1,
+        storedBytes: 1,
+        encrypted: true,
+        destination: 'disk',
+        path: 'a',
+        ...more,
+      },
+    ],
+  })
+const statusOf = (
+  data: DataWithBackups[],
+  more: Partial<BackupStatusInput> = {},
+  destinations = [destinationState()],
+) =>
+  getClusterBackupStatus({
+    overview: { data, destinations },
+    rules: [],
+    definitions: [],
+    isRunning: false,
+    ...more,
+  })
+
+test('data without any backup is not a problem until backups have started', () => {
+  const ofAnotherSwarm = { ...backedUp(day(1)), state: 'unused', cluster: 'old' } as const
+  expect(statusOf([dataWithBackups(), ofAnotherSwarm]).kind).toBe('none')
+  expect(statusOf([dataWithBackups({ name: 'media' }), backedUp(day(1))])).toMatchObject({
+    kind: 'problem',
+    text: 'No backup: media',
+  })
+})
+
+test('reports the age of the least recent backup, the passed tests and the next enabled rule', () => {
+  const data = [
+    backedUp(day(2), { tested: { at: day(2), passed: true, detail: '' } }),
+    backedUp(day(1)),
+    dataWithBackups({ state: 'excluded' }),
+  ]
+  const rules = [
+    backupRule({ id: 'off', on: false, isFailing: true }),
+    backupRule({ id: 'later', nextAt: day(9) }),
+    backupRule(),
+  ]
+  expect(statusOf(data, { rules })).toMatchObject({
+    kind: 'backedUp',
+    at: day(1),
+    total: 2,
+    tested: 1,
+    hasDefinition: false,
+    nextRule: { id: 'r1' },
+  })
+})
+
+test('reports the cause before its effects, and ignores the destinations of other clusters', () => {
+  const data = [{ ...backedUp(day(1)), state: 'outOfDate' } as const]
+  const rules = [backupRule({ isFailing: true })]
+  const problem = new AppError('backup.destinationRefused', 'The disk is full.').toData()
+  expect(statusOf(data, { rules }, [destinationState({ problem })])).toMatchObject({
+    text: 'disk is unavailable',
+  })
+  expect(statusOf(data, { rules }, [destinationState({ name: 'other', problem })])).toMatchObject({
+    text: 'The rule “Nightly” failed',
+  })
+  expect(statusOf(data)).toMatchObject({ status: 'warn', text: 'Out of date: uploads' })
+})

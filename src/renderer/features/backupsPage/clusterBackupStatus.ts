@@ -1,0 +1,154 @@
+// Combines a cluster's data backups, cluster definitions and backup rules into one status.
+import type { AutomationState } from '../../../shared/state/automation.ts'
+import {
+  isAvailable,
+  type BackupOverview,
+  type DataWithBackups,
+} from '../../../shared/storage/backupOverview.ts'
+import type { DefinitionSummary } from '../../../shared/storage/clusterDefinitionManifest.ts'
+import { formatList } from '../../ui/format.ts'
+import { findLastGoodBackup, findLastTest, getDataStatus, stateOrder } from '../backups/backupLabels.ts'
+import { getDefinitionStatus } from '../backups/clusterRebuild/selectClusterDefinition.ts'
+
+interface Problem {
+  readonly kind: 'problem'
+  readonly status: 'bad' | 'warn'
+  readonly text: string
+  readonly detail: string
+}
+
+interface BackedUp {
+  readonly kind: 'backedUp'
+  /** Everything has a backup from this time or later. */
+  readonly at: string
+  readonly total: number
+  readonly tested: number
+  readonly hasDefinition: boolean
+  readonly destinations: readonly string[]
+}
+
+export type ClusterBackupStatus = ({ readonly kind: 'none' | 'running' } | Problem | BackedUp) & {
+  /** The backup rule that runs next. */
+  readonly nextRule: AutomationState | undefined
+}
+
+export interface BackupStatusInput {
+  readonly overview: Pick<BackupOverview, 'data' | 'destinations'>
+  readonly rules: readonly AutomationState[]
+  /** The definitions of this swarm, newest first. */
+  readonly definitions: readonly DefinitionSummary[]
+  readonly isRunning: boolean
+}
+
+const destinationsOf = ({ actions }: AutomationState): string[] =>
+  actions.flatMap((action) => (action.kind === 'backup.create' ? action.destination : []))
+
+export function getClusterBackupStatus(input: BackupStatusInput): ClusterBackupStatus {
+  const rules = input.rules.filter((rule) => rule.on && destinationsOf(rule).length > 0)
+  const [nextRule] = rules
+    .filter(({ nextAt }) => nextAt !== null)
+    .sort((a, b) => (a.nextAt ?? '').localeCompare(b.nextAt ?? ''))
+  if (input.isRunning) return { kind: 'running', nextRule }
+  const data = input.overview.data.filter(
+    ({ state, excluded }) => state !== 'unused' && !excluded && state !== 'excluded',
+  )
+  const definition = input.definitions.find(({ stack }) => stack === null) ?? input.definitions[0]
+  const newest = [
+    ...data.flatMap((each) => findLastGoodBackup(each) ?? each.copies[0] ?? []),
+    ...(definition ? [definition] : []),
+  ]
+  const destinations = [...new Set(newest.map(({ destination }) => destination))].sort()
+  const isStarted = newest.length > 0
+  const problem =
+    findDestinationProblem(input.overview.destinations, [
+      ...destinations,
+      ...rules.flatMap(destinationsOf),
+    ]) ??
+    findRuleProblem(rules) ??
+    (isStarted ? (findDataProblem(data) ?? findDefinitionProblem(definition)) : undefined)
+  if (problem !== undefined) return { ...problem, nextRule }
+  // The definition counts only if there is no data, because a rule may back up the data without it.
+  const [at] = (data.length > 0 ? newest.slice(0, data.length) : newest)
+    .map(({ createdAt }) => createdAt)
+    .sort()
+  if (at === undefined) return { kind: 'none', nextRule }
+  return {
+    kind: 'backedUp',
+    at,
+    total: data.length,
+    tested: data.filter((each) => findLastTest(each)?.passed === true).length,
+    hasDefinition: definition !== undefined,
+    destinations,
+    nextRule,
+  }
+}
+
+/** A damaged manifest is reported at any destination, because its backup may belong to this cluster. */
+function findDestinationProblem(
+  all: BackupOverview['destinations'],
+  used: readonly string[],
+): Problem | undefined {
+  const [found] = all.flatMap(({ name, problem }) =>
+    problem !== null && (used.includes(name) || isAvailable(problem)) ? { name, problem } : [],
+  )
+  if (found === undefined) return undefined
+  const { name, problem } = found
+  return isAvailable(problem)
+    ? {
+        kind: 'problem',
+        status: 'warn',
+        text: `A backup in ${name} cannot be read`,
+        detail: `${problem.message} ${problem.hint}`,
+      }
+    : {
+        kind: 'problem',
+        status: 'bad',
+        text: `${name} is unavailable`,
+        detail: `${problem.message} Its backups are listed as last seen.`,
+      }
+}
+
+function findRuleProblem(rules: readonly AutomationState[]): Problem | undefined {
+  const failed = rules.find(({ isFailing }) => isFailing === true)
+  if (failed !== undefined)
+    return {
+      kind: 'problem',
+      status: 'bad',
+      text: `The rule “${failed.name}” failed`,
+      detail: failed.last?.outcome === 'failed' ? failed.last.detail : '',
+    }
+  const blocked = rules.find(({ problem }) => problem !== null)
+  return (
+    blocked && {
+      kind: 'problem',
+      status: 'warn',
+      text: `The rule “${blocked.name}” cannot run`,
+      detail: blocked.problem?.text ?? '',
+    }
+  )
+}
+
+function findDataProblem(data: readonly DataWithBackups[]): Problem | undefined {
+  const byLabel = Map.groupBy(
+    data.filter(({ state }) => state !== 'backedUp'),
+    (each) => getDataStatus(each).word,
+  )
+  const [affected = []] = stateOrder.map((word) => byLabel.get(word)).filter(Boolean)
+  if (affected[0] === undefined) return undefined
+  const { status, word } = getDataStatus(affected[0])
+  const names = formatList([...new Set(affected.map(({ name }) => name))], 3)
+  return { kind: 'problem', status: status === 'bad' ? 'bad' : 'warn', text: `${word}: ${names}`, detail: '' }
+}
+
+function findDefinitionProblem(definition: DefinitionSummary | undefined): Problem | undefined {
+  if (definition === undefined) return undefined
+  const { status, word } = getDefinitionStatus(definition)
+  return status === 'bad' || status === 'warn'
+    ? {
+        kind: 'problem',
+        status,
+        text: `Cluster definition: ${word.toLowerCase()}`,
+        detail: 'Test it under Advanced to see the cause.',
+      }
+    : undefined
+}
