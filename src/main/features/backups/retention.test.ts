@@ -115,6 +115,13 @@ describe('size drops', () => {
   })
 })
 
+test('the weekly test of a MySQL database that was always empty finds no drop', () => {
+  const tested = backupAt(timeOf(2), { kind: 'mysql', bytes: 5000, empty: true })
+  const dropsAfter = (bytes: number) => findSizeDrops([tested, backupAt(timeOf(1), { kind: 'mysql', bytes })])
+  expect(dropsAfter(5000)).toEqual([])
+  expect(dropsAfter(5600)).toHaveLength(1)
+})
+
 test('tests a database weekly even if the tested backup is deleted, and retests after a failure', () => {
   const isDue = ({ series }: History, change: Partial<StoredBackup> = {}, testEveryDays?: number): boolean =>
     series

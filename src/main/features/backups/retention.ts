@@ -26,8 +26,16 @@ export interface SizeDrop {
   readonly small: StoredBackup
 }
 
+/**
+ * Only a restore test shows that a MySQL or MongoDB dump is empty. An untested dump that was no larger was empty
+ * too.
+ */
+const wasEmptyToo = (before: StoredBackup, after: StoredBackup): boolean =>
+  before.empty === true ||
+  (['mysql', 'mongodb'].includes(before.kind) && before.tested === undefined && before.bytes <= after.bytes)
+
 export const isSizeDrop = (before: StoredBackup, after: StoredBackup): boolean =>
-  (after.empty === true && before.empty !== true) ||
+  (after.empty === true && !wasEmptyToo(before, after)) ||
   (after.bytes < before.bytes * DROP_RATIO && before.bytes - after.bytes >= MIN_DROP_BYTES)
 
 const acceptedAt = (series: Series): string | undefined =>
