@@ -89,6 +89,6 @@ test(
     await expect(screen.main).not.toContainText(/no data backup/i)
     await screen.go('Alerts')
     await screen.page.waitForTimeout(ALERT_DELAY_MS)
-    await expect(screen.main).toContainText('No active alerts')
+    await expect(screen.main).toContainText('No open alerts')
   },
 )

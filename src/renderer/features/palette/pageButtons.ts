@@ -90,14 +90,30 @@ export const pageButtons: readonly PageButton[] = [
     buttonLabel: 'Mute all…',
   },
   {
+    label: 'Set up backups…',
+    keywords: 'backup schedule nightly daily start s3 passphrase',
+    page: (connectionId) => address.openOnBackups(connectionId, 'setup'),
+  },
+  {
+    label: 'Back up all…',
+    keywords: 'backup everything data now',
+    page: (connectionId) => address.openOnBackups(connectionId, 'backUpAll'),
+  },
+  {
+    label: 'Backup destinations',
+    keywords: 's3 bucket ssh folder passphrase',
+    page: (connectionId) => address.openOnBackups(connectionId, 'destinations'),
+    allowedReadOnly: true,
+  },
+  {
     label: 'Back up Raft state…',
-    keywords: 'backup raft save',
+    keywords: 'backup swarm managers save',
     page: (connectionId) => address.openOnBackups(connectionId, 'advanced'),
     buttonLabel: 'Back up Raft state…',
   },
   {
     label: 'Restore Raft state…',
-    keywords: 'backup raft recover',
+    keywords: 'backup swarm managers recover',
     page: (connectionId) => address.openOnBackups(connectionId, 'advanced'),
     buttonLabel: 'Restore Raft state…',
   },
