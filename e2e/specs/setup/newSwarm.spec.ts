@@ -1,26 +1,13 @@
 // Sets up a swarm on new servers. The tests also count clicks, because the wizard should need very little input.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Page } from '@playwright/test'
 import { trustHosts } from '../../fixtures/connect.ts'
 import { expect, test } from '../../fixtures/machines.ts'
 import { SetupPages } from '../../pages/setupPages.ts'
+import { countClicks } from '../../pages/countClicks.ts'
 
 /** The test servers cannot reach Docker Hub, so the image comes from their local registry. */
 const testImage = 'registry.lab:5000/web:1.0'
-
-/** Starts counting clicks, and returns a function that reads the count. */
-async function countClicks(page: Page): Promise<() => Promise<number>> {
-  await page.evaluate(() => {
-    let clicks = 0
-    window.addEventListener(
-      'pointerdown',
-      () => (document.documentElement.dataset['clicks'] = String(++clicks)),
-      true,
-    )
-  })
-  return () => page.evaluate(() => Number(document.documentElement.dataset['clicks'] ?? 0))
-}
 
 test.describe('three servers, one without Docker and one that needs a password', () => {
   test.use({ hosts: { hosts: 2, system: 'server', more: { node3: 'bare' } } })
