@@ -1,8 +1,8 @@
 // Lists the cluster's automation rules with their last and next runs.
-import { Button, Menu, Switch } from '@mantine/core'
-import { IconPlus } from '@tabler/icons-react'
+import { Button, Switch } from '@mantine/core'
+import { IconHistory, IconPencil, IconPlayerPlay, IconPlus } from '@tabler/icons-react'
 import { useCallback, useMemo } from 'react'
-import { Link, useSearchParams } from 'react-router'
+import { useSearchParams } from 'react-router'
 import { address } from '../../api/pageUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterStore, useConnectionId } from '../../api/clusterHooks.ts'
@@ -23,6 +23,7 @@ import { ruleColumns, ruleFacets, type RuleRow } from './ruleColumns.tsx'
 import { RuleRunsPane } from './RuleRunsPane.tsx'
 import { reasonOf } from './ruleProblems.tsx'
 import { useStacksBlock } from '../../api/useStackScope.ts'
+import { ActionMenuItems } from '../../ui/ObjectActions.tsx'
 
 const NO_RULES: readonly RuleRow[] = []
 const idOf = ({ id }: RuleRow): string => id
@@ -40,24 +41,29 @@ function RuleMenuItems({ rule, onShowRuns }: { readonly rule: RuleRow; readonly 
   const [action] = rule.actions
   const run = () => client.automation.run({ id: rule.id }).then(onShowRuns, notifyError)
   return (
-    <>
-      <Menu.Item onClick={onShowRuns}>Show runs</Menu.Item>
-      {rule.when.kind !== 'load' && (
-        <Menu.Item disabled={blocked !== null} onClick={() => void run()}>
-          Run now
-        </Menu.Item>
-      )}
-      {rule.fromLabels && action?.kind === 'service.scale' ? (
-        <Menu.Item component={Link} to={address.service(rule.connectionId, action.service)}>
-          Change the labels of {action.service}
-        </Menu.Item>
-      ) : (
-        <Menu.Item disabled={blocked !== null} onClick={() => openRuleEditor(rule, store.get())}>
-          Edit…
-        </Menu.Item>
-      )}
-      {blocked !== null && <Menu.Label>{blocked}</Menu.Label>}
-    </>
+    <ActionMenuItems
+      actions={[
+        { label: 'Show runs', icon: IconHistory, run: onShowRuns },
+        rule.when.kind !== 'load' && {
+          label: 'Run now',
+          icon: IconPlayerPlay,
+          disabledReason: blocked,
+          run: () => void run(),
+        },
+        rule.fromLabels && action?.kind === 'service.scale'
+          ? {
+              label: `Change the labels of ${action.service}`,
+              icon: IconPencil,
+              to: address.service(rule.connectionId, action.service),
+            }
+          : {
+              label: 'Edit…',
+              icon: IconPencil,
+              disabledReason: blocked,
+              run: () => openRuleEditor(rule, store.get()),
+            },
+      ]}
+    />
   )
 }
 

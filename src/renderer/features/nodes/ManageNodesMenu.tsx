@@ -17,7 +17,7 @@ import { formatCount, formatList, formatPlural } from '../../ui/format.ts'
 import { notifyError } from '../../ui/notifyError.ts'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useDisabledReason, useGlobalRoleBlock, useRoleBlock } from '../actions/useDisabledReason.ts'
-import classes from './NodeMenu.module.css'
+import { ActionMenuItems } from '../../ui/ObjectActions.tsx'
 
 /** The maximum number of services in one rebalance. Services with the most tasks to move have priority. */
 const MAX_SERVICES_PER_ACTION = 500
@@ -61,17 +61,11 @@ function Items({ onConnect }: ManageNodesMenuProps) {
       () => void testConnections(client, connection.id),
     ],
   ] as const
-  return items.map(([Icon, label, reason, onClick]) => (
-    <Menu.Item
-      key={label}
-      disabled={reason !== null}
-      leftSection={<Icon size={15} stroke={1.6} aria-hidden />}
-      onClick={onClick}
-    >
-      {label}
-      {reason !== null && <span className={classes.reason}>{reason}</span>}
-    </Menu.Item>
-  ))
+  return (
+    <ActionMenuItems
+      actions={items.map(([icon, label, disabledReason, run]) => ({ icon, label, disabledReason, run }))}
+    />
+  )
 }
 
 async function testConnections(client: Client, connectionId: string): Promise<void> {

@@ -87,7 +87,7 @@ function Detail({ node }: { readonly node: SwarmNode }) {
             <>
               <NodeButtons nodes={[node]} />
               <NodeTerminalButton nodeId={node.id} />
-              <NodeMenu node={node} overflowOnly />
+              <NodeMenu node={node} />
             </>
           }
         />
