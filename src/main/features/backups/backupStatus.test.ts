@@ -161,6 +161,23 @@ test.each([
   expect(getBackupStatuses(prod, [], { data: [database], nodes }, [backup], [])).toMatchObject([{ state }])
 })
 
+test('counts a backup of a stopped database’s files as recent', () => {
+  const dump = backupAt('2026-12-01T03:00:00.000Z', {
+    kind: 'postgres',
+    dataId: 'database:db',
+    service: 'db',
+  })
+  const files = backupAt(NOW, { service: 'db' })
+  const stopped = {
+    source: { kind: 'database', service: 'db' },
+    kind: 'postgres',
+    name: 'db',
+    node: null,
+  } as const
+  expect(statusesOf([dump], [nightly], stopped)[0]?.[0]).toBe('outOfDate')
+  expect(statusesOf([files, dump], [nightly], stopped)[0]?.[0]).toBe('backedUp')
+})
+
 test('warns about a nearly empty volume whose service left its data on another node', () => {
   const left = backupAt('2026-12-22T03:01:00.000Z', { node: 'node2', dataId: 'volume:uploads@node2' })
   const small = backupAt('2026-12-23T03:01:00.000Z', { bytes: 2560 })

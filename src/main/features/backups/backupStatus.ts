@@ -88,7 +88,7 @@ export function getBackupStatuses(
     const excluded = each.excluded || (inScope.length > 0 && matchingRules.length === 0)
     const ownStatus =
       getLostDatabaseStatus(each, series, isLost) ??
-      computeStatus({ ...each, excluded }, series, matchingRules)
+      computeStatus({ ...each, excluded }, series, matchingRules, findFileBackup(each, ownBackups))
     const status =
       ownStatus.state === 'backedUp'
         ? (getLeftDataStatus(series, backupsByName.get(each.name) ?? [], usedIds) ?? ownStatus)
@@ -242,10 +242,15 @@ export function isInUse(
   )
 }
 
+/** A stopped database cannot be dumped, so its rule backs up its files instead. */
+const findFileBackup = ({ kind, name, node }: ClusterData, backups: readonly StoredBackup[]) =>
+  kind === 'volume' || node !== null ? undefined : backups.find(({ service }) => service === name)
+
 function computeStatus(
   { excluded, node, share }: ClusterData,
   backups: readonly StoredBackup[],
   rules: readonly BackupRule[],
+  fileBackup: StoredBackup | undefined,
 ): Status {
   const [newest] = backups
   if (newest === undefined) {
@@ -271,7 +276,7 @@ function computeStatus(
   const [problem] = findBackupProblems(backups)
   if (problem !== undefined) return problem
   if (excluded) return { state: 'backedUp', why: null }
-  const newestBackupMs = Date.parse(newest.createdAt)
+  const newestBackupMs = Date.parse((fileBackup ?? newest).createdAt)
   const overdueRule = rules.find(({ due: [latest, previous], failed }) => {
     // The latest scheduled run may still be in progress, so a backup from the run before it is recent enough.
     // Once the latest run has failed, that backup is out of date.

@@ -14,10 +14,16 @@ import {
   type RawService,
   type RawSpec,
 } from '../../core/state/read/rawService.ts'
-import type { PreflightResult } from '../preflight/index.ts'
+import { getStorageFingerprint, type PreflightResult } from '../preflight/index.ts'
 import { isPreviousTaskConstraint, toNewService, toSpecChange } from '../services/index.ts'
 import { constraintsOf, createUpdatePin, pinService } from '../storage/index.ts'
-import { hasStoppedLabel, isStoppedSpec, withoutStoppedLabels } from '../../core/state/read/stoppedSpec.ts'
+import {
+  hasStoppedLabel,
+  isStoppedSpec,
+  readStoppedLocation,
+  withoutStoppedLabels,
+  withStoppedLocation,
+} from '../../core/state/read/stoppedSpec.ts'
 import { UNUSED_ENGINE } from './actionRegistry.ts'
 
 type Context = Pick<ActionContext, 'engine' | 'signal'>
@@ -85,7 +91,7 @@ export class ServiceWrites {
   }
 
   async #intercept(sent: EngineRequest, context: Context): Promise<EngineRequest> {
-    const request = this.#managesStack ? sent : await dropStoppedLabels(sent, context)
+    const request = this.#managesStack ? sent : await updateStoppedLabels(sent, context)
     // After a proposal, any other new service is one of the action's helpers, such as a canary or a test job.
     if (request.path === '/services/create' && !this.#hasProposed) {
       const spec = rawSpec.parse(request.body)
@@ -139,16 +145,20 @@ const findUpdatedService = ({ path }: EngineRequest): string | undefined =>
  * Removes the labels of a stopped stack from a service that was started separately. Otherwise, the service would
  * count as stopped whenever it has 0 replicas, as during a backup.
  */
-async function dropStoppedLabels(
+async function updateStoppedLabels(
   request: EngineRequest,
   { engine, signal }: Context,
 ): Promise<EngineRequest> {
   const reference = findUpdatedService(request)
   if (reference === undefined || !hasStoppedLabel(request.body)) return request
   const after = rawSpec.parse(request.body)
-  const { Spec: before } = await readService(engine, decodeURIComponent(reference), signal)
+  const { ID: id, Spec: before } = await readService(engine, decodeURIComponent(reference), signal)
   const isOutdated = !isStoppedSpec(after) || (hasStoppedLabel(before) && !isStoppedSpec(before))
-  return isOutdated ? { ...request, body: withoutStoppedLabels(after) } : request
+  if (isOutdated) return { ...request, body: withoutStoppedLabels(after) }
+  const location = readStoppedLocation(id, after)
+  if (location === null || getStorageFingerprint(before) === getStorageFingerprint(after)) return request
+  // The data may be moving, so the location must not match again if the change is reverted.
+  return { ...request, body: withStoppedLocation(after, { ...location, stoppedWith: '' }) }
 }
 
 function hasSameNodes(one: RawSpec, other: RawSpec): boolean {

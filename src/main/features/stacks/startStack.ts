@@ -94,7 +94,6 @@ function startStep(service: Service, isPinned: boolean, read: ReturnType<typeof 
   const forgetStop = async (engine: Engine, signal: AbortSignal): Promise<void> => {
     if (!isPinned) await replacePreviousSpec(engine, id, signal, isStoppedSpec)
   }
-  // Swarm can start two tasks on a node if a global service is updated while it is replacing old tasks.
   const isGlobal = service.mode.kind === 'global'
   const start = async (engine: Engine, signal: AbortSignal): Promise<number> => {
     const { before } = await updateServiceSpec(engine, id, { apply }, signal)
@@ -110,12 +109,17 @@ function startStep(service: Service, isPinned: boolean, read: ReturnType<typeof 
       yield { detail: `Waiting for ${name}`, isAccepted: true }
       const options = sent === undefined ? { unchanged: 'Not stopped' } : { replacedVersion: sent.value }
       const isRolledBack = sent === undefined && service.update.state.startsWith('rollback')
-      const result = yield* watch(tools, signal, watchServiceUpdate(id, isRolledBack, { ...options, read }))
+      const wait = () => watch(tools, signal, watchServiceUpdate(id, isRolledBack, { ...options, read }))
+      let result = yield* wait()
+      if (isGlobal && result?.state === 'converged') {
+        // Without a restart policy, the tasks return through a rolling update, in which Swarm can start two
+        // tasks on a node. The next update stops the extra tasks.
+        yield* retryRequest(tools, signal, forgetStop)
+        if (service.restart === 'none') result = yield* wait()
+      }
       if (result === null) return { state: 'stopped' }
-      if (result.state !== 'converged')
-        throw new AppError('operation.failed', `${name} did not start. ${result.detail}.`)
-      if (isGlobal) yield* retryRequest(tools, signal, forgetStop)
-      return { state: 'done', detail: result.detail }
+      if (result.state === 'converged') return { state: 'done', detail: result.detail }
+      throw new AppError('operation.failed', `${name} did not start. ${result.detail}.`)
     },
   }
 }

@@ -1,4 +1,6 @@
 // Stops and starts a stack on a real swarm. See stopStack.test.ts for rules, plans and interruptions.
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { dockerOn, labApp, type LabApp } from '../../../testing/lab/labApp.ts'
@@ -6,6 +8,7 @@ import { hasLab, labScript } from '../../../testing/lab/labMachines.ts'
 import { deployByCli } from '../../../testing/lab/labStack.ts'
 import { clientOf, runToSuccess } from '../../../testing/storage/volumeMigrationFixture.ts'
 import { rawSpec } from '../../core/state/read/rawService.ts'
+import { isStoppedSpec } from '../../core/state/read/stoppedSpec.ts'
 import { canonicalizeSpec } from '../services/index.ts'
 
 const stack = 'night'
@@ -85,11 +88,25 @@ describe.skipIf(!hasLab)('stopping and starting a stack', () => {
         expect(reasons.filter(({ link }) => link?.kind === 'service')).toEqual([])
       })
 
+      const place = { kind: 'folder', path: join(other.app.home, 'backups') } as const
+      mkdirSync(place.path)
+      await clientOf(other).backups.saveDestination({ name: 'disk', place, isNew: true })
+      const backup = await runToSuccess(other, {
+        kind: 'backup.create',
+        sources: [],
+        stack,
+        destination: 'disk',
+        meanwhile: 'stop',
+      })
+      expect(backup.steps).toContainEqual(
+        expect.objectContaining({ title: 'Back up night_data on node3', state: 'done' }),
+      )
+
       await runToSuccess(other, { kind: 'stack.start', stack })
       expect(counts()).toBe(RUNNING)
       expect(inNotes('cat /data/row')).toBe('kept')
       expect(readSpecs()).toEqual(specs)
-      expect(readSpec('web', 'PreviousSpec')).toEqual(readSpec('web'))
+      for (const name of ['web', 'agent']) expect(isStoppedSpec(readSpec(name, 'PreviousSpec'))).toBe(false)
       expect(taskIds('job', 'migrate')).toBe(jobs)
     },
   )

@@ -175,3 +175,15 @@ it('is not started by the end of a backup that was running during the stop', asy
   expect(await readReplicas()).toEqual([2, 1, 0])
   expect((await read('app')).Spec.TaskTemplate.Placement?.Constraints ?? []).toEqual([])
 }, 60_000)
+
+it('does not start with the old copy of data that was moved while it was stopped', async () => {
+  const tasks = await clientOf(demo).services.tasks({ ...on(), service: 'notes_app' })
+  const from = tasks.find(({ phase }) => phase === 'running')?.nodeId
+  const to = (await clientOf(demo).nodes.list(on())).find(({ id }) => id !== from)?.id ?? ''
+  await runToSuccess(demo, stop)
+  await expectHealth('stopped')
+  await runToSuccess(demo, { kind: 'service.move', service: 'notes_app', node: to })
+  const changes = [{ field: 'constraints' as const, to: [] }]
+  await runToSuccess(demo, { kind: 'service.edit', service: 'notes_app', changes, acceptDataLoss: true })
+  await expect(demo.run(start)).rejects.toMatchObject({ code: 'data.atRisk' })
+}, 60_000)
