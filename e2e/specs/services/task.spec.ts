@@ -65,11 +65,17 @@ test('inspects a task, transfers files, and replaces the task', async ({ swarmde
   // Files can also be uploaded by drag and drop, and Enter opens a folder.
   const dropped = await page.evaluateHandle(() => {
     const data = new DataTransfer()
-    data.items.add(new File(['dropped'], 'dropped.txt'))
+    data.items.add(new File(['dropped'], 'dropped'))
     return data
   })
   await files.grid.dispatchEvent('drop', { dataTransfer: dropped })
-  await expect(files.row('dropped.txt')).toContainText('7 B')
+  await expect(files.row('dropped')).toContainText('7 B')
+  // A file without an extension keeps its name.
+  const [saved] = await Promise.all([
+    page.waitForEvent('download'),
+    screen.button('Download dropped').click(),
+  ])
+  expect(saved.suggestedFilename()).toBe('dropped')
   await files.row('public').focus()
   await page.keyboard.press('Enter')
   await expect(files.row('index.html')).toBeVisible()

@@ -2,7 +2,8 @@
 
 /** Clicks a temporary link, so the browser prompts for a location or saves to its downloads folder. */
 export function saveFile(file: Blob, name: string): void {
-  const url = URL.createObjectURL(file)
+  // Chromium adds .txt to the name of a file that has neither a type nor an extension.
+  const url = URL.createObjectURL(file.slice(0, file.size, file.type || 'application/octet-stream'))
   const link = document.createElement('a')
   link.href = url
   link.download = name

@@ -85,7 +85,4 @@ function ExportDialog({ target, onClose }: { readonly target: ExportTarget; read
 const baseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
 
 const save = ({ encoding, text }: StackFile, name: string): void =>
-  saveFile(
-    new Blob([encoding === 'utf8' ? text : decodeBase64(text)], { type: 'application/octet-stream' }),
-    name,
-  )
+  saveFile(new Blob([encoding === 'utf8' ? text : decodeBase64(text)]), name)
