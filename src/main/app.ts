@@ -189,7 +189,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     commits: stacks.findBranchChanges,
   })
   lateBindings.automation.set(automation)
-  const terminals = createTerminalsFeature(core)
+  const terminals = createTerminalsFeature(core, registries.logins)
   const forwards = createForwardsFeature(core)
   const background = deps.worksInBackground
     ? createLease(store.database, 'background', deps.host, deps.log)

@@ -13,7 +13,13 @@ import { DockerApiError } from '../dockerApiError.ts'
 import { DemoShell } from '../shell.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 import type { RouteContext, Route } from './router.ts'
-import { databaseOutput, isHelperContainer, moveOutput } from './helperContainers.ts'
+import {
+  databaseOutput,
+  getDebuggedContainer,
+  isHelperContainer,
+  moveOutput,
+  removeHelperContainer,
+} from './helperContainers.ts'
 
 interface Exec {
   readonly id: string
@@ -23,6 +29,8 @@ interface Exec {
   readonly command: readonly string[]
   readonly user: string
   readonly tty: boolean
+  /** True in a debug container, which has a shell even if `task` has none. */
+  readonly isDebug: boolean
   readonly workdir: string
   /** The value of `SWARMDECK_COMMAND`, which `service.exec` sets so that it can find and stop the command later. */
   readonly mark: string | undefined
@@ -51,7 +59,8 @@ export const execRoutes: readonly Route[] = [
     method: 'POST',
     path: '/containers/*/exec',
     handle: async ({ simulation: { cluster }, params, body }) => {
-      const reference = params[0] ?? ''
+      const debugged = getDebuggedContainer(params[0] ?? '')
+      const reference = debugged ?? params[0] ?? ''
       const task = [...cluster.tasks.values()].find(
         ({ containerId }) => containerId !== null && containerId.startsWith(reference),
       )
@@ -84,6 +93,7 @@ export const execRoutes: readonly Route[] = [
         command: Cmd,
         user: User || 'root',
         tty: Tty,
+        isDebug: debugged !== undefined,
         ...initialState,
       })
       return { status: 201, json: { Id: id } }
@@ -207,6 +217,14 @@ function consumeInput(exec: Exec, socket: Duplex): void {
   })
 }
 
+/** A debug container reports the task's user, and is removed when its input ends. */
+function holdDebugContainer(id: string, socket: Duplex): void {
+  socket.write(UPGRADE_RESPONSE)
+  socket.write(toStdoutFrame(Buffer.from('user 0:0\n')))
+  socket.resume().once('end', () => socket.end())
+  socket.once('close', () => removeHelperContainer(id))
+}
+
 const UPGRADE_RESPONSE =
   'HTTP/1.1 101 UPGRADED\r\nContent-Type: application/vnd.docker.raw-stream\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n'
 
@@ -226,6 +244,8 @@ export function startTerminal(
   head: Buffer,
 ): void {
   socket.on('error', () => socket.destroy())
+  const attached = /\/containers\/([^/]+)\/attach/.exec(request.url ?? '')?.[1]
+  if (attached !== undefined) return holdDebugContainer(attached, socket)
   const id = /\/exec\/([^/]+)\/start$/.exec(request.url ?? '')?.[1] ?? ''
   const exec = execsOf(cluster).get(id)
   if (exec !== undefined && !exec.tty) return consumeInput(exec, socket)
@@ -245,7 +265,7 @@ export function startTerminal(
     exec.exitCode = code
     socket.end()
   }
-  if (!hasShell(task)) {
+  if (!hasShell(task) && !exec.isDebug) {
     socket.write(programNotFound(command[0] ?? ''))
     return onEnd(127)
   }

@@ -11,6 +11,8 @@ interface HelperContainer {
   readonly volume: string
   /** True if the container exits as soon as it starts. */
   readonly isJob: boolean
+  /** The ID of the container whose processes a debug container shares. */
+  readonly sharesWith: string | undefined
   state: 'created' | 'running' | 'exited'
 }
 
@@ -20,7 +22,10 @@ export const helperContainerBodySchema = z.looseObject({
   Entrypoint: z.array(z.string()).nullish(),
   Cmd: z.array(z.string()).nullish(),
   HostConfig: z
-    .looseObject({ Mounts: z.array(z.looseObject({ Source: z.string().optional() })).nullish() })
+    .looseObject({
+      PidMode: z.string().optional(),
+      Mounts: z.array(z.looseObject({ Source: z.string().optional() })).nullish(),
+    })
     .nullish(),
 })
 
@@ -30,12 +35,14 @@ export function createHelperContainer({
   HostConfig,
 }: z.infer<typeof helperContainerBodySchema>): string {
   const id = randomBytes(32).toString('hex')
-  const isJob = [...(Entrypoint ?? []), ...(Cmd ?? [])][0] === 'sh'
-  containers.set(id, { volume: HostConfig?.Mounts?.[0]?.Source ?? '', isJob, state: 'created' })
+  const sharesWith = HostConfig?.PidMode?.split(':')[1]
+  const isJob = sharesWith === undefined && [...(Entrypoint ?? []), ...(Cmd ?? [])][0] === 'sh'
+  containers.set(id, { volume: HostConfig?.Mounts?.[0]?.Source ?? '', isJob, sharesWith, state: 'created' })
   return id
 }
 
 export const isHelperContainer = (id: string): boolean => containers.has(id)
+export const getDebuggedContainer = (id: string): string | undefined => containers.get(id)?.sharesWith
 export const removeHelperContainer = (id: string): boolean => containers.delete(id)
 
 export function setHelperContainerState(id: string, to: 'start' | 'stop'): boolean {

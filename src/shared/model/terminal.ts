@@ -9,12 +9,15 @@ export const terminalSize = z.object({
 export type TerminalSize = z.infer<typeof terminalSize>
 
 export const terminalTarget = z.discriminatedUnion('kind', [
-  /** A shell in the task's container. */
-  z.object({ kind: z.literal('task'), id: z.string().min(1) }),
+  /** A shell in the task's container. With `debug`, in a temporary container that shares its processes and network. */
+  z.object({ kind: z.literal('task'), id: z.string().min(1), debug: z.boolean().optional() }),
   /** A shell on the node itself, running as the user that Swarmdeck logs in with. */
   z.object({ kind: z.literal('node'), id: z.string().min(1) }),
 ])
 export type TerminalTarget = z.infer<typeof terminalTarget>
+
+export const isDebugTarget = (target: TerminalTarget): boolean =>
+  target.kind === 'task' && target.debug === true
 
 export const terminalState = z.discriminatedUnion('state', [
   z.object({ state: z.literal('starting') }),

@@ -1,13 +1,9 @@
 // Request handlers for volumes and network shares. Each test of a share is recorded in the audit log.
-import { z } from 'zod'
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Share, ShareTest } from '../../../shared/model/networkShare.ts'
-import type { Engine } from '../../core/docker/engine.ts'
-import { list, parseList, parseRecord } from '../../core/docker/fieldSchemas.ts'
-import { requestJson } from '../../core/docker/readRequests.ts'
+import { findHelperImage } from '../../core/images/helperImage.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { listNfsExports } from './nfsExports.ts'
@@ -22,27 +18,6 @@ interface VolumeHandlerDeps {
   readonly tools: (connection: ActionTools['connection']) => ActionTools
   readonly profiles: ShareProfiles
   readonly audit: Pick<AuditLog, 'add'>
-}
-
-const imageRecord = z.object({ RepoTags: list(z.string()) })
-const smallImagePattern = /(?:^|\/)(?:busybox|alpine)(?::|@|$)/
-const fallbackImage = 'busybox:stable'
-
-/**
- * Picks an image with a shell, for testing shares and copying volumes. To avoid a pull, it looks for a BusyBox
- * or Alpine image, first among the services and then on the connected node. If there is none, it returns
- * BusyBox from Docker Hub.
- */
-async function findHelperImage(engine: Engine, state: ClusterState, signal: AbortSignal): Promise<string> {
-  const serviceImages = [...state.services.values()].map(({ image }) => image.replace(/@sha256:.*$/, ''))
-  const inUse = serviceImages.find((image) => smallImagePattern.test(image))
-  if (inUse !== undefined) return inUse
-  const images = parseList(
-    await requestJson(engine, { path: '/images/json', about: 'the images' }, signal),
-    'the images',
-  )
-  const tags = images.flatMap((raw) => parseRecord(imageRecord, raw, 'an image').RepoTags)
-  return tags.find((tag) => smallImagePattern.test(tag)) ?? fallbackImage
 }
 
 export function volumesHandlers(deps: VolumeHandlerDeps): Handlers['volumes'] {
@@ -93,7 +68,7 @@ export function volumesHandlers(deps: VolumeHandlerDeps): Handlers['volumes'] {
     },
     image: async ({ connectionId }, { signal }) => {
       const { engine, state } = await getContext(connectionId, signal)
-      return { image: await findHelperImage(engine, state, signal) }
+      return { image: await findHelperImage(engine, state.services.values(), signal) }
     },
     test: async function* (
       { connectionId, share, password, profile, image, nodes, createFolder },

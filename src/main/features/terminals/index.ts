@@ -1,14 +1,18 @@
 // Provides interactive terminals in containers and on nodes.
 import { terminalResources, terminalRole } from '../../../shared/contract/terminals.ts'
 import type { Core } from '../../core/core.ts'
+import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { terminalsHandlers } from './handlers.ts'
 import { Terminals } from './terminals.ts'
 
 export { runCommand, type CommandOutcome } from './runCommand.ts'
 export type { Terminals } from './terminals.ts'
 
-export function createTerminalsFeature({ store, clusters, nodeConnections }: Core) {
-  const terminals = new Terminals({ clusters, nodeConnections, audit: store.audit })
+export function createTerminalsFeature(
+  { store, clusters, nodeConnections }: Core,
+  logins: RegistryAuthProvider,
+) {
+  const terminals = new Terminals({ clusters, nodeConnections, logins, audit: store.audit })
   return {
     terminals,
     find: (id: string) => {

@@ -79,6 +79,7 @@ export class Session {
       void this.#terminate(previousRun)
       void this.#screen.write(RESET_SEQUENCE)
     }
+    if (backend.greeting !== undefined) void this.#screen.write(`\x1b[2m${backend.greeting}\x1b[0m\r\n`)
     const run: ShellRun = { backend, stop: new AbortController(), pty: null, shell: null, onShell: () => {} }
     this.#run = run
     this.#handshakeToken = randomBytes(12).toString('hex')
@@ -273,6 +274,7 @@ function toStartError(name: string, output: string): AppError {
     !/no matching entries|There is no/i.test(message)
   )
     return new AppError('terminal.noShell', `The image for ${name} has no shell.`, {
+      hint: 'A debug shell brings its own tools. The task’s Files and Processes tabs also work without a shell.',
       details: { said: message },
     })
   return new AppError('engine.invalid', `Could not start a shell in ${name}. ${message}`.trim())

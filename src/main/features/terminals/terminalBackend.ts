@@ -51,6 +51,8 @@ export interface TerminalBackend {
   isBusy(shell: ShellInfo, signal: AbortSignal): Promise<boolean>
   /** Terminates the shell and its jobs. */
   hangUp(shell: ShellInfo, signal: AbortSignal): Promise<void>
+  /** A line that is shown above the shell's output. */
+  readonly greeting?: string
   /** Explains to the user what happens to the shell after a disconnect. */
   readonly disconnectHint: string
 }

@@ -16,6 +16,7 @@ const context: HandlerContext = {
   caller: { via: 'desktop', user: 'ana' },
 }
 const service = 'terminals'
+const image = 'registry.lab:5000/web:1.0'
 
 describe.skipIf(!hasLab)('terminals on the lab', () => {
   let deps: TransportDeps
@@ -60,7 +61,7 @@ describe.skipIf(!hasLab)('terminals on the lab', () => {
       service,
       '--mode',
       'global',
-      'registry.lab:5000/web:1.0',
+      image,
     )
     await eventually(async () => expect(await running()).toHaveLength(3))
   })
@@ -120,10 +121,12 @@ describe.skipIf(!hasLab)('terminals on the lab', () => {
     }
   })
 
-  it('keep running through a 10 s network outage, in a task and on a node', async () => {
+  it('keep running through a 10 s network outage, in a task, in a debug shell and on a node', async () => {
+    labScript('exec', 'node2', 'sh', '-c', `docker pull -q ${image} && docker tag ${image} busybox:stable`)
     const task = (await running()).find(({ name }) => name.endsWith('node2'))
     const targets: readonly TerminalTarget[] = [
       { kind: 'task', id: task?.id ?? '' },
+      { kind: 'task', id: task?.id ?? '', debug: true },
       { kind: 'node', id: task?.nodeId ?? '' },
     ]
     const opened = await Promise.all(targets.map(open))

@@ -1,5 +1,5 @@
 // Tests task terminals through the app's handlers, against the demo engine.
-import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import type { HandlerContext } from '../../../shared/contract/index.ts'
 import type { Terminal } from '../../../shared/model/terminal.ts'
 import type { Task } from '../../../shared/model/task.ts'
@@ -15,11 +15,12 @@ let app: App
 let connectionId = ''
 let list: readonly Terminal[] = []
 const watching = new AbortController()
+let watched: Promise<void>
 
 beforeAll(async () => {
   app = await testApp()
   connectionId = (await app.handlers.connections.openDemo(undefined, context)).id
-  void (async () => {
+  watched = (async () => {
     const context = { signal: watching.signal, caller: { via: 'desktop', user: 'ana' } } as const
     for await (const all of app.handlers.terminals.watch(undefined, context)) list = all
   })()
@@ -138,4 +139,29 @@ test('is rejected on a read-only connection and closes if the connection becomes
   await waitFor(() => expect(list.some((each) => each.id === id)).toBe(false))
   await expect(openIn('shop_web')).rejects.toMatchObject({ code: 'connection.readOnly' })
   await app.handlers.connections.update({ id: connectionId, readOnly: false }, context)
+})
+
+test('audits a debug shell, and stops it after the last window has closed', async () => {
+  const target = { kind: 'task', id: (await taskOf('shop_checkout')).id, debug: true } as const
+  const debug = await app.handlers.terminals.open(
+    { connectionId, target, shell: '', user: '', size },
+    context,
+  )
+  const plain = await openIn('shop_web')
+  await waitFor(() =>
+    expect([debug, plain].map(({ id }) => stateOf(id)?.state)).toEqual(['running', 'running']),
+  )
+  const readOutcomes = async () => {
+    const audit = await app.handlers.actions.audit({ limit: 2 }, context)
+    return [/^debug shell opened/, /^terminal opened/].map(
+      (each) => audit.find(({ text }) => each.test(text))?.outcome,
+    )
+  }
+  expect(await readOutcomes()).toEqual(['running', 'running'])
+  vi.useFakeTimers({ toFake: ['setTimeout'] })
+  onTestFinished(() => void vi.useRealTimers())
+  watching.abort()
+  await watched
+  await vi.advanceTimersByTimeAsync(30_000)
+  expect(await readOutcomes()).toEqual(['done', 'running'])
 })

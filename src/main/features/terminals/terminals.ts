@@ -3,11 +3,18 @@ import { randomUUID } from 'node:crypto'
 import { AppError, assertNever } from '../../../shared/errors.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import type { Terminal, TerminalSize, TerminalTarget } from '../../../shared/model/terminal.ts'
+import {
+  isDebugTarget,
+  type Terminal,
+  type TerminalSize,
+  type TerminalTarget,
+} from '../../../shared/model/terminal.ts'
+import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import type { NodeConnections } from '../../core/nodeConnections/nodeConnections.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { SessionRegistry, type SessionRegistryDeps } from '../../core/state/sessionRegistry.ts'
 import { findCurrentTask } from '../../core/state/findCurrentTask.ts'
+import { createDebugBackend } from './debugBackend.ts'
 import { createContainerBackend, createNodeBackend, type TerminalBackend } from './terminalBackend.ts'
 import type { ScreenItem } from './screen.ts'
 import type { Session } from './session.ts'
@@ -18,6 +25,7 @@ export interface TerminalsDeps extends SessionRegistryDeps {
     get(id: string): { readonly feed: { synced(signal: AbortSignal): Promise<ClusterState> } }
   }
   readonly nodeConnections: Pick<NodeConnections, 'host'>
+  readonly logins: RegistryAuthProvider
 }
 
 export interface TerminalOptions {
@@ -52,11 +60,15 @@ interface OpenTerminal {
 const RESOLVE_TIMEOUT_MS = 15_000
 const RETRY_INTERVAL_MS = 300
 const MAX_RETRY_MS = 3_000
+/** How long debug shells outlive the last window. This leaves time for a reload. */
+const UNWATCHED_TIMEOUT_MS = 30_000
 
 export class Terminals {
   readonly #deps: TerminalsDeps
   readonly #registry: SessionRegistry<OpenTerminal>
   readonly #lifetime = new AbortController()
+  #watchers = 0
+  #unwatchedTimer: NodeJS.Timeout | undefined
 
   constructor(deps: TerminalsDeps) {
     this.#deps = deps
@@ -64,8 +76,17 @@ export class Terminals {
     this.#registry = new SessionRegistry(deps, readOnlyReason, (id) => void this.close(id))
   }
 
-  watch(signal: AbortSignal): AsyncGenerator<Terminal[]> {
-    return this.#registry.watch(toTerminal, signal)
+  /** Every window watches the terminals, so debug shells are stopped after the last watcher has left. */
+  async *watch(signal: AbortSignal): AsyncGenerator<Terminal[]> {
+    this.#watchers += 1
+    clearTimeout(this.#unwatchedTimer)
+    try {
+      yield* this.#registry.watch(toTerminal, signal)
+    } finally {
+      this.#watchers -= 1
+      if (this.#watchers === 0 && !this.#lifetime.signal.aborted)
+        this.#unwatchedTimer = setTimeout(() => this.#hangUpDebugShells(), UNWATCHED_TIMEOUT_MS).unref()
+    }
   }
 
   /**
@@ -170,6 +191,12 @@ export class Terminals {
     this.#registry.dispose()
     await Promise.all([...this.#registry.all.keys()].map((id) => this.close(id)))
     this.#lifetime.abort()
+    clearTimeout(this.#unwatchedTimer)
+  }
+
+  #hangUpDebugShells(): void {
+    for (const { resolved, session } of this.#registry.all.values())
+      if (isDebugTarget(resolved.target)) void session.hangUp()
   }
 
   #get(id: string): OpenTerminal {
@@ -232,11 +259,13 @@ export class Terminals {
             },
           )
         return {
-          target: { kind: 'task', id },
+          target: { ...target, id },
           name,
           nodeId,
           node: state.nodes.get(nodeId)?.hostname ?? nodeId,
-          backend: createContainerBackend(hostProvider(nodeId), containerId, user, name),
+          backend: isDebugTarget(target)
+            ? createDebugBackend(hostProvider(nodeId), containerId, user, name, this.#deps.logins)
+            : createContainerBackend(hostProvider(nodeId), containerId, user, name),
           task,
         }
       }
@@ -261,7 +290,7 @@ const toTerminal = ({ connectionId, options, resolved, session }: OpenTerminal, 
   state: session.state,
 })
 
-const describeOpened = ({ name, node, task }: ResolvedTarget, user: string) => ({
+const describeOpened = ({ target, name, node, task }: ResolvedTarget, user: string) => ({
   target: name,
-  text: `terminal opened${task === null ? '' : ` on ${node}`}${user === '' ? '' : ` as ${user}`}`,
+  text: `${isDebugTarget(target) ? 'debug shell' : 'terminal'} opened${task === null ? '' : ` on ${node}`}${user === '' ? '' : ` as ${user}`}`,
 })

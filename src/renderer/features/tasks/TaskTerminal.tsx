@@ -5,7 +5,7 @@ import { IconLayoutBottombar, IconSearch, IconX } from '@tabler/icons-react'
 import { useEffect, useRef, useState } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import type { Terminal } from '../../../shared/model/terminal.ts'
+import { isDebugTarget, type Terminal } from '../../../shared/model/terminal.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useLiveValue } from '../../api/clusterHooks.ts'
 import { errorData } from '../../api/keepStreamOpen.ts'
@@ -74,7 +74,7 @@ export function TaskTerminal({ connectionId, task }: TaskTerminalProps) {
   const dockedTerminal =
     terminals?.findLast(({ id, state, target }) => {
       const isAlive = state.state === 'running' || state.state === 'starting'
-      return isAlive && target.id === task.id && id !== pageTerminalId
+      return isAlive && target.id === task.id && !isDebugTarget(target) && id !== pageTerminalId
     }) ?? null
   const moveToPage = ({ id }: Terminal): void => {
     // Close the dock if its only terminal is moving to the page.

@@ -61,14 +61,14 @@ export function TerminalBanner({ terminal }: { readonly terminal: Terminal }) {
           Connect {node}…
         </Button>
       )}
-      {isShellMissing && target.kind === 'task' ? (
+      {isShellMissing && target.kind === 'task' && target.debug !== true ? (
         <Button
           size="xs"
           variant="default"
           leftSection={<IconTerminal2 size={14} stroke={1.6} aria-hidden />}
-          onClick={() => open(connectionId, { kind: 'node', id: nodeId })}
+          onClick={() => open(connectionId, { ...target, debug: true })}
         >
-          Open a shell on {node}
+          Open a debug shell
         </Button>
       ) : (
         <Button

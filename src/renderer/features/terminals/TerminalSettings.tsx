@@ -11,10 +11,13 @@ import typography from '../../ui/typography.module.css'
 import { notifyError } from '../../ui/notifyError.ts'
 import { useLiveValue } from '../../api/clusterHooks.ts'
 import { changeDock, changeFontSize, dock } from './dockState.ts'
+import { useOpenTerminal } from './useTerminals.ts'
 import classes from './Terminals.module.css'
 
 export function TerminalSettings({ terminal }: { readonly terminal: Terminal }) {
   const [isOpen, setOpen] = useState(false)
+  const open = useOpenTerminal()
+  const { connectionId, target } = terminal
   return (
     <Popover opened={isOpen} onChange={setOpen} position="top-end" trapFocus withinPortal>
       <Popover.Target>
@@ -32,7 +35,20 @@ export function TerminalSettings({ terminal }: { readonly terminal: Terminal }) 
       <Popover.Dropdown>
         <FontSize />
         {/* The shell and user of a node terminal cannot be changed, because the connection determines them. */}
-        {terminal.target.kind === 'task' && <Form terminal={terminal} onDone={() => setOpen(false)} />}
+        {target.kind === 'task' && <Form terminal={terminal} onDone={() => setOpen(false)} />}
+        {target.kind === 'task' && target.debug !== true && (
+          <Button
+            variant="default"
+            fullWidth
+            mt="xs"
+            onClick={() => {
+              setOpen(false)
+              open(connectionId, { ...target, debug: true })
+            }}
+          >
+            Open a debug shell
+          </Button>
+        )}
       </Popover.Dropdown>
     </Popover>
   )

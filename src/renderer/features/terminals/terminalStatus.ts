@@ -1,5 +1,5 @@
 import { assertNever } from '../../../shared/errors.ts'
-import type { Terminal } from '../../../shared/model/terminal.ts'
+import { isDebugTarget, type Terminal } from '../../../shared/model/terminal.ts'
 import type { Status } from '../../ui/status.ts'
 
 export function terminalStatus({ state }: Terminal): Status {
@@ -24,6 +24,7 @@ export function terminalNote({ state, target, shell, user, node }: Terminal): st
       return 'starting'
     case 'running':
       if (state.silentSince !== undefined) return `${node} is not responding`
+      if (isDebugTarget(target)) return `debug shell on ${node}`
       return target.kind === 'node' ? `as ${user}` : `${shell.split('/').at(-1) || 'sh'} on ${node}`
     case 'ended':
       return state.code === null ? 'exited' : `exited with code ${state.code}`

@@ -1,0 +1,35 @@
+// Picks a small image with a shell for a helper container. To avoid a pull, it prefers a BusyBox or Alpine
+// image that the swarm already has.
+import { z } from 'zod'
+import type { Engine } from '../docker/engine.ts'
+import { list, parseList, parseRecord } from '../docker/fieldSchemas.ts'
+import { requestJson } from '../docker/readRequests.ts'
+
+const imageRecord = z.object({ RepoTags: list(z.string()) })
+const SMALL_IMAGE = /(?:^|\/)(?:busybox|alpine)(?::|@|$)/
+const OFFICIAL_SMALL_IMAGE = /^(?:busybox|alpine):/
+const FALLBACK_IMAGE = 'busybox:stable'
+
+async function findOnNode(engine: Engine, pattern: RegExp, signal: AbortSignal): Promise<string> {
+  const about = 'the images'
+  const images = parseList(await requestJson(engine, { path: '/images/json', about }, signal), about)
+  const tags = images.flatMap((raw) => parseRecord(imageRecord, raw, 'an image').RepoTags)
+  return tags.find((tag) => pattern.test(tag)) ?? FALLBACK_IMAGE
+}
+
+/** Looks first among the images of the services, and then on the node. */
+export async function findHelperImage(
+  engine: Engine,
+  services: Iterable<{ readonly image: string }>,
+  signal: AbortSignal,
+): Promise<string> {
+  const serviceImages = [...services].map(({ image }) => image.replace(/@sha256:.*$/, ''))
+  return serviceImages.find((image) => SMALL_IMAGE.test(image)) ?? findOnNode(engine, SMALL_IMAGE, signal)
+}
+
+/**
+ * For a helper that runs without the user seeing its image. Anyone who can deploy a service can put an image
+ * such as `example/busybox` on a node, so only Docker's official images count.
+ */
+export const findOfficialHelperImage = (engine: Engine, signal: AbortSignal): Promise<string> =>
+  findOnNode(engine, OFFICIAL_SMALL_IMAGE, signal)
