@@ -26,10 +26,11 @@ test(
     await expect(dialog.commands).toHaveText(['docker swarm join-token --rotate worker'])
     await dialog.confirm('Rotate token')
     await expect.poll(() => token('worker')).not.toBe(old)
+    const fresh = await token('worker')
 
     await add.open('With a join command')
     await add.button('Show the token').click()
-    await expect(add.joinCommand).toHaveText(line(await token('worker')))
+    await expect(add.joinCommand).toHaveText(line(fresh))
     await add.root.getByText('Manager', { exact: true }).click()
     await add.button('Copy').click()
     await expect(add.button('Copied')).toBeVisible()

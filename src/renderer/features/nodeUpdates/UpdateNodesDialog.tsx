@@ -50,7 +50,7 @@ export function UpdateNodesDialog({ action, ...props }: UpdateNodesDialogProps) 
       provisional="Update nodes"
       hasField={false}
       showDetails={form.initial.dockerMajor || form.initial.acceptDowntime}
-      details={renderDetails}
+      renderDetails={renderDetails}
       afterError={() => downtimeCheckbox}
     >
       <Group align="flex-end" gap="xs" wrap="nowrap">

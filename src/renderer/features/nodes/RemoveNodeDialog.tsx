@@ -2,7 +2,7 @@
 import { useMemo } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
-import { ActionForm, type ActionFormState } from '../actions/ActionForm.tsx'
+import { ActionForm } from '../actions/ActionForm.tsx'
 import { createForceSlots } from './ForceCheckbox.tsx'
 import { withSelectedNodes } from './withSelectedNodes.ts'
 import { DrainPlacementTable } from './DrainPlacementTable.tsx'
@@ -16,10 +16,6 @@ export interface RemoveNodeDialogProps {
   readonly onTitle: (title: string) => void
   readonly onClose: () => void
 }
-
-const renderPlacements = ({ preview }: ActionFormState) => (
-  <DrainPlacementTable placements={preview?.places ?? []} />
-)
 
 export function RemoveNodeDialog({ actions: requested, ...common }: RemoveNodeDialogProps) {
   const form = useFormState({ initial: { force: requested[0].force ?? false } })
@@ -43,7 +39,7 @@ export function RemoveNodeDialog({ actions: requested, ...common }: RemoveNodeDi
       provisional={title}
       hasField={false}
       afterError={forceSlots.afterError}
-      details={renderPlacements}
+      renderDetails={({ preview }) => <DrainPlacementTable placements={preview?.places ?? []} />}
     >
       {({ refusal }) => forceSlots.inForm(refusal)}
     </ActionForm>
