@@ -61,14 +61,18 @@ export class StackScreen {
     await expect(this.summary).toBeVisible()
   }
 
-  /** Finds a resource in the deployment plan by name, such as the service `web`. */
+  /** Finds a changed object in the deployment plan by name, such as the service `web`. A click shows its fields. */
   item(name: string): Locator {
     return this.#screen.main
-      .getByRole('navigation', { name: 'Plan items' })
-      .getByRole('button', { name: new RegExp(`\\b${name}\\b`) })
+      .getByRole('region', { name: 'Changes', exact: true })
+      .getByRole('button', { name: new RegExp(`^\\w+ \\w+ ${name}\\b`) })
   }
 
-  /** Finds the row for one setting of the resource that is selected in the deployment plan. */
+  async showUnchanged(): Promise<void> {
+    await this.#screen.main.getByRole('button', { name: /^Show \d+ unchanged object/ }).click()
+  }
+
+  /** Finds the row for one setting of an object that is expanded in the deployment plan. */
   field(item: string, name: string): Locator {
     return this.#screen.region(item).getByRole('row').filter({ hasText: name })
   }

@@ -83,6 +83,7 @@ test('writes, fixes, deploys, updates and rolls back a stack, then removes it wi
   await stack.item('web').click()
   await expect(stack.field('shop_web', 'image')).toContainText('2.0')
   await expect(stack.field('shop_web', 'replicas')).toContainText('3')
+  await stack.showUnchanged()
   await expect(stack.item('cache')).toContainText('cache')
   await stack.deploy('shop')
   await expect(stack.outcome).toHaveAttribute('data-state', 'converged', longTimeout)
@@ -92,6 +93,7 @@ test('writes, fixes, deploys, updates and rolls back a stack, then removes it wi
   await docker('node1', 'service', 'scale', '--detach', 'shop_web=1')
   await screen.goTo('stacks/shop')
   await screen.main.getByRole('link', { name: 'Redeploy' }).click()
+  await stack.item('web').click()
   await expect(stack.field('shop_web', 'replicas')).toContainText('changed manually')
 
   // Rolling back to the first revision shows a plan first.
@@ -104,8 +106,10 @@ test('writes, fixes, deploys, updates and rolls back a stack, then removes it wi
   await comparison.getByText('Changes made').click()
   await expect(comparison.getByRole('row').filter({ hasText: 'data' })).toContainText('Create')
   await stack.revision(1).getByRole('link', { name: 'Roll back to 1…' }).click()
+  await stack.item('web').click()
   await expect(stack.field('shop_web', 'image')).toContainText('1.0')
   await expect(stack.field('shop_web', 'replicas')).toContainText('changed manually')
+  await stack.showUnchanged()
   await stack.item('data').click()
   await expect(screen.region('shop_data')).toContainText('node1')
   await screen.button('Roll back to revision 1').click()

@@ -1,6 +1,7 @@
 // Runs the preflight for every action. An action proposes its changes first, so that its preview shows the
 // problems and a refusal leaves everything untouched. Any other write to a service is checked as it is sent.
 import { getAffectedResources, type Action } from '../../../shared/actions/index.ts'
+import { preventsStart } from '../../../shared/compose/planSummary.ts'
 import type { ActionPreview } from '../../../shared/state/operation.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { PinJournal } from '../../core/actions/actionTools.ts'
@@ -58,8 +59,10 @@ export function createActionGuard({ actions, store, journal }: ActionGuardDeps):
     const problems = [...new Map(all.map((each) => [each.message, each])).values()]
     const risks = listRisks(problems)
     const dataRisks = [...(body.dataRisks ?? []), ...(risks.dataRisks ?? [])]
-    const warnings = problems.flatMap(({ harm, severity, message, hint }) =>
-      harm === undefined ? consequence(severity === 'error' ? 'bad' : 'warn', message, hint) : [],
+    const warnings = problems.flatMap(({ harm, code, severity, message, hint }) =>
+      harm === undefined
+        ? consequence(severity === 'error' || preventsStart({ code }) ? 'bad' : 'warn', message, hint)
+        : [],
     )
     const pinNotices = results.flatMap(({ assessments, nodes }) =>
       assessments

@@ -1,4 +1,5 @@
 // Deploys, restores, stops, starts and removes stacks.
+import { summarizePlan } from '../../../shared/compose/planSummary.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { ActionPreview } from '../../../shared/state/operation.ts'
 import { defineAction } from '../../core/actions/defineAction.ts'
@@ -62,7 +63,7 @@ async function restorePreview(
   const { number } = targetRevision.revision
   return {
     title: `Roll back to revision ${number} of ${action.stack}?`,
-    intro: `Redeploys this revision’s files as a new revision.${targetRevision.document.secretFiles.length > 0 ? ' Secrets keep their current values.' : ''}`,
+    intro: `${summarizePlan(pendingPlan.plan)}${targetRevision.document.secretFiles.length > 0 ? ' Secrets keep their current values.' : ''}`,
     consequences: planConsequences(pendingPlan.plan),
     dataRisks: pendingPlan.plan.dataRisks,
     outageRisks: pendingPlan.plan.outageRisks,
@@ -70,6 +71,6 @@ async function restorePreview(
     confirm: `Roll back to revision ${number}`,
     destructive: pendingPlan.plan.items.some(({ verb }) => verb === 'remove'),
     typedName: null,
-    note: 'You can undo this with another rollback.',
+    note: 'The files are deployed as a new revision, so you can undo this with another rollback.',
   }
 }

@@ -2,6 +2,7 @@
 // problems. Planning changes nothing in the swarm.
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
+import { sortWorstFirst } from '../../../shared/compose/planSummary.ts'
 import type { PlanFinding, PlanItem, StackPlan, StackSource } from '../../../shared/model/stack.ts'
 import { versionOf } from '../../../shared/swarm/secretAndConfigVersions.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
@@ -256,7 +257,7 @@ export async function createDeployPlan(
       connectionId,
       stack,
       items,
-      findings: sortBySeverity(findings),
+      findings: sortWorstFirst(findings),
       blocked: findings.some(({ severity }) => severity === 'error'),
       // Do not offer to change the running service, because this deploy would overwrite that change.
       ...(dataRisks && {
@@ -287,10 +288,6 @@ export async function createDeployPlan(
     digests: services.digests,
   }
 }
-
-const severityOrder = ['error', 'warning', 'note'] as const
-const sortBySeverity = (findings: readonly PlanFinding[]): PlanFinding[] =>
-  severityOrder.flatMap((severity) => findings.filter((each) => each.severity === severity))
 
 const commandOf = ({ source, stack, prune, resolveImage }: PlanOptions): string =>
   shellLine([

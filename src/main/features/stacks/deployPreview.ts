@@ -1,6 +1,7 @@
 // Summarizes a deploy plan for the confirmation dialog.
 import type { ActionPreview, Consequence } from '../../../shared/state/operation.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
+import { getFindingTone, summarizePlan } from '../../../shared/compose/planSummary.ts'
 import type { StackPlan } from '../../../shared/model/stack.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
@@ -19,7 +20,7 @@ export async function deployPreview(
   const isRemoving = plan.items.some(({ verb }) => verb === 'remove')
   return {
     title: `Deploy ${plan.stack}?`,
-    intro: 'Applies the planned changes and waits for each service to reach its desired state.',
+    intro: summarizePlan(plan),
     consequences: planConsequences(plan),
     dataRisks: plan.dataRisks,
     outageRisks: plan.outageRisks,
@@ -31,7 +32,7 @@ export async function deployPreview(
   }
 }
 
-/** Returns one summary line for each kind of change, followed by the plan's warnings and errors. */
+/** Returns the plan's errors and warnings, followed by one line for each kind of change. */
 export function planConsequences({ items, findings }: StackPlan): Consequence[] {
   const namesFor = (verb: string, restarts?: boolean): string[] =>
     items
@@ -44,13 +45,13 @@ export function planConsequences({ items, findings }: StackPlan): Consequence[] 
   const unchanged = namesFor('leave')
   const changes = [
     ...line('busy', namesFor('create'), 'will be created'),
-    ...line('warn', namesFor('update', true), 'will be updated and restarted'),
+    ...line('busy', namesFor('update', true), 'will be updated and restarted'),
     ...line('ok', namesFor('update', false), 'will be updated in place'),
     ...line('bad', namesFor('remove'), 'will be removed'),
     ...line('idle', unchanged, 'will not change'),
   ]
   const problems = findings
     .filter(({ severity }) => severity !== 'note')
-    .map(({ severity, message, hint }) => consequence(severity === 'error' ? 'bad' : 'warn', message, hint))
-  return [...changes, ...problems]
+    .map((finding) => consequence(getFindingTone(finding), finding.message, finding.hint))
+  return [...problems, ...changes]
 }

@@ -1,8 +1,8 @@
 // Lists errors, warnings and notes for a stack's files. Clicking one jumps to its location.
+import { getFindingTone } from '../../../../shared/compose/planSummary.ts'
 import type { ComposeLocation, ComposeProblem } from '../../../../shared/model/stack.ts'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
 import typography from '../../../ui/typography.module.css'
-import { severityStatus } from '../plan/PlanFindings.tsx'
 import { formatProblemCounts } from './problemOrder.ts'
 import classes from './Editor.module.css'
 
@@ -53,7 +53,7 @@ function Problem({ problem, onShow }: ProblemProps) {
   const { place: location, severity, message, hint } = problem
   const content = (
     <>
-      <StatusGlyph status={severityStatus[severity]} size={13} label={severityLabels[severity]} />
+      <StatusGlyph status={getFindingTone(problem)} size={13} label={severityLabels[severity]} />
       <span className={classes.problemText}>
         {message} {hint !== '' && <span className={typography.muted}>{hint}</span>}
       </span>

@@ -20,6 +20,7 @@ export function FieldDiff({ item, headings = ['Now', 'After'] }: FieldDiffProps)
   const modifiedFields = changedFields(item)
   const unchangedFields = item.fields.filter((field) => field.now === field.after)
   const visibleFields = showUnchanged ? [...modifiedFields, ...unchangedFields] : modifiedFields
+  const hasOldValues = item.fields.some(({ now }) => now !== null)
   if (visibleFields.length === 0 && unchangedFields.length === 0) return null
   return (
     <>
@@ -48,16 +49,15 @@ export function FieldDiff({ item, headings = ['Now', 'After'] }: FieldDiffProps)
                   </>
                 ),
               },
-              {
-                label: headings[0],
-                mono: true,
-                render: ({ now }) =>
-                  now === null ? (
-                    <span className={typography.faint}>not set</span>
-                  ) : (
-                    <Value pieces={now} side="now" />
-                  ),
-              },
+              ...(hasOldValues
+                ? [
+                    {
+                      label: headings[0],
+                      mono: true,
+                      render: ({ now }: DiffSides) => now !== null && <Value pieces={now} side="now" />,
+                    },
+                  ]
+                : []),
               {
                 label: headings[1],
                 mono: true,

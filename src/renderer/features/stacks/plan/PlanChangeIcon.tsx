@@ -12,20 +12,10 @@ const icons = {
   remove: IconMinus,
 } as const
 
-export function PlanChangeIcon({
-  verb,
-  label,
-}: {
-  readonly verb: PlanItem['verb']
-  readonly label?: string
-}) {
+export function PlanChangeIcon({ verb }: { readonly verb: PlanItem['verb'] }) {
   const Icon = icons[verb]
   return (
-    <span
-      className={classes.verb}
-      data-status={getVerbLabel(verb).status}
-      {...(label === undefined ? { 'aria-hidden': true } : { role: 'img', 'aria-label': label })}
-    >
+    <span className={classes.verb} data-status={getVerbLabel(verb).status} aria-hidden>
       <Icon size={12} stroke={2} aria-hidden />
     </span>
   )

@@ -2,11 +2,11 @@
 import { Button } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import { useMemo } from 'react'
+import { getFindingTone, sortWorstFirst } from '../../../../shared/compose/planSummary.ts'
 import type { ComposeLocation, PlanFinding } from '../../../../shared/model/stack.ts'
 import { useClusterSelect } from '../../../api/clusterHooks.ts'
 import { Panel } from '../../../ui/Panel.tsx'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
-import type { Status } from '../../../ui/status.ts'
 import typography from '../../../ui/typography.module.css'
 import { ActionButton } from '../../actions/ActionButton.tsx'
 import { openCreate } from '../../secrets/openDialogs.tsx'
@@ -16,34 +16,28 @@ import { setDnsrr } from '../../../../shared/compose/setDnsrr.ts'
 import classes from './Plan.module.css'
 
 export interface PlanFindingsProps {
+  readonly title: string
   readonly findings: readonly PlanFinding[]
   /** Opens the editor at a problem's location. Omit this prop if the files cannot be edited. */
-  readonly onShow?: (place: ComposeLocation) => void
+  readonly onShow?: ((place: ComposeLocation) => void) | undefined
   readonly files?: EditableFiles | undefined
   readonly stack?: string
 }
 
-const severityOrder: readonly PlanFinding['severity'][] = ['error', 'warning', 'note']
-export const severityStatus: Readonly<Record<PlanFinding['severity'], Status>> = {
-  error: 'bad',
-  warning: 'warn',
-  note: 'idle',
-}
 const severityLabels = { error: 'Error', warning: 'Warning', note: 'Note' } as const
 
-export function PlanFindings({ findings, onShow, files, stack = '' }: PlanFindingsProps) {
-  const sorted = [...findings].sort(
-    (a, b) => severityOrder.indexOf(a.severity) - severityOrder.indexOf(b.severity),
-  )
+export function PlanFindings({ title, findings, onShow, files, stack = '' }: PlanFindingsProps) {
+  if (findings.length === 0) return null
   return (
-    <Panel title="Before you deploy" count={findings.length} flush grow>
+    <Panel title={title} count={findings.length} flush>
       <ul className={classes.findings}>
-        {sorted.map((finding, index) => (
+        {sortWorstFirst(findings).map((finding, index) => (
           <li key={index} data-code={finding.code} data-severity={finding.severity}>
             <StatusGlyph
-              status={severityStatus[finding.severity]}
+              status={getFindingTone(finding)}
               size={14}
               label={severityLabels[finding.severity]}
+              isStatic
             />
             <div className={classes.findingWords}>
               <p className={classes.findingTitle}>{finding.message}</p>

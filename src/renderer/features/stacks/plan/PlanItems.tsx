@@ -1,97 +1,101 @@
-// Lists the resources in a deploy plan, grouped by kind. The user selects a resource to see its changes.
+// Lists the objects that a deploy changes, one per line. A line expands to show the object's fields.
+import { Button } from '@mantine/core'
+import { IconChevronDown, IconChevronRight } from '@tabler/icons-react'
+import { useState } from 'react'
+import { preventsStart } from '../../../../shared/compose/planSummary.ts'
+import type { PlanItem, StackPlan } from '../../../../shared/model/stack.ts'
 import { byName } from '../../../../shared/text/naturalSort.ts'
-import type { PlanFinding, PlanItem, StackPlan } from '../../../../shared/model/stack.ts'
-import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
-import {
-  formatItemSummary,
-  kindHeadings,
-  nameInFile,
-  formatPlanCounts,
-  formatUnchangedCount,
-  getVerbLabel,
-} from './planLabels.ts'
+import { formatPlural } from '../../../ui/format.ts'
+import { Panel } from '../../../ui/Panel.tsx'
+import { StatusLabel } from '../../../ui/StatusLabel.tsx'
+import { FieldDiff } from './FieldDiff.tsx'
 import { PlanChangeIcon } from './PlanChangeIcon.tsx'
+import { describeItem, getVerbLabel, kindHeadings, nameInFile } from './planLabels.ts'
+import { VolumeOnNodes } from './VolumeOnNodes.tsx'
 import classes from './Plan.module.css'
-
-export interface PlanItemsProps {
-  readonly plan: StackPlan
-  readonly selected: PlanItem | null
-  readonly onSelect: (item: PlanItem) => void
-}
 
 export const itemKey = (item: Pick<PlanItem, 'kind' | 'name'>): string => `${item.kind} ${item.name}`
 
-export function PlanItems({ plan, selected, onSelect }: PlanItemsProps) {
-  const unchangedSummary = formatUnchangedCount(plan)
+const verbOrder: readonly PlanItem['verb'][] = ['remove', 'replace', 'update', 'create', 'leave']
+const kindOrder = kindHeadings.map(([kind]) => kind)
+const compareItems = (a: PlanItem, b: PlanItem): number =>
+  verbOrder.indexOf(a.verb) - verbOrder.indexOf(b.verb) ||
+  kindOrder.indexOf(a.kind) - kindOrder.indexOf(b.kind) ||
+  byName(a.name, b.name)
+
+export function PlanItems({ plan }: { readonly plan: StackPlan }) {
+  const [showsUnchanged, setShowsUnchanged] = useState(false)
+  const unchanged = plan.items.filter(({ verb }) => verb === 'leave').length
+  const items = plan.items.filter(({ verb }) => showsUnchanged || verb !== 'leave').sort(compareItems)
+  const failing = new Set(plan.findings.filter(preventsStart).map(({ item }) => item))
   return (
-    <nav className={classes.items} aria-label="Plan items">
-      <p className={classes.counts}>{formatPlanCounts(plan)}</p>
-      {unchangedSummary !== '' && <p className={classes.stays}>{unchangedSummary}</p>}
-      {kindHeadings.map(([kind, heading]) => {
-        const items = plan.items.filter((item) => item.kind === kind).sort(byVerb)
-        if (items.length === 0) return null
-        return (
-          <section key={kind} aria-label={heading}>
-            <h2 className={classes.kind}>{heading}</h2>
-            <ul>
-              {items.map((item) => (
-                <li key={item.name}>
-                  <button
-                    type="button"
-                    className={classes.item}
-                    data-verb={item.verb}
-                    aria-current={
-                      selected !== null && itemKey(selected) === itemKey(item) ? 'true' : undefined
-                    }
-                    onClick={() => onSelect(item)}
-                  >
-                    <PlanChangeIcon verb={item.verb} label={getVerbLabel(item.verb).word} />
-                    <span className={classes.itemName}>{nameInFile(plan.stack, item.name)}</span>
-                    <ItemSummary item={item} findings={plan.findings} />
-                  </button>
-                </li>
-              ))}
-            </ul>
-          </section>
+    <Panel
+      title="Changes"
+      flush
+      action={
+        unchanged > 0 && (
+          <Button variant="subtle" size="xs" onClick={() => setShowsUnchanged(!showsUnchanged)}>
+            {showsUnchanged ? 'Hide' : 'Show'} {formatPlural(unchanged, 'unchanged object')}
+          </Button>
         )
-      })}
-    </nav>
-  )
-}
-
-function ItemSummary({
-  item,
-  findings,
-}: {
-  readonly item: PlanItem
-  readonly findings: readonly PlanFinding[]
-}) {
-  const worst = getWorstSeverity(findings.filter((each) => isFindingForItem(each, item)))
-  const hasDrift = item.fields.some((field) => field.drift)
-  return (
-    <span className={classes.remark}>
-      {formatItemSummary(item)}
-      {(worst !== null || hasDrift) && (
-        <StatusGlyph
-          status={worst === 'error' ? 'bad' : 'warn'}
-          size={13}
-          label={worst === null ? 'Changed manually' : worst === 'error' ? 'Has an error' : 'Has a warning'}
-        />
+      }
+    >
+      {items.length === 0 ? (
+        <p className={classes.none}>None.</p>
+      ) : (
+        <ul className={classes.items}>
+          {items.map((item) => (
+            <ItemRow
+              key={itemKey(item)}
+              stack={plan.stack}
+              item={item}
+              cannotStart={item.kind === 'service' && failing.has(item.name)}
+            />
+          ))}
+        </ul>
       )}
-    </span>
+    </Panel>
   )
 }
 
-/** Matches by both name and kind, because a volume, secret or config can have the same name as a service. */
-export const isFindingForItem = (finding: PlanFinding, item: PlanItem): boolean =>
-  finding.item === item.name &&
-  (finding.kind === undefined ? item.kind !== 'volume' : finding.kind === item.kind)
-
-function getWorstSeverity(findings: readonly PlanFinding[]): 'error' | 'warning' | null {
-  if (findings.some((each) => each.severity === 'error')) return 'error'
-  return findings.some((each) => each.severity === 'warning') ? 'warning' : null
+interface ItemRowProps {
+  readonly stack: string
+  readonly item: PlanItem
+  readonly cannotStart: boolean
 }
 
-const verbOrder: readonly PlanItem['verb'][] = ['update', 'replace', 'create', 'remove', 'leave']
-const byVerb = (a: PlanItem, b: PlanItem): number =>
-  verbOrder.indexOf(a.verb) - verbOrder.indexOf(b.verb) || byName(a.name, b.name)
+function ItemRow({ stack, item, cannotStart }: ItemRowProps) {
+  const [isOpen, setOpen] = useState(false)
+  const Chevron = isOpen ? IconChevronDown : IconChevronRight
+  const { word } = getVerbLabel(item.verb)
+  const summary = describeItem(item)
+  // The note of a new service only repeats its task count.
+  const note = cannotStart || (item.kind === 'service' && item.verb === 'create') ? '' : item.note
+  const hasFields = item.fields.length > 0 || item.volume !== undefined
+  return (
+    <li>
+      <button
+        type="button"
+        className={classes.item}
+        data-verb={item.verb}
+        aria-expanded={isOpen}
+        onClick={() => setOpen(!isOpen)}
+      >
+        <PlanChangeIcon verb={item.verb} />
+        <span className={classes.action}>
+          {word} {item.kind}
+        </span>{' '}
+        <span className={classes.itemName}>{nameInFile(stack, item.name)}</span>{' '}
+        <span className={classes.remark}>{summary}</span>
+        {cannotStart && <StatusLabel status="bad">Cannot start</StatusLabel>}
+        <Chevron size={14} stroke={1.6} aria-hidden />
+      </button>
+      {isOpen && (
+        <section aria-label={item.name}>
+          {(note !== '' || !hasFields) && <p className={classes.note}>{note || 'No fields to show.'}</p>}
+          {item.volume === undefined ? <FieldDiff item={item} /> : <VolumeOnNodes volume={item.volume} />}
+        </section>
+      )}
+    </li>
+  )
+}

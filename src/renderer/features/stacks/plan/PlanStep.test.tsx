@@ -51,23 +51,44 @@ describe('a plan', () => {
       }),
     )
     expect(await screen.findByRole('status', { name: 'Plan summary' })).toHaveTextContent(
-      '1 service will change, 6 tasks will restart; nothing will be removed.',
+      '1 service will change, 6 tasks will restart.',
     )
+    expect(screen.queryByRole('table')).toBeNull()
+    await userEvent.click(screen.getByRole('button', { name: /^Update service web/ }))
     const rows = within(screen.getByRole('region', { name: 'shop_web' }))
       .getAllByRole('row')
       .slice(1)
     expect(rows.map((row) => row.textContent)).toEqual([
       '~imageshop/web:5.8.2shop/web:5.9.0',
-      '+env.FEATUREnot set1',
+      '+env.FEATURE1',
       '−labels.old10removed',
       '~replicaschanged manually53',
     ])
     const marks = [...document.querySelectorAll('mark')].map((mark) => mark.textContent)
     expect(marks.slice(0, 2)).toEqual(['5.8.2', '5.9.0'])
-    expect(screen.getByText('4 of 41 fields will change; 6 tasks will restart')).toBeVisible()
-    await userEvent.click(screen.getByRole('button', { name: /api$/ }))
-    expect(screen.getByRole('region', { name: 'shop_api' })).toBeVisible()
+    expect(screen.queryByText('api')).toBeNull()
+    await userEvent.click(screen.getByRole('button', { name: 'Show 1 unchanged object' }))
+    expect(screen.getByRole('button', { name: 'Unchanged service api' })).toBeVisible()
     expect(await accessibilityFindings()).toEqual([])
+  })
+
+  it('starts with the service that cannot start, and changes the confirm button', async () => {
+    const warning = { severity: 'warning', hint: '', item: 'shop_web', place: null } as const
+    renderPlan(
+      stubPlan({
+        items: [
+          item({ verb: 'create', tasks: 2, note: '2 tasks will start', fields: [field({ now: null })] }),
+        ],
+        findings: [
+          { ...warning, code: 'plan.noMesh', message: 'No mesh.' },
+          { ...warning, code: 'plan.imageMissing', message: 'No image.' },
+        ],
+      }),
+    )
+    expect(await screen.findByRole('button', { name: 'Deploy shop anyway' })).toBeVisible()
+    await userEvent.click(screen.getByRole('button', { name: /^Create service web/ }))
+    expect(screen.getByRole('main')).toHaveTextContent(/No image.*No mesh.*Create service web.*nginx:1.27/)
+    expect(screen.getByRole('main')).not.toHaveTextContent(/will start|not set|Now/)
   })
 
   it('is recomputed when an option changes, and deployed as shown', async () => {
@@ -76,7 +97,9 @@ describe('a plan', () => {
         plan({ id: prune ? 'pruned' : 'plain', commands: [prune ? 'docker --prune' : 'docker'] }),
       'actions.run': () => operation({ id: 'o7' }),
     })
-    await userEvent.click(await screen.findByRole('checkbox', { name: 'Remove services not in the file' }))
+    await screen.findByRole('status', { name: 'Plan summary' })
+    await userEvent.click(screen.getByText('Details'))
+    await userEvent.click(screen.getByRole('checkbox', { name: 'Remove services not in the file' }))
     expect(await screen.findByText('docker --prune')).toBeVisible()
     expect(view.inputsOf('stacks.plan')).toEqual([
       expect.objectContaining({ prune: false }),
@@ -103,11 +126,13 @@ describe('a plan', () => {
       />,
       {
         answers: {
-          'stacks.planRevision': ({ prune = true }: { readonly prune?: boolean }) => plan({ prune }),
+          'stacks.planRevision': ({ prune = true }: { readonly prune?: boolean }) =>
+            plan({ prune, items: [item({ verb: 'remove' })] }),
         },
       },
     )
-    const pruneCheckbox = await screen.findByRole('checkbox', { name: 'Remove services not in the file' })
+    await screen.findByRole('status', { name: 'Plan summary' })
+    const pruneCheckbox = screen.getByRole('checkbox', { name: 'Remove services not in the file' })
     await waitFor(() => expect(pruneCheckbox).toBeChecked())
     await userEvent.click(pruneCheckbox)
     await waitFor(() => expect(pruneCheckbox).not.toBeChecked())
@@ -119,7 +144,7 @@ describe('a plan', () => {
 
   it('keeps file contents out of the query cache', async () => {
     const view = renderPlan(stubPlan({}))
-    await screen.findByRole('region', { name: 'shop_web' })
+    await screen.findByRole('region', { name: 'Changes' })
     expect(view.dumpCache()).not.toContain('services:')
   })
 
@@ -220,7 +245,7 @@ describe('a plan', () => {
 
   it('can be viewed but not deployed on a read-only connection', async () => {
     renderPlan(stubPlan({}), { connection: connection({ readOnly: true }) })
-    await screen.findByRole('region', { name: 'shop_web' })
+    await screen.findByRole('region', { name: 'Changes' })
     expect(screen.getByRole('button', { name: 'Deploy shop' })).toHaveAccessibleDescription(
       'This connection is read-only',
     )
@@ -233,10 +258,10 @@ describe('a plan that would run services without their current data', () => {
     const run = vi.fn(() => operation())
     renderPlan({ ...stubPlan({ dataRisks }), 'actions.run': run })
     const consent = await screen.findByRole('checkbox', { name: /risk of data loss/ })
-    await userEvent.click(screen.getByRole('button', { name: 'Deploy shop' }))
+    await userEvent.click(screen.getByRole('button', { name: 'Deploy shop anyway' }))
     expect(run).not.toHaveBeenCalled()
     await userEvent.click(consent)
-    await userEvent.click(screen.getByRole('button', { name: 'Deploy shop' }))
+    await userEvent.click(screen.getByRole('button', { name: 'Deploy shop anyway' }))
     expect(run.mock.calls.flat().at(0)).toMatchObject({
       action: { kind: 'stack.deploy', acceptDataLoss: true },
     })

@@ -1,8 +1,9 @@
-// Shows what a deploy would change, along with errors and warnings. The user can set options and start the deploy.
+// Shows a deploy's problems, then its changes, and lets the user start it.
 import { Button, Checkbox, Select } from '@mantine/core'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useState, type ReactNode } from 'react'
 import { z } from 'zod'
+import { preventsStart, summarizePlan } from '../../../../shared/compose/planSummary.ts'
 import type { AppErrorData } from '../../../../shared/errors.ts'
 import type { Operation } from '../../../../shared/state/operation.ts'
 import {
@@ -16,6 +17,7 @@ import { useClient } from '../../../api/ApiProvider.tsx'
 import { useOperations } from '../../../api/clusterHooks.ts'
 import { errorData } from '../../../api/keepStreamOpen.ts'
 import { CommandLine } from '../../../ui/CommandLine.tsx'
+import { Details } from '../../../ui/Details.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../../ui/LoadingRows.tsx'
@@ -28,9 +30,8 @@ import { RiskNotice, omitRiskError, useRiskConsent } from '../../actions/RiskNot
 import { AutoDeployCheckbox, isBranch, useGitAutoDeploy } from '../GitAutoDeployControls.tsx'
 import { sourceKey } from '../sourceCacheKey.ts'
 import classes from './Plan.module.css'
-import { PlanBody } from './PlanBody.tsx'
 import { PlanFindings } from './PlanFindings.tsx'
-import { summarizePlan } from './planLabels.ts'
+import { PlanItems } from './PlanItems.tsx'
 
 export interface PlanStepProps {
   readonly connectionId: string
@@ -40,6 +41,10 @@ export interface PlanStepProps {
   readonly choices?: PlanOptions
   /** Renders the page header. `note` shows when the plan was computed. */
   readonly renderHead: (note: ReactNode) => ReactNode
+  /** Shown above the plan. */
+  readonly notice?: ReactNode
+  /** Disables the confirm button. */
+  readonly blockedReason?: string | null
   /** Opens the editor at a problem's location. Omit this prop if the files cannot be edited. */
   readonly onShow?: (place: ComposeLocation) => void
   /** Called when a button such as "Rename in file" edits the files. The parent must then update `planned`. */
@@ -82,8 +87,23 @@ export function PlanStep(props: PlanStepProps) {
   }
   const disabledReason =
     blocked ??
+    props.blockedReason ??
     (plan?.blocked === true ? 'Fix the errors in the plan before deploying' : null) ??
     (consent.isMissing ? 'Confirm the risk first' : null)
+  const findings = plan?.findings ?? []
+  const isHarmful = plan?.blocked === false && (consent.risks.length > 0 || findings.some(preventsStart))
+  const removes = plan?.items.some(({ verb }) => verb === 'remove') === true
+  const findingProps = { files, stack, onShow }
+  const notInFile = findings.find(({ code }) => code === 'plan.notInFile')
+  const hasExtraServices = removes || notInFile !== undefined
+  const pruneCheckbox = (
+    <Checkbox
+      label="Remove services not in the file"
+      description={notInFile?.message}
+      checked={choices.prune ?? plan?.prune ?? false}
+      onChange={(event) => setChoices({ ...choices, prune: event.currentTarget.checked })}
+    />
+  )
   return (
     <Page>
       {renderHead(
@@ -94,49 +114,34 @@ export function PlanStep(props: PlanStepProps) {
           </>
         ),
       )}
-      {error !== null ? (
-        <PlanError error={error} onRetry={planAgain} {...(onShow === undefined ? {} : { onShow })} />
-      ) : plan === null ? (
-        <LoadingRows label={`Comparing ${stack} with the cluster`} rows={8} />
-      ) : (
-        <PlanBody plan={plan} files={files} {...(onShow === undefined ? {} : { onShow })} />
-      )}
-      <footer className={classes.foot}>
-        <RiskNotice
-          connectionId={connectionId}
-          consent={consent}
-          explained={plan?.findings.map(({ message }) => message) ?? []}
-        />
-        {deployError !== null && (
-          <ErrorNotice
-            title={`${stack} was not deployed.`}
-            error={deployError}
-            action={
-              <Button size="xs" variant="default" onClick={planAgain}>
-                Plan again
-              </Button>
-            }
-          />
+      {props.notice}
+      <div className={classes.body}>
+        {error !== null ? (
+          <PlanError error={error} onRetry={planAgain} onShow={onShow} />
+        ) : plan === null ? (
+          <LoadingRows label={`Comparing ${stack} with the cluster`} rows={8} />
+        ) : (
+          <>
+            <PlanFindings
+              title="Before you deploy"
+              findings={findings.filter(({ severity }) => severity !== 'note')}
+              {...findingProps}
+            />
+            <PlanItems plan={plan} />
+          </>
         )}
-        {plan !== null && error === null && (
-          <p className={classes.sentence} role="status" aria-label="Plan summary">
-            {summarizePlan(plan)} {!isCurrent && <span className={classes.busy}>Planning again…</span>}
-          </p>
-        )}
-        <div className={classes.footRow}>
-          <div className={classes.command}>
-            <CommandLine commands={plan?.commands ?? []} />
-          </div>
-          {canAutoDeploy && <AutoDeployCheckbox checked={shouldAutoDeploy} onChange={setShouldAutoDeploy} />}
-          <Checkbox
-            label="Remove services not in the file"
-            checked={choices.prune ?? plan?.prune ?? false}
-            onChange={(event) => setChoices({ ...choices, prune: event.currentTarget.checked })}
+        {hasExtraServices && pruneCheckbox}
+        {canAutoDeploy && <AutoDeployCheckbox checked={shouldAutoDeploy} onChange={setShouldAutoDeploy} />}
+        <Details>
+          <PlanFindings
+            title="Notes"
+            findings={findings.filter((each) => each.severity === 'note' && each !== notInFile)}
+            {...findingProps}
           />
           <Select
             className={classes.resolve ?? ''}
-            aria-label="Images"
-            title="When a tag is resolved, it is pinned to its current digest, so every node runs exactly the same image."
+            label="Images"
+            description="A resolved tag is pinned to its current digest, so every node runs the same image."
             data={resolveChoices}
             value={choices.resolveImage}
             onChange={(value) => {
@@ -144,12 +149,42 @@ export function PlanStep(props: PlanStepProps) {
                 setChoices({ ...choices, resolveImage: value })
             }}
           />
+          {!hasExtraServices && pruneCheckbox}
+          <CommandLine commands={plan?.commands ?? []} />
+        </Details>
+      </div>
+      <footer className={classes.foot}>
+        <div className={classes.footNotices}>
+          <RiskNotice
+            connectionId={connectionId}
+            consent={consent}
+            explained={findings.map(({ message }) => message)}
+          />
+          {deployError !== null && (
+            <ErrorNotice
+              title={`${stack} was not deployed.`}
+              error={deployError}
+              action={
+                <Button size="xs" variant="default" onClick={planAgain}>
+                  Plan again
+                </Button>
+              }
+            />
+          )}
+        </div>
+        <div className={classes.footRow}>
+          {plan !== null && error === null && (
+            <p className={classes.sentence} role="status" aria-label="Plan summary">
+              {summarizePlan(plan)} {!isCurrent && <span className={classes.busy}>Planning again…</span>}
+            </p>
+          )}
           <Button variant="default" size="md" onClick={onCancel}>
             Cancel
           </Button>
           <DisabledReason reason={disabledReason}>
             <Button
               size="md"
+              {...((isHarmful || removes) && { color: 'red' })}
               loading={run.busy}
               disabled={disabledReason === null && (plan === null || !isCurrent || error !== null)}
               onClick={() => {
@@ -163,7 +198,7 @@ export function PlanStep(props: PlanStepProps) {
                 ])
               }}
             >
-              {props.confirmLabel ?? `Deploy ${stack}`}
+              {`${props.confirmLabel ?? `Deploy ${stack}`}${isHarmful ? ' anyway' : ''}`}
             </Button>
           </DisabledReason>
         </div>
@@ -175,14 +210,14 @@ export function PlanStep(props: PlanStepProps) {
 interface PlanErrorProps {
   readonly error: AppErrorData
   readonly onRetry: () => void
-  readonly onShow?: (place: ComposeLocation) => void
+  readonly onShow: PlanStepProps['onShow']
 }
 
 /** Shown if no plan could be created. If the cause is invalid files, also lists each problem in the files. */
 function PlanError({ error, onRetry, onShow }: PlanErrorProps) {
   const problems = problemsOf(error)
   return (
-    <div className={classes.detail} data-grow>
+    <>
       <ErrorNotice
         error={
           problems.length === 0
@@ -196,10 +231,8 @@ function PlanError({ error, onRetry, onShow }: PlanErrorProps) {
         onRetry={onRetry}
         retryLabel="Plan again"
       />
-      {problems.length > 0 && (
-        <PlanFindings findings={problems} {...(onShow === undefined ? {} : { onShow })} />
-      )}
-    </div>
+      <PlanFindings title="Problems in the files" findings={problems} onShow={onShow} />
+    </>
   )
 }
 

@@ -1,7 +1,7 @@
-// Labels and summaries for a plan and its items.
+// Labels for the items of a plan.
 import { assertNever } from '../../../../shared/errors.ts'
-import type { PlanField, PlanItem, StackPlan } from '../../../../shared/model/stack.ts'
-import { formatCount, formatPlural } from '../../../ui/format.ts'
+import type { PlanField, PlanItem } from '../../../../shared/model/stack.ts'
+import { formatPlural, imageParts } from '../../../ui/format.ts'
 import type { Status } from '../../../ui/status.ts'
 
 export interface VerbLabel {
@@ -34,119 +34,47 @@ export const nameInFile = (stack: string, name: string): string =>
 export const changedFields = (item: PlanItem): readonly PlanField[] =>
   item.fields.filter((field) => field.now !== field.after)
 
-/** For example, `1 created, 3 updated, 1 removed`. */
-export function formatPlanCounts(plan: StackPlan): string {
-  const count = (...verbs: readonly PlanItem['verb'][]): number =>
-    plan.items.filter((item) => verbs.includes(item.verb)).length
-  const counts = [
-    [count('create'), 'created'],
-    [count('update'), 'updated'],
-    [count('replace'), 'replaced'],
-    [count('remove'), 'removed'],
-  ] as const
-  const labels = counts.filter(([n]) => n > 0).map(([n, word]) => `${formatCount(n)} ${word}`)
-  return labels.length === 0 ? 'Nothing changes' : labels.join(', ')
-}
+const MAX_FIELDS_NAMED = 3
 
-/** For example, `2 services unchanged`. Empty if everything changes. */
-export function formatUnchangedCount(plan: StackPlan): string {
-  const unchanged = plan.items.filter((item) => item.verb === 'leave')
-  const services = unchanged.filter((item) => item.kind === 'service').length
-  if (unchanged.length === 0) return ''
-  if (services === 0) {
-    const [first] = unchanged
-    const noun =
-      first !== undefined && unchanged.every((item) => item.kind === first.kind) ? first.kind : 'object'
-    return `${formatPlural(unchanged.length, noun)} unchanged`
-  }
-  return `${formatPlural(services, 'service')} unchanged`
-}
-
-/**
- * For example, `3 services will change, 14 tasks will restart; nothing will be removed.`
- * If the plan has errors, the summary starts with their count: `2 errors to fix first.`
- */
-export function summarizePlan(plan: StackPlan): string {
-  const errors = plan.findings.filter(({ severity }) => severity === 'error').length
-  const change = describeChanges(plan)
-  if (!plan.blocked || errors === 0) return change ?? 'No changes: the cluster already matches the files.'
-  return `${formatPlural(errors, 'error')} to fix first.${change === null ? '' : ` Planned changes: ${change}`}`
-}
-
-/** Returns null if nothing changes. */
-function describeChanges(plan: StackPlan): string | null {
-  const changedItems = plan.items.filter((item) => item.verb !== 'leave')
-  if (changedItems.length === 0) return null
-  const services = changedItems.filter((item) => item.kind === 'service')
-  const clauses = [
-    describeServiceUpdates(services),
-    describeNewServices(services),
-    ...kindHeadings.flatMap(([kind]) => (kind === 'service' ? [] : describeOtherChanges(changedItems, kind))),
-    describeRemovals(changedItems),
-  ].filter((clause) => clause !== '')
-  const text = clauses.join('; ')
-  return `${text.slice(0, 1).toUpperCase()}${text.slice(1)}.`
-}
-
-const sumOfTasks = (items: readonly PlanItem[]): number => items.reduce((sum, item) => sum + item.tasks, 0)
-
-function describeServiceUpdates(services: readonly PlanItem[]): string {
-  const updated = services.filter((item) => item.verb === 'update' || item.verb === 'replace')
-  if (updated.length === 0) return ''
-  const restartedTaskCount = sumOfTasks(updated.filter((item) => item.restarts))
-  const restarts =
-    restartedTaskCount === 0
-      ? 'no tasks will restart'
-      : `${formatPlural(restartedTaskCount, 'task')} will restart`
-  return `${formatPlural(updated.length, 'service')} will change, ${restarts}`
-}
-
-function describeNewServices(services: readonly PlanItem[]): string {
-  const created = services.filter((item) => item.verb === 'create')
-  if (created.length === 0) return ''
-  const startedTaskCount = sumOfTasks(created)
-  const starts = startedTaskCount === 0 ? '' : `, ${formatPlural(startedTaskCount, 'task')} will start`
-  return `${formatPlural(created.length, 'service')} will be created${starts}`
-}
-
-const pastParticiples = { create: 'created', update: 'changed', replace: 'replaced' } as const
-
-function describeOtherChanges(changedItems: readonly PlanItem[], kind: PlanItem['kind']): readonly string[] {
-  return (['create', 'update', 'replace'] as const).flatMap((changeKind) => {
-    const count = changedItems.filter((item) => item.kind === kind && item.verb === changeKind).length
-    return count === 0 ? [] : [`${formatPlural(count, kind)} will be ${pastParticiples[changeKind]}`]
-  })
-}
-
-function describeRemovals(changedItems: readonly PlanItem[]): string {
-  const removed = changedItems.filter((item) => item.verb === 'remove')
-  if (removed.length === 0) return 'nothing will be removed'
-  const phrases = kindHeadings.flatMap(([kind]) => {
-    const count = removed.filter((item) => item.kind === kind).length
-    return count === 0 ? [] : [formatPlural(count, kind)]
-  })
-  return `${phrases.join(', ')} will be removed`
-}
-
-/** Shown to the right of a list item, such as `7 fields` or `1 task will stop`. */
-export function formatItemSummary(item: PlanItem): string {
-  switch (item.verb) {
+/** The line that describes an object, such as `restarts 6 tasks · image 1.2 → 1.3, ports`. */
+export function describeItem(item: PlanItem): string {
+  const { verb, kind, tasks, restarts } = item
+  if (kind === 'volume') return verb === 'leave' ? formatVolumeSummary(item) : ''
+  const fields = changedFields(item)
+  switch (verb) {
     case 'update':
     case 'replace': {
-      const count = changedFields(item).length
-      return count === 0 && item.kind === 'service'
-        ? formatPlural(item.tasks, 'task')
-        : formatPlural(count, 'field')
+      if (fields.length === 0) return item.note
+      const names = fields.slice(0, MAX_FIELDS_NAMED).map(describeField)
+      const more = fields.length > names.length ? ` and ${fields.length - names.length} more` : ''
+      const effect =
+        tasks === 0 ? 'no restart' : `${restarts ? 'restarts' : 'starts'} ${formatPlural(tasks, 'task')}`
+      return `${kind === 'service' ? `${effect} · ` : ''}${names.join(', ')}${more}`
     }
-    case 'create':
-      return item.kind === 'service' ? formatPlural(item.tasks, 'task') : ''
+    case 'create': {
+      if (kind !== 'service') return ''
+      const image = fields.find(({ name }) => name === 'image')?.after?.replace(/@.*$/, '')
+      return [formatPlural(tasks, 'task'), ...(image === undefined ? [] : [image])].join(' · ')
+    }
     case 'remove':
-      return item.kind === 'service' ? `${formatPlural(item.tasks, 'task')} will stop` : ''
+      return kind === 'service' ? `stops ${formatPlural(tasks, 'task')}` : ''
     case 'leave':
-      return formatVolumeSummary(item)
+      return item.note
     default:
-      return assertNever(item.verb)
+      return assertNever(verb)
   }
+}
+
+/** Names a field. The image tag and the replica count are short enough to show. */
+function describeField({ name, now, after }: PlanField): string {
+  if (now === null || after === null) return name
+  if (name === 'replicas') return `replicas ${now} → ${after}`
+  if (name !== 'image') return name
+  const [oldImage, newImage] = [imageParts(now), imageParts(after)]
+  if (oldImage.name !== newImage.name) return `image ${oldImage.name} → ${newImage.name}`
+  return oldImage.tag === newImage.tag
+    ? name
+    : `image ${oldImage.tag || 'latest'} → ${newImage.tag || 'latest'}`
 }
 
 /** For example, `differs on node4` or `on 2 nodes`. */
@@ -162,31 +90,4 @@ function formatVolumeSummary({ volume }: PlanItem): string {
     : matchingNodes.length === 1
       ? `on ${matchingNodes.join('')}`
       : `on ${matchingNodes.length} nodes`
-}
-
-/** Shown next to an item's title, such as `7 of 41 fields will change; 6 tasks will restart`. */
-export function describeItem(item: PlanItem): string {
-  const { verb: change, kind } = item
-  const tasks = formatPlural(item.tasks, 'task')
-  switch (change) {
-    case 'update':
-    case 'replace': {
-      const count = changedFields(item).length
-      const fields = `${formatCount(count)} of ${formatPlural(item.fieldCount, 'field')} will change`
-      if (kind !== 'service') return fields
-      if (count === 0) return `no changes; ${tasks} will start again`
-      return `${fields}; ${item.restarts ? `${tasks} will restart` : 'no tasks will restart'}`
-    }
-    case 'create':
-      return kind === 'service' ? `${tasks} will start` : 'does not exist yet'
-    case 'remove':
-      return kind === 'service' ? `${tasks} will stop` : 'no longer in the files'
-    case 'leave':
-      if (kind === 'volume') return 'an existing volume with this name will be reused as is'
-      return item.fieldCount === 0
-        ? 'matches the files'
-        : `${formatPlural(item.fieldCount, 'field')}, no changes`
-    default:
-      return assertNever(change)
-  }
 }
