@@ -16,7 +16,7 @@ export class CreateService {
     this.name = basics.getByRole('textbox', { name: 'Name' })
     this.image = basics.getByRole('textbox', { name: 'Image' })
     this.replicas = basics.getByRole('textbox', { name: 'Replicas' })
-    this.consequences = this.form.getByRole('list', { name: 'What will happen' })
+    this.consequences = this.form.getByRole('complementary', { name: 'Preview' })
   }
 
   section(name: string): Locator {

@@ -121,11 +121,6 @@ async function captureAll(page: Page, camera: Camera, only: string | undefined):
   await page.waitForURL(/\/c\/[^/]+\/overview/)
   const id = /\/c\/([^/]+)/.exec(page.url())?.[1] ?? ''
   await seedActivity(new Screen(page, id))
-  // Stop forms with unsaved changes from blocking a reload. An init script is used so that this listener runs
-  // before the app's listener.
-  await page.addInitScript(() =>
-    addEventListener('beforeunload', (event) => event.stopImmediatePropagation()),
-  )
   const unknownHost = await startUnknownHost()
   try {
     const all = [...screenshots, { name: 'first-contact', path: '/', act: openHostKeyDialog(unknownHost) }]
@@ -146,10 +141,15 @@ async function captureAll(page: Page, camera: Camera, only: string | undefined):
   return failed
 }
 
-/** Loads a page from scratch, and discards what was typed for the previous screenshot. */
+/** Loads a page from scratch, and discards what was typed there for an earlier screenshot. */
 async function reset(page: Page, path: string): Promise<void> {
-  // Unlike navigating, replaceState does not trigger the prompt about unsaved changes.
   await page.evaluate((hash) => history.replaceState(history.state, '', `#${hash}`), path)
+  await page.reload()
+  await waitForRender(page)
+  const discard = page.getByRole('button', { name: 'Discard draft' })
+  if (!(await discard.isVisible())) return
+  await discard.click()
+  // Reload again to remove the notification.
   await page.reload()
   await waitForRender(page)
 }

@@ -79,16 +79,12 @@ export async function typeUnknownKey(page: Page): Promise<void> {
 
 /** Changes the first service's tag, adds a service and opens the plan. */
 export async function planUpdate(page: Page): Promise<void> {
-  // The editor keeps its draft across reloads, so the edits may still be there from an earlier screenshot.
-  const isTyped = (await page.getByRole('main').locator('.cm-line', { hasText: 'banner:' }).count()) > 0
-  if (!isTyped) {
-    await moveToLine(page, 4)
-    await page.keyboard.insertText('-rc1')
-    await moveToLine(page, 2)
-    await page.keyboard.insertText(
-      '\n  banner:\n    image: registry.example.com/shop/banner:1.2.0\n    deploy:\n      replicas: 2',
-    )
-  }
+  await moveToLine(page, 4)
+  await page.keyboard.insertText('-rc1')
+  await moveToLine(page, 2)
+  await page.keyboard.insertText(
+    '\n  banner:\n    image: registry.example.com/shop/banner:1.2.0\n    deploy:\n      replicas: 2',
+  )
   await press('Plan')(page)
   await page.getByRole('status', { name: 'Plan summary' }).waitFor({ timeout: 60_000 })
 }

@@ -31,6 +31,7 @@ import { createBackupsFeature } from './features/backups/index.ts'
 import { createClusterFeature, findStaleAddress } from './features/cluster/index.ts'
 import { createConnectionsFeature } from './features/connections/index.ts'
 import { createDatabasesFeature } from './features/databases/index.ts'
+import { createDraftsFeature } from './features/drafts/index.ts'
 import { createExposureFeature } from './features/exposureReview/index.ts'
 import { createForwardsFeature } from './features/portForwarding/index.ts'
 import { createImagesFeature } from './features/images/index.ts'
@@ -58,6 +59,8 @@ export interface App {
   /** Authenticates personal access tokens. */
   readonly people: Pick<TokenStore, 'authenticate'>
   readonly receiveWebhook: ReceiveWebhook
+  /** Counts the drafts that quitting would lose, because no keychain is available. */
+  countUnsavedDrafts(): Promise<number>
   status(): AppStatus
   /**
    * Subscribes to status changes and returns an unsubscribe function. A change to `runningWork` is reported
@@ -189,6 +192,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     commits: stacks.findBranchChanges,
   })
   lateBindings.automation.set(automation)
+  const drafts = createDraftsFeature(core, { operations: operations.operations })
   const terminals = createTerminalsFeature(core, registries.logins)
   const forwards = createForwardsFeature(core)
   const background = deps.worksInBackground
@@ -248,6 +252,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     operations,
     alerts,
     automation,
+    drafts,
     terminals,
     forwards,
     nodes,
@@ -314,6 +319,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     }),
     people: people.people,
     receiveWebhook: apps.receiveWebhook,
+    countUnsavedDrafts: drafts.countUnsaved,
     status,
     onStatusChange,
     resume: () => core.wake.resume(),

@@ -2,7 +2,7 @@
 // Chromium's network stack.
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer, type RequestListener } from 'node:http'
 import { stripTypeScriptTypes } from 'node:module'
 import type { AddressInfo } from 'node:net'
@@ -18,6 +18,7 @@ import { test as base, expect } from '../../fixtures/cluster.ts'
 import { stop } from '../../fixtures/browserHost.ts'
 import { Screen } from '../../pages/cluster.ts'
 import { NativeUi } from '../../pages/nativeUi.ts'
+import { StackScreen } from '../../pages/stackScreen.ts'
 
 interface Fixtures {
   /** Starts a web server on loopback and resolves to its origin. */
@@ -102,6 +103,71 @@ const hasName = (bus: Fixtures['bus'], name: string) => async () => {
   const call = ['--dest=org.freedesktop.DBus', '/', 'org.freedesktop.DBus.NameHasOwner', `string:${name}`]
   return (await text(bus.start('dbus-send', '--session', '--print-reply', ...call).stdout!)).includes('true')
 }
+
+test('a draft survives a crash and a quit, and its password is never on disk in plain text', async ({
+  customApp,
+  cluster,
+  bus,
+  folders,
+}) => {
+  test.setTimeout(300_000)
+  const password = 'correct-horse-battery'
+  const findPassword = () =>
+    readdirSync(folders.data, { recursive: true, withFileTypes: true })
+      .filter((each) => each.isFile())
+      .map((each) => join(each.parentPath, each.name))
+      .filter((path) => {
+        const content = readFileSync(path)
+        // Chromium stores some text as UTF-16.
+        return content.includes(password) || content.includes(password, 0, 'utf16le')
+      })
+  bus.start('gnome-keyring-daemon', '--foreground', '--unlock', '--components=secrets').stdin?.end('password')
+  await expect.poll(hasName(bus, 'org.freedesktop.secrets')).toBe(true)
+  const desktop = customApp()
+  const start = async (path: string) => {
+    const app = await desktop.launch({ env: bus.env })
+    const screen = new Screen(await desktop.open(`/c/${cluster.id}/${path}`), cluster.id)
+    return { app, screen, stack: new StackScreen(screen) }
+  }
+
+  const first = await start('stacks/+new')
+  await first.screen.button('Write or paste').click()
+  await first.stack.name.fill('blog')
+  await first.stack.write(
+    `services: { web: { image: nginx, environment: { A: ${password}, B: "\${DB_PASSWORD}" } } }`,
+  )
+  await first.screen.main.getByLabel('DB_PASSWORD', { exact: true }).fill(password)
+  // Drafts are saved in order, so the stack's draft is on disk once the service's draft is.
+  await first.screen.goTo('services/new')
+  await first.screen.main.getByRole('textbox', { name: 'Image', exact: true }).fill(password)
+  await expect(first.screen.main).toContainText('draft saved')
+  await desktop.kill()
+  expect(findPassword()).toEqual([])
+
+  const second = await start('services/new')
+  await expect(second.screen.main.getByRole('textbox', { name: 'Image', exact: true })).toHaveValue(password)
+  await second.screen.goTo('stacks/+new')
+  await second.screen.main.getByRole('link', { name: 'Continue draft' }).click()
+  await expect(second.screen.main.getByRole('status', { name: 'Draft' })).toContainText('restored')
+  await expect(second.stack.code).toContainText(password)
+  await expect(second.screen.main.getByLabel('DB_PASSWORD', { exact: true })).toHaveValue(password)
+  const native = await NativeUi.attach(second.app)
+  const exited = once(second.app.process(), 'exit')
+  await second.stack.name.fill('wiki')
+  await native.clickMenuItem('Quit Swarmdeck')
+  await exited
+  expect(findPassword()).toEqual([])
+
+  const third = await start('stacks/+new?step=plan')
+  await expect(third.stack.summary).toBeVisible()
+  await third.stack.deploy('wiki')
+  await expect(third.stack.outcome).toHaveAttribute('data-state', 'converged', { timeout: 60_000 })
+  await desktop.kill()
+
+  const fourth = await start('stacks/wiki/edit')
+  await expect(fourth.stack.code).toContainText('nginx')
+  await expect(fourth.screen.main).not.toContainText(/draft/i)
+})
 
 test('saving secrets requires a keyring, and uses the same keyring entry as the first release', async ({
   customApp,

@@ -12,6 +12,7 @@ import { waitUntilRunning } from '../../fixtures/docker.ts'
 import { stop } from '../../fixtures/browserHost.ts'
 import { Cluster } from '../../pages/cluster.ts'
 import { NativeUi } from '../../pages/nativeUi.ts'
+import { StackScreen } from '../../pages/stackScreen.ts'
 
 /** Proxies a Docker socket, but stalls requests for a volume's files so that a backup stays in progress. */
 async function stallDownloads(engineSocket: string, path: string) {
@@ -105,13 +106,15 @@ test(
     const app = await desktop.launch()
     const native = await NativeUi.attach(app)
 
-    await test.step('a quit that is canceled for unsaved changes leaves the app working', async () => {
+    await test.step('without a keyring, quitting asks about a draft, and canceling leaves the app working', async () => {
       await page.getByRole('textbox', { name: 'Image', exact: true }).fill('nginx:1.28')
+      await expect(screen.main).toContainText('draft kept until Swarmdeck quits')
       await native.clickMenuItem('Quit Swarmdeck')
-      expect(await native.answer('Keep Editing')).toContain('Discard the changes')
+      expect(await native.answer('Keep Running')).toContain('discard your draft')
       await page.getByRole('textbox', { name: 'Image', exact: true }).press('Control+Enter')
       await expect.poll(async () => (await docker.list('service', 'ls'))[0]?.['Image']).toBe('nginx:1.28')
-      await screen.goTo('nodes')
+      await screen.goTo('stacks/+new')
+      await screen.button('Write or paste').click()
     })
 
     await test.step('without a tray, it asks', async () => {
@@ -125,20 +128,22 @@ test(
     try {
       await test.step('with a tray, it says so the first time', async () => {
         await expect.poll(() => hasSystemTray('linux', env)).toBe(true)
+        await new StackScreen(screen).write('# my only copy')
         await native.clickMenuItem('Close Window')
         expect(await native.answer('OK')).toContain('will keep running in the tray')
         await expect.poll(() => native.windowCount()).toBe(0)
       })
 
-      await test.step('a second start reopens the same page, which then closes without a prompt', async () => {
+      await test.step('a second start reopens the same page with its draft, and closes without a prompt', async () => {
         await desktop.launchSecondInstance()
-        await expect((await desktop.open()).getByRole('main')).toContainText('node3')
+        await expect((await desktop.open()).getByRole('main')).toContainText('# my only copy')
         await native.clickMenuItem('Close Window')
         await expect.poll(() => native.windowCount()).toBe(0)
       })
 
       const exited = once(app.process(), 'exit')
       await native.clickMenuItem('Quit Swarmdeck')
+      expect(await native.answer('Quit Anyway')).toContain('discard your draft')
       expect(await exited).toEqual([0, null])
       expect(desktop.log()).not.toMatch(/"level":"(warn|error)"/)
     } finally {

@@ -42,8 +42,10 @@ test('editing a service changes only the edited settings', async ({ demo: screen
   await expect(form.getByRole('alert')).toHaveCount(0)
 
   await form.getByRole('link', { name: 'Services' }).click()
-  await expect(screen.dialog).toContainText('3 changes')
-  await screen.dialog.getByRole('button', { name: 'Keep editing' }).click()
+  await expect(form).toBeHidden()
+  await page.goBack()
+  await expect(form.getByRole('status', { name: 'Draft' })).toContainText('restored')
+  await expect(outcome).toContainText('3 fields')
   await field('API_URL').press('Control+Enter')
   await expect(screen.title).toHaveText('shop_web')
   await screen.operations.expectDone('Updating shop_web')

@@ -107,8 +107,7 @@ export class AppWindow {
     const choice = await showMessage(this.native, {
       type: 'error',
       message: reason === 'oom' ? 'This window ran out of memory' : 'This window crashed',
-      detail:
-        'Operations, automation rules and terminals are still running. Unsaved changes in this window are lost.',
+      detail: 'Operations, automation rules and terminals are still running, and your drafts are kept.',
       buttons: { reload: 'Reload', close: 'Close Window' },
     })
     if (this.native.isDestroyed()) return

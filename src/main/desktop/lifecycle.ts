@@ -123,6 +123,17 @@ export class Lifecycle {
       })
       if (choice !== 'quit') return
     }
+    const drafts = await (await application).countUnsavedDrafts()
+    if (drafts > 0) {
+      const choice = await showMessage(windows.show().native, {
+        type: 'warning',
+        message: `Quit and discard ${drafts === 1 ? 'your draft' : `${drafts} drafts`}?`,
+        detail:
+          'You have changes that are not deployed. They may contain passwords, so Swarmdeck cannot save them without an unlocked keyring.',
+        buttons: { cancel: 'Keep Running', quit: 'Quit Anyway' },
+      })
+      if (choice !== 'quit') return
+    }
     for (const window of windows.all) {
       if (!(await window.close())) return
     }

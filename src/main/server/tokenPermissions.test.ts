@@ -98,6 +98,7 @@ describe('a viewer', () => {
         "stacks.planRevision",
         "stacks.readFolder",
         "templates.files",
+        "drafts.get",
         "apps.refs",
         "apps.plan",
         "webhooks.secret",

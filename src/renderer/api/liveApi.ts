@@ -10,6 +10,7 @@ import type { TaskScope } from '../../shared/model/metrics.ts'
 import { mergeOperations } from './mergeOperations.ts'
 import { syncCache } from './cacheSync.ts'
 import { createClusterStore, type ClusterStore } from './clusterStore.ts'
+import { createDraftStore, type DraftStore } from './draftStore.ts'
 import { createMetricsStore, type MetricsStore } from './metricsStore.ts'
 import { keepStreamOpen } from './keepStreamOpen.ts'
 import { liveValue, type LiveValue } from './liveValue.ts'
@@ -35,6 +36,7 @@ export interface LiveApi {
   readonly reconnect: () => void
   readonly connections: LiveValue<ConnectionList>
   readonly operations: LiveValue<readonly Operation[]>
+  readonly drafts: DraftStore
   /** Null for an unknown connection ID. */
   cluster(connectionId: string): ClusterStore | null
   metrics(connectionId: string, tasksOf: TaskScope | null): MetricsStore
@@ -57,6 +59,7 @@ export function createLiveApi(
   })
   const connections = liveValue<ConnectionList>({ list: null, error: null })
   const operations = liveValue<readonly Operation[]>([])
+  const drafts = createDraftStore({ client, operations, transportStatus })
   const stores = new Map<string, ClusterStore>()
   const metrics = new Map<string, MetricsStore>()
   let lastSettingsJson = ''
@@ -109,6 +112,7 @@ export function createLiveApi(
     reconnect,
     connections,
     operations,
+    drafts,
     cluster(connectionId) {
       const known = stores.get(connectionId)
       if (known) return known
@@ -139,6 +143,7 @@ export function createLiveApi(
     close() {
       stopConnections()
       stopOperations()
+      drafts.close()
       for (const store of [...stores.values(), ...metrics.values()]) store.close()
       queryClient.clear()
     },

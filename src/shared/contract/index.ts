@@ -12,6 +12,7 @@ import { buildsContract } from './builds.ts'
 import { clusterContract } from './cluster.ts'
 import { configsContract } from './configs.ts'
 import { connectionsContract } from './connections.ts'
+import { draftsContract } from './drafts.ts'
 import { exposureContract } from './exposure.ts'
 import { forwardsContract } from './forwards.ts'
 import type { Contract, InputOf, Method, OutputOf, ParsedInputOf } from './defineMethod.ts'
@@ -48,6 +49,7 @@ export const contract = {
   tasks: tasksContract,
   stacks: stacksContract,
   templates: templatesContract,
+  drafts: draftsContract,
   builds: buildsContract,
   apps: appsContract,
   sites: sitesContract,

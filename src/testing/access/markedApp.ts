@@ -225,6 +225,8 @@ configs: { page: { file: page.txt } }
     passphrase: mark('destinationPassphrase', 'marker-passphrase-x7q'),
     isNew: true,
   })
+  for (const subject of ['', 'shop'])
+    await admin.drafts.save({ connectionId, form: 'stack', subject, text: mark('drafts'), operation: null })
   const setup = await admin.setup.create({})
   const { swarmId } = await admin.cluster.info({ connectionId })
   mark('swarm', secrets.get(owners.swarm(swarmId)) ?? '')

@@ -47,6 +47,7 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
     ...toSource('services: { web: { image: "x:${A}", env_file: .env } }'),
     origin: { folder: hostFolder, home: hostFolder },
   }
+  const drafts = ['', stack].map((subject) => ({ connectionId, form: 'stack' as const, subject }))
   const answers = { node: 'demo-node1', domain: '', port: 8099, values: {} }
   const onApp = { connectionId, app: 'forged' }
   const subject = { kind: 'service', id: target.serviceId } as const
@@ -185,6 +186,11 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
       ],
       readFolder: 'adminOnly',
       readGit: locations,
+    },
+    drafts: {
+      get: drafts,
+      save: drafts.map((id) => ({ ...id, text: '{}', operation: null })),
+      remove: drafts,
     },
     templates: {
       list: [undefined],

@@ -15,6 +15,7 @@ import { ClusterContext } from '../../renderer/api/clusterHooks.ts'
 import type { ClusterSnapshot, ClusterStore } from '../../renderer/api/clusterStore.ts'
 import { DesktopContext } from '../../renderer/api/desktop.ts'
 import { change, connection, health, node } from './apiFixtures.ts'
+import { fakeDrafts } from './fakeDrafts.ts'
 import { createLiveApi } from '../../renderer/api/liveApi.ts'
 import { liveValue } from '../../renderer/api/liveValue.ts'
 import type { TransportStatus } from '../../renderer/api/transportStatus.ts'
@@ -123,6 +124,7 @@ export function renderCluster(
   const defaults: FakeHandlers = {
     'connections.watch': () => [[{ connection: snapshot.connection, glance }]],
     'actions.watch': () => operationQueue.items(),
+    ...fakeDrafts().answers,
     'sites.list': () => [],
     'sites.settings': () => ({ enabled: true }),
     'app.info': () => ({
@@ -217,6 +219,7 @@ const voidMethods: readonly string[] = [
   'connections.connectAll',
   'connections.trustHostKey',
   'desktop.showDownload',
+  'drafts.remove',
 ]
 const isVoid = (name: string): boolean => voidMethods.includes(name)
 const isIterable = (value: unknown): value is AsyncIterable<unknown> | Iterable<unknown> =>

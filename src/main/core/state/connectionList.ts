@@ -85,6 +85,7 @@ export class ConnectionList {
     this.get(id)
     this.#store.secrets.forgetAll(id)
     this.#store.secrets.forgetByPrefix(owners.app(id, ''))
+    this.#store.secrets.forgetByPrefix(owners.drafts(id))
     this.#store.secrets.forgetAll(owners.webhook(id))
     this.#store.connections.remove(id)
     this.#saved.delete(id)

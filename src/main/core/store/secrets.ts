@@ -1,6 +1,6 @@
 // Stores passwords, passphrases and unlock keys, grouped by owner (see `owners`). Secrets are encrypted with
 // the keychain or a key file and saved in the database. If neither is available, they are held only in
-// memory. Never log secrets or send them out of the main process.
+// memory. Never log secrets or send them out of the main process. Only a draft returns to its author.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { hopsOf } from './endpointSecrets.ts'
@@ -43,6 +43,8 @@ export const owners = {
   rebuild: (connectionId: string): string => `rebuild:${connectionId}`,
   /** An app's build secrets, as JSON. */
   app: (connectionId: string, app: string): string => `app:${connectionId}:${app}`,
+  /** The prefix of all drafts, of a connection's drafts, or of one token's drafts in that connection. */
+  drafts: (...ids: [connectionId?: string, tokenId?: string]): string => `${['draft', ...ids].join(':')}:`,
   /** The signing secret of a cluster's webhook. */
   webhook: (connectionId: string): string => `webhook:${connectionId}`,
   /** The heartbeat URL. */
@@ -156,6 +158,11 @@ export class Secrets {
 
   get(owner: string, hop = 0): string | null {
     return this.#cache.get(owner)?.get(hop)?.secret ?? null
+  }
+
+  /** False if the secret is missing or exists only in memory. */
+  isSaved(owner: string, hop = 0): boolean {
+    return this.#cache.get(owner)?.get(hop)?.saved ?? false
   }
 
   get #sealer(): 'keychain' | 'keyFile' {

@@ -10,6 +10,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { OwnedRule, Person } from '../../../shared/model/person.ts'
 import type { TokenStackScope, StackResources } from '../../../shared/access/stackScope.ts'
 import type { Core } from '../../core/core.ts'
+import { owners } from '../../core/store/secrets.ts'
 import { checkSource, type FindSourceOwners } from './sourceAccess.ts'
 import { createStackScope, type StackScopeDeps } from './stackScope.ts'
 import { TokenStore } from './tokenStore.ts'
@@ -164,6 +165,7 @@ export function createPeopleFeature(
         })
       people.remove(found.id)
       stackScopes.delete(found.id)
+      for (const { id } of clusters.all()) store.secrets.forgetByPrefix(owners.drafts(id, found.id))
       recordAudit(caller, 'person.revoke', found.name, 'had their token revoked')
       rules.disableOrphaned(caller)
       return { disabledRules: found.rules }

@@ -249,6 +249,11 @@ export class Operations {
   }
 
   /** Streams the full list of operations, followed by each change. */
+  /** Calls `listener` with the ID of each operation that changes. Returns an unsubscribe function. */
+  subscribe(listener: (id: string) => void): () => void {
+    return this.#list.subscribe(listener)
+  }
+
   watch(signal: AbortSignal): CoalescedSource<OperationChange> {
     return operationChanges(this.#list, signal)
   }

@@ -20,6 +20,7 @@ import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
+import { useDialogDraft } from '../drafts/useDialogDraft.tsx'
 import { serviceSpecRecord } from '../../api/serviceSpecSchema.ts'
 import classes from './Apps.module.css'
 import { formatNames, NetworksField, getReachableNames } from './NetworksField.tsx'
@@ -199,13 +200,15 @@ function EnvironmentDialog(props: EnvironmentDialogProps) {
     validate: (values) => validateSettings(app.name, Object.fromEntries(getChanges(values))),
   })
   const { values, errors } = form
+  const draft = useDialogDraft({ connectionId, form: 'appSettings', subject: app.serviceId }, form, control)
   return (
     <SettingsForm
       connectionId={connectionId}
-      control={control}
+      control={{ ...control, close: draft.close }}
       action={form.data}
       isReady={getChanges(values).length > 0}
     >
+      {draft.notice}
       <KeyValueEditor
         noun="variable"
         pairs={values.env}

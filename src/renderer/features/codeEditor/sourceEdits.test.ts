@@ -12,7 +12,6 @@ import {
   withProfile,
   withVariable,
 } from './sourceEdits.ts'
-import { toStorableSource } from '../stackDrafts/stackDraft.ts'
 
 const file = (path: string, text = '') => ({ path, text, encoding: 'utf8' as const })
 const two: StackSource = { ...source(), files: [file('a.yml'), file('b.yml')], compose: ['a.yml', 'b.yml'] }
@@ -59,37 +58,6 @@ describe('selected files', () => {
     expect(bytes).toEqual({ path: 'b', text: '//4A', encoding: 'base64' })
     expect(utf16).toEqual({ path: 'c.yml', text: 'a', encoding: 'utf8' })
   })
-})
-
-it('never writes secrets to session storage', () => {
-  const compose =
-    'services:\n  web:\n    image: x\n    volumes: [./password.txt:/pw]\nsecrets:\n  db:\n    file: ./db.txt\nconfigs:\n  c:\n    file: ./nginx.conf\n'
-  const stored = toStorableSource({
-    ...source(compose),
-    files: [
-      file('docker-compose.yml', compose),
-      file('db.txt', 'hush'),
-      file('password.txt', 'hush'),
-      file('nginx.conf'),
-      file('notes.txt'),
-      file('.env', 'TAG=2\nDATABASE_URL="postgres://u:hush@db"\nexport DB_PASSWORD=hush\n'),
-      file('web.env', 'DB_PASSWORD=hush'),
-    ],
-    env: { TAG: '1', DB_PASSWORD: 'hush', QUEUE: 'amqp://u:hush@mq' },
-  })
-  expect(stored.files.map(({ path }) => path)).toEqual(['docker-compose.yml', 'nginx.conf', '.env'])
-  expect(stored.files[2]?.text).toBe('TAG=2\nDATABASE_URL\nexport DB_PASSWORD\n')
-  expect(JSON.stringify(stored)).not.toContain('hush')
-})
-
-it('strips possible secrets from a stored .env, including multiline values', () => {
-  const compose = 'services: {web: {image: x}}\n'
-  const text = 'TAG=\nDB_PASSWORD=hush\nCERT="a\nhush\\"hush\n" # note\nB=\'1\'\n# it\'s\nC=2\n'
-  const stored = toStorableSource({
-    ...source(compose),
-    files: [file('docker-compose.yml', compose), file('.env', text)],
-  })
-  expect(stored.files[1]?.text).toBe("TAG=\nDB_PASSWORD\nCERT\nB='1'\n# it's\nC=2\n")
 })
 
 describe('problems', () => {

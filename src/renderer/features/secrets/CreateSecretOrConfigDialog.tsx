@@ -6,6 +6,7 @@ import { KeyValueEditor, type KeyValue } from '../../ui/KeyValueEditor.tsx'
 import type { DialogControl } from '../../ui/openDialog.tsx'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
+import { useDialogDraft } from '../drafts/useDialogDraft.tsx'
 import { labelErrors, labelsOf } from '../labels/labelPairs.ts'
 import { ValueField } from './ValueField.tsx'
 import { emptyValue, parseValue } from './valueForm.ts'
@@ -33,6 +34,11 @@ export function CreateSecretOrConfigDialog(props: CreateSecretOrConfigDialogProp
       return validateAction({ kind: `${kind}.create`, name, labels: labelsOf(pairs), template, ...content })
     },
   })
+  const draft = useDialogDraft(
+    kind === 'config' ? { connectionId, form: kind, subject: props.name ?? '' } : null,
+    form,
+    control,
+  )
   const { name, pairs } = form.values
   const parsed = parseValue(kind, form.values)
   return (
@@ -40,9 +46,9 @@ export function CreateSecretOrConfigDialog(props: CreateSecretOrConfigDialogProp
       connectionId={connectionId}
       action={form.data}
       masked={{ data: 'data' in parsed && parsed.redacted }}
-      onClose={control.close}
+      onClose={draft.close}
       onAccepted={() => {
-        control.close()
+        draft.close()
         onCreated?.()
       }}
       confirm={`Create ${kind}`}
@@ -66,6 +72,7 @@ export function CreateSecretOrConfigDialog(props: CreateSecretOrConfigDialogProp
     >
       {({ refusal }) => (
         <>
+          {draft.notice}
           <TextInput
             label="Name"
             {...form.text('name')}

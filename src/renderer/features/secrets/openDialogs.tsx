@@ -5,6 +5,7 @@ import { useFormState } from '../../ui/form/useFormState.ts'
 import { type DialogControl, openDialog } from '../../ui/openDialog.tsx'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
+import { useDialogDraft } from '../drafts/useDialogDraft.tsx'
 import {
   CreateSecretOrConfigDialog,
   type CreateSecretOrConfigDialogProps,
@@ -70,6 +71,11 @@ function RotateDialog({ connectionId, object, versions, to, control }: RotateDia
       })
     },
   })
+  const draft = useDialogDraft(
+    kind === 'config' && to === undefined ? { connectionId, form: kind, subject: object.id } : null,
+    form,
+    control,
+  )
   const parsed = parseValue(kind, form.values)
   return (
     <DraftActionForm
@@ -77,7 +83,7 @@ function RotateDialog({ connectionId, object, versions, to, control }: RotateDia
       action={form.data}
       masked={{ data: 'data' in parsed && parsed.redacted }}
       onTitle={control.setTitle}
-      onClose={control.close}
+      onClose={draft.close}
       confirm={`Rotate ${object.base}`}
       provisional={`Rotate ${object.base}`}
       showDetails={form.errors['keep'] !== undefined}
@@ -93,6 +99,7 @@ function RotateDialog({ connectionId, object, versions, to, control }: RotateDia
         />
       }
     >
+      {draft.notice}
       <ValueField
         kind={kind}
         form={form.values}

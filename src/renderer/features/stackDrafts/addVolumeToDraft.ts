@@ -6,7 +6,7 @@ import type { StackSource } from '../../../shared/model/stack.ts'
 import { passwordVariable, volumeEntry } from '../../../shared/storage/shareOptions.ts'
 import { escapePassword } from '../../../shared/storage/volumeOptions.ts'
 import { starterComposeFile, findSourceFile, sourceOf, withText } from '../codeEditor/sourceEdits.ts'
-import { draftKey, fingerprint, readDraft, type StackDraft } from './stackDraft.ts'
+import type { StackDraft } from './stackDraft.ts'
 import { startingSourceQuery } from './initialStackSource.ts'
 import { withMount, withVolume } from './insertVolume.ts'
 
@@ -49,7 +49,6 @@ export function newDraftWithVolume(volume: VolumeForFile, target: string): Stack
   return {
     name: '',
     source: withPassword(sourceOf(text), volume, defaultPasswordVariable),
-    begun: fingerprint(sourceOf(starterComposeFile)),
   }
 }
 
@@ -65,19 +64,18 @@ export async function draftWithVolume(
     readonly queries: QueryClient
     readonly connectionId: string
     readonly stack: string
+    readonly existingDraft: StackDraft | null
   },
   volume: VolumeForFile,
   mount: { readonly service: string; readonly target: string } | null,
 ): Promise<StackDraft> {
-  const { client, queries, connectionId, stack } = from
-  const key = draftKey(connectionId, stack)
-  const existingDraft = readDraft(key)
+  const { client, queries, connectionId, stack, existingDraft } = from
   const read = async (): Promise<StackDraft> => {
     const starting = await queries.fetchQuery(startingSourceQuery(client, connectionId, stack))
-    return { name: stack, source: starting.source, begun: fingerprint(starting.source) }
+    return { name: stack, source: starting.source, base: starting.version }
   }
   const draft = existingDraft ?? (await read())
-  return { ...draft, source: sourceWithVolume(draft.source, volume, mount) }
+  return { ...draft, isUnedited: false, source: sourceWithVolume(draft.source, volume, mount) }
 }
 
 /** Declares the volume in the first Compose file, and mounts it in the first file that has the service. */

@@ -7,6 +7,8 @@ export interface StartingSource {
   readonly source: StackSource
   /** The revision that the files come from. Null if they were generated from the running services. */
   readonly revision: StackRevision | null
+  /** Changes when the stack's files change: the revision's ID, or a hash of the generated files. */
+  readonly version: string
   /** Notes about service settings that could not be expressed in the generated files. */
   readonly notes: readonly string[]
 }
@@ -27,9 +29,15 @@ export const revisionQuery = (client: Client, connectionId: string, stack: strin
     retry: false,
   })
 
-export const startingSourceQuery = (client: Client, connectionId: string, stack: string) =>
+/** @param triggers the files are read again if one of these values changes */
+export const startingSourceQuery = (
+  client: Client,
+  connectionId: string,
+  stack: string,
+  triggers: readonly unknown[] = [],
+) =>
   queryOptions({
-    queryKey: ['c', connectionId, 'startingSource', stack],
+    queryKey: ['c', connectionId, 'startingSource', stack, ...triggers],
     queryFn: ({ signal }) => loadStartingSource(client, connectionId, stack, signal),
     staleTime: 0,
     gcTime: 0,
@@ -49,8 +57,15 @@ async function loadStartingSource(
       { connectionId, stack, revision: newest.id },
       { signal },
     )
-    return { source, revision, notes: [] }
+    return { source, revision, version: revision.id, notes: [] }
   }
   const { source, notes } = await client.stacks.export({ connectionId, stack }, { signal })
-  return { source, revision: null, notes }
+  return { source, revision: null, version: hashFiles(source), notes }
+}
+
+function hashFiles({ files }: StackSource): string {
+  let hash = 5381
+  for (const { text } of files)
+    for (let index = 0; index < text.length; index += 1) hash = (hash * 33 + text.charCodeAt(index)) | 0
+  return String(hash)
 }

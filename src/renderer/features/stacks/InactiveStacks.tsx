@@ -8,7 +8,8 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { RebuildButton } from '../backups/clusterRebuild/RebuildButton.tsx'
-import { draftKey, readDraft } from '../stackDrafts/stackDraft.ts'
+import { useDraft } from '../drafts/useDraft.ts'
+import { stackDraftKey } from '../stackDrafts/stackDraft.ts'
 import classes from './StacksPage.module.css'
 
 export interface InactiveStacksProps {
@@ -27,7 +28,7 @@ export function InactiveStacks({ connectionId, runningStacks }: InactiveStacksPr
     retry: false,
   })
   const removedStacks = data.filter(({ stack }) => !runningStacks.includes(stack))
-  const draft = readDraft(draftKey(connectionId, null))
+  const [{ value: draft }] = useDraft(stackDraftKey(connectionId, null))
   if (draft === null && removedStacks.length === 0) return null
   const visibleStacks = showsAll ? removedStacks : removedStacks.slice(0, MAX_STACKS_SHOWN)
   return (

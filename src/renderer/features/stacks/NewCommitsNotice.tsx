@@ -7,7 +7,8 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterSelect, useOperations } from '../../api/clusterHooks.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { formatSource } from '../apps/appDisplay.ts'
-import { draftKey, isDeployed, isDirty, readDraft } from '../stackDrafts/stackDraft.ts'
+import { useDraft } from '../drafts/useDraft.ts'
+import { stackDraftKey } from '../stackDrafts/stackDraft.ts'
 import classes from './StackPage.module.css'
 
 export interface NewCommitsNoticeProps {
@@ -38,7 +39,7 @@ export function NewCommitsNotice({ connectionId, stack }: NewCommitsNoticeProps)
     refetchInterval: 10 * 60_000,
     retry: false,
   })
-  const draft = readDraft(draftKey(connectionId, stack))
+  const [{ value: draft }] = useDraft(stackDraftKey(connectionId, stack))
   if (!data || data.commits.length === 0) return null
   const { commits, place } = data
   const subjects = commits.slice(0, MAX_COMMITS_SHOWN).map(({ subject }) => `“${subject}”`)
@@ -51,7 +52,7 @@ export function NewCommitsNotice({ connectionId, stack }: NewCommitsNoticeProps)
         {subjects.join(', ')}
         {commits.length > MAX_COMMITS_SHOWN && ' and more'}.
       </span>
-      {draft !== null && isDirty(draft) && !isDeployed(draft, operations) ? (
+      {draft !== null && draft.isUnedited !== true ? (
         <span>
           The stack’s files have <Link to={address.editStack(connectionId, stack)}>undeployed changes</Link>.
         </span>

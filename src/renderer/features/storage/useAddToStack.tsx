@@ -4,13 +4,13 @@ import { useQueryClient } from '@tanstack/react-query'
 import { useNavigate } from 'react-router'
 import { containerPath } from '../../../shared/services/serviceSpec.ts'
 import { address } from '../../api/pageUrls.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
+import { useApi } from '../../api/ApiProvider.tsx'
 import { useClusterSelect } from '../../api/clusterHooks.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { draftWithVolume, newDraftWithVolume, type VolumeForFile } from '../stackDrafts/addVolumeToDraft.ts'
-import { draftKey, saveDraft } from '../stackDrafts/stackDraft.ts'
+import { stackDraftKey, startDraft } from '../stackDrafts/stackDraft.ts'
 import classes from './Storage.module.css'
 
 /** Maps each stack to its service names, without the stack prefix. */
@@ -40,7 +40,7 @@ interface AddToStackDialogProps {
 const newStackValue = ''
 
 function AddToStackDialog({ connectionId, volume, stacks, control }: AddToStackDialogProps) {
-  const client = useClient()
+  const { client, drafts } = useApi()
   const queries = useQueryClient()
   const navigate = useNavigate()
   const form = useFormState<{ stack: string; service: string | null; target: string }>({
@@ -51,15 +51,20 @@ function AddToStackDialog({ connectionId, volume, stacks, control }: AddToStackD
   const path = containerPath.safeParse(target)
   const open = async () => {
     const mount = path.success && addsMount ? { service: service ?? '', target: path.data } : null
-    const draft =
-      stack === newStackValue
-        ? newDraftWithVolume(volume, target)
-        : await draftWithVolume({ client, queries, connectionId, stack }, volume, mount)
-    saveDraft(draftKey(connectionId, stack === newStackValue ? null : stack), draft)
+    const isNew = stack === newStackValue
+    const draft = drafts.open(stackDraftKey(connectionId, isNew ? null : stack))
+    const showEditor = () =>
+      void navigate(isNew ? address.stackDraft(connectionId) : address.editStack(connectionId, stack))
+    if (isNew) await startDraft(draft, newDraftWithVolume(volume, target), showEditor)
+    else {
+      await draft.load()
+      const existingDraft = draft.get().value
+      draft.replace(
+        await draftWithVolume({ client, queries, connectionId, stack, existingDraft }, volume, mount),
+      )
+    }
     control.close()
-    void navigate(
-      stack === newStackValue ? address.stackDraft(connectionId) : address.editStack(connectionId, stack),
-    )
+    showEditor()
   }
   return (
     <ConfirmForm

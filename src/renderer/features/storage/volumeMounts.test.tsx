@@ -2,10 +2,13 @@
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { parse } from 'yaml'
-import { beforeEach, expect, it } from 'vitest'
+import { expect, it } from 'vitest'
+import { z } from 'zod'
+import { stackSource } from '../../../shared/model/stack.ts'
 import { service } from '../../../testing/renderer/apiFixtures.ts'
 import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
-import { draftKey, deleteDraft, readDraft } from '../stackDrafts/stackDraft.ts'
+import { fakeDrafts } from '../../../testing/renderer/fakeDrafts.ts'
+import { stackDraftKey } from '../stackDrafts/stackDraft.ts'
 import { source } from '../../../testing/renderer/stackFixtures.ts'
 import { ServiceMounts } from '../services/ServiceMounts.tsx'
 import { StackMountFailures } from '../stacks/StackMountFailures.tsx'
@@ -22,15 +25,11 @@ const answers = {
   }),
   'volumes.profiles': () => [],
 }
-beforeEach(() => {
-  for (const stack of [null, 'shop']) deleteDraft(draftKey('c1', stack))
-})
-const fileOf = (stack: string | null): unknown =>
-  parse(readDraft(draftKey('c1', stack))?.source.files[0]?.text ?? '')
 
 it('opens the stack editor with the volume and its mount added', async () => {
+  const drafts = fakeDrafts()
   const view = renderCluster(<VolumeTargetPanel options={nfs} profile={undefined} password="" />, {
-    answers,
+    answers: { ...answers, ...drafts.answers },
     snapshot: { services: [web] },
   })
   await userEvent.type(screen.getByRole('textbox', { name: 'Volume name' }), 'site')
@@ -42,7 +41,8 @@ it('opens the stack editor with the volume and its mount added', async () => {
   await userEvent.click(await screen.findByRole('option', { name: 'web' }))
   await userEvent.click(dialog.getByRole('button', { name: 'Open the editor' }))
   await waitFor(() => expect(view.path()).toBe('/c/c1/stacks/shop/edit'))
-  expect(fileOf('shop')).toEqual({
+  const draft = z.object({ source: stackSource }).parse(drafts.get(stackDraftKey('c1', 'shop')))
+  expect(parse(draft.source.files[0]?.text ?? '')).toEqual({
     services: { web: { image: 'nginx', volumes: ['site:/data'] } },
     volumes: { site: { driver: 'local', driver_opts: nfs } },
   })

@@ -1,6 +1,9 @@
-// Lists the steps that Swarmdeck will take to create the app, based on the current cluster state.
+// Lists the steps that Swarmdeck will take to create the app, based on the current cluster state. The page
+// shows the warnings next to its Create button, because this panel may be below the fold.
 import type { AppErrorData } from '../../../../shared/errors.ts'
 import type { ActionPreview } from '../../../../shared/state/operation.ts'
+import { ConsequenceList, splitConsequences } from '../../../ui/ConsequenceList.tsx'
+import { Details } from '../../../ui/Details.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { hexagonPath } from '../../../ui/hexagon.ts'
 import { LoadingRows } from '../../../ui/LoadingRows.tsx'
@@ -15,6 +18,7 @@ export interface DeployPreviewPanelProps {
 }
 
 export function DeployPreviewPanel({ isKnown, preview, error }: DeployPreviewPanelProps) {
+  const steps = splitConsequences(preview?.consequences ?? []).notes
   return (
     <Panel title="What will happen">
       {error !== null ? (
@@ -25,7 +29,7 @@ export function DeployPreviewPanel({ isKnown, preview, error }: DeployPreviewPan
         <LoadingRows label="Planning the deploy" rows={3} />
       ) : (
         <ol className={classes.steps} aria-label="What will happen">
-          {preview.consequences.map(({ text, detail }, index) => (
+          {steps.map(({ text }, index) => (
             <li key={text}>
               <svg width="22" height="24" viewBox="0 0 22 24" aria-hidden="true">
                 <path d={hexagonPath(11, 12, 10.4)} />
@@ -33,18 +37,18 @@ export function DeployPreviewPanel({ isKnown, preview, error }: DeployPreviewPan
                   {index + 1}
                 </text>
               </svg>
-              <div>
-                <b>{text.replace(/\.$/, '')}</b>
-                {detail !== '' && <p>{detail}</p>}
-              </div>
+              <span>{text.replace(/\.$/, '')}</span>
             </li>
           ))}
         </ol>
       )}
       {preview !== null && error === null && (
-        <p className={classes.foot}>
-          Nothing else will change. If you remove the app later, its data will be kept.
-        </p>
+        <div className={classes.stepDetails}>
+          <Details>
+            <ConsequenceList label="Effects" items={steps.filter(({ detail }) => detail !== '')} />
+            <p className={classes.faint}>If you remove the app later, its data will be kept.</p>
+          </Details>
+        </div>
       )}
     </Panel>
   )

@@ -11,6 +11,7 @@ import {
   renderCluster,
   type FakeHandlers,
 } from '../../../../testing/renderer/renderCluster.tsx'
+import { fakeDrafts } from '../../../../testing/renderer/fakeDrafts.ts'
 import { NewAppPage } from './NewAppPage.tsx'
 
 const plan: AppPlan = {
@@ -97,6 +98,28 @@ it('prefills the form from the repository, reports missing values and creates a 
     },
   ])
   expect(page.dumpCache()).not.toContain('s3cret')
+})
+
+it('restores a draft, and keeps it under the app’s name until the first deploy succeeds', async () => {
+  const drafts = fakeDrafts()
+  const key = { connectionId: 'c1', form: 'app', subject: '' } as const
+  const answers = { ...drafts.answers, 'apps.look': () => ({ ...found, plan: { ...plan, variables: [] } }) }
+  const first = renderPage(answers)
+  await enterRepository()
+  await userEvent.type(await screen.findByRole('textbox', { name: 'Name' }), '2')
+  await waitFor(() => expect(drafts.get(key)).toMatchObject({ edits: { name: 'returns2' } }))
+  first.unmount()
+
+  const page = renderPage(answers)
+  expect(await screen.findByText('Your draft was restored.')).toBeVisible()
+  const create = () => screen.getByRole('button', { name: 'Create returns2' })
+  await waitFor(() => expect(create()).not.toHaveAttribute('aria-disabled'))
+  await userEvent.click(create())
+  await waitFor(() => expect(drafts.get(key)).toBeNull())
+  expect(page.inputsOf('drafts.save').at(-1)).toMatchObject({
+    subject: 'returns2',
+    operation: sampleOperation().id,
+  })
 })
 
 it('keeps manual edits when switching branches', async () => {

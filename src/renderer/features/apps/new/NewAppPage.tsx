@@ -9,11 +9,12 @@ import type { AppPlan, AppSource } from '../../../../shared/model/app.ts'
 import { defaultDomain } from '../../../../shared/apps/newAppDefaults.ts'
 import { isTraefik } from '../../../../shared/network/proxyService.ts'
 import { address } from '../../../api/pageUrls.ts'
-import { useClient } from '../../../api/ApiProvider.tsx'
+import { useApi, useClient } from '../../../api/ApiProvider.tsx'
 import { useCluster } from '../../../api/clusterHooks.ts'
 import { errorData } from '../../../api/keepStreamOpen.ts'
 import { objectNamesQuery } from '../../../api/queries.ts'
 import { CommandLine } from '../../../ui/CommandLine.tsx'
+import { ConsequenceList, splitConsequences } from '../../../ui/ConsequenceList.tsx'
 import { DetailHeader } from '../../../ui/DetailHeader.tsx'
 import { DetailPage } from '../../../ui/DetailPage.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
@@ -21,6 +22,8 @@ import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import { usePreview } from '../../actions/ActionForm.tsx'
 import { useDisabledReason } from '../../actions/useDisabledReason.ts'
+import { describeDraftStorage, DraftNotice } from '../../drafts/DraftNotice.tsx'
+import { useFormDraft } from '../../drafts/useDraft.ts'
 import { ImageDistributionPanel } from './ImageDistributionPanel.tsx'
 import { DetectedSettingsPanel } from './DetectedSettingsPanel.tsx'
 import classes from './NewApp.module.css'
@@ -50,22 +53,26 @@ interface Draft {
   readonly source: AppSource
   readonly edits: Edits
 }
-/**
- * The last submitted form values, keyed by cluster and app name. They let the user edit and retry a failed
- * deploy.
- */
-const drafts = new Map<string, Draft>()
 const emptyDraft: Draft = { source: { url: '', ref: '', path: '' }, edits: {} }
 
 export function NewAppPage() {
   const { connection, services, nodes } = useCluster()
-  const client = useClient()
+  const { client, drafts } = useApi()
   const navigate = useNavigate()
   const blocked = useDisabledReason()
   const [search] = useSearchParams()
-  const draft = drafts.get(`${connection.id} ${search.get('again') ?? ''}`) ?? emptyDraft
-  const [source, setSource] = useState(draft.source)
-  const [edits, setEdits] = useState(draft.edits)
+  const [source, setSource] = useState(emptyDraft.source)
+  const [edits, setEdits] = useState(emptyDraft.edits)
+  // `again` names an app whose first deploy failed. Its form values are kept under its name.
+  const draftKey = { connectionId: connection.id, form: 'app', subject: search.get('again') ?? '' } as const
+  const formDraft = useFormDraft<Draft>(
+    draftKey,
+    source.url === '' && Object.keys(edits).length === 0 ? null : { source, edits },
+    (draft) => {
+      setSource((draft ?? emptyDraft).source)
+      setEdits((draft ?? emptyDraft).edits)
+    },
+  )
   const change = (changes: Partial<Edits>) => setEdits((previous) => ({ ...previous, ...changes }))
   const repository = useRepository(source)
   const { found, refs } = repository
@@ -90,6 +97,10 @@ export function NewAppPage() {
     mutationFn: async (wanted: ActionInput) => {
       await createSecrets()
       return client.actions.run({ connectionId: connection.id, action: wanted })
+    },
+    onSuccess: (operation) => {
+      formDraft.finish()
+      drafts.open<Draft>({ ...draftKey, subject: name }).replace({ source, edits }, operation.id)
     },
   })
   // After submission, the new service can appear before this page closes. Without this flag, the form would
@@ -134,10 +145,7 @@ export function NewAppPage() {
   const [debouncedAction] = useDebouncedValue(action, 250)
   const { preview, isCurrent, error } = useDeployPreview(connection.id, debouncedAction, secretNames)
   /** Opens the new app's page. Not called if the user has already left this page. */
-  const showApp = () => {
-    drafts.set(`${connection.id} ${name}`, { source, edits })
-    void navigate(address.app(connection.id, name))
-  }
+  const showApp = () => void navigate(address.app(connection.id, name))
   const disabledReason = !repository.isCurrent
     ? repository.isReading
       ? 'The repository is being read'
@@ -149,11 +157,20 @@ export function NewAppPage() {
         : !isPlanned || action === null || debouncedAction !== action || !isCurrent
           ? 'Planning the deploy'
           : null
+  const { warnings } = splitConsequences((error === null && preview?.consequences) || [])
+  const isFailing = warnings[0]?.tone === 'bad'
   const createError = create.error === null ? null : errorData(create.error)
   return (
     <DetailPage
-      head={<DetailHeader crumb={{ label: 'Apps', to: address.apps(connection.id) }} title="New app" />}
+      head={
+        <DetailHeader
+          crumb={{ label: 'Apps', to: address.apps(connection.id) }}
+          title="New app"
+          note={describeDraftStorage(formDraft.state)}
+        />
+      }
     >
+      <DraftNotice {...formDraft} />
       <div className={classes.scroll}>
         <div className={classes.columns}>
           <div className={classes.column}>
@@ -202,6 +219,9 @@ export function NewAppPage() {
         </div>
       </div>
       <footer className={classes.footer}>
+        <div className={classes.warnings}>
+          <ConsequenceList label="Warnings" items={warnings} />
+        </div>
         {createError !== null && <ErrorNotice title={`${name} was not created.`} error={createError} />}
         <div className={classes.actions}>
           <div className={classes.command}>
@@ -222,16 +242,25 @@ export function NewAppPage() {
               preview !== null && <CommandLine commands={preview.commands} folded />
             )}
           </div>
-          <Button component={Link} to={address.apps(connection.id)} variant="default" size="md">
+          <Button
+            component={Link}
+            to={address.apps(connection.id)}
+            variant="default"
+            size="md"
+            onClick={() =>
+              formDraft.cancel(() => void navigate(`${address.newApp(connection.id)}?${search.toString()}`))
+            }
+          >
             Cancel
           </Button>
           <DisabledReason reason={blocked ?? disabledReason}>
             <Button
               size="md"
               loading={isCreating}
+              {...(isFailing && { color: 'red' })}
               onClick={() => action !== null && create.mutate(action, { onSuccess: showApp })}
             >
-              Create {name || 'app'}
+              {`Create ${name || 'app'}${isFailing ? ' anyway' : ''}`}
             </Button>
           </DisabledReason>
         </div>

@@ -7,6 +7,7 @@ import { useNavigate } from 'react-router'
 import { formatRequiredRole } from '../../../../shared/access/access.ts'
 import { commandLine } from '../../../../shared/actions/index.ts'
 import type { ServiceDraft } from '../../../../shared/services/serviceSpec.ts'
+import { stableStringify } from '../../../../shared/util/json.ts'
 import { address } from '../../../api/pageUrls.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useCluster } from '../../../api/clusterHooks.ts'
@@ -16,6 +17,8 @@ import { DetailHeader } from '../../../ui/DetailHeader.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import typography from '../../../ui/typography.module.css'
+import { describeDraftStorage, DraftNotice } from '../../drafts/DraftNotice.tsx'
+import { useFormDraft } from '../../drafts/useDraft.ts'
 import { BasicsSection, CommandSection } from './BasicsSection.tsx'
 import { SecretsAndConfigsSection } from './SecretsAndConfigsSection.tsx'
 import { focusFirstError } from './focusFirstError.ts'
@@ -23,7 +26,7 @@ import { FormPageContext, newServicePageState } from './formPageContext.ts'
 import { emptyForm, describeMissingFields, toDraft, type FormValues } from './formValues.ts'
 import { LoggingSection } from './LoggingSection.tsx'
 import { MountsSection } from './MountsSection.tsx'
-import { Consequences, PreviewPanel } from './PreviewPanel.tsx'
+import { PreviewPanel } from './PreviewPanel.tsx'
 import { EnvironmentSection, LabelsSection } from './KeyValueSections.tsx'
 import { NetworksSection, PlacementSection, ResourcesSection } from './PlacementSections.tsx'
 import { HealthSection, RestartSection, RollbackSection, UpdateSection } from './PolicySections.tsx'
@@ -45,6 +48,14 @@ export function CreateServicePage() {
     },
     validateInputOnBlur: true,
   })
+  const formDraft = useFormDraft<FormValues>(
+    { connectionId: connection.id, form: 'service', subject: '' },
+    stableStringify(form.values) === stableStringify(emptyForm) ? null : form.values,
+    (values) => {
+      form.setValues({ ...emptyForm, ...values })
+      form.clearErrors()
+    },
+  )
   const { draft, missing } = useMemo(() => {
     const result = toDraft(form.values)
     const { changes, errors } = getExtraSettings(form.values, names)
@@ -77,7 +88,10 @@ export function CreateServicePage() {
         connectionId: connection.id,
         action: { kind: 'service.create', draft: submitted },
       }),
-    onSuccess: (_, submitted) => void navigate(address.service(connection.id, submitted.name)),
+    onSuccess: (_, submitted) => {
+      formDraft.finish()
+      void navigate(address.service(connection.id, submitted.name))
+    },
     // Another user may have just created a service with the same name. If so, also show the error on the
     // Name field.
     onError: (error) => {
@@ -93,6 +107,10 @@ export function CreateServicePage() {
       ? null
       : 'The connection to this cluster is down.'
   const isNameTaken = services.some((each) => each.name === form.values.name.trim())
+  const consequences = (draft !== null && preview.data?.consequences) || []
+  /** The number of tasks that will start. */
+  const outcome = consequences.find(({ tone }) => tone === 'busy')
+  const isFailing = consequences.some(({ tone }) => tone === 'bad')
   const submit = form.onSubmit(
     () => {
       if (isNameTaken)
@@ -109,7 +127,12 @@ export function CreateServicePage() {
 
   return (
     <form className={classes.page} data-fill onSubmit={submit} noValidate aria-label="New service">
-      <DetailHeader crumb={{ label: 'Services', to: address.services(connection.id) }} title="New service" />
+      <DetailHeader
+        crumb={{ label: 'Services', to: address.services(connection.id) }}
+        title="New service"
+        note={describeDraftStorage(formDraft.state)}
+      />
+      <DraftNotice {...formDraft} />
       <div className={classes.columns}>
         <div className={classes.panel}>
           <div className={classes.scroll}>
@@ -138,9 +161,11 @@ export function CreateServicePage() {
             detail={draft === null ? `The preview will appear once ${missing}.` : 'Loading…'}
           />
         ) : (
-          <PreviewPanel title={preview.data.title}>
-            <Consequences list={preview.data.consequences} />
-          </PreviewPanel>
+          <PreviewPanel
+            title={preview.data.title}
+            detail={isFailing ? undefined : outcome?.text}
+            consequences={consequences.filter((each) => each !== outcome)}
+          />
         )}
       </div>
       <footer className={classes.footer}>
@@ -155,12 +180,20 @@ export function CreateServicePage() {
               <CommandLine commands={commandLine({ kind: 'service.create', draft })} />
             )}
           </div>
-          <Button variant="default" size="md" onClick={() => void navigate(address.services(connection.id))}>
+          <Button
+            variant="default"
+            size="md"
+            onClick={() => {
+              formDraft.cancel(() => void navigate(address.newService(connection.id)))
+              void navigate(address.services(connection.id))
+            }}
+          >
             Cancel
           </Button>
           <DisabledReason reason={disabledReason}>
-            <Button type="submit" size="md" loading={create.isPending}>
+            <Button type="submit" size="md" loading={create.isPending} {...(isFailing && { color: 'red' })}>
               {form.values.name.trim() === '' ? 'Create service' : `Create ${form.values.name.trim()}`}
+              {isFailing && !isNameTaken && ' anyway'}
             </Button>
           </DisabledReason>
         </div>

@@ -3,7 +3,7 @@ import { Button, Kbd, SegmentedControl, TextInput } from '@mantine/core'
 import { useDebouncedValue, useHotkeys } from '@mantine/hooks'
 import { IconArrowBackUp, IconSearch } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
-import { useMemo, useRef, useState } from 'react'
+import { useMemo, useState } from 'react'
 import { Link, useNavigate, useParams } from 'react-router'
 import { commandLine, type ActionInput } from '../../../../shared/actions/index.ts'
 import { getPath, recordOf, type Json } from '../../../../shared/util/json.ts'
@@ -34,15 +34,16 @@ import { UpgradeButton } from '../../databases/UpgradeButton.tsx'
 import { usePreview, useRunActions } from '../../actions/ActionForm.tsx'
 import { RiskNotice, omitRiskError, useRiskConsent } from '../../actions/RiskNotice.tsx'
 import { useDisabledReason } from '../../actions/useDisabledReason.ts'
+import { describeDraftStorage, DraftNotice } from '../../drafts/DraftNotice.tsx'
+import { useFormDraft } from '../../drafts/useDraft.ts'
 import { CommandSection, ImageSection } from './BasicsSection.tsx'
 import { SecretsAndConfigsSection } from './SecretsAndConfigsSection.tsx'
 import { matchesQuery, FormPageContext, useFormPage, type FormPageState } from './formPageContext.ts'
 import { focusFirstError } from './focusFirstError.ts'
 import { FormSection } from './FormSection.tsx'
-import { UnsavedChangesPrompt } from './UnsavedChangesPrompt.tsx'
 import { LoggingSection } from './LoggingSection.tsx'
 import { MountsSection } from './MountsSection.tsx'
-import { Consequences, PreviewPanel } from './PreviewPanel.tsx'
+import { PreviewPanel } from './PreviewPanel.tsx'
 import { EnvironmentSection, LabelsSection } from './KeyValueSections.tsx'
 import { NetworksSection, PlacementSection, ResourcesSection } from './PlacementSections.tsx'
 import { HealthSection, RestartSection, RollbackSection, UpdateSection } from './PolicySections.tsx'
@@ -50,7 +51,7 @@ import { PortsSection } from './PortsSection.tsx'
 import { SpecPreview } from './SpecPreview.tsx'
 import { StackFileDiff } from '../../actions/StackFileDiff.tsx'
 import { usePeakUsage } from './usePeakUsage.ts'
-import { useServiceEdit } from './useServiceEdit.ts'
+import { useServiceEdit, type ServiceEditDraft } from './useServiceEdit.ts'
 import { useSpecReferences } from './useSpecReferences.ts'
 import { ServiceNotFound } from '../ServiceNotFound.tsx'
 import classes from './ServiceForm.module.css'
@@ -110,6 +111,12 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
   const { connection, networks, nodes } = useCluster()
   const navigate = useNavigate()
   const edit = useServiceEdit(currentSpec, names)
+  const formDraft = useFormDraft<ServiceEditDraft>(
+    { connectionId: connection.id, form: 'service', subject: service.id },
+    edit.draft,
+    edit.restore,
+  )
+  const draftStatus = describeDraftStorage(formDraft.state)
   const peaks = usePeakUsage(service.id)
   const { form, changes, errors, marks, conflicts } = edit
   const { withRegistryAuth } = form.values
@@ -139,13 +146,14 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
     canPreview,
   )
 
-  const isLeaving = useRef(false)
   const run = useRunActions(connection.id, () => {
-    isLeaving.current = true
+    formDraft.finish()
     void navigate(serviceUrl)
   })
   const currentPreview = changes.length === 0 ? null : preview
   const consent = useRiskConsent(currentPreview, changes.length === 0 ? null : run.error)
+  const isFailing =
+    consent.risks.length > 0 || currentPreview?.consequences.some(({ tone }) => tone === 'bad') === true
   const failure = omitRiskError(run.error) ?? error
   const blocked = useDisabledReason()
   const disabledReason =
@@ -155,7 +163,7 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
       : changes.length === 0 && !hasErrors
         ? 'No changes to save'
         : consent.isMissing
-          ? 'Confirm that the service may start without its current data'
+          ? 'Confirm the risk first'
           : null)
   const submit = form.onSubmit(
     () => {
@@ -189,6 +197,7 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
           <>
             {formatPlural(service.running, 'task')}, updated{' '}
             <RelativeTime at={service.updatedAt} suffix="ago" />
+            {draftStatus !== '' && ` · ${draftStatus}`}
           </>
         }
         actions={
@@ -202,6 +211,7 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
           </Button>
         }
       />
+      <DraftNotice {...formDraft} />
       <div className={classes.columns}>
         <div className={classes.panel}>
           <div className={classes.bar}>
@@ -261,17 +271,17 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
           <PreviewPanel title="Loading preview…" />
         ) : (
           <PreviewPanel
-            title={currentPreview.settings?.headline}
-            detail={currentPreview.settings?.detail}
-            footer={currentPreview.note}
+            title={isFailing ? 'Changes' : currentPreview.settings?.headline}
+            detail={isFailing ? undefined : currentPreview.settings?.detail}
+            consequences={currentPreview.consequences}
+            details={
+              <>
+                {currentPreview.stackFile && <StackFileDiff {...currentPreview.stackFile} />}
+                <p className={typography.note}>{currentPreview.note}</p>
+              </>
+            }
           >
             <ChangedSettings fields={currentPreview.settings?.changed ?? []} />
-            <Consequences list={currentPreview.consequences} />
-            {currentPreview.stackFile && (
-              <div className={classes.stackFile}>
-                <StackFileDiff {...currentPreview.stackFile} />
-              </div>
-            )}
           </PreviewPanel>
         )}
       </div>
@@ -302,17 +312,23 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
               />
             )}
           </div>
-          <Button variant="default" size="md" onClick={() => void navigate(serviceUrl)}>
+          <Button
+            variant="default"
+            size="md"
+            onClick={() => {
+              formDraft.cancel(() => void navigate(address.editService(connection.id, service.name)))
+              void navigate(serviceUrl)
+            }}
+          >
             Cancel
           </Button>
           <DisabledReason reason={disabledReason}>
-            <Button type="submit" size="md" loading={run.busy}>
-              Update {service.name}
+            <Button type="submit" size="md" loading={run.busy} {...(isFailing && { color: 'red' })}>
+              {`Update ${service.name}${isFailing ? ' anyway' : ''}`}
             </Button>
           </DisabledReason>
         </div>
       </footer>
-      <UnsavedChangesPrompt changes={changes.length} isLeaving={isLeaving} />
     </form>
   )
 }

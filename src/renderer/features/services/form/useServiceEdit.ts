@@ -31,6 +31,15 @@ export interface ServiceEdit extends ServiceEdits {
   /** The number of edited settings that someone else also changed. */
   readonly conflicts: number
   readonly undoAll: () => void
+  /** Null if there are no edits. */
+  readonly draft: ServiceEditDraft | null
+  readonly restore: (draft: ServiceEditDraft | null) => void
+}
+
+export interface ServiceEditDraft {
+  /** The spec that the edits are based on. It reveals the settings that someone else has changed since. */
+  readonly baseline: Json
+  readonly values: FormValues
 }
 
 export function useServiceEdit(currentSpec: Json, names: SpecNames): ServiceEdit {
@@ -47,23 +56,33 @@ export function useServiceEdit(currentSpec: Json, names: SpecNames): ServiceEdit
   const { changes } = edits
   const conflicts = useMemo(() => findConflicts(currentSpec, changes, names), [currentSpec, changes, names])
 
-  const syncWithCurrentSpec = useEffectEvent(() => {
-    const [baselineValues, currentValues] = [toFormValues(baseline, names), toFormValues(currentSpec, names)]
-    const touched = formFields.filter((field) => isTouched(field, baselineValues, values))
+  /** Shows the current spec with the draft's edits applied. */
+  const rebase = (draft: ServiceEditDraft): void => {
+    const [baselineValues, currentValues] = [
+      toFormValues(draft.baseline, names),
+      toFormValues(currentSpec, names),
+    ]
+    const touched = formFields.filter((field) => isTouched(field, baselineValues, draft.values))
     form.setValues(currentValues)
     for (const path of ['withRegistryAuth', ...touched.flatMap(({ paths }) => paths)]) {
-      form.setFieldValue(path, getFormValue(values, path))
+      form.setFieldValue(path, getFormValue(draft.values, path))
     }
     for (const field of pairFields) {
       const pairs = mergePairs(
-        getPairs(values, field),
+        getPairs(draft.values, field),
         getPairs(baselineValues, field),
         getPairs(currentValues, field),
       )
       setPairs(form, field, pairs)
     }
-    setBaseline(rebaseBaseline(currentSpec, changes, names))
-  })
+    setBaseline(rebaseBaseline(currentSpec, computeEdits(draft.baseline, draft.values, names).changes, names))
+  }
+  const undoAll = (): void => {
+    setBaseline(currentSpec)
+    form.setValues(toFormValues(currentSpec, names))
+    form.clearErrors()
+  }
+  const syncWithCurrentSpec = useEffectEvent(() => rebase({ baseline, values }))
   const currentSpecKey = stableStringify(currentSpec)
   useEffect(() => syncWithCurrentSpec(), [currentSpecKey])
 
@@ -111,11 +130,9 @@ export function useServiceEdit(currentSpec: Json, names: SpecNames): ServiceEdit
     form,
     marks: fieldChanges,
     conflicts: conflicts.length,
-    undoAll: () => {
-      setBaseline(currentSpec)
-      form.setValues(toFormValues(currentSpec, names))
-      form.clearErrors()
-    },
+    undoAll,
+    draft: changes.length > 0 || Object.keys(edits.errors).length > 0 ? { baseline, values } : null,
+    restore: (draft) => (draft === null ? undoAll() : rebase(draft)),
   }
 }
 

@@ -2,7 +2,7 @@
 // It also suggests changes that adapt the files to Swarm.
 import { Button, Menu, TextInput } from '@mantine/core'
 import { IconArrowsDiff, IconChevronDown, IconListCheck, IconWand } from '@tabler/icons-react'
-import { useId, useState } from 'react'
+import { useId, useState, type ReactNode } from 'react'
 import { stackName, type ComposeLocation, type StackSource } from '../../../../shared/model/stack.ts'
 import { address } from '../../../api/pageUrls.ts'
 import { DetailHeader } from '../../../ui/DetailHeader.tsx'
@@ -17,7 +17,7 @@ import { FilesPanel } from './FilesPanel.tsx'
 import { findNextProblem, sortProblems } from './problemOrder.ts'
 import { ProblemsPanel } from './ProblemsPanel.tsx'
 import { findSourceFile, withText } from '../../codeEditor/sourceEdits.ts'
-import { isDirty, type StackDraft } from '../../stackDrafts/stackDraft.ts'
+import type { StackDraft } from '../../stackDrafts/stackDraft.ts'
 import type { StartingSource } from '../../stackDrafts/initialStackSource.ts'
 import { useCompletionNames } from './useCompletionNames.ts'
 import { useStackCheck } from './useStackCheck.ts'
@@ -29,9 +29,16 @@ import { UnusedFileNotice } from './UnusedFileNotice.tsx'
 
 export interface EditStepProps {
   readonly connectionId: string
+  /** Null for a new stack. */
   readonly stack: string | null
   readonly draft: StackDraft
+  /** The original files that the draft is compared with. Null for a new stack or while loading. */
   readonly starting: StartingSource | null
+  /** False if `draft` is the same as the deployed files. */
+  readonly isChanged: boolean
+  /** How the draft is stored. */
+  readonly status: string
+  readonly notice: ReactNode
   readonly jump: JumpTarget | null
   readonly onJump: (jump: JumpTarget) => void
   readonly onDraft: (draft: StackDraft) => void
@@ -42,7 +49,7 @@ export interface EditStepProps {
 export function EditStep(props: EditStepProps) {
   const roleDisabledReason = useRoleBlock()
   const allowedStacks = useStackScope()
-  const { connectionId, stack, draft, starting, jump, onJump, onDraft, onDiscard, onPlan } = props
+  const { connectionId, stack, draft, starting, isChanged, jump, onJump, onDraft, onDiscard, onPlan } = props
   const { source } = draft
   const [selectedPath, setSelectedPath] = useState(source.compose[0] ?? '')
   const [handledJump, setHandledJump] = useState(jump)
@@ -86,7 +93,7 @@ export function EditStep(props: EditStepProps) {
             : { label: stack, to: address.stack(connectionId, stack) }
         }
         title={stack === null ? 'New stack' : 'Files'}
-        note={describeDraft(draft, starting)}
+        note={describeDraft(props)}
         actions={
           <>
             {stack === null && (
@@ -120,7 +127,7 @@ export function EditStep(props: EditStepProps) {
             >
               Adapt
             </Button>
-            <DiscardMenu isNew={stack === null} isDraft={isDirty(draft)} onDiscard={onDiscard} />
+            {isChanged && <DiscardMenu isNew={stack === null} onDiscard={onDiscard} />}
             <DisabledReason
               reason={roleDisabledReason ?? (isNameTouched || stack !== null ? nameError : null)}
             >
@@ -131,6 +138,7 @@ export function EditStep(props: EditStepProps) {
           </>
         }
       />
+      {props.notice}
       {check !== null && !check.fitsSwarm && !isAdapting && (
         <div className={classes.banner} role="status">
           <span>These files were written for a single host. Some settings do not work in Swarm.</span>
@@ -158,7 +166,7 @@ export function EditStep(props: EditStepProps) {
           </Button>
         </div>
       )}
-      {starting !== null && starting.notes.length > 0 && !isDirty(draft) && (
+      {starting !== null && starting.notes.length > 0 && !isChanged && (
         <div className={classes.banner} role="status">
           <span>Generated from the running stack. {starting.notes.join(' ')}</span>
         </div>
@@ -248,25 +256,23 @@ function validateName(name: string, allowedStacks: readonly string[] | null): st
   return parsed.success ? null : (parsed.error.issues[0]?.message ?? 'Enter a name.')
 }
 
-function describeDraft(draft: StackDraft, starting: StartingSource | null): string {
-  const changed = isDirty(draft) ? 'changed, not deployed' : ''
+function describeDraft({ starting, isChanged, status }: EditStepProps): string {
+  const changed = isChanged && starting !== null ? 'changed, not deployed' : ''
   const from =
     starting === null
       ? ''
       : starting.revision === null
         ? 'generated from the running stack'
         : `revision ${starting.revision.number}`
-  return [from, changed].filter((each) => each !== '').join(' · ')
+  return [from, changed, status].filter((each) => each !== '').join(' · ')
 }
 
 interface DiscardMenuProps {
   readonly isNew: boolean
-  readonly isDraft: boolean
   readonly onDiscard: () => void
 }
 
-function DiscardMenu({ isNew, isDraft, onDiscard }: DiscardMenuProps) {
-  if (!isNew && !isDraft) return null
+function DiscardMenu({ isNew, onDiscard }: DiscardMenuProps) {
   return (
     <Menu position="bottom-end">
       <Menu.Target>

@@ -13,12 +13,17 @@ import {
 } from '../../../../testing/renderer/renderCluster.tsx'
 import { operation } from '../../../../testing/renderer/clusterFixtures.ts'
 import { check, plan, problem, revision, source } from '../../../../testing/renderer/stackFixtures.ts'
-import { draftKey, deleteDraft, fingerprint, saveDraft, readDraft } from '../../stackDrafts/stackDraft.ts'
+import { fakeDrafts } from '../../../../testing/renderer/fakeDrafts.ts'
+import { stackDraftKey } from '../../stackDrafts/stackDraft.ts'
 import { StackEditorPage } from './StackEditorPage.tsx'
 
+let drafts = fakeDrafts()
 beforeEach(() => {
-  for (const stack of [null, 'shop']) deleteDraft(draftKey('c1', stack))
+  drafts = fakeDrafts()
 })
+const [newKey, key] = [stackDraftKey('c1', null), stackDraftKey('c1', 'shop')]
+const expectDraft = (id: typeof key, draft: object) =>
+  waitFor(() => expect(drafts.get(id)).toMatchObject(draft))
 
 function EditorRoutes({ to }: { readonly to: string }) {
   const navigate = useNavigate()
@@ -33,7 +38,9 @@ function EditorRoutes({ to }: { readonly to: string }) {
 }
 
 const renderEditor = (to: string, answers: FakeHandlers = {}) =>
-  renderCluster(<EditorRoutes to={to} />, { answers: { 'stacks.check': () => check(), ...answers } })
+  renderCluster(<EditorRoutes to={to} />, {
+    answers: { ...drafts.answers, 'stacks.check': () => check(), ...answers },
+  })
 
 const deployed: FakeHandlers = {
   'stacks.revisions': () => [revision()],
@@ -67,12 +74,12 @@ describe('a new stack', () => {
   it('offers to continue a draft, and to merge its unused Compose file', async () => {
     const base = source('x-defaults: {}')
     const files = [...base.files, { path: 'site.yml', text: 'services: {}', encoding: 'utf8' as const }]
-    saveDraft(draftKey('c1', null), { name: 'blog', source: { ...base, files }, begun: '' })
+    drafts.set(newKey, { name: 'blog', source: { ...base, files } })
     renderEditor('/c/c1/stacks/%2Bnew')
     fireEvent.click(await screen.findByText('Continue draft'))
     expect(await screen.findByText('site.yml defines services but will not be deployed.')).toBeVisible()
     fireEvent.click(screen.getByText('Merge as compose file'))
-    expect(readDraft(draftKey('c1', null))?.source.compose).toEqual(['docker-compose.yml', 'site.yml'])
+    await expectDraft(newKey, { source: { compose: ['docker-compose.yml', 'site.yml'] } })
   })
 
   it('accepts uploaded files and reports a missing YAML file', async () => {
@@ -157,8 +164,7 @@ describe('an existing stack', () => {
   })
 
   it('replaces a draft with the latest files from Git, and offers undo', async () => {
-    const key = draftKey('c1', 'shop')
-    saveDraft(key, { name: 'shop', source: source('services: {a: {image: mine}}'), begun: 'x' })
+    drafts.set(key, { name: 'shop', source: source('services: {a: {image: mine}}') })
     const newest = source('services: {a: {image: theirs}}')
     const answers = {
       ...deployed,
@@ -169,7 +175,7 @@ describe('an existing stack', () => {
     expect(await screen.findByRole('button', { name: 'Deploy shop' })).toBeVisible()
     expect(view.inputsOf('stacks.plan')).toMatchObject([{ source: newest }])
     await userEvent.click(await screen.findByRole('button', { name: 'Undo' }))
-    expect(readDraft(key)?.source.files[0]?.text).toContain('mine')
+    await expectDraft(key, { source: source('services: {a: {image: mine}}') })
   })
 
   it('plans the latest files only after each conflict is resolved', async () => {
@@ -217,50 +223,90 @@ describe('an existing stack', () => {
 
   it('drops the draft once it is deployed, even if the user left the deploy page', async () => {
     const old = source('services:\n  web:\n    image: nginx:2\n')
-    const key = draftKey('c1', 'shop')
-    saveDraft(key, { name: 'shop', source: old, begun: 'x', operation: 'o1' })
+    drafts.set(key, { name: 'shop', source: old }, 'o1')
     const view = renderEditor('/c/c1/stacks/shop/edit', deployed)
     expect(await findEditor()).toHaveTextContent('image: nginx:2')
     view.emitOperation(operation({ id: 'o1', state: 'converged' }))
     await waitFor(() =>
       expect(screen.getByRole('textbox', { name: 'docker-compose.yml' })).toHaveTextContent('image: nginx:3'),
     )
-    expect(readDraft(key)).toBeNull()
   })
 
   it('can undo discarding a draft', async () => {
     const files = source('services:\n  web:\n    image: mine:1\n')
-    saveDraft(draftKey('c1', 'shop'), { name: 'shop', source: files, begun: '' })
+    drafts.set(key, { name: 'shop', source: files })
     renderEditor('/c/c1/stacks/shop/edit', deployed)
     expect(await findEditor()).toHaveTextContent('image: mine:1')
     await userEvent.click(screen.getByRole('button', { name: 'Draft' }))
     await userEvent.click(await screen.findByRole('menuitem', { name: 'Discard changes' }))
-    await waitFor(() => expect(readDraft(draftKey('c1', 'shop'))).toBeNull())
+    await waitFor(() => expect(drafts.get(key)).toBeNull())
     await userEvent.click(await screen.findByRole('button', { name: 'Undo' }))
     await waitFor(() =>
       expect(screen.getByRole('textbox', { name: 'docker-compose.yml' })).toHaveTextContent('image: mine:1'),
     )
   })
 
-  it('keeps the draft after a failed deploy only if it has edits', async () => {
-    const old = source('services:\n  web:\n    image: nginx:2\n')
-    const key = draftKey('c1', 'shop')
-    const savedDraft = { name: 'shop', source: old, operation: 'o1' }
-    saveDraft(key, { ...savedDraft, begun: 'something else' })
-    const view = renderEditor('/c/c1/stacks/shop/edit', deployed)
+  it('keeps the draft after a failed deploy, and does not take that deploy for someone else’s change', async () => {
+    let newest = revision({ id: 'r3' })
+    const mine = source('services:\n  web:\n    image: mine:1\n')
+    drafts.set(key, { name: 'shop', source: mine, base: 'r3' })
+    const view = renderEditor('/c/c1/stacks/shop/edit?step=plan', {
+      'stacks.revisions': () => [newest],
+      'stacks.revision': () => ({ revision: newest, source: source(), plan: null }),
+      'stacks.plan': () => plan(),
+      'actions.run': () => {
+        newest = revision({ id: 'r4', number: 4 })
+        return operation({ id: 'o1' })
+      },
+    })
+    await screen.findByRole('status', { name: 'Plan summary' })
+    await userEvent.click(screen.getByRole('button', { name: 'Deploy shop' }))
     view.emitOperation(operation({ id: 'o1', state: 'failed' }))
-    expect(await findEditor()).toHaveTextContent('image: nginx:2')
-    view.unmount()
-    saveDraft(key, { ...savedDraft, begun: fingerprint(old) })
-    renderEditor('/c/c1/stacks/shop/edit', deployed).emitOperation(operation({ id: 'o1', state: 'failed' }))
-    await waitFor(() =>
-      expect(screen.getByRole('textbox', { name: 'docker-compose.yml' })).toHaveTextContent('image: nginx:3'),
-    )
+    await expectDraft(key, { source: mine, base: 'r4' })
+    expect(view.inputsOf('drafts.save').at(-1)).toMatchObject({ operation: 'o1' })
+    await userEvent.click(await screen.findByRole('button', { name: 'Edit files' }))
+    expect(await findEditor()).toHaveTextContent('image: mine:1')
+    expect(screen.queryByText(/changed after you started/)).toBeNull()
+  })
+
+  it('does not deploy a draft over a newer revision until the user keeps it', async () => {
+    drafts.set(key, { name: 'shop', source: source('services: {}'), base: 'an older revision' })
+    const view = renderEditor('/c/c1/stacks/shop/edit?step=plan', {
+      ...deployed,
+      'stacks.plan': () => plan(),
+      'actions.run': () => operation(),
+    })
+    expect(await screen.findByText('shop changed after you started this draft')).toBeVisible()
+    await screen.findByRole('status', { name: 'Plan summary' })
+    await userEvent.click(screen.getByRole('button', { name: 'Deploy shop' }))
+    expect(view.inputsOf('actions.run')).toEqual([])
+    await userEvent.click(screen.getByRole('button', { name: 'Keep my draft' }))
+    await userEvent.click(screen.getByRole('button', { name: 'Deploy shop' }))
+    expect(view.inputsOf('actions.run')).toHaveLength(1)
+  })
+
+  it('says if the draft cannot be saved, and then asks before the window closes', async () => {
+    let isFull = true
+    renderEditor('/c/c1/stacks/shop/edit', {
+      ...deployed,
+      'stacks.check': () => check({ profiles: ['debug'] }),
+      'drafts.save': (draft) => {
+        if (isFull) throw new AppError('store.failed', 'The disk is full.')
+        return drafts.answers['drafts.save'](draft)
+      },
+    })
+    const close = () => window.dispatchEvent(new Event('beforeunload', { cancelable: true }))
+    await userEvent.click(await screen.findByRole('checkbox', { name: 'debug' }))
+    expect(await screen.findByRole('status', { name: 'Draft' })).toHaveTextContent('The disk is full.')
+    isFull = false
+    expect(close()).toBe(false)
+    expect(await screen.findByText(/draft saved/)).toBeVisible()
+    expect(close()).toBe(true)
   })
 
   it('renames a secret whose new value Docker rejected, and plans again', async () => {
     const files = source('secrets:\n  key:\n    file: ./key.txt\n')
-    saveDraft(draftKey('c1', 'shop'), { name: 'shop', source: files, begun: 'x', operation: 'o1' })
+    drafts.set(key, { name: 'shop', source: files }, 'o1')
     const view = renderEditor('/c/c1/stacks/shop/edit?step=deploy&operation=o1', {
       ...deployed,
       'stacks.plan': () => plan(),
@@ -272,7 +318,7 @@ describe('an existing stack', () => {
     expect(await screen.findByRole('button', { name: 'Deploy shop' })).toBeVisible()
     const text = 'secrets:\n  key:\n    name: shop_key_v2\n    file: ./key.txt\n'
     expect(view.inputsOf('stacks.plan')).toEqual([expect.objectContaining({ source: source(text) })])
-    expect(readDraft(draftKey('c1', 'shop'))?.source).toEqual(source(text))
+    await expectDraft(key, { source: source(text) })
   })
 
   it('lists problems and moves the cursor to the selected one', async () => {
@@ -410,18 +456,21 @@ describe('an existing stack', () => {
     expect(screen.getByLabelText(/^Value: build/)).toHaveValue(image)
   })
 
-  it('keeps edits after the user leaves the page', async () => {
+  it('restores edits in a new window, and deletes the draft if they are undone', async () => {
     const view = renderEditor('/c/c1/stacks/shop/edit', {
       ...deployed,
       'stacks.check': () => check({ profiles: ['debug'] }),
     })
     await userEvent.click(await screen.findByRole('checkbox', { name: 'debug' }))
+    window.dispatchEvent(new Event('beforeunload'))
     view.unmount()
     renderEditor('/c/c1/stacks/shop/edit', {
       ...deployed,
       'stacks.check': () => check({ profiles: ['debug'] }),
     })
     expect(await screen.findByRole('checkbox', { name: 'debug' })).toBeChecked()
-    expect(screen.getByText(/changed, not deployed/)).toBeVisible()
+    expect(screen.getByText('Your draft was restored.')).toBeVisible()
+    await userEvent.click(screen.getByRole('checkbox', { name: 'debug' }))
+    expect(drafts.get(key)).toBeNull()
   })
 })

@@ -1,19 +1,24 @@
 // The page for editing, planning and deploying a stack's files. Lazy-loaded because it includes the code editor.
-import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { Button } from '@mantine/core'
+import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useEffect, useMemo, useState } from 'react'
 import { useNavigate, useParams, useSearchParams } from 'react-router'
-import type { GitLocation, StackSource } from '../../../../shared/model/stack.ts'
+import type { GitLocation, StackRevision, StackSource } from '../../../../shared/model/stack.ts'
 import { address } from '../../../api/pageUrls.ts'
-import { useClient } from '../../../api/ApiProvider.tsx'
+import { useApi, useClient } from '../../../api/ApiProvider.tsx'
 import { useConnectionId, useOperations } from '../../../api/clusterHooks.ts'
+import { AttentionNotice } from '../../../ui/AttentionNotice.tsx'
 import { DetailHeader } from '../../../ui/DetailHeader.tsx'
 import { DetailBody, DetailPage } from '../../../ui/DetailPage.tsx'
+import { LoadingRows } from '../../../ui/LoadingRows.tsx'
+import { describeDraftStorage, DraftNotice } from '../../drafts/DraftNotice.tsx'
 import { useGitOrigin } from '../GitAutoDeployControls.tsx'
 import { MergeConflictsForm, type ConflictChoices } from './MergeConflictsForm.tsx'
 import { NewStackPage, RepositoryForm } from './NewStackPage.tsx'
-import { draftKey, isDeployed, isDirty } from '../../stackDrafts/stackDraft.ts'
+import { useDraft } from '../../drafts/useDraft.ts'
+import { replaceDraft } from '../../drafts/replaceDraft.tsx'
+import { isSameSource, stackDraftKey, startDraft, type StackDraft } from '../../stackDrafts/stackDraft.ts'
 import { StackEditorSteps } from './StackEditorSteps.tsx'
-import { createDraft, useDraft } from './useDraft.tsx'
 import { startingSourceQuery } from '../../stackDrafts/initialStackSource.ts'
 import classes from './Editor.module.css'
 
@@ -28,30 +33,52 @@ export function StackEditorPage() {
 }
 
 function NewStack({ connectionId }: { readonly connectionId: string }) {
-  const key = draftKey(connectionId, null)
-  const { draft, setDraft, discard } = useDraft(key)
+  const { drafts } = useApi()
+  const navigate = useNavigate()
+  const [state, draft] = useDraft(stackDraftKey(connectionId, null))
   const [search, setSearch] = useSearchParams()
-  if (draft === null || !search.has('step')) {
+  const { value } = state
+  const showDraft = () => void navigate(address.stackDraft(connectionId))
+  if (!state.isLoaded && search.has('step')) return <LoadingRows label="Reading your draft" rows={8} />
+  if (value === null || !search.has('step')) {
+    const start = async (source: StackSource, suggestedName: string) => {
+      const name = suggestedName.toLowerCase().replace(/[^a-z0-9_.-]+/g, '-')
+      await startDraft(draft, { name, source, isUnedited: true }, showDraft)
+      setSearch({ step: 'edit' }, { replace: true })
+    }
     return (
       <NewStackPage
         connectionId={connectionId}
-        draftName={draft?.name ?? null}
-        onStart={(source, name) => {
-          if (draft !== null && isDirty(draft)) discard(address.stackDraft(connectionId))
-          setDraft(createDraft(source, name.toLowerCase().replace(/[^a-z0-9_.-]+/g, '-')))
-          setSearch({ step: 'edit' }, { replace: true })
-        }}
+        draftName={value?.name ?? null}
+        onStart={(source, name) => void start(source, name)}
       />
     )
   }
+  /** From now on the stack exists, so its draft moves to its name. */
+  const moveDraft = async (deployed: StackDraft, operation: string) => {
+    const name = deployed.name.trim()
+    await startDraft(
+      drafts.open(stackDraftKey(connectionId, name)),
+      { name, source: deployed.source },
+      () => void navigate(address.editStack(connectionId, name)),
+      operation,
+    )
+    if (draft.get().value?.source === deployed.source) draft.replace(null)
+  }
+  const discard = () => replaceDraft(draft, null, showDraft)
   return (
     <StackEditorSteps
       connectionId={connectionId}
       stack={null}
-      draft={draft}
+      draft={value}
       starting={null}
-      onDraft={setDraft}
-      onDiscard={() => discard(address.stackDraft(connectionId))}
+      isChanged
+      isOutdated={false}
+      status={describeDraftStorage(state)}
+      notice={<DraftNotice state={state} draft={draft} isRestored={state.isRestored} onDiscard={discard} />}
+      onDraft={(next) => draft.save({ ...next, isUnedited: false })}
+      onDiscard={discard}
+      onDeploy={(operation) => void moveDraft(value, operation)}
     />
   )
 }
@@ -63,29 +90,44 @@ interface ExistingStackProps {
 
 function ExistingStack({ connectionId, stack }: ExistingStackProps) {
   const client = useClient()
-  const queryClient = useQueryClient()
   const navigate = useNavigate()
-  const key = draftKey(connectionId, stack)
-  const { draft, setDraft, discard } = useDraft(key)
-  const sourceQueryOptions = startingSourceQuery(client, connectionId, stack)
-  const sourceQuery = useQuery(sourceQueryOptions)
-  const { data } = sourceQuery
+  const [state, draft] = useDraft(stackDraftKey(connectionId, stack))
+  const { value } = state
   const [search, setSearch] = useSearchParams()
-  const operations = useOperations()
-  // After a deploy, drop the draft and load the new revision, which has all secret variables. The draft lacks
-  // them if it was restored from session storage.
-  const isDraftDeployed = draft !== null && search.get('step') !== 'deploy' && isDeployed(draft, operations)
-  useEffect(() => {
-    if (!isDraftDeployed) return
-    setDraft(null)
-    void queryClient.resetQueries({ queryKey: sourceQueryOptions.queryKey })
+  const finishedDeploys = useOperations().filter(
+    (each) => each.target.name === stack && each.state !== 'running',
+  ).length
+  // Read the files again before a plan, because someone else may have deployed the stack in the meantime.
+  const sourceQuery = useQuery({
+    ...startingSourceQuery(client, connectionId, stack, [
+      search.get('step'),
+      state.operation,
+      finishedDeploys,
+    ]),
+    placeholderData: keepPreviousData,
   })
-  // Memoized, because a new draft object would trigger validation and planning again.
-  const initialDraft = useMemo(
-    () => (data === undefined ? null : createDraft(data.source, stack)),
-    [data, stack],
+  const starting = sourceQuery.data ?? null
+  const version = sourceQuery.isPlaceholderData ? undefined : starting?.version
+  useEffect(() => {
+    if (value !== null && value.base === undefined && version !== undefined)
+      draft.save({ ...value, base: version }, state.operation)
+  }, [draft, value, version, state.operation])
+  // Files that were only fetched for a plan are not worth keeping.
+  useEffect(
+    () => () => {
+      if (draft.get().value?.isUnedited === true) draft.replace(null)
+    },
+    [draft],
   )
-  const currentDraft = isDraftDeployed ? null : (draft ?? initialDraft)
+  // Memoized by version, because a new source object would trigger validation and planning again.
+  const initialDraft = useMemo(
+    () => (starting === null ? null : { name: stack, source: starting.source, base: starting.version }),
+    // oxlint-disable-next-line react/exhaustive-deps
+    [starting?.version, stack],
+  )
+  const currentDraft = state.isLoaded ? (value ?? initialDraft) : null
+  const isOutdated = value?.base !== undefined && starting !== null && value.base !== starting.version
+  const showDraft = () => void navigate(address.editStack(connectionId, stack))
   const wantsNewest = search.get('files') === 'newest'
   const [merge, setMerge] = useState<{ from?: GitLocation; choices?: ConflictChoices }>({})
   const latestFilesQuery = useQuery({
@@ -97,11 +139,9 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
     refetchOnWindowFocus: false,
     retry: false,
   })
-  // Replaces the draft with the latest files from Git or the template. If the draft has edits, `discard`
-  // shows an Undo button that restores the edits.
-  const replaceFiles = (source: StackSource) => {
-    if (draft !== null && !isDraftDeployed && isDirty(draft)) discard(address.editStack(connectionId, stack))
-    setDraft({ name: stack, source, begun: '' })
+  // Replaces the draft with the latest files from Git or the template.
+  const replaceFiles = async (source: StackSource) => {
+    await startDraft(draft, { name: stack, source, isUnedited: true }, showDraft)
     setMerge({})
     search.delete('files')
     setSearch(search, { replace: true })
@@ -110,7 +150,7 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
   const hasConflicts = conflicts.some(({ id }) => merge.choices?.[id] === undefined)
   useEffect(() => {
     if (wantsNewest && latestFilesQuery.data !== undefined && !hasConflicts)
-      replaceFiles(latestFilesQuery.data.source)
+      void replaceFiles(latestFilesQuery.data.source)
     // Run this effect only when newly fetched files arrive.
     // oxlint-disable-next-line react/exhaustive-deps
   }, [latestFilesQuery.data])
@@ -168,12 +208,72 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
       connectionId={connectionId}
       stack={stack}
       draft={currentDraft}
-      starting={sourceQuery.data ?? null}
-      onDraft={setDraft}
+      starting={starting}
+      isChanged={value !== null}
+      isOutdated={isOutdated}
+      status={describeDraftStorage(state)}
+      notice={
+        isOutdated ? (
+          <OutdatedDraftNotice
+            stack={stack}
+            revision={starting.revision}
+            onKeep={() => draft.save({ ...value, base: starting.version })}
+            onDiscard={() => replaceDraft(draft, null, showDraft)}
+          />
+        ) : (
+          <DraftNotice state={state} draft={draft} isRestored={state.isRestored} />
+        )
+      }
+      onDraft={(next) =>
+        draft.save(
+          starting !== null && isSameSource(next.source, starting.source)
+            ? null
+            : { ...next, isUnedited: false },
+        )
+      }
       onDiscard={() => {
-        discard(address.editStack(connectionId, stack))
+        replaceDraft(draft, null, showDraft)
         void navigate(address.stack(connectionId, stack))
       }}
+      onDeploy={(operation) => {
+        // Edits that the user made after clicking Deploy must outlive the deploy.
+        if (value !== null && draft.get().value?.source === value.source)
+          draft.replace({ name: stack, source: value.source }, operation)
+      }}
     />
+  )
+}
+
+interface OutdatedDraftNoticeProps {
+  readonly stack: string
+  readonly revision: StackRevision | null
+  readonly onKeep: () => void
+  readonly onDiscard: () => void
+}
+
+function OutdatedDraftNotice({ stack, revision, onKeep, onDiscard }: OutdatedDraftNoticeProps) {
+  return (
+    <div className={classes.outdated}>
+      <AttentionNotice
+        tone="warn"
+        title={`${stack} changed after you started this draft`}
+        actions={
+          <>
+            <Button size="xs" variant="default" onClick={onDiscard}>
+              Discard draft
+            </Button>
+            <Button size="xs" variant="default" onClick={onKeep}>
+              Keep my draft
+            </Button>
+          </>
+        }
+      >
+        Deploying the draft would undo{' '}
+        {revision === null
+          ? 'those changes'
+          : `the changes up to revision ${revision.number} by ${revision.who}`}
+        . To see the differences, choose Compare in the editor.
+      </AttentionNotice>
+    </div>
   )
 }

@@ -12,24 +12,18 @@ import { DetailPage } from '../../../ui/DetailPage.tsx'
 import { DeployProgress } from '../plan/DeployProgress.tsx'
 import { PlanStep } from '../plan/PlanStep.tsx'
 import type { JumpTarget } from '../../codeEditor/CodeEditor.tsx'
-import { EditStep } from './EditStep.tsx'
-import { draftKey, moveDraft, readDraft, type StackDraft } from '../../stackDrafts/stackDraft.ts'
-import type { StartingSource } from '../../stackDrafts/initialStackSource.ts'
+import { EditStep, type EditStepProps } from './EditStep.tsx'
 import classes from './Editor.module.css'
 
-export interface StackEditorStepsProps {
-  readonly connectionId: string
-  /** Null for a new stack. */
-  readonly stack: string | null
-  readonly draft: StackDraft
-  /** The original files that the draft is compared with. Null for a new stack or while loading. */
-  readonly starting: StartingSource | null
-  readonly onDraft: (draft: StackDraft) => void
-  readonly onDiscard: () => void
+export interface StackEditorStepsProps extends Omit<EditStepProps, 'jump' | 'onJump' | 'onPlan'> {
+  /** True if the stack changed after the draft was started. The draft then cannot be deployed. */
+  readonly isOutdated: boolean
+  /** Called with the ID of the operation that deploys the draft. */
+  readonly onDeploy: (operation: string) => void
 }
 
-export function StackEditorSteps(props: StackEditorStepsProps) {
-  const { connectionId, stack, draft, starting, onDraft, onDiscard } = props
+export function StackEditorSteps({ isOutdated, onDeploy, ...props }: StackEditorStepsProps) {
+  const { connectionId, stack, draft, notice, onDraft } = props
   const [search, setSearch] = useSearchParams()
   const navigate = useNavigate()
   const operations = useOperations()
@@ -44,7 +38,7 @@ export function StackEditorSteps(props: StackEditorStepsProps) {
     setJump({ file: place.file, line: place.line, column: place.column })
     goTo({})
   }
-  const updateSource = (source: StackSource) => onDraft({ ...draft, source, operation: undefined })
+  const updateSource = (source: StackSource) => onDraft({ ...draft, source })
   const canPlan = stackName.safeParse(name).success
   const isPlanning = step === 'plan' && canPlan
   const isDeploying = step === 'deploy' && operationId !== null
@@ -53,14 +47,10 @@ export function StackEditorSteps(props: StackEditorStepsProps) {
     <>
       <div className={classes.step} hidden={isPlanning || isDeploying} data-fill>
         <EditStep
-          connectionId={connectionId}
-          stack={stack}
-          draft={draft}
-          starting={starting}
+          {...props}
+          notice={isPlanning ? null : notice}
           jump={jump}
           onJump={setJump}
-          onDraft={(changed) => onDraft({ ...changed, operation: undefined })}
-          onDiscard={onDiscard}
           onPlan={() => goTo({ step: 'plan' })}
         />
       </div>
@@ -86,16 +76,13 @@ export function StackEditorSteps(props: StackEditorStepsProps) {
               </Button>
             </StepHead>
           )}
+          notice={notice}
+          blockedReason={isOutdated ? 'Keep or discard your draft first' : null}
           onShow={showLocation}
           onSource={updateSource}
           onCancel={() => goTo({})}
           onAccepted={(accepted) => {
-            const key = draftKey(connectionId, stack)
-            // Link the draft to the deploy, so that the draft is deleted on success. Skip this if the user
-            // has made more edits in the meantime, which would be lost.
-            if ((readDraft(key) ?? draft).source === draft.source)
-              onDraft({ ...draft, operation: accepted.id })
-            moveDraft(key, draftKey(connectionId, name))
+            onDeploy(accepted.id)
             const query = new URLSearchParams({ step: 'deploy', operation: accepted.id })
             void navigate(`${address.editStack(connectionId, name)}?${query.toString()}`, { replace: true })
           }}

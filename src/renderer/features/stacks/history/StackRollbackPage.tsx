@@ -10,7 +10,8 @@ import { useConnectionId } from '../../../api/clusterHooks.ts'
 import { DetailHeader } from '../../../ui/DetailHeader.tsx'
 import { DetailPage } from '../../../ui/DetailPage.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
-import { draftKey, isDirty, saveDraft, readDraft } from '../../stackDrafts/stackDraft.ts'
+import { useDraft } from '../../drafts/useDraft.ts'
+import { stackDraftKey } from '../../stackDrafts/stackDraft.ts'
 import { revisionQuery } from '../../stackDrafts/initialStackSource.ts'
 import { PlanStep } from '../plan/PlanStep.tsx'
 
@@ -21,9 +22,10 @@ export function StackRollbackPage() {
   const navigate = useNavigate()
   const { data, error, refetch } = useQuery(revisionQuery(client, connectionId, stack, id))
   const planned = useMemo(() => ({ revision: id }), [id])
+  const [{ value: edits, isLoaded }, draft] = useDraft(stackDraftKey(connectionId, stack))
   const history = address.stackHistory(connectionId, stack)
   const crumb = { label: stack, to: history }
-  if (data === undefined) {
+  if (data === undefined || !isLoaded) {
     return (
       <DetailPage
         head={<DetailHeader crumb={crumb} title="Roll back" />}
@@ -34,15 +36,12 @@ export function StackRollbackPage() {
     )
   }
   const { revision, source, plan } = data
-  const draft = readDraft(draftKey(connectionId, stack))
   const editBlockedReason =
-    draft !== null && isDirty(draft)
+    edits !== null && edits.isUnedited !== true
       ? `The editor has undeployed changes to ${stack}. Discard those changes first`
       : null
   const edit = () => {
-    // These files may differ from the latest revision, so mark the draft as edited. An empty `begun` does
-    // that, because it never matches the hash of the files.
-    saveDraft(draftKey(connectionId, stack), { name: stack, source, begun: '' })
+    draft.replace({ name: stack, source })
     void navigate(address.editStack(connectionId, stack))
   }
   return (

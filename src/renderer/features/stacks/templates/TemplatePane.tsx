@@ -8,7 +8,7 @@ import type { StackSource } from '../../../../shared/model/stack.ts'
 import type { TemplateEntry, TemplateField } from '../../../../shared/model/template.ts'
 import { isTraefik, readProxySettings } from '../../../../shared/network/proxyService.ts'
 import { address } from '../../../api/pageUrls.ts'
-import { useClient } from '../../../api/ApiProvider.tsx'
+import { useApi } from '../../../api/ApiProvider.tsx'
 import { useCluster } from '../../../api/clusterHooks.ts'
 import { errorData } from '../../../api/keepStreamOpen.ts'
 import { CopyButton } from '../../../ui/CopyButton.tsx'
@@ -20,8 +20,7 @@ import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import { useDisabledReason } from '../../actions/useDisabledReason.ts'
 import { DnsStatus } from '../../apps/new/DomainPanel.tsx'
 import { openProxyDialog } from '../../apps/ReverseProxyDialog.tsx'
-import { draftKey, isDirty } from '../../stackDrafts/stackDraft.ts'
-import { createDraft, useDraft } from '../editor/useDraft.tsx'
+import { stackDraftKey, startDraft } from '../../stackDrafts/stackDraft.ts'
 import { StorageNodeSelect, useNodeChoices } from '../../storage/StorageNodeSelect.tsx'
 import { FirstVisitNote } from './FirstVisitNotice.tsx'
 import {
@@ -48,7 +47,7 @@ export function TemplatePane({ template, form: editedForm, autoFocus, onForm, on
   const { connection, nodes, services } = useCluster()
   const freeDisk = useFreeDiskSpace()
   const nodeChoices = useNodeChoices(template.place)
-  const client = useClient()
+  const { client, drafts } = useApi()
   const navigate = useNavigate()
   const blocked = useDisabledReason()
   const cluster = { nodes, services, freeDisk }
@@ -62,7 +61,6 @@ export function TemplatePane({ template, form: editedForm, autoFocus, onForm, on
   // Empty fields show errors only after the user tries to submit.
   const getFieldError = (name: string, value: unknown): string | undefined =>
     wasSubmitted || value !== '' ? errors[name] : undefined
-  const { draft, setDraft, discard } = useDraft(draftKey(connection.id, null))
   const traefik = services.find(({ image }) => isTraefik(image))
   const publishesPort = isReachedByPort(template, form)
   const generateFiles = useMutation<StackSource, Error, 'plan' | 'edit'>({
@@ -79,9 +77,12 @@ export function TemplatePane({ template, form: editedForm, autoFocus, onForm, on
           values: { ...form.values },
         },
       }),
-    onSuccess: (source, step) => {
-      if (draft !== null && isDirty(draft)) discard(address.stackDraft(connection.id))
-      setDraft(createDraft(source, form.stack))
+    onSuccess: async (source, step) => {
+      await startDraft(
+        drafts.open(stackDraftKey(connection.id, null)),
+        { name: form.stack, source, isUnedited: true },
+        () => void navigate(address.stackDraft(connection.id)),
+      )
       void navigate(address.stackDraft(connection.id, step))
     },
   })
