@@ -56,7 +56,7 @@ function Summary({ status }: StatusProps) {
         )}
       </>
     )
-  const { at, total, tested, hasDefinition, destinations } = status
+  const { at, total, tested, lacks, destinations } = status
   return (
     <>
       <b>
@@ -67,7 +67,7 @@ function Summary({ status }: StatusProps) {
           {tested === total ? 'Restore tested' : tested === 0 ? 'Not tested' : `${tested} of ${total} tested`}
         </span>
       )}{' '}
-      {!hasDefinition && <span>Without stack files and secrets</span>}{' '}
+      {lacks !== null && <span>Without {lacks}</span>}{' '}
       {nextRule === undefined ? <NoSchedule /> : <NextRun rule={nextRule} />}
     </>
   )

@@ -79,7 +79,7 @@ export function BackupsPage() {
           definitions: definitions.reading?.rows.filter((each) => each.swarmId === swarmId) ?? [],
           isRunning,
         })
-  // Until the cluster has its first backup, the status says it all, and the rows do not warn.
+  // Until the cluster has its first backup, the rows do not repeat the status as warnings.
   const isQuiet =
     reading?.data.every(({ cluster, copies }) => cluster !== null || copies.length === 0) === true
   const backUp = useBackUpDialog()

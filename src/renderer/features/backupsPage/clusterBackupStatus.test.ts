@@ -59,7 +59,7 @@ test('reports the age of the least recent backup, the passed tests and the next 
     at: day(1),
     total: 2,
     tested: 1,
-    hasDefinition: false,
+    lacks: 'stack files and secrets',
     nextRule: { id: 'r1' },
   })
 })

@@ -23,7 +23,8 @@ interface BackedUp {
   readonly at: string
   readonly total: number
   readonly tested: number
-  readonly hasDefinition: boolean
+  /** What a rebuild of the cluster would lack. */
+  readonly lacks: 'stack files and secrets' | 'secrets' | null
   readonly destinations: readonly string[]
 }
 
@@ -77,7 +78,12 @@ export function getClusterBackupStatus(input: BackupStatusInput): ClusterBackupS
     at,
     total: data.length,
     tested: data.filter((each) => findLastTest(each)?.passed === true).length,
-    hasDefinition: definition !== undefined,
+    lacks:
+      definition === undefined
+        ? 'stack files and secrets'
+        : definition.secretValues || definition.needsSecrets === false
+          ? null
+          : 'secrets',
     destinations,
     nextRule,
   }
