@@ -6,7 +6,6 @@ import { passwordAs, type DatabaseRecord } from '../../../shared/databases/datab
 import { plainText } from '../../ui/form/inputProps.ts'
 import type { FieldErrors } from '../../ui/form/validation.ts'
 import type { DialogControl } from '../../ui/openDialog.tsx'
-import type { ActionFormState } from '../actions/ActionForm.tsx'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
 import classes from './Databases.module.css'
@@ -41,8 +40,6 @@ export function DatabaseActionForm({
   details,
 }: DatabaseFormProps) {
   const result = validateAction(action, errors)
-  const errorsOf = ({ refusal }: ActionFormState): FieldErrorStates =>
-    result.errors ?? (refusal?.field === undefined ? {} : { [refusal.field]: true })
   return (
     <DraftActionForm
       connectionId={connectionId}
@@ -51,10 +48,12 @@ export function DatabaseActionForm({
       onClose={control.close}
       confirm={confirm}
       provisional={confirm}
-      details={details && ((state) => details.render(errorsOf(state)))}
+      details={details?.render(result.errors ?? {})}
       showDetails={details?.fields.some((field) => result.errors?.[field] !== undefined) === true}
     >
-      {(state) => children(errorsOf(state))}
+      {({ refusal }) =>
+        children(result.errors ?? (refusal?.field === undefined ? {} : { [refusal.field]: true }))
+      }
     </DraftActionForm>
   )
 }
