@@ -7,7 +7,7 @@ import classes from './Notice.module.css'
 export interface AttentionNoticeProps {
   /** `hold`: something is paused or was interrupted. `warn`: something may go wrong. */
   readonly tone: 'hold' | 'warn'
-  readonly title: string
+  readonly title: ReactNode
   readonly children?: ReactNode
   /** The action buttons. Put the safest action first. */
   readonly actions?: ReactNode

@@ -121,6 +121,7 @@ export function ConfirmForm({
   const canConfirm = form.isValid && !busy && !waiting && blocked === null
   // True if the user pressed Enter before the preview was ready.
   const [isQueued, setQueued] = useState(false)
+  const isDisabled = !canConfirm && !busy && !isQueued
   const submit = (event: FormEvent) => {
     event.preventDefault()
     if (canConfirm) onConfirm(enteredName)
@@ -200,13 +201,7 @@ export function ConfirmForm({
           Cancel
         </Button>
         <Button.Group className={classes.confirm}>
-          <Button
-            type="submit"
-            size="md"
-            {...color}
-            disabled={!canConfirm && !busy && !isQueued}
-            loading={busy || isQueued}
-          >
+          <Button type="submit" size="md" {...color} disabled={isDisabled} loading={busy || isQueued}>
             {confirm}
           </Button>
           {Boolean(confirmMenu) && (
@@ -214,7 +209,7 @@ export function ConfirmForm({
               <Menu.Target>
                 <Button
                   size="md"
-                  {...color}
+                  {...(isDisabled ? { variant: 'default' } : color)}
                   className={classes.menuButton}
                   disabled={busy}
                   aria-label="More options"

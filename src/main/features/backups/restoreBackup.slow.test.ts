@@ -53,7 +53,7 @@ volumes:
     ({ kind: 'backup.restore', ...copy, into: { kind: 'newVolume', volume, node, move: true } }) as const
 
   const declined = await demo.preview({ ...restore('notes_new', 'demo-node3'), stackFile: false })
-  expect(declined.consequences.at(-1)?.text).toBe('The stack file for notes does not include this change.')
+  expect(declined.consequences.at(-2)?.text).toBe('The stack file for notes does not include this change.')
   // Restore under the original name, as after losing a node, and then under a new name.
   for (const action of [restore('notes_files', 'demo-node3'), restore('notes_new', 'demo-node4')]) {
     const { consequences, stackFile } = await demo.preview(action)

@@ -382,12 +382,13 @@ test('a service change shows whether the next stack deploy would revert it', () 
   expect(texts(kept).at(-1)).toBe('The next deploy of the stack will keep this change.')
   expect(kept.stackFile).toEqual(file)
   const lost = withFileChange(preview, {}, 'shop', file)
-  expect(texts(lost).at(-1)).toBe('The Compose file for shop still has the old values.')
+  expect(lost.consequences.at(-2)).toMatchObject({
+    tone: 'warn',
+    text: 'The next deploy of shop will revert this change.',
+  })
   expect(lost.stackFile).toEqual(file)
   const error = new AppError('stack.fileUnchanged', 'shop was not deployed from here.')
   const unknown = withFileChange(preview, { stackFile: true }, 'shop', error)
-  expect(unknown.consequences.at(-1)?.detail).toMatch(
-    /will revert this change\. shop was not deployed from here\./,
-  )
+  expect(unknown.consequences.at(-1)?.detail).toMatch(/^shop was not deployed from here\./)
   expect(unknown).not.toHaveProperty('stackFile')
 })

@@ -29,8 +29,8 @@ import type { StackActionTools } from './stackActionTools.ts'
 import type { StackTools } from './stackTools.ts'
 
 const defaultStaleWarning: StaleFileWarning = (stack) => [
-  `The Compose file for ${stack} still has the old values.`,
-  'The next deploy of the stack will revert this change.',
+  `The next deploy of ${stack} will revert this change.`,
+  'Its Compose file still has the old values.',
 ]
 
 /** Extends the preview of a service change to show whether the stack's Compose file is updated too. */
@@ -85,15 +85,20 @@ export function withFileChange(
   const isPossible = !(file instanceof AppError)
   const next =
     isPossible && stackFile === true
-      ? consequence(
-          'ok',
-          'The next deploy of the stack will keep this change.',
-          `The change will be saved to ${file.path} as a new revision of ${stack}.`,
-        )
-      : consequence('warn', text, `${detail}${isPossible ? '' : ` ${file.message} ${file.hint}`}`.trim())
+      ? [
+          consequence(
+            'ok',
+            'The next deploy of the stack will keep this change.',
+            `The change will be saved to ${file.path} as a new revision of ${stack}.`,
+          ),
+        ]
+      : [
+          consequence('warn', text),
+          consequence('idle', detail, isPossible ? '' : `${file.message} ${file.hint}`),
+        ]
   return {
     ...preview,
-    consequences: [...preview.consequences, next],
+    consequences: [...preview.consequences, ...next],
     ...(isPossible && { stackFile: { path: file.path, now: file.now, after: file.after } }),
   }
 }

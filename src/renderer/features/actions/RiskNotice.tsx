@@ -1,5 +1,5 @@
 // Shows the harm that an action is certain to do, offers a fix if there is one, and asks the user to confirm.
-import { Button, Checkbox, Stack } from '@mantine/core'
+import { Box, Button, Checkbox, Stack } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
 import { useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
@@ -78,14 +78,19 @@ export function RiskNotice({
   explained = [],
 }: RiskNoticeProps) {
   const { risks, isAccepted, setAccepted, onFixed } = consent
-  const [worst] = risks
-  if (worst === undefined) return null
+  if (risks.length === 0) return null
   const fixable = risks.filter((risk) => findFix(risk) !== null)
   const losesData = risks.some(({ isOutage }) => !isOutage)
+  const details = risks.flatMap(({ text, detail }) => (explained.includes(text) ? [] : detail))
+  const advice = [...new Set(details)].map((detail) => <p key={detail}>{detail}</p>)
   return (
     <AttentionNotice
       tone="warn"
-      title={worst.text}
+      title={risks.map(({ text }) => (
+        <Box key={text} component="span" display="block">
+          {text}
+        </Box>
+      ))}
       actions={
         fixable.length === 0
           ? undefined
@@ -95,14 +100,8 @@ export function RiskNotice({
       }
     >
       <Stack gap={6}>
-        {risks.map(({ text, detail, isOutage }) => (
-          <div key={text}>
-            {text !== worst.text && <b>{text} </b>}
-            {/* The advice for data lists several remedies, which would hide the other warnings. */}
-            {!explained.includes(text) &&
-              (isOutage ? detail : <Details label="What to do">{detail}</Details>)}
-          </div>
-        ))}
+        {/* The advice for data lists several remedies, which would hide the other warnings. */}
+        {losesData && advice.length > 0 ? <Details label="What to do">{advice}</Details> : advice}
         {isRule && <p>The rule will fail as long as this risk exists.</p>}
         {!isRule && (
           <Checkbox
