@@ -100,6 +100,7 @@ test('backs up all data, then tests, restores and removes backups', async () => 
     'auth_db will restart with the new volume.',
     'auth_db will run only on demo-node5, where its data is stored.',
     'The stack file for auth does not include this change.',
+    expect.stringContaining('deploy'),
   ])
   const moved = await runAction({ kind: 'backup.restore', ...newest('auth_db'), into })
   expect(moved.detail).toBe(

@@ -248,12 +248,12 @@ export class Operations {
     this.#list.add(operation, () => {})
   }
 
-  /** Streams the full list of operations, followed by each change. */
   /** Calls `listener` with the ID of each operation that changes. Returns an unsubscribe function. */
   subscribe(listener: (id: string) => void): () => void {
     return this.#list.subscribe(listener)
   }
 
+  /** Streams the full list of operations, followed by each change. */
   watch(signal: AbortSignal): CoalescedSource<OperationChange> {
     return operationChanges(this.#list, signal)
   }
