@@ -8,8 +8,8 @@ import { command, query } from './defineMethod.ts'
 export const MAX_DRAFT_CHARS = 10_000_000
 
 const draftId = onConnection.extend({
-  form: z.enum(['stack', 'service', 'app', 'appSettings', 'config']),
-  /** The name of the stack or new app, or the ID of the service or config. Empty for a new object. */
+  form: z.enum(['stack', 'service', 'app', 'appSettings', 'config', 'rule']),
+  /** The edited object's ID, or its name if it has no ID. It may be empty for a new object. */
   subject: z.string().max(255),
 })
 export type DraftId = z.infer<typeof draftId>

@@ -27,6 +27,7 @@ import { stacksOf } from './ruleActionOptions.ts'
 import { applyEditedActions, validateStep, toSteps, type RuleStep } from './ruleSteps.ts'
 import { StepFields, summaryOf, titleOf } from './StepFields.tsx'
 import { ApplyToRuleContext } from '../actions/useSaveAsRule.tsx'
+import { useDialogDraft } from '../drafts/useDialogDraft.tsx'
 import {
   InitialTriggerContext,
   useTrigger,
@@ -128,6 +129,23 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
   const actions = steps.flatMap((step) => step.actions)
   // By default, a rule with an alert trigger queues overlapping runs, so that no alert is missed.
   const chosenOverlap = overlap ?? (trigger === 'alert' ? 'wait' : 'skip')
+  const { notice, close } = useDialogDraft(
+    { connectionId, form: 'rule', subject: rule.id ?? `new ${rule.name}`.slice(0, 255) },
+    {
+      values: { name, overlap, actions, trigger: triggerState.values },
+      initial: {
+        name: rule.name,
+        overlap: rule.overlap,
+        actions: rule.actions,
+        trigger: triggerState.initial,
+      },
+      set: (draft) => {
+        form.set({ name: draft.name, overlap: draft.overlap, steps: toSteps(draft.actions) })
+        triggerState.change(draft.trigger)
+      },
+    },
+    control,
+  )
 
   const save = useMutation({
     mutationFn: async (when: AutomationDraft['when']) => {
@@ -145,11 +163,11 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
       }
       if (Object.keys(to).length > 0) await client.automation.change({ id: rule.id, to })
     },
-    onSuccess: control.close,
+    onSuccess: close,
   })
   const remove = useMutation({
     mutationFn: (id: string) => client.automation.remove({ id }),
-    onSuccess: control.close,
+    onSuccess: close,
   })
   const changeSteps = (next: readonly RuleStep[]) => {
     form.set({ steps: next })
@@ -269,6 +287,7 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
       noValidate
       ref={formRef}
     >
+      {notice}
       <TextInput
         label="Name"
         {...form.text('name')}
@@ -378,7 +397,7 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
             </Button>
           )}
         </span>
-        <Button variant="default" size="md" onClick={control.close}>
+        <Button variant="default" size="md" onClick={close}>
           Cancel
         </Button>
         <Button type="submit" size="md" loading={save.isPending}>

@@ -1,4 +1,4 @@
-import { screen, waitFor, within } from '@testing-library/react'
+import { cleanup, screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { useEffect } from 'react'
 import { useNavigate } from 'react-router'
@@ -12,6 +12,7 @@ import {
   renderCluster,
   type FakeHandlers,
 } from '../../../testing/renderer/renderCluster.tsx'
+import { fakeDrafts } from '../../../testing/renderer/fakeDrafts.ts'
 import { AutomationPage } from './AutomationPage.tsx'
 
 const when = { kind: 'schedule', words: 'daily at 03:00', cron: '0 3 * * *', timeZone: 'Asia/Tokyo' }
@@ -144,6 +145,19 @@ describe('the rule editor', () => {
     await fill('Name', 'Daily')
     await press('Save')
     expect(changes()).toEqual([{ id: 'r1', to: { name: 'Daily' } }])
+  })
+
+  it('restores unsaved edits in a new window', async () => {
+    const drafts = fakeDrafts()
+    const key = { connectionId: 'c1', form: 'rule', subject: ruleWith({}).id } as const
+    await edit({}, drafts.answers)
+    await fill('Name', 'Renamed')
+    await waitFor(() => expect(drafts.get(key)).toMatchObject({ edits: { name: 'Renamed' } }))
+    cleanup()
+    const changes = await edit({}, drafts.answers)
+    await screen.findByText('Your draft was restored.')
+    await press('Save')
+    await waitFor(() => expect(changes()).toEqual([{ id: key.subject, to: { name: 'Renamed' } }]))
   })
 
   it('saves a corrected schedule on Enter, without waiting for it to be parsed', async () => {

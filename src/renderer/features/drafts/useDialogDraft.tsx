@@ -3,10 +3,15 @@ import { useState, type ReactNode } from 'react'
 import type { DraftId } from '../../../shared/contract/drafts.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
 import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
-import type { FormState } from '../../ui/form/useFormState.ts'
 import type { DialogControl } from '../../ui/openDialog.tsx'
 import { DraftNotice } from './DraftNotice.tsx'
 import { useFormDraft } from './useDraft.ts'
+
+interface DialogFormState<Values> {
+  readonly values: Values
+  readonly initial: NoInfer<Values>
+  readonly set: (values: NoInfer<Values>) => void
+}
 
 interface DialogDraft<Values> {
   /** Only the fields that the user edited, so that the other fields stay current. */
@@ -27,7 +32,7 @@ const pick = <Values extends object>(values: Values, names: readonly string[]): 
  */
 export function useDialogDraft<Values extends object>(
   id: DraftId | null,
-  { values, initial, set }: Pick<FormState<Values>, 'values' | 'initial' | 'set'>,
+  { values, initial, set }: DialogFormState<Values>,
   control: Pick<DialogControl, 'close'>,
 ): { readonly notice: ReactNode; readonly close: () => void } {
   const [restoredBefore, setRestoredBefore] = useState<Partial<Values>>({})

@@ -23,6 +23,7 @@ export interface TriggerValues {
 
 export interface TriggerState {
   readonly values: TriggerValues
+  readonly initial: TriggerValues
   readonly isDirty: boolean
   readonly change: (changes: Partial<TriggerValues>) => void
   /** The trigger to save. Null if "Run now" is selected, or if the input is invalid or has not been parsed yet. */
@@ -73,6 +74,7 @@ export function useTrigger(initial?: AutomationRule['when']): TriggerState {
   }
   return {
     values,
+    initial: form.initial,
     isDirty: form.isDirty,
     change: form.set,
     when: buildTrigger(),
