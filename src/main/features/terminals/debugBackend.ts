@@ -2,7 +2,12 @@
 import { toAppError } from '../../core/docker/toAppError.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { startDebugContainer } from './debugContainer.ts'
-import { createContainerBackend, type HostProvider, type TerminalBackend } from './terminalBackend.ts'
+import {
+  assertCapacity,
+  createContainerBackend,
+  type HostProvider,
+  type TerminalBackend,
+} from './terminalBackend.ts'
 
 /** @param user if empty, the user of the task's main process is used */
 export function createDebugBackend(
@@ -17,6 +22,7 @@ export function createDebugBackend(
     start: async (handshakeToken, shell, size, signal) => {
       try {
         const engine = await (await getHost(signal)).engine(signal)
+        assertCapacity(engine)
         const { id, taskUser, release } = await startDebugContainer(engine, container, logins, signal)
         started = { backend: createContainerBackend(getHost, id, user || taskUser, name), release }
         const pty = await started.backend.start(handshakeToken, shell, size, signal)

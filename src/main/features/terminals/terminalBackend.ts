@@ -59,6 +59,17 @@ export interface TerminalBackend {
 
 export type HostProvider = (signal: AbortSignal) => Promise<Host>
 
+export function assertCapacity(engine: Engine): void {
+  if (engine.hasCapacity?.() === false)
+    throw new AppError(
+      'terminal.tooMany',
+      'Too many terminals are open on this connection. The node’s SSH server limits the number of sessions.',
+      {
+        hint: 'Close another terminal on this node, or avoid the limit by setting “AllowStreamLocalForwarding yes” in the node’s sshd_config.',
+      },
+    )
+}
+
 /** @param user if empty, the container's default user is used */
 export function createContainerBackend(
   getHost: HostProvider,
@@ -81,14 +92,7 @@ export function createContainerBackend(
   const open = async (args: readonly string[], size: TerminalSize, signal: AbortSignal) => {
     try {
       const engine = await getEngine(signal)
-      if (engine.hasCapacity?.() === false)
-        throw new AppError(
-          'terminal.tooMany',
-          'Too many terminals are open on this connection. The node’s SSH server limits the number of sessions.',
-          {
-            hint: 'Close another terminal on this node, or avoid the limit by setting “AllowStreamLocalForwarding yes” in the node’s sshd_config.',
-          },
-        )
+      assertCapacity(engine)
       const exec = await engine.docker.getContainer(container).exec({
         AttachStdin: true,
         AttachStdout: true,
