@@ -42,7 +42,7 @@ test('the palette opens every tab of an object', async ({ swarmdeck }) => {
   for (const [route, name] of [
     ['services/shop_api', 'shop_api'],
     ['stacks/shop', 'shop'],
-    ['nodes/demo-node1', 'node1'],
+    ['nodes/demo-node1', 'demo-node1'],
     ['services/shop_api/tasks/1', 'shop_api.1'],
   ] as const) {
     await screen.goTo(route)

@@ -102,6 +102,8 @@ export interface DataTableProps<Row extends object> {
 
 const BY_NAME: TableSort = { column: 'name', descending: false }
 const CHECKBOX_WIDTH_PX = 38
+/** Always reserved, so that a long list does not also scroll sideways. */
+const SCROLLBAR_WIDTH_PX = 17
 /** The fraction of the width that the table keeps while the side pane is open. */
 const LIST_WIDTH_RATIO = 0.58
 const noFacets: readonly never[] = []
@@ -135,7 +137,7 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
   const enabledColumns = useMemo(() => columns.filter((column) => !hidden.has(column.id)), [columns, hidden])
   const listWidth = isBeside ? (width ?? 0) * LIST_WIDTH_RATIO : (width ?? 0)
   const checkboxWidth = isSelectable ? CHECKBOX_WIDTH_PX : null
-  const edgeWidth = OUTER_PADDING_PX + (checkboxWidth ?? OUTER_PADDING_PX)
+  const edgeWidth = OUTER_PADDING_PX + (checkboxWidth ?? OUTER_PADDING_PX) + SCROLLBAR_WIDTH_PX
   // Use a string instead of an array, so that the next `useMemo` compares the widths by value. A new array
   // would recompute the layout and re-render every row.
   const preferredWidthsKey = useMemo(

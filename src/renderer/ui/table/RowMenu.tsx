@@ -80,6 +80,8 @@ export function useRowMenu<Row>({ columns, menu, byId, rowName }: RowMenuInput<R
       const next = isMenuKey && event.target instanceof HTMLElement ? anchorAtButton(event.target) : null
       if (next === null) return
       event.preventDefault()
+      // Mantine would take this key for a key press outside the new menu, and close it.
+      event.stopPropagation()
       setAnchor(next)
     },
   }
