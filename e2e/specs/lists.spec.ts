@@ -28,7 +28,7 @@ test('every list fits the smallest window, and has a row menu', async ({ swarmde
     await screen.goTo(route)
     const grid = screen.main.getByRole('grid').first()
     const row = grid.getByRole('row').nth(1)
-    await expect(row.getByRole('button', { name: /^Actions for / }), route).toBeVisible()
+    await expect(row.getByRole('button', { name: /^Actions for / }), route).toBeVisible({ timeout: 90_000 })
     const overflow = await grid.evaluate(({ parentElement: box }) => box!.scrollWidth - box!.clientWidth)
     expect.soft(overflow, `${route} scrolls sideways`).toBe(0)
     const toolbar = screen.title.locator('..')

@@ -74,8 +74,8 @@ test('the palette knows the panels and the buttons of objects', async ({ swarmde
   for (const [url, known] of Map.groupBy(panels, (panel) => panel.url)) {
     await open(url)
     const headings = known.map(({ label, heading = label }) => heading)
-    // Git servers is shown only if credentials are saved.
-    for (const heading of headings.filter((each) => each !== 'Git servers'))
+    // These panels are hidden while they are empty.
+    for (const heading of headings.filter((each) => each !== 'Git servers' && each !== 'History'))
       await expect.soft(section(heading), url).toBeAttached()
     if (url === address.cluster(id) || url === address.settings)
       expect.soft(headings).toEqual(expect.arrayContaining(await screen.main.locator('h2').allInnerTexts()))

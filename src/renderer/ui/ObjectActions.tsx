@@ -48,11 +48,12 @@ export function ActionMenuItems({ actions }: ActionsProps) {
         return (
           <Menu.Item
             key={label}
+            className={classes.item}
             disabled={disabledReason !== null}
             aria-label={label}
             aria-describedby={disabledReason === null ? undefined : reasonId}
             leftSection={<Icon size={15} stroke={1.6} aria-hidden />}
-            {...(action.isDestructive === true && { color: 'red' })}
+            {...(action.isDestructive === true && { color: 'var(--sd-bad)' })}
             onClick={() => run(action)}
           >
             {label}

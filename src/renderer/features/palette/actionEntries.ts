@@ -63,7 +63,8 @@ export function addActionEntries(
     }
   }
   const terminal = matchVerb(words, 'Terminal', 'shell exec console bash ssh')
-  if (terminal !== null) {
+  if (terminal !== null)
     addTerminalEntries(state, terminal.rest, (entry) => addEntry(entry, terminal.distance))
-  }
+  const debug = matchVerb(words, 'Debug shell', 'distroless')
+  if (debug !== null) addTerminalEntries(state, debug.rest, (entry) => addEntry(entry, debug.distance), true)
 }

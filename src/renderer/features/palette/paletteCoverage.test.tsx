@@ -216,10 +216,21 @@ test.each([
   ['inspect shop_api', 'Spec of shop_api'],
   ['shop_api.1 files', 'Files of shop_api.1'],
   ['ssh node1', 'Terminal on node1'],
+  ['shell shop_api', 'Terminal in shop_api.1'],
+  ['debug shop_api', 'Debug shell in shop_api.1'],
   ['blog domain', 'Address of blog'],
   ['exposrue', 'Exposure'],
 ])('ranks first for "%s": %s', (query, label) => {
   expect(find(query)[0]?.label).toBe(label)
+})
+
+test('offers everyday backups before the Raft backup, which stops Docker', () => {
+  const labels = find('backup').map(({ label }) => label)
+  expect(labels.filter((label) => /^(Set up backups|Back up (all|Raft))/.test(label))).toEqual([
+    'Set up backups…',
+    'Back up all…',
+    'Back up Raft state…',
+  ])
 })
 
 test('guesses at typos only if nothing else matches', () => {

@@ -19,8 +19,8 @@ export async function revealControl(url: string, { heading, buttons = [] }: Page
     const title = await waitFor(() => findByName(`${page} :is(h2, h3, summary)`, heading))
     if (title !== undefined) showSection(title)
   }
-  for (const name of buttons) {
-    const button = await waitFor(() => findByName(`${page} button, [role="menuitem"]`, name))
+  for (const [index, name] of buttons.entries()) {
+    const button = await waitFor(() => findByName(index === 0 ? `${page} button` : '[role="menuitem"]', name))
     if (button === undefined) return
     // If the button is disabled, the focus opens a tooltip that explains why. It may be enabled once data has loaded.
     button.focus()

@@ -8,19 +8,20 @@ export function addTerminalEntries(
   { connection, services, nodes, tasksByService }: PaletteClusterState,
   words: readonly string[],
   addEntry: (entry: PaletteEntry) => void,
+  isDebug = false,
 ): void {
   const add = (label: string, note: string, target: TerminalTarget): void =>
     addEntry({
-      id: `terminal ${connection.id} ${target.id}`,
+      id: `${label} ${connection.id} ${target.id}`,
       group: terminalsGroup,
       label,
       note,
       status: null,
       effect: { kind: 'terminal', connectionId: connection.id, target },
-      keys: ['T'],
+      keys: isDebug ? [] : ['T'],
     })
   const isRunning = ({ phase }: { readonly phase: string }): boolean => phase === 'running'
-  for (const { item } of findMatches(toNodeItems(nodes), words).filter(isNameMatch))
+  for (const { item } of findMatches(isDebug ? [] : toNodeItems(nodes), words).filter(isNameMatch))
     add(`Terminal on ${item.label}`, connection.name, { kind: 'node', id: item.value.id })
   const matchingServices = findMatches(
     toServiceItems(services),
@@ -35,6 +36,7 @@ export function addTerminalEntries(
     words,
   )) {
     const node = nodes.find(({ id }) => id === item.value.nodeId)?.hostname ?? ''
-    add(`Terminal in ${item.label}`, `${node} · ${connection.name}`, { kind: 'task', id: item.value.id })
+    const target = { kind: 'task', id: item.value.id, ...(isDebug && { debug: true }) } as const
+    add(`${isDebug ? 'Debug shell' : 'Terminal'} in ${item.label}`, `${node} · ${connection.name}`, target)
   }
 }
