@@ -112,7 +112,7 @@ for (const { colorScheme, ...size } of windows) {
     const nodes = screen.table('Nodes')
     await nodes.rows.nth(1).getByRole('checkbox').click()
     await nodes.bulkAction('Drain').click()
-    await expect(screen.dialog.getByRole('listitem').first()).toBeVisible()
+    await expect(screen.dialog.getByText('Details', { exact: true })).toBeVisible()
     await scan('drain')
     await page.keyboard.press('Escape')
     await expect(screen.dialog).toBeHidden()
@@ -136,7 +136,7 @@ for (const { colorScheme, ...size } of windows) {
       await page.getByRole('menuitem', { name: action }).click()
       // Demo nodes cannot be reached over SSH, so the dialog shows an error and offers forced removal.
       await expect(
-        screen.dialog.getByRole('listitem').or(screen.dialog.getByRole('alert')).first(),
+        screen.dialog.getByText('Details', { exact: true }).or(screen.dialog.getByRole('alert')).first(),
       ).toBeVisible()
       await scan(action)
       await page.keyboard.press('Escape')

@@ -47,7 +47,7 @@ async function captureHostDetails(page: Page, clusterPath: string, camera: Camer
     .getByRole('button', { name: /^More actions for/ })
     .click()
   await page.getByRole('menuitem', { name: /^Remove/ }).click()
-  await page.getByRole('dialog').getByRole('group', { name: 'Docker command' }).waitFor(longWait)
+  await page.getByRole('dialog').getByRole('list', { name: 'Warnings' }).waitFor(longWait)
   await waitForRender(page)
   await camera.take(page, 'remove-manager')
   await cancelDialog(page)

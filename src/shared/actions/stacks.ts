@@ -92,7 +92,6 @@ export const restoreStack = describeAction(
 export const stopStack = describeAction(
   z.object({ kind: z.literal('stack.stop'), stack: stackName, acceptDataLoss }),
   {
-    repeats: true,
     offers: [
       {
         on: 'stack',
@@ -113,7 +112,6 @@ export const stopStack = describeAction(
 export const startStack = describeAction(
   z.object({ kind: z.literal('stack.start'), stack: stackName, acceptDataLoss }),
   {
-    repeats: true,
     offers: [
       {
         on: 'stack',

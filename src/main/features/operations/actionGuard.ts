@@ -37,9 +37,6 @@ export interface ActionGuard {
   run(action: Action, context: ActionContext): Promise<AcceptedAction>
 }
 
-const worksOnStoppedStack = ({ kind }: Action): boolean =>
-  kind === 'stack.start' || kind === 'stack.stop' || kind.startsWith('backup.')
-
 export function createActionGuard({ actions, store, journal }: ActionGuardDeps): ActionGuard {
   const contextOf = (context: ActionContext) =>
     createPreflightContext(context, (serviceId) => store.location(context.tools.connection.id, serviceId))
@@ -92,7 +89,8 @@ export function createActionGuard({ actions, store, journal }: ActionGuardDeps):
       acceptDataLoss: 'acceptDataLoss' in action && action.acceptDataLoss === true,
       acceptOutage: 'acceptOutage' in action && action.acceptOutage === true,
     }
-    const resources = consent.isRule && !worksOnStoppedStack(action) ? getAffectedResources([action]) : null
+    const resources =
+      consent.isRule && !action.kind.startsWith('backup.') ? getAffectedResources([action]) : null
     if (resources !== null) assertNotStopped(resources, await tools.clusterState(context.signal))
     const pins = journal(connectionId)
     const results: PreflightResult[] = []

@@ -106,6 +106,10 @@ describe('a stopped stack', () => {
     expect(await readReplicas()).toEqual([0, 0, 0])
   })
 
+  it('cannot be started by a rule', async () => {
+    await expect(runAsRule(start)).rejects.toMatchObject({ code: 'input.invalid' })
+  })
+
   it('is backed up by a rule that stops services, and stays stopped', async () => {
     const run = await runAsRule({
       kind: 'backup.create',

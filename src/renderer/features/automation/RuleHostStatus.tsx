@@ -33,7 +33,7 @@ export function RuleHostStatus({
           Runs on <b>{alwaysOn.name}</b>, always on
         </StatusLabel>
       ) : (
-        <StatusLabel status={alwaysOn === null ? 'warn' : alwaysOn.reachable === false ? 'bad' : 'idle'}>
+        <StatusLabel status={alwaysOn?.reachable === false ? 'bad' : missed > 0 ? 'warn' : 'idle'}>
           These rules run only while {otherProcess ?? 'Swarmdeck'} is running on this computer.
           {missed > 0 && ` ${missed} ${missed === 1 ? 'run was' : 'runs were'} missed.`}
           {alwaysOn?.reachable === true && (

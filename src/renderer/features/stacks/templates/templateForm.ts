@@ -8,6 +8,7 @@ import type { Service } from '../../../../shared/model/service.ts'
 import { stackName } from '../../../../shared/model/stack.ts'
 import type { TemplateEntry } from '../../../../shared/model/template.ts'
 import { findDataNodes } from '../../storage/findDataNodes.ts'
+import { randomText } from '../../../../shared/util/randomText.ts'
 
 /** Returns a key for the template that is unique across all catalogs. */
 export const templateKey = ({ catalogue, id }: Pick<TemplateEntry, 'catalogue' | 'id'>): string =>
@@ -112,13 +113,4 @@ export const isReachedByPort = ({ site }: TemplateEntry, { domain, isPublished }
 const passwordAlphabet = 'ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz23456789'
 
 /** Generates 20 random characters (about 116 bits of entropy), excluding easily confused ones such as O and 0. */
-export function randomPassword(): string {
-  const characters: string[] = []
-  while (characters.length < 20) {
-    const [byte = 0] = crypto.getRandomValues(new Uint8Array(1))
-    // Reject high bytes to avoid modulo bias.
-    if (byte < passwordAlphabet.length * 4)
-      characters.push(passwordAlphabet[byte % passwordAlphabet.length] ?? '')
-  }
-  return characters.join('')
-}
+export const randomPassword = (): string => randomText(passwordAlphabet, 20)

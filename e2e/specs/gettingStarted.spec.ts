@@ -1,0 +1,119 @@
+// Follows docs/getting-started.md on three new servers, and counts the clicks.
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { pinnedImage } from '../../src/shared/imageTags.ts'
+import { expect, test } from '../fixtures/machines.ts'
+import type { FreshLab } from '../lab/freshLab.ts'
+import { setUpBackups } from '../pages/backups.ts'
+import { Screen } from '../pages/cluster.ts'
+import { countClicks } from '../pages/countClicks.ts'
+import { waitUntilLoaded } from '../pages/demoRoutes.ts'
+import { SetupPages } from '../pages/setupPages.ts'
+import { StackScreen } from '../pages/stackScreen.ts'
+
+const NODES = ['node1', 'node2', 'node3']
+/** Alert rules are evaluated every 5 seconds. */
+const ALERT_DELAY_MS = 15_000
+const REGISTRY = 'registry.lab:5000'
+
+/** The servers cannot reach Docker Hub, so their registry mirrors it with substitutes for the guide's images. */
+async function mirrorDockerHub(machines: FreshLab): Promise<void> {
+  await machines.lab('databases', 'newer')
+  const substitutes = { nginx: 'web:1.0', busybox: 'web:1.0', postgres: 'postgres:17' } as const
+  for (const name of ['nginx', 'busybox', 'postgres'] as const) {
+    const [source, target] = [`${REGISTRY}/${substitutes[name]}`, `${REGISTRY}/library/${pinnedImage(name)}`]
+    await machines.exec(
+      'node1',
+      'sh',
+      '-c',
+      `docker pull -q ${source} && docker tag ${source} ${target} && docker push -q ${target}`,
+    )
+  }
+  const addMirror = `sed -i 's|^{|{ "registry-mirrors": ["http://${REGISTRY}"],|' /etc/docker/daemon.json && systemctl restart docker`
+  await Promise.all(NODES.map((node) => machines.exec(node, 'sh', '-c', addMirror)))
+}
+
+test.use({ hosts: { hosts: 3, system: 'server' } })
+
+test(
+  'the guide takes at most 18 clicks, and ends without a warning',
+  { tag: '@lab' },
+  async ({ machines, swarmdeck, cli }, info) => {
+    test.setTimeout(1_200_000)
+    await mirrorDockerHub(machines)
+    const folder = join(swarmdeck.home, 'backups')
+    mkdirSync(folder)
+    const page = await swarmdeck.open()
+    const clicks = await countClicks(page)
+    const warnings = page.locator(':is([data-status=warn], [data-status=bad], [role=alert]):visible')
+    const expectNoWarning = async (place: string) => {
+      await waitUntilLoaded(page)
+      const texts = await warnings.evaluateAll((all) =>
+        all.map((each) => each.parentElement?.innerText ?? ''),
+      )
+      // The lab shares this computer's kernel. If that kernel has no IPVS, the warnings about it are correct.
+      expect
+        .soft(
+          texts.filter((text) => !text.includes('ip_vs')),
+          `warnings on ${place}`,
+        )
+        .toEqual([])
+    }
+
+    await test.step('create the swarm', async () => {
+      const setup = new SetupPages(page)
+      await setup.open()
+      await setup.check(...NODES.map((node) => `ssh -i ${machines.key} admin@${machines.address(node)}`))
+      await setup.compareKeys(3)
+      await setup.run()
+      await setup.expectReady()
+      expect(await cli('node1', 'node', 'ls', '--filter', 'role=manager', '--format', '{{.Status}}')).toBe(
+        'Ready\nReady\nReady',
+      )
+    })
+    const screen = await Screen.ofOverview(page)
+
+    await test.step('deploy a stack', async () => {
+      const stack = new StackScreen(screen)
+      await screen.main.getByRole('link', { name: 'New stack' }).click()
+      await stack.planTemplate('Web and database', 'shop')
+      await expectNoWarning('the plan')
+      await stack.deploy('shop')
+      await expect(stack.outcome).toHaveAttribute('data-state', 'converged', { timeout: 400_000 })
+      expect(await cli('node1', 'service', 'ls', '--format', '{{.Name}} {{.Replicas}}')).toBe(
+        'shop_db 1/1\nshop_web 2/2',
+      )
+    })
+
+    const beforeBackups = await clicks()
+    await test.step('back it up', () =>
+      setUpBackups(screen, { folder, passphrase: 'correct horse battery staple' }))
+    const total = await clicks()
+    info.annotations.push({
+      type: 'clicks',
+      description: `${total}, of which ${total - beforeBackups} for backups`,
+    })
+    expect.soft(total - beforeBackups).toBeLessThanOrEqual(7)
+    expect.soft(total).toBeLessThanOrEqual(18)
+
+    await page.waitForTimeout(ALERT_DELAY_MS)
+    for (const route of [
+      'overview',
+      'nodes',
+      'services',
+      'stacks/shop',
+      'storage',
+      'storage/+backups',
+      'automation',
+      'cluster',
+      'alerts',
+    ]) {
+      await screen.goTo(route)
+      if (route === 'cluster')
+        await expect(screen.main).toContainText('Restricted on all nodes', { timeout: 90_000 })
+      await expectNoWarning(route)
+    }
+    await expect(screen.main).toContainText('No open alerts')
+    await expect(screen.region('History')).toBeHidden()
+  },
+)
