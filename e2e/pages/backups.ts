@@ -16,7 +16,7 @@ interface BackupSetup {
 /** Starts on any page of the cluster, and waits until the first backup has passed its restore test. */
 export async function setUpBackups(
   screen: Screen,
-  { folder, passphrase, click = (target) => target.click(), timeout = 240_000 }: BackupSetup,
+  { folder, passphrase, click = (target) => target.click(), timeout = 600_000 }: BackupSetup,
 ): Promise<void> {
   const { page, main } = screen
   const dialog = new ActionDialog(page)

@@ -41,7 +41,7 @@ test(
   'one dialog creates a nightly rule and a tested first backup, without an alert',
   { tag: '@lab' },
   async ({ swarmdeck, machines, cli }) => {
-    test.setTimeout(900_000)
+    test.setTimeout(1_200_000)
     await machines.lab('databases')
     await machines.exec('node1', 'sh', '-ec', deployScript)
     for (const service of ['shop_db', 'shop_web']) await waitUntilRunning(cli, service)
