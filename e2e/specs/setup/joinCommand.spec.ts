@@ -76,15 +76,27 @@ test(
       for (const command of [add.firewallCommand, add.joinCommand])
         await machines.exec('node4', 'bash', '-ec', await command.innerText())
       await expect(add.root).toContainText('node4 joined the swarm', longTimeout)
-      await add.root.getByRole('button', { name: 'Connect 1 node…' }).click(longTimeout)
-      const connect = page.getByRole('dialog', { name: 'Connect nodes' })
-      await connect.getByRole('button', { name: 'Trust this key' }).click(longTimeout)
-      await expect(connect).not.toContainText('Host key not confirmed', longTimeout)
-      await connect.getByRole('button', { name: 'Close' }).click()
       await add.button('Done').click()
       expect(await cli('node1', 'node', 'inspect', 'node4', '-f', '{{.ManagerStatus.Reachability}}')).toMatch(
         /^reachable/,
       )
+    })
+
+    await test.step('a node that is not connected is named', async () => {
+      await add.open('With a join command')
+      await add.address.fill(machines.address('node4').replace(/\d+$/, '99'), longTimeout)
+      await add.button('Allow address').click()
+      await expect(add.root).toContainText(
+        /3 of 4 nodes. Swarmdeck cannot change the firewall on node4/,
+        longTimeout,
+      )
+      await add.button('Connect nodes…').click()
+      const connect = page.getByRole('dialog', { name: 'Connect nodes' })
+      await connect.getByRole('button', { name: 'Trust this key' }).click(longTimeout)
+      await expect(connect).toContainText('4 of 4 nodes connected', longTimeout)
+      await connect.getByRole('button', { name: 'Close' }).click()
+      await add.button('Remove address…').click()
+      await screen.dialog.getByRole('button', { name: 'Remove address', exact: true }).click()
     })
 
     await test.step('containers on all four nodes reach each other', async () => {
@@ -95,13 +107,12 @@ test(
           ' ',
         ),
       )
-      const fetchAll = `docker exec $(docker ps -q) sh -c 'for ip in $(nslookup -type=a tasks.web | sed -n "s/^Address: //p"); do wget -qT3 -O /dev/null $ip && echo ok; done'`
+      const fetchAll = `docker exec $(docker ps -q) sh -c 'for ip in $(nslookup -type=a tasks.web | sed -n "s/^Address: //p"); do timeout 5 wget -qO- http://$ip/ >/dev/null && echo ok; done'`
       await expect(async () =>
         expect((await machines.exec('node4', 'sh', '-c', fetchAll)).match(/ok/g)).toHaveLength(4),
       ).toPass(longTimeout)
       await screen.go('Cluster')
-      await expect(ports).toContainText(/Restricted on \S+ nodes/, longTimeout)
-      await expect(ports).not.toContainText('also allowed')
+      await expect(ports).toHaveText(/Restricted on all nodes$/, longTimeout)
     })
   },
 )
