@@ -97,7 +97,7 @@ const screenshots: readonly Screenshot[] = [
   { name: 'activity', path: 'activity' },
   { name: 'alerts', path: 'alerts' },
   { name: 'cluster', path: 'cluster', narrow: true },
-  { name: 'rotate-token', path: 'cluster', act: press('Rotate the manager token…') },
+  { name: 'add-node', path: 'nodes', act: press('Add a node') },
   {
     name: 'autolock',
     path: 'cluster',

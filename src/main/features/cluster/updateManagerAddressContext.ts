@@ -75,7 +75,7 @@ export async function readRenewContext(
   }
   throw failures.length === 0
     ? new AppError('swarm.oldAddress', `Updating the address of ${node.hostname} requires a second node.`, {
-        hint: 'Add a worker first, using the join command on the Cluster page.',
+        hint: 'Add a worker first, with Nodes ▸ Add a node.',
       })
     : new AppError(
         'swarm.oldAddress',

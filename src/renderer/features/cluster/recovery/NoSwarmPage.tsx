@@ -66,7 +66,7 @@ export function NoSwarmPage({ connection, onRefresh }: ProblemPageProps) {
           />
           <Choice
             title="Join a swarm"
-            description="You need a manager’s address and a join token from that swarm’s Cluster page."
+            description="You need a manager’s address and a join token from that swarm’s Add a node dialog."
             button={
               <DisabledReason reason={blocked}>
                 <Button variant="default" onClick={join}>
