@@ -106,7 +106,7 @@ test('the palette knows the panels and the buttons of objects', async ({ swarmde
   await choose(page, 'shop_api environment')
   await expect(section('Environment').locator('..')).toBeFocused()
   await choose(page, 'export shop_api')
-  await expect(page.getByRole('dialog', { name: /^Export/ })).toBeVisible()
+  await expect(page.getByRole('dialog', { name: 'shop_api as a stack file' })).toBeVisible()
 })
 
 async function choose(page: Page, query: string): Promise<void> {

@@ -124,7 +124,7 @@ export const nodePages: readonly ObjectPage[] = [
   { label: 'Tasks of', keywords: 'containers ps', to: nodeTab() },
   { ...labels, to: nodeTab('labels') },
   { label: 'Machine of', keywords: 'connection', to: nodeTab('machine') },
-  { label: 'Failure impact of', keywords: 'if this fails', to: nodeTab('failure') },
+  { label: 'Failure impact of', keywords: 'if this node fails', to: nodeTab('failure') },
   { ...spec, to: nodeTab('spec') },
 ]
 
