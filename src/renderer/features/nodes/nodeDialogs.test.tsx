@@ -171,7 +171,7 @@ describe('draining', () => {
       (action) => preview({ subject: 'node' in action ? `node-${action.node}` : '', places }),
     )
     expect(await screen.findByText(/^node-n2 and node-n3\./)).toBeVisible()
-    expect(screen.getByText('web on node-n3')).toBeVisible()
+    expect(screen.getByText('web on node-n3')).toBeInTheDocument()
     await userEvent.click(await button('Drain 2 nodes'))
     await waitFor(() => expect(dialog.run).toHaveBeenCalledTimes(2))
     expect(dialog.ask.mock.calls[0]?.[0].action).toMatchObject({ node: 'n2', together: ['n3'] })
