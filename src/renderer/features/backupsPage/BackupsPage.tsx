@@ -70,6 +70,9 @@ export function BackupsPage() {
     (each) =>
       each.connectionId === connectionId && each.action.kind === 'backup.create' && each.endedAt === null,
   )
+  // A list that was read during a backup is outdated, so the backup counts as running until the next one arrives.
+  const [outdated, setOutdated] = useState<typeof reading>(null)
+  if (isRunning && outdated !== reading) setOutdated(reading)
   const status =
     reading?.ended !== true || rules === null || (definitions.reading === null && definitions.error === null)
       ? null
@@ -77,7 +80,7 @@ export function BackupsPage() {
           overview: reading,
           rules,
           definitions: definitions.reading?.rows.filter((each) => each.swarmId === swarmId) ?? [],
-          isRunning,
+          isRunning: isRunning || (reading === outdated && error === null),
         })
   // Until the cluster has its first backup, the rows do not repeat the status as warnings.
   const isQuiet =
