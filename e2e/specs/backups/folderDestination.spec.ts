@@ -15,7 +15,8 @@ test(
     await screen.main.getByText(/^\d+ suggestions?$/).click()
     await expect(screen.main).toContainText(/no data backup for shop_db/)
     await screen.main.getByRole('link', { name: 'Show backups' }).click()
-    await expect(screen.main.getByRole('row', { name: /No backup shop_db/ })).toContainText('node1')
+    await expect(screen.main.getByRole('row', { name: /No backup shop_db/ })).toBeVisible()
+    await expect(screen.region('Backup status')).toContainText('No backups yet')
     await screen.button('Back up shop_db').click()
 
     const dialog = screen.page.getByRole('dialog')
