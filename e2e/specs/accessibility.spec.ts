@@ -168,9 +168,8 @@ for (const { colorScheme, ...size } of windows) {
     await expect(screen.main.getByRole('complementary', { name: 'Adapt to the swarm' })).toBeVisible()
     await scan('adapting a stack')
 
-    await screen.goTo('services')
+    await screen.goTo('services?sort=updated')
     const services = screen.table('Services')
-    await services.header('Updated').click()
     await services.rows.first().getByRole('checkbox').click()
     await scan('services, one selected')
     await services.rows.first().getByRole('link').first().click()

@@ -40,7 +40,7 @@ function loadColumns<Row>({
   return [
     column('cpu', 'CPU, cores', 84, 0),
     column('memory', 'Memory', memoryWidth, 0),
-    column('disk', 'Disk, MiB/s', 88, 2),
+    column('disk', 'Disk, MiB/s', 88, 4),
   ]
 }
 

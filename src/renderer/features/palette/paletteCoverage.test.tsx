@@ -10,6 +10,7 @@ import { clusterRoutes } from '../../routes.tsx'
 import type { PaletteClusterState } from './entryTypes.ts'
 import { findPaletteEntries } from './paletteEntries.ts'
 import { sampleNetwork } from '../../../testing/shared/samples.ts'
+import { STOPPED_CONSTRAINT } from '../../../shared/model/stoppedService.ts'
 
 const database = databaseLabel({
   engine: 'postgres',
@@ -31,7 +32,13 @@ const state: PaletteClusterState = {
           labels: database,
           data: { written: ['pgdata'], localVolumes: ['pgdata'], hostPaths: [] },
         }),
-        service({ id: 's4', name: 'ops_notifications-worker', stack: 'ops' }),
+        service({
+          id: 's4',
+          name: 'ops_notifications-worker',
+          stack: 'ops',
+          mode: { kind: 'global' },
+          constraints: [STOPPED_CONSTRAINT],
+        }),
       ],
       nodes: [node({ id: 'n1', hostname: 'node1' }), node({ id: 'n2', hostname: 'node2', role: 'worker' })],
       tasks: [task({ id: 't1', serviceId: 's1', name: 'shop_api.1', nodeId: 'n1' })],

@@ -155,7 +155,7 @@ export function serviceColumns(
       id: 'updated',
       label: 'Updated',
       width: 74,
-      priority: 3,
+      priority: 2,
       align: 'right',
       sortBy: (service) => -Date.parse(service.updatedAt),
       cell: (service) => <RelativeTime at={service.updatedAt} />,
