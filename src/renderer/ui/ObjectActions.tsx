@@ -53,7 +53,7 @@ export function ActionMenuItems({ actions }: ActionsProps) {
             aria-label={label}
             aria-describedby={disabledReason === null ? undefined : reasonId}
             leftSection={<Icon size={15} stroke={1.6} aria-hidden />}
-            {...(action.isDestructive === true && { color: 'var(--sd-bad)' })}
+            data-destructive={action.isDestructive}
             onClick={() => run(action)}
           >
             {label}

@@ -107,13 +107,13 @@ export const pageButtons: readonly PageButton[] = [
   },
   {
     label: 'Back up Raft state…',
-    keywords: 'backup swarm managers save',
+    keywords: 'swarm managers backup save',
     page: (connectionId) => address.openOnBackups(connectionId, 'advanced'),
     buttonLabel: 'Back up Raft state…',
   },
   {
     label: 'Restore Raft state…',
-    keywords: 'backup swarm managers recover',
+    keywords: 'swarm managers backup recover',
     page: (connectionId) => address.openOnBackups(connectionId, 'advanced'),
     buttonLabel: 'Restore Raft state…',
   },

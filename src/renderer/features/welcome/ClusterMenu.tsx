@@ -80,7 +80,7 @@ export function ClusterMenu({ connection, link, onConnect }: ClusterMenuProps) {
         <Menu.Divider />
         <Menu.Item
           {...adminProps}
-          color="var(--sd-bad)"
+          color="red"
           leftSection={<IconTrash {...icon} />}
           onClick={() => dialogs.remove(connection)}
         >
