@@ -157,7 +157,7 @@ test('an update shows the restart count, pace, estimated duration and failure ac
     'If new tasks fail, Docker will roll back automatically.',
     'The service currently runs web:1.',
   ])
-  expect(result.consequences[1]?.detail).toMatch(/will start before the old one stops/)
+  expect(result.consequences[0]?.detail).toMatch(/will start before the old one stops/)
 })
 
 test('an update to the same tag does not promise a restart', () => {
