@@ -31,7 +31,7 @@ test(
     await dialog.getByRole('button', { name: 'Back up shop_db' }).click()
 
     const row = screen.main.getByRole('row', { name: /Backed up shop_db/ })
-    await expect(row).toContainText('disk')
+    await expect(screen.region('Backup status')).toContainText(/Backed up .* to disk/)
     expect(readdirSync(join(folder, 'lab', 'shop_db'))).toEqual([
       expect.stringMatching(/Z-\w+\.json$/),
       expect.stringMatching(/Z-\w+\.sql\.zst$/),

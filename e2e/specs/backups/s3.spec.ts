@@ -41,7 +41,9 @@ test(
     await dialog.button('Add destination').click()
     await dialog.confirm('Back up uploads')
     const row = screen.main.getByRole('row', { name: /Backed up uploads/ })
-    await expect(row).toContainText('offsite', { timeout: 300_000 })
+    await expect(screen.region('Backup status')).toContainText(/Backed up .* to offsite/, {
+      timeout: 300_000,
+    })
 
     const keys = (await s3.client.listObjects())?.map(({ Key }) => Key) ?? []
     const archive = keys.find((key) => key.endsWith('.tar.zst.age'))
