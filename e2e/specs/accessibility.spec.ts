@@ -76,6 +76,8 @@ for (const { colorScheme, ...size } of windows) {
     await expect(screen.main.getByRole('region', { name: 'On nodes', exact: true })).toBeVisible()
     await scan('volume')
     await screen.goTo('storage/+new')
+    await page.getByRole('textbox', { name: 'Server' }).fill('127.0.0.1')
+    await page.getByRole('textbox', { name: 'Export' }).fill('/srv/site')
     await expect(screen.region('Test the share')).toBeVisible()
     await scan('new volume')
     await screen.goTo('storage/+backups')

@@ -132,7 +132,7 @@ function AddToStackSection({
           <CopyButton text={yaml} label="Copy YAML" />
         </div>
       )}
-      <div>
+      <div className={classes.submit}>
         <DisabledReason reason={disabledReason}>
           <Button onClick={() => addToStack({ name, options, password })}>Create in a stack…</Button>
         </DisabledReason>
@@ -159,7 +159,7 @@ function MountInServiceSection({ name, options, profile, disabledReason }: Secti
       <p className={classes.description}>
         Mount the volume in an existing service. This restarts the service’s tasks.
       </p>
-      <div>
+      <div className={classes.submit}>
         <DisabledReason reason={blocked ?? disabledReason ?? noServicesReason}>
           <Button onClick={mount}>Create in a service…</Button>
         </DisabledReason>
@@ -199,7 +199,7 @@ function CreateOnNodesSection({ name, options, profile, disabledReason }: Sectio
         ))}
       </fieldset>
       <CommandLine commands={commandLine({ ...action, driver: 'local', labels: {} })} />
-      <div>
+      <div className={classes.submit}>
         <DisabledReason
           reason={blocked ?? disabledReason ?? (selectedNodeIds.length === 0 ? 'Choose a node' : null)}
         >

@@ -2,7 +2,7 @@
 // Each row shows the cluster's problem and the usage of its fullest disk.
 import { Button } from '@mantine/core'
 import { IconPlug } from '@tabler/icons-react'
-import { useCallback, useEffect, useMemo, useState } from 'react'
+import { useCallback, useEffect, useState } from 'react'
 import { Link, useSearchParams } from 'react-router'
 import { address } from '../../api/pageUrls.ts'
 import { useApi } from '../../api/ApiProvider.tsx'
@@ -30,6 +30,7 @@ import {
 } from './clusterStatusGroups.ts'
 import { ClusterProblemLine } from './ClusterProblemLine.tsx'
 import classes from './ClusterList.module.css'
+import { ClusterMenuItems } from './ClusterMenu.tsx'
 
 const idOf = ({ connection }: SavedConnection): string => connection.id
 const nameOf = ({ connection }: SavedConnection): string => connection.name
@@ -67,7 +68,12 @@ export function ClusterListPage({ list }: { readonly list: readonly SavedConnect
   const [touchedIds, setTouchedIds] = useState<ReadonlySet<string>>(() => new Set())
   const markTouched = useCallback((id: string) => setTouchedIds((previous) => new Set([...previous, id])), [])
   const detailRows = useStableDetailRows(list, inUse.isInUse, touchedIds)
-  const columns = useMemo(() => clusterColumns(markTouched), [markTouched])
+  const menu = useCallback(
+    ({ connection, glance }: SavedConnection) => (
+      <ClusterMenuItems connection={connection} link={glance.link} onConnect={markTouched} />
+    ),
+    [markTouched],
+  )
   const reason = useCallback(
     (saved: SavedConnection): RowReason | null => {
       const { id } = saved.connection
@@ -92,7 +98,8 @@ export function ClusterListPage({ list }: { readonly list: readonly SavedConnect
           label="Clusters"
           title="Your clusters"
           rows={list}
-          columns={columns}
+          columns={clusterColumns}
+          menu={menu}
           facets={facets}
           rowId={idOf}
           rowName={nameOf}

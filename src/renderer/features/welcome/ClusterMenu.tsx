@@ -23,10 +23,25 @@ interface ClusterMenuProps {
   readonly onConnect?: (connectionId: string) => void
 }
 
-export function ClusterMenu({ connection, link, onConnect }: ClusterMenuProps) {
+export function ClusterMenu(props: ClusterMenuProps) {
+  return (
+    <Menu position="bottom-end" width={220}>
+      <Menu.Target>
+        <ActionIcon aria-label={`Actions for ${props.connection.name}`}>
+          <IconDots size={16} stroke={1.8} aria-hidden />
+        </ActionIcon>
+      </Menu.Target>
+      <Menu.Dropdown>
+        <ClusterMenuItems {...props} />
+      </Menu.Dropdown>
+    </Menu>
+  )
+}
+
+export function ClusterMenuItems({ connection, link, onConnect }: ClusterMenuProps) {
   const client = useClient()
   const dialogs = useConnectionDialogs()
-  const { id, name, readOnly } = connection
+  const { id, readOnly } = connection
   const blocked = useGlobalRoleBlock()
   const { role, stacks } = connection
   const viewerDisabledReason = role === 'viewer' ? formatRequiredRole('operator') : null
@@ -34,59 +49,50 @@ export function ClusterMenu({ connection, link, onConnect }: ClusterMenuProps) {
   const adminProps = disabledProps(blocked)
   const icon = { size: 15, stroke: 1.6, 'aria-hidden': true } as const
   return (
-    <Menu position="bottom-end" width={220}>
-      <Menu.Target>
-        <ActionIcon aria-label={`Actions for ${name}`}>
-          <IconDots size={16} stroke={1.8} aria-hidden />
-        </ActionIcon>
-      </Menu.Target>
-      <Menu.Dropdown>
+    <>
+      <Menu.Item
+        {...adminProps}
+        leftSection={<IconPencil {...icon} />}
+        onClick={() => dialogs.edit(connection)}
+      >
+        Edit…
+      </Menu.Item>
+      <Menu.Item
+        {...adminProps}
+        leftSection={readOnly ? <IconLockOpen {...icon} /> : <IconLock {...icon} />}
+        onClick={() => void client.connections.update({ id, readOnly: !readOnly }).catch(notifyError)}
+      >
+        {readOnly ? 'Allow changes' : 'Make read-only'}
+      </Menu.Item>
+      {link.state === 'idle' ? (
         <Menu.Item
-          {...adminProps}
-          leftSection={<IconPencil {...icon} />}
-          onClick={() => dialogs.edit(connection)}
+          {...disabledProps(viewerDisabledReason)}
+          leftSection={<IconPlug {...icon} />}
+          onClick={() => {
+            onConnect?.(id)
+            client.connections.connect({ id }).catch(notifyError)
+          }}
         >
-          Edit…
+          Connect
         </Menu.Item>
+      ) : (
         <Menu.Item
-          {...adminProps}
-          leftSection={readOnly ? <IconLockOpen {...icon} /> : <IconLock {...icon} />}
-          onClick={() => void client.connections.update({ id, readOnly: !readOnly }).catch(notifyError)}
+          {...disabledProps(viewerDisabledReason ?? (stacks === undefined ? null : allStacksRequiredMessage))}
+          leftSection={<IconPlugX {...icon} />}
+          onClick={() => void client.connections.disconnect({ id }).catch(notifyError)}
         >
-          {readOnly ? 'Allow changes' : 'Make read-only'}
+          Disconnect
         </Menu.Item>
-        {link.state === 'idle' ? (
-          <Menu.Item
-            {...disabledProps(viewerDisabledReason)}
-            leftSection={<IconPlug {...icon} />}
-            onClick={() => {
-              onConnect?.(id)
-              client.connections.connect({ id }).catch(notifyError)
-            }}
-          >
-            Connect
-          </Menu.Item>
-        ) : (
-          <Menu.Item
-            {...disabledProps(
-              viewerDisabledReason ?? (stacks === undefined ? null : allStacksRequiredMessage),
-            )}
-            leftSection={<IconPlugX {...icon} />}
-            onClick={() => void client.connections.disconnect({ id }).catch(notifyError)}
-          >
-            Disconnect
-          </Menu.Item>
-        )}
-        <Menu.Divider />
-        <Menu.Item
-          {...adminProps}
-          color="red"
-          leftSection={<IconTrash {...icon} />}
-          onClick={() => dialogs.remove(connection)}
-        >
-          Remove…
-        </Menu.Item>
-      </Menu.Dropdown>
-    </Menu>
+      )}
+      <Menu.Divider />
+      <Menu.Item
+        {...adminProps}
+        color="red"
+        leftSection={<IconTrash {...icon} />}
+        onClick={() => dialogs.remove(connection)}
+      >
+        Remove…
+      </Menu.Item>
+    </>
   )
 }

@@ -13,13 +13,10 @@ import { useNow } from '../../ui/useNow.ts'
 import { getClusterStatus } from '../../../shared/state/connectionStatus.ts'
 import { DemoBadge, ReadOnlyBadge, StackScopeBadge } from '../appShell/ClusterBadges.tsx'
 import { formatPercent, defaultWarnAt } from '../metrics/formatMetrics.ts'
-import { ClusterMenu } from './ClusterMenu.tsx'
 import { statusGroupOf, statusGroups } from './clusterStatusGroups.ts'
 import classes from './ClusterList.module.css'
 
-export const clusterColumns = (
-  onConnect: (connectionId: string) => void,
-): readonly Column<SavedConnection>[] => [
+export const clusterColumns: readonly Column<SavedConnection>[] = [
   {
     id: 'status',
     label: 'Status',
@@ -89,17 +86,6 @@ export const clusterColumns = (
     sortBy: ({ glance }) => (glance.since === null ? null : Date.parse(glance.since)),
     cell: ({ glance }) =>
       glance.since === null ? <Dash label="no problems" /> : <RelativeTime at={glance.since} />,
-  },
-  {
-    id: 'actions',
-    label: 'Actions',
-    hideLabel: true,
-    width: 48,
-    align: 'right',
-    hideable: false,
-    cell: ({ connection, glance }) => (
-      <ClusterMenu connection={connection} link={glance.link} onConnect={onConnect} />
-    ),
   },
 ]
 
