@@ -111,7 +111,7 @@ function Entries({ query, connectionId, focused }: EntriesProps) {
   )
   useFirstSelected(query)
   return (
-    <Spotlight.ActionsList className={classes.list ?? ''} scrollbars="y">
+    <Spotlight.ActionsList className={classes.list ?? ''}>
       {entries.length === 0 && <Spotlight.Empty>No matches in any connected cluster</Spotlight.Empty>}
       {entries.map((entry, index) => (
         <Fragment key={entry.id}>
