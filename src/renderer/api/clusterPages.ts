@@ -207,7 +207,7 @@ export const clusterPages: readonly ClusterPage[] = [
 export const getPageUrl = (connectionId: string, { path }: ClusterPage): string =>
   `/c/${[connectionId, ...path.split('/')].map(encodeURIComponent).join('/')}`
 
-/** Returns the sidebar page that contains `page`, or undefined if there is none. */
+/** Returns the sidebar page that contains `page`, or undefined if no sidebar page does. */
 export const findParentPage = ({ path }: ClusterPage): ClusterPage | undefined =>
   clusterPages.find((each) => each.icon !== undefined && path.startsWith(`${each.path}/`))
 

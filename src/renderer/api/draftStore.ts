@@ -22,7 +22,7 @@ export interface DraftState<T> {
   readonly value: T | null
   /** The ID of the operation that applies the draft. If it succeeds, the draft is deleted. */
   readonly operation: string | null
-  /** Increases when the value changes for another reason than typing, so that an open form can adopt it. */
+  /** Increases when the draft is restored, replaced or discarded, so that an open form reloads its fields. */
   readonly version: number
   /** True if the value was typed in an earlier session or in another window. */
   readonly isRestored: boolean

@@ -1,7 +1,8 @@
 // Actions that create, test and restore volume and database backups.
 import { z } from 'zod'
 import { dataSource, retentionPolicy } from '../storage/backup.ts'
-import { acceptDataLoss, describeAction, labelsFor, reference } from './describeAction.ts'
+import { acceptDataLoss, describeAction, labelsFor } from './describeAction.ts'
+import { reference } from '../model/reference.ts'
 import { volumeName } from './storage.ts'
 
 const onVolume = labelsFor('volume')

@@ -4,7 +4,8 @@ import { availability } from '../model/node.ts'
 import { liveSwarmSettings, swarmSettings, type SwarmSettings } from '../model/swarm.ts'
 import { csvFlag, shellLine } from '../text/shellQuote.ts'
 import { formatDuration } from '../text/units.ts'
-import { type ActionLabels, describeAction, labelsFor, reference } from './describeAction.ts'
+import { type ActionLabels, describeAction, labelsFor } from './describeAction.ts'
+import { reference } from '../model/reference.ts'
 
 /** An address or interface with an optional port, as accepted by --advertise-addr and similar flags. */
 const swarmAddress = z

@@ -1,7 +1,8 @@
 // The action that restores a cluster, a stack or the services of a lost node from backups.
 import { z } from 'zod'
 import { maskValues } from './apps.ts'
-import { acceptDataLoss, describeAction, labelsFor, reference } from './describeAction.ts'
+import { acceptDataLoss, describeAction, labelsFor } from './describeAction.ts'
+import { reference } from '../model/reference.ts'
 
 /** Identifies a saved cluster definition by its backup destination and manifest path (`copy`). */
 const definitionFields = { destination: reference, copy: z.string().min(1).max(2000) }

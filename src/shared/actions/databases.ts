@@ -5,7 +5,8 @@ import { passwordAs, defaultDatabaseName } from '../databases/databaseStateLabel
 import { imageReference } from '../services/serviceSpec.ts'
 import { shellLine } from '../text/shellQuote.ts'
 import { appName } from './apps.ts'
-import { acceptDataLoss, describeAction, labelsFor, reference } from './describeAction.ts'
+import { acceptDataLoss, describeAction, labelsFor } from './describeAction.ts'
+import { reference } from '../model/reference.ts'
 import { volumeName } from './storage.ts'
 
 const onService = labelsFor('service')

@@ -4,7 +4,6 @@ import type { Role, SourceReference } from '../access/access.ts'
 import type { SwarmNode } from '../model/node.ts'
 import type { Service } from '../model/service.ts'
 import type { StackResources } from '../access/stackScope.ts'
-import { reference } from '../model/reference.ts'
 
 /** The kind of object that an action targets. It determines which page to link to. */
 export const targetKind = z.enum([
@@ -111,8 +110,6 @@ export function describeAction<Schema extends AnyAction>(
   const withoutSecrets = (request: z.infer<Schema>) => description.withoutSecrets?.(request) ?? request
   return { schema, forAudit: withoutSecrets, ...description, withoutSecrets }
 }
-
-export { reference }
 
 /**
  * Set to true to accept that a service may lose access to its volume data. Otherwise, an action with that

@@ -2,7 +2,8 @@
 import { z } from 'zod'
 import { shellLine } from '../text/shellQuote.ts'
 import { toStackResources } from '../access/stackScope.ts'
-import { describeAction, labelsFor, reference } from './describeAction.ts'
+import { describeAction, labelsFor } from './describeAction.ts'
+import { reference } from '../model/reference.ts'
 
 export const DEFAULT_EXEC_TIMEOUT_SECONDS = 600
 export const MAX_EXEC_TIMEOUT_SECONDS = 86_400

@@ -1,7 +1,8 @@
 // Actions that fix security problems found by the exposure review.
 import { z } from 'zod'
 import { shellLine } from '../text/shellQuote.ts'
-import { describeAction, labelsFor, reference } from './describeAction.ts'
+import { describeAction, labelsFor } from './describeAction.ts'
+import { reference } from '../model/reference.ts'
 
 export const installSshKey = describeAction(
   z.object({

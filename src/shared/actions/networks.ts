@@ -2,7 +2,8 @@ import { z } from 'zod'
 import { labels } from '../services/serviceSpec.ts'
 import { shellLine } from '../text/shellQuote.ts'
 import { toStackResources } from '../access/stackScope.ts'
-import { describeAction, labelsFor, reference } from './describeAction.ts'
+import { describeAction, labelsFor } from './describeAction.ts'
+import { reference } from '../model/reference.ts'
 import { objectName, keyValueFlags } from './objectName.ts'
 
 const onNetwork = labelsFor('network')

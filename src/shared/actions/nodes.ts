@@ -5,7 +5,8 @@ import { availability, type SwarmNode } from '../model/node.ts'
 import { labels } from '../services/serviceSpec.ts'
 import { defaultVerifyImage } from '../model/setupChoices.ts'
 import { shellLine } from '../text/shellQuote.ts'
-import { acceptDataLoss, describeAction, labelsFor, reference } from './describeAction.ts'
+import { acceptDataLoss, describeAction, labelsFor } from './describeAction.ts'
+import { reference } from '../model/reference.ts'
 
 const onNode = labelsFor('node')
 const role = z.enum(['manager', 'worker'])

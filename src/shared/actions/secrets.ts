@@ -3,7 +3,8 @@ import { z } from 'zod'
 import { labels } from '../services/serviceSpec.ts'
 import { shellLine } from '../text/shellQuote.ts'
 import { toStackResources, stackLabel } from '../access/stackScope.ts'
-import { type ActionLabels, acceptDataLoss, describeAction, labelsFor, reference } from './describeAction.ts'
+import { type ActionLabels, acceptDataLoss, describeAction, labelsFor } from './describeAction.ts'
+import { reference } from '../model/reference.ts'
 import { objectName, keyValueFlags } from './objectName.ts'
 
 /**

@@ -6,7 +6,8 @@ import { shellLine } from '../text/shellQuote.ts'
 import { isSameValue } from '../services/serviceSettings.ts'
 import { settingFlags } from '../services/settingFlags.ts'
 import { toStackResources, stackLabel } from '../access/stackScope.ts'
-import { acceptDataLoss, describeAction, labelsFor, reference, acceptOutage } from './describeAction.ts'
+import { acceptDataLoss, describeAction, labelsFor, acceptOutage } from './describeAction.ts'
+import { reference } from '../model/reference.ts'
 
 const onService = labelsFor('service')
 

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { toStackResources } from '../access/stackScope.ts'
-import { acceptDataLoss, describeAction, labelsFor, reference } from './describeAction.ts'
+import { acceptDataLoss, describeAction, labelsFor } from './describeAction.ts'
+import { reference } from '../model/reference.ts'
 
 export const replaceTask = describeAction(
   z.object({

@@ -1,6 +1,6 @@
 // Rules that run actions automatically. Only one Swarmdeck process runs them at a time.
 import { z } from 'zod'
-import { reference } from '../actions/describeAction.ts'
+import { reference } from '../model/reference.ts'
 import {
   automationDraft,
   automationRule,

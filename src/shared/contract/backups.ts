@@ -2,7 +2,7 @@
 // backup, use an action.
 import { z } from 'zod'
 import { backUpData } from '../actions/backups.ts'
-import { reference } from '../actions/describeAction.ts'
+import { reference } from '../model/reference.ts'
 import { backupDestination, destinationDraft, destinationName } from '../model/backupDestination.ts'
 import { backupOverview, destinationState, hostPathSize, newestBackup } from '../storage/backupOverview.ts'
 import { definitionSummary } from '../storage/clusterDefinitionManifest.ts'

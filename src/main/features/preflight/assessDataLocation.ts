@@ -224,7 +224,8 @@ async function locateStoppedServiceData(
   deps: AssessmentDeps,
 ): Promise<DataLocation | null> {
   const mounts = mountsOf(before)
-  // The label comes first, because another installation of Swarmdeck may have moved and stopped the service.
+  // Prefer the location in the service's label to the one saved here, which is outdated if another installation of
+  // Swarmdeck moved and stopped the service.
   const saved = [readStoppedLocation(id, before), savedLocation].filter((each) => each !== null)
   const current = saved.find(({ stoppedWith }) => stoppedWith === getStorageFingerprint(before))
   if (current !== undefined) return { nodes: current.nodes, mounts }

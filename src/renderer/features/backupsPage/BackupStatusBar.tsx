@@ -87,7 +87,7 @@ function NextRun({ rule: { id, connectionId, nextAt } }: { readonly rule: Automa
   )
 }
 
-/** The rules of an always-on host are not listed on this computer. */
+/** An attached always-on host may have a backup rule that this computer cannot see. */
 function NoSchedule() {
   const host = useQuery(backgroundQuery(useClient())).data?.alwaysOn
   return <span>{host?.here === false ? 'No schedule on this computer' : 'No schedule'}</span>

@@ -19,7 +19,7 @@ interface Problem {
 
 interface BackedUp {
   readonly kind: 'backedUp'
-  /** Everything has a backup from this time or later. */
+  /** The time of the least recent backup, among the newest backups of all volumes and databases. */
   readonly at: string
   readonly total: number
   readonly tested: number

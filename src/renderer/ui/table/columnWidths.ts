@@ -115,7 +115,7 @@ export function gridTracks(
     const edges =
       (index === 0 && checkboxWidth === null ? OUTER_PADDING_PX : 0) +
       (index === widths.length - 1 ? OUTER_PADDING_PX : 0)
-    // The widest column takes the space of the scrollbar if there is none.
+    // If the table has no scrollbar, the widest column fills the space reserved for it.
     return index === widest ? `minmax(${(shown[index]?.width ?? 0) + edges}px, 1fr)` : `${width + edges}px`
   })
   tracks.splice(hasMenu ? -1 : tracks.length, 0, `${unusedWidth}px`)

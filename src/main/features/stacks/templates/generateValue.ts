@@ -1,6 +1,7 @@
 // Generates values for Dokploy-style helpers such as `password:32`, `base64:64` and `uuid`.
 import { createHmac, randomBytes, randomInt, randomUUID } from 'node:crypto'
 import { hashSync } from 'bcryptjs'
+import { randomText } from '../../../../shared/util/randomText.ts'
 
 const passwordAlphabet = 'abcdefghijklmnopqrstuvwxyz0123456789'
 const JWT_EXPIRY_SECONDS = Date.UTC(2030, 0, 1) / 1000
@@ -22,10 +23,7 @@ export function generateValue(helper: string, { domain, freePort, values }: Gene
     case 'domain':
       return domain
     case 'password':
-      return Array.from(
-        { length: length(16) },
-        () => passwordAlphabet[randomInt(passwordAlphabet.length)],
-      ).join('')
+      return randomText(passwordAlphabet, length(16))
     case 'base64':
       return randomBytes(length(32)).toString('base64')
     case 'hash':

@@ -28,7 +28,7 @@ type SwarmPorts = ExposureReview['swarmPorts']
 type Step =
   | { readonly kind: 'address'; readonly ports: SwarmPorts }
   | { readonly kind: 'opening'; readonly ports: SwarmPorts; readonly operation: Operation }
-  /** `ports` is null if the user did not wait for the check. */
+  /** `ports` is null if the user skipped to the command before the firewalls were read. */
   | { readonly kind: 'command'; readonly ports: SwarmPorts | null }
 
 const formatNames = (nodes: SwarmPorts['open']): string => formatList(nodes.map(({ name }) => name))

@@ -15,7 +15,7 @@ import { CopyButton } from '../../../ui/CopyButton.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { plainText } from '../../../ui/form/inputProps.ts'
-import { formatList } from '../../../ui/format.ts'
+import { formatList, formatPlural } from '../../../ui/format.ts'
 import { StatusLabel } from '../../../ui/StatusLabel.tsx'
 import { useDisabledReason } from '../../actions/useDisabledReason.ts'
 import { DnsStatus } from '../../apps/new/DomainPanel.tsx'
@@ -281,8 +281,6 @@ function FieldInput({ field, value, error, onChange }: FieldInputProps) {
   )
 }
 
-const pluralize = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
-
 function ResourceSummary({
   template: { creates },
   node,
@@ -297,15 +295,15 @@ function ResourceSummary({
       <h3>What will be created</h3>
       <ul>
         <li>
-          {pluralize(services.length, 'service')}: {formatList(services)}
+          {formatPlural(services.length, 'service')}: {formatList(services)}
         </li>
         {volumes > 0 && (
           <li>
-            {pluralize(volumes, 'volume')}
+            {formatPlural(volumes, 'volume')}
             {node === '' ? '' : ` on ${node}`}
           </li>
         )}
-        {secrets > 0 && <li>{pluralize(secrets, 'secret')}</li>}
+        {secrets > 0 && <li>{formatPlural(secrets, 'secret')}</li>}
       </ul>
     </section>
   )
