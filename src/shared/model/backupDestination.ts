@@ -57,6 +57,8 @@ export const backupDestination = z.object({
   place: backupLocation,
   /** Whether backups are encrypted with a passphrase, in the format of the `age` tool. */
   encrypted: z.boolean(),
+  /** Whether nodes store new backups with restic, which uploads only changes. Needs S3 and a passphrase. */
+  incremental: z.boolean().optional(),
 })
 export type BackupDestination = z.infer<typeof backupDestination>
 
@@ -75,5 +77,7 @@ export const destinationDraft = z.object({
    * anything is written to it.
    */
   requireBackups: z.boolean().optional(),
+  /** If omitted, an existing destination keeps its setting, and a new one stores full backups. */
+  incremental: z.boolean().optional(),
 })
 export type DestinationDraft = z.infer<typeof destinationDraft>

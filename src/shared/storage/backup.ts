@@ -110,7 +110,8 @@ export type KeptPath = z.infer<typeof keptPath>
 
 /** Stored as a .json file next to each backup, so that the backup can be restored without Swarmdeck. */
 export const backupManifest = z.object({
-  format: z.literal(1),
+  /** Incremental backups have format 2, so that earlier releases neither restore nor delete them. */
+  format: z.literal([1, 2]),
   kind: dataKind,
   /** The connection's name when the backup was made. */
   cluster: z.string(),
@@ -145,11 +146,25 @@ export const backupManifest = z.object({
   createdAt: z.iso.datetime(),
   /** The size of the data before compression. */
   bytes: z.number(),
-  /** The name, size and SHA-256 of the data file next to the manifest. */
+  /**
+   * The name, size and SHA-256 of the data file next to the manifest. For an incremental backup, `file` and
+   * `sha256` are the ID of its snapshot, and `storedBytes` is the size that it added to the repository.
+   */
   file: z.string(),
   storedBytes: z.number(),
   sha256: z.string(),
-  /** If true, the file can be decrypted with `age -d`. */
+  /** Set for an incremental backup. */
+  restic: z
+    .object({
+      /** The repository's path at the destination. */
+      repository: z.string(),
+      /** The SHA-256 of the repository's password, with which a passphrase is checked. */
+      passwordHash: z.string(),
+      /** The size of the snapshot's file. */
+      snapshotBytes: z.number(),
+    })
+    .optional(),
+  /** If true, the file can be decrypted with `age -d`. restic encrypts every incremental backup. */
   encrypted: z.boolean(),
   /** True if the backup contains no files, tables, documents or keys. */
   empty: z.boolean().optional(),

@@ -76,6 +76,11 @@ export class Destinations {
     return storage
   }
 
+  /** Returns the stored secret key of an S3 destination, for the nodes that run restic. */
+  secretKey(name: string): string | null {
+    return this.#deps.secrets.get(owners.destination(name))
+  }
+
   /** Returns the passphrase for the destination's backups, or null if none is stored. */
   passphrase(name: string): string | null {
     return this.#deps.fixedPassphrase ?? this.#deps.secrets.get(owners.destinationPassphrase(name))
@@ -114,7 +119,14 @@ export class Destinations {
       draft.requireBackups === true,
       signal,
     )
-    const saved = { name: draft.name, place, encrypted: passphrase !== null || previous?.encrypted === true }
+    const encrypted = passphrase !== null || previous?.encrypted === true
+    const incremental = draft.incremental ?? previous?.incremental
+    const saved = {
+      name: draft.name,
+      place,
+      encrypted,
+      ...(incremental === undefined ? {} : { incremental }),
+    }
     store.save({ ...previous, ...saved, seenAt: previous?.seenAt ?? null, problem: null })
     await secrets.saveAll(owners.destination(draft.name), credentials)
     if (passphrase !== null) await secrets.save(owners.destinationPassphrase(draft.name), 0, passphrase)
