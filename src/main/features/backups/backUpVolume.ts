@@ -20,7 +20,7 @@ import {
 import type { BackupAction, VolumeItem } from './backupPlan.ts'
 import type { StoredBackup, NewBackup } from './backupTypes.ts'
 import { dataIdOf } from './backupIdentity.ts'
-import type { NodeCompressor } from './compressOnNode.ts'
+import type { NodeCompressor } from '../../core/transfer/compressOnNode.ts'
 import { readArchive, withMountedVolume } from './volumeFiles.ts'
 import type { TransferProgress } from './transferProgress.ts'
 import { proposeStops } from '../services/index.ts'

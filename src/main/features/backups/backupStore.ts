@@ -24,7 +24,7 @@ import {
   readManifest,
   writeManifest,
 } from './manifests.ts'
-import { compressStream, decompressStream, StreamMonitor } from './compression.ts'
+import { compressStream, decompressStream, StreamMonitor } from '../../core/transfer/compression.ts'
 import { PARTIAL_FILE_SUFFIX, type BackupStorage, type StoredFile } from './storage/storage.ts'
 import { getInheritedFields } from './retention.ts'
 import { createDamagedManifestFinder } from './clusterDefinitions/damagedManifests.ts'

@@ -11,7 +11,7 @@ import { hasLab, labDeps, labScript, sshTo, tryOn } from '../../../testing/lab/l
 import { openHost } from '../../core/hosts/openHost.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
-import { compressedExec, findCompressor } from './compressOnNode.ts'
+import { compressedExec, findCompressor } from '../../core/transfer/compressOnNode.ts'
 
 const IMAGE = 'registry.lab:5000/web:1.0'
 const destination = 'disk'

@@ -6,7 +6,7 @@ import type { BackupDestination, BackupLocation } from '../../../shared/model/ba
 import type { DestinationState } from '../../../shared/storage/backupOverview.ts'
 import { endpoint } from '../../../shared/model/connection.ts'
 import { hopsOf } from '../../core/store/endpointSecrets.ts'
-import { StreamMonitor } from './compression.ts'
+import { StreamMonitor } from '../../core/transfer/compression.ts'
 import type { BackupStorage } from './storage/storage.ts'
 
 const HIDDEN = 'hidden'

@@ -6,7 +6,7 @@ import { ReadableStream } from 'node:stream/web'
 import { MessageChannel, Worker } from 'node:worker_threads'
 import { raceAgainst } from '../../../shared/util/raceAgainst.ts'
 import { resolveWorkerFile } from '../../core/platform/resolveWorkerFile.ts'
-import { StreamMonitor } from './compression.ts'
+import { StreamMonitor } from '../../core/transfer/compression.ts'
 import { cryptDemoData, DEMO_PASSPHRASE } from './demoEncryption.ts'
 import { deriveKey, type KeyRequest } from './scryptKeys.ts'
 

@@ -2,7 +2,7 @@
 import { pause } from '../../../shared/util/pause.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import type { StepProgress } from '../../core/actions/steps.ts'
-import { batchChunks } from './compression.ts'
+import { batchChunks } from '../../core/transfer/compression.ts'
 
 const REPORT_INTERVAL_MS = 1000
 

@@ -20,8 +20,13 @@ import {
   createScratchName,
   describeFileFailure,
 } from '../storage/index.ts'
-import { compressOnNode, type NodeCompressor } from './compressOnNode.ts'
-import { compressStream, gunzipStream, batchChunks, inspectZstdStream } from './compression.ts'
+import { compressOnNode, type NodeCompressor } from '../../core/transfer/compressOnNode.ts'
+import {
+  compressStream,
+  gunzipStream,
+  batchChunks,
+  inspectZstdStream,
+} from '../../core/transfer/compression.ts'
 import { isHostPath } from '../../../shared/storage/hostPaths.ts'
 
 /** The archive includes the volume's root folder, because PostgreSQL checks that folder's owner and mode. */

@@ -6,7 +6,7 @@ import {
   type DefinitionManifest,
 } from '../../../../shared/storage/clusterDefinitionManifest.ts'
 import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
-import { compressStream, decompressStream } from '../compression.ts'
+import { compressStream, decompressStream } from '../../../core/transfer/compression.ts'
 import { cryptStream } from '../encryption.ts'
 import { isWrongPassphrase } from '../manifests.ts'
 import type { BackupStorage } from '../storage/storage.ts'

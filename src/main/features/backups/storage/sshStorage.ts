@@ -2,7 +2,7 @@
 import { AppError } from '../../../../shared/errors.ts'
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 import type { Host, Shell } from '../../../core/hosts/host.ts'
-import { StreamMonitor } from '../compression.ts'
+import { StreamMonitor } from '../../../core/transfer/compression.ts'
 import { PARTIAL_FILE_SUFFIX, type BackupStorage, type StoredFile } from './storage.ts'
 
 const EXIT_NO_FOLDER = 44

@@ -6,14 +6,14 @@ import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import type { Engine } from '../../core/docker/engine.ts'
-import type { Host, Shell } from '../../core/hosts/host.ts'
+import type { Engine } from '../docker/engine.ts'
+import type { Host, Shell } from '../hosts/host.ts'
 import { localDeps } from '../../../testing/docker/hostFixture.ts'
-import { openHost } from '../../core/hosts/openHost.ts'
+import { openHost } from '../hosts/openHost.ts'
 import { fakeEngine, handshake, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { isWindows } from '../../../testing/platform/platformFixture.ts'
 import { compressedExec, type NodeCompressor } from './compressOnNode.ts'
-import { readArchive } from './volumeFiles.ts'
+import { readArchive } from '../../features/backups/volumeFiles.ts'
 
 const { signal } = new AbortController()
 const archive = Buffer.concat([randomBytes(3 * 2 ** 20), Buffer.alloc(1024)])

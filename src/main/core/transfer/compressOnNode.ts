@@ -2,8 +2,8 @@
 // zstd or gzip.
 import { AppError } from '../../../shared/errors.ts'
 import { shellLine, shellQuote } from '../../../shared/text/shellQuote.ts'
-import { execStream } from '../../core/docker/containerExec.ts'
-import type { Host, Shell } from '../../core/hosts/host.ts'
+import { execStream } from '../docker/containerExec.ts'
+import type { Host, Shell } from '../hosts/host.ts'
 import { decompressStream, gunzipStream, batchChunks } from './compression.ts'
 
 export interface NodeCompressor {
