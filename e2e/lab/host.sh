@@ -5,7 +5,7 @@
 make_switch() {
   ip netns add "$SWITCH"
   ip -n "$SWITCH" link set lo up
-  ip -n "$SWITCH" link add br0 type bridge
+  ip -n "$SWITCH" link add br0 address 02:5d:00:00:00:fe type bridge    # otherwise the address changes with the ports
   ip -n "$SWITCH" addr add "$NET.2/24" dev br0
   ip -n "$SWITCH" link set br0 up
   ip link add "$NAME-up" type veth peer name up0 netns "$SWITCH"

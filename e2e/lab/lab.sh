@@ -21,6 +21,9 @@
 #   lab.sh databases [newer] push postgres:15, mariadb:10.11 and redis:7 to the registry; newer: 17, 11.8 and 8
 #   lab.sh add NODE [SYSTEM] add a host
 #   lab.sh uplink on|off     let the hosts reach the package registry, so that `apt-get install docker.io` works on them
+#   lab.sh link on|off       put a home connection between this computer and the lab: 100 ms round trip, 50 Mbit/s down and
+#                            10 up, with a 100 ms queue. Traffic inside the lab and `exec` are not slowed. Needs gcc.
+#   lab.sh link bytes        print the IP bytes that have crossed the link since `link on`, as DOWN UP
 #
 # LAB_SYSTEM selects the system for `up`. With several, separated by spaces, the hosts take them in turn.
 #   sid (default)   Debian's newest Engine with the containerd image store
@@ -62,6 +65,7 @@ GO_GC=400                                          # Docker collects garbage les
 . "$HERE/claim.sh"
 . "$HERE/systems.sh"
 . "$HERE/host.sh"
+. "$HERE/link.sh"
 . "$HERE/server.sh"
 . "$HERE/images.sh"
 . "$HERE/databases.sh"
@@ -224,6 +228,7 @@ case ${1:-help} in
   databases) push_databases "${2:-}" ;;
   add) add "${2:-}" "${3:-}" ;;
   uplink) uplink "${2:-}" ;;
+  link) slow_link "${2:-}" ;;
   host-run) host_run "$2" ;;
   host-init) host_init "$2" ;;
   guard) guard ;;
