@@ -21,13 +21,22 @@ export interface S3Server {
   /** An S3 client that lets tests inspect the bucket without going through Swarmdeck. */
   readonly client: S3mini
   readonly stop: () => Promise<void>
+  /** Resolves when the server has exited for any reason. */
+  readonly exited: Promise<unknown>
 }
 
 const loopback = '127.0.0.1'
 const [accessKey, secretKey, bucket, region] = ['lab', 'secret of the lab', 'backups', 'us-east-1']
 
-/** The server has one empty bucket, listens on loopback only, and sends no telemetry. */
-export async function startS3Server(): Promise<S3Server> {
+export interface S3Network {
+  readonly address: string
+  /** The path of the network namespace that has the address. */
+  readonly namespace: string
+}
+
+/** The server has one empty bucket and sends no telemetry. By default, it listens on loopback. */
+export async function startS3Server(network?: S3Network): Promise<S3Server> {
+  const address = network?.address ?? loopback
   const program =
     configuredBinary ||
     join(await obtainCondaPackage({ name: 'seaweedfs', version: '4.18', folder: 'bin' }), 'weed')
@@ -37,23 +46,24 @@ export async function startS3Server(): Promise<S3Server> {
   writeFileSync(credentialsFile, JSON.stringify({ identities: [identity] }))
   const names = ['s3', 'master', 'volume', 'filer'].flatMap((part) => [`${part}.port`, `${part}.port.grpc`])
   const ports = await freePorts(names.length)
-  const server = spawn(
-    program,
-    [
-      'server',
-      `-dir=${folder}`,
-      `-ip=${loopback}`,
-      `-ip.bind=${loopback}`,
-      '-master.telemetry=false',
-      '-master.volumeSizeLimitMB=256',
-      '-volume.max=30',
-      '-s3',
-      `-s3.config=${credentialsFile}`,
-      '-s3.port.iceberg=0',
-      ...names.map((name, index) => `-${name}=${ports[index]}`),
-    ],
-    { cwd: folder, stdio: 'ignore' },
-  )
+  const args = [
+    'server',
+    `-dir=${folder}`,
+    `-ip=${address}`,
+    `-ip.bind=${address}`,
+    '-master.telemetry=false',
+    '-master.volumeSizeLimitMB=256',
+    '-volume.max=100',
+    '-s3',
+    `-s3.config=${credentialsFile}`,
+    '-s3.port.iceberg=0',
+    ...names.map((name, index) => `-${name}=${ports[index]}`),
+  ]
+  const options = { cwd: folder, stdio: 'ignore' } as const
+  const server =
+    network === undefined
+      ? spawn(program, args, options)
+      : spawn('nsenter', [`--net=${network.namespace}`, program, ...args], options)
   await once(server, 'spawn')
   const exited = once(server, 'exit')
   const stop = async (): Promise<void> => {
@@ -61,7 +71,7 @@ export async function startS3Server(): Promise<S3Server> {
     await exited
     rmSync(folder, { recursive: true, force: true })
   }
-  const url = `http://${loopback}:${ports[0]}`
+  const url = `http://${address}:${ports[0]}`
   const s3 = new S3mini({
     accessKeyId: accessKey,
     secretAccessKey: secretKey,
@@ -79,6 +89,7 @@ export async function startS3Server(): Promise<S3Server> {
     secretKey,
     client: s3,
     stop,
+    exited,
   }
 }
 
