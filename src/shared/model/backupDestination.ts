@@ -62,6 +62,8 @@ export const backupDestination = z.object({
 })
 export type BackupDestination = z.infer<typeof backupDestination>
 
+export const INCREMENTAL_NEEDS_PASSPHRASE = 'Incremental backups need a passphrase.'
+
 /** Secrets are write-only and go into the secret store. Omitted secrets stay unchanged. */
 export const destinationDraft = z.object({
   name: destinationName,
@@ -77,7 +79,10 @@ export const destinationDraft = z.object({
    * anything is written to it.
    */
   requireBackups: z.boolean().optional(),
-  /** If omitted, an existing destination keeps its setting, and a new one stores full backups. */
+  /**
+   * If omitted, an existing destination keeps its setting, and a new one stores full backups. With
+   * `requireBackups`, a new destination is incremental if its newest backup is.
+   */
   incremental: z.boolean().optional(),
 })
 export type DestinationDraft = z.infer<typeof destinationDraft>

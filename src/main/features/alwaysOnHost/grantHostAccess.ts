@@ -49,7 +49,7 @@ export async function toRemoteLocation(
  * must already accept the host's login.
  */
 export async function addDestination(
-  { destination: { name, place: location, encrypted }, remoteName }: DestinationMatch,
+  { destination: { name, place: location, encrypted, incremental }, remoteName }: DestinationMatch,
   remote: RemoteHost,
   deps: AccessDeps,
 ): Promise<void> {
@@ -58,7 +58,7 @@ export async function addDestination(
   const passphrase = secrets.get(owners.destinationPassphrase(name)) ?? undefined
   if (encrypted && passphrase === undefined)
     throw new AppError('input.invalid', 'The backup destination’s passphrase is not stored on this computer.')
-  const draft = { name: remoteName, place: location, passphrase, isNew: true }
+  const draft = { name: remoteName, place: location, passphrase, incremental, isNew: true }
   const overrides =
     location.kind === 'ssh'
       ? { place: await toRemoteLocation(location, secrets.forEndpoint(owner, location.endpoint), deps) }

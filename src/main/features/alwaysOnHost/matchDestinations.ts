@@ -1,6 +1,7 @@
 // Matches each local backup destination to a destination on the always-on host. Destinations are compared by
 // location, because their names can differ or clash.
 import { stableStringify } from '../../../shared/util/json.ts'
+import { isLoopbackHost } from '../../../shared/util/loopback.ts'
 import type { BackupDestination, BackupLocation } from '../../../shared/model/backupDestination.ts'
 
 export interface DestinationMatch {
@@ -15,21 +16,17 @@ export interface DestinationMatch {
   readonly remoteName: string
 }
 
-const LOOPBACK = /^(?:localhost|127\.[\d.]+|\[?::1\]?)$/i
-
-export const isLoopbackUrl = (url: string): boolean => LOOPBACK.test(URL.parse(url)?.hostname ?? '')
-
 /** Returns a key for comparing locations, or null if the location is local to this computer. */
 function toLocationKey(place: BackupLocation): string | null {
   if (place.kind === 's3') {
     const url = URL.parse(place.url)
-    return url === null || LOOPBACK.test(url.hostname)
+    return url === null || isLoopbackHost(url.hostname)
       ? null
       : stableStringify([url.origin, place.bucket, place.folder])
   }
   if (place.kind !== 'ssh' || place.endpoint.kind !== 'ssh') return null
   const hops = [...place.endpoint.jump, place.endpoint]
-  if (LOOPBACK.test(hops[0]?.host ?? '')) return null
+  if (isLoopbackHost(hops[0]?.host ?? '')) return null
   // Include the SSH user only for a path that starts with `~`, because such a path differs for each user.
   const user = place.path.startsWith('~') ? place.endpoint.user : ''
   const route = hops.map(({ host, port }) => [host.toLowerCase(), port])
@@ -47,11 +44,14 @@ export function matchDestinations(
   const remoteNames = new Set(remote.map(({ name }) => name))
   const usedNames = new Set([...remoteNames, ...local.map(({ destination }) => destination.name)])
   return local.map(({ destination, resolved }) => {
-    const { name, encrypted } = destination
+    const { name, encrypted, incremental = false } = destination
     const location = toLocationKey(resolved)
     if (location === null) return { destination, state: 'local', remoteName: name }
     const candidates = remote.filter(
-      (each) => each.encrypted === encrypted && toLocationKey(each.place) === location,
+      (each) =>
+        each.encrypted === encrypted &&
+        (each.incremental ?? false) === incremental &&
+        toLocationKey(each.place) === location,
     )
     const found = candidates.find((each) => each.name === name) ?? candidates[0]
     if (found !== undefined) return { destination, state: 'found', remoteName: found.name }

@@ -12,7 +12,7 @@ import type { Core } from '../../core/core.ts'
 import { owners } from '../../core/store/secrets.ts'
 import type { RemoteHost } from './remoteHost.ts'
 import type { Heartbeats } from './heartbeat.ts'
-import { isLoopbackUrl } from './matchDestinations.ts'
+import { isLoopbackUrl } from '../../../shared/util/loopback.ts'
 
 export interface AlertDeps extends Pick<Core, 'store' | 'deps'> {
   readonly localClient: Client

@@ -53,8 +53,8 @@ describe('moving a cluster', () => {
         ...backups,
         destinations: async () =>
           destinations.map((each) => ({ ...each, seenAt: null, problem: null, copies: 0, storedBytes: 0 })),
-        saveDestination: async ({ name, place }) => {
-          destinations.push({ name, place, encrypted: false })
+        saveDestination: async ({ name, place, incremental }) => {
+          destinations.push({ name, place, encrypted: false, incremental })
           return { name, place, encrypted: false }
         },
       },
@@ -157,6 +157,15 @@ describe('moving a cluster', () => {
     expect(await move()).toEqual([])
     expect(host.destinations).toEqual([folder('backups'), s3('backups-2', 'vault')])
     expect(await rulesOf(host)).toMatchObject([{ actions: [{ destination: 'backups-2' }] }])
+  })
+
+  it('keeps a destination incremental, even if the host stores full backups at its location', async () => {
+    local.destinations.push({ ...s3('backups', 'vault'), incremental: true })
+    host.destinations.push(s3('offsite', 'vault'))
+    await addRule(local)
+    expect(await move()).toEqual([])
+    expect(host.destinations).toEqual([s3('offsite', 'vault'), ...local.destinations])
+    expect(await rulesOf(host)).toMatchObject([{ actions: [{ destination: 'backups' }] }])
   })
 
   it('fails if the same address leads to a different swarm on the host', async () => {

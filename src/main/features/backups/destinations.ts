@@ -1,11 +1,13 @@
 // Manages named backup destinations. Each destination is tested before it is saved.
 import { randomUUID } from 'node:crypto'
+import { basename } from 'node:path/posix'
 import { buffer } from 'node:stream/consumers'
 import { AppError, assertNever } from '../../../shared/errors.ts'
-import type {
-  BackupDestination,
-  BackupLocation,
-  DestinationDraft,
+import {
+  INCREMENTAL_NEEDS_PASSPHRASE,
+  type BackupDestination,
+  type BackupLocation,
+  type DestinationDraft,
 } from '../../../shared/model/backupDestination.ts'
 import { isAvailable } from '../../../shared/storage/backupOverview.ts'
 import type { Host, OpenHost } from '../../core/hosts/host.ts'
@@ -13,7 +15,7 @@ import { expandPath } from '../../core/platform/paths.ts'
 import { splitEndpoint, findStaleSecretHops, type EndpointSecrets } from '../../core/store/endpointSecrets.ts'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
 import type { DestinationStore, StoredDestination } from './destinationStore.ts'
-import { canDecryptExistingBackups } from './manifests.ts'
+import { canDecryptExistingBackups, isManifestPath, readManifest } from './manifests.ts'
 import { createFolderStorage } from './storage/folderStorage.ts'
 import type { BackupStorage } from './storage/storage.ts'
 import { createS3Storage } from './storage/s3Storage.ts'
@@ -39,6 +41,37 @@ interface DestinationsDeps {
  */
 export const MARKER_FILE = '.swarmdeck'
 const MARKER_TEXT = 'Do not delete this file. Swarmdeck uses it to check that the backup disk is mounted.\n'
+
+function checkIncremental({ kind }: BackupLocation, encrypted: boolean): void {
+  if (kind !== 's3')
+    throw new AppError('input.invalid', 'Incremental backups need S3 storage.', {
+      field: 'incremental',
+      hint: 'Set incremental to false.',
+    })
+  if (!encrypted)
+    throw new AppError('input.invalid', INCREMENTAL_NEEDS_PASSPHRASE, {
+      field: 'passphrase',
+      hint: 'Enter a passphrase, or turn off incremental backups.',
+    })
+}
+
+/** Skips damaged manifests. */
+async function isNewestIncremental(
+  storage: BackupStorage,
+  paths: readonly string[],
+  signal: AbortSignal,
+): Promise<boolean> {
+  // The name of a manifest starts with the time of its backup.
+  const manifests = paths.filter(isManifestPath).sort((a, b) => basename(b).localeCompare(basename(a)))
+  for (const path of manifests) {
+    try {
+      return (await readManifest(storage, path, signal)).restic !== undefined
+    } catch (error) {
+      if (!(error instanceof AppError) || error.code !== 'backup.damaged') throw error
+    }
+  }
+  return false
+}
 
 export class Destinations {
   readonly #deps: DestinationsDeps
@@ -112,15 +145,18 @@ export class Destinations {
           hint: 'To use a different passphrase, add a new destination that has its own folder.',
         },
       )
-    await this.#testAccess(
+    const encrypted = passphrase !== null || previous?.encrypted === true
+    const requested = draft.incremental ?? previous?.incremental
+    if (requested === true) checkIncremental(place, encrypted)
+    const { hasIncremental } = await this.#testAccess(
       place,
       credentials,
       stored === null ? passphrase : null,
       draft.requireBackups === true,
       signal,
     )
-    const encrypted = passphrase !== null || previous?.encrypted === true
-    const incremental = draft.incremental ?? previous?.incremental
+    // A rebuilt cluster continues with the kind of backups that it is restored from.
+    const incremental = requested ?? (isNew && encrypted && hasIncremental ? true : undefined)
     const saved = {
       name: draft.name,
       place,
@@ -247,7 +283,7 @@ export class Destinations {
     newPassphrase: string | null,
     requireBackups: boolean,
     signal: AbortSignal,
-  ): Promise<void> {
+  ): Promise<{ readonly hasIncremental: boolean }> {
     const name = randomUUID()
     const path = `swarmdeck-test/${name}`
     try {
@@ -255,7 +291,9 @@ export class Destinations {
       // List the bucket before writing, so that a missing bucket causes an error. Some servers create a
       // missing bucket on the first write.
       await storage.list('swarmdeck-test', signal)
-      if (requireBackups && !(await storage.list('', signal)).some((file) => file.path.endsWith('.age')))
+      const paths = requireBackups ? (await storage.list('', signal)).map((file) => file.path) : []
+      const hasIncremental = location.kind === 's3' && (await isNewestIncremental(storage, paths, signal))
+      if (requireBackups && !hasIncremental && !paths.some((each) => each.endsWith('.age')))
         throw new AppError('backup.notFound', 'This location has no encrypted backups.', {
           hint: 'Enter the exact location where the backups were saved, including the folder.',
         })
@@ -278,6 +316,7 @@ export class Destinations {
           },
         )
       if (location.kind !== 's3') await storage.write(MARKER_FILE, chunksToStream(MARKER_TEXT), signal)
+      return { hasIncremental }
     } catch (error) {
       if (!(error instanceof AppError) || !/^backup\.|^host\.commandFailed$/.test(error.code)) throw error
       const field = error.field ?? (location.kind === 's3' ? 'place.bucket' : 'place.path')

@@ -56,3 +56,21 @@ it('updates a destination, and needs the secret key again for another access key
   expect((await update('s3', { place })).status).toBe(200)
   expect((await update('unknown', { place, secretKey: 'second secret' })).status).toBe(404)
 })
+
+it('changes the incremental option only on request, and only for encrypted S3 storage', async () => {
+  const bucket = await startFakeBucket()
+  onTestFinished(bucket.close)
+  const { place } = bucket
+  const update = async (body: object) =>
+    (await sendRequest(host, 'PUT', `${path}/offsite`, { place, ...body })).json
+  const added = await sendRequest(host, 'POST', path, { name: 'offsite', place, secretKey: 'secret' })
+  expect(added.status).toBe(201)
+  expect(added.json).not.toHaveProperty('data.incremental')
+  expect(await update({ incremental: true })).toMatchObject({ code: 'input.invalid', field: 'passphrase' })
+  expect(await update({ incremental: true, passphrase: 'correct horse' })).toMatchObject({
+    data: { incremental: true },
+  })
+  expect(await update({})).toMatchObject({ data: { incremental: true } })
+  expect(await update({ place: { kind: 'folder', path: folder } })).toMatchObject({ field: 'incremental' })
+  expect(await update({ incremental: false })).toMatchObject({ data: { incremental: false } })
+})

@@ -1,5 +1,6 @@
 // The fields of a backup destination, which is S3 storage, an SSH host or a folder.
-import { Input, PasswordInput, SegmentedControl, Switch, TextInput } from '@mantine/core'
+import { Checkbox, Input, PasswordInput, SegmentedControl, Switch, TextInput } from '@mantine/core'
+import { isLoopbackUrl } from '../../../shared/util/loopback.ts'
 import { plainText } from '../../ui/form/inputProps.ts'
 import type { FormState } from '../../ui/form/useFormState.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
@@ -103,11 +104,33 @@ export function LocationFields({
   )
 }
 
-/** The fields for a destination that has no passphrase yet. */
-export const NewPassphraseFields = ({ form }: FieldsProps) => (
+interface IncrementalProps extends FieldsProps {
+  readonly incremental: boolean
+}
+
+export function IncrementalField({ form, incremental }: IncrementalProps) {
+  if (form.values.kind !== 's3') return null
+  const isLocal = isLoopbackUrl(form.values.url)
+  return (
+    <Checkbox
+      label={isLocal ? 'Incremental backups' : 'Incremental backups (recommended)'}
+      description={
+        <>
+          Nodes upload only changes, directly to the bucket. They receive the access key during a run.
+          {isLocal && ' Nodes cannot reach this computer at a localhost address.'}
+        </>
+      }
+      {...form.checkbox('incremental')}
+      checked={incremental}
+    />
+  )
+}
+
+/** The fields for a destination that has no passphrase yet. Incremental backups are always encrypted. */
+export const NewPassphraseFields = ({ form, incremental }: IncrementalProps) => (
   <>
-    <Switch label="Encrypt backups with a passphrase" {...form.checkbox('encrypts')} />
-    {form.values.encrypts && (
+    {!incremental && <Switch label="Encrypt backups with a passphrase" {...form.checkbox('encrypts')} />}
+    {(incremental || form.values.encrypts) && (
       <div className={classes.passphrase}>
         <div className={classes.pair}>
           <PasswordInput

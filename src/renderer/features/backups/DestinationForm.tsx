@@ -6,8 +6,20 @@ import { DialogFooter } from '../../ui/form/DialogForm.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { useSecretStorageNote } from '../connections/secretStorageNote.ts'
 import dialog from '../connections/Dialog.module.css'
-import { DestinationFailure, KindField, LocationFields, NewPassphraseFields } from './DestinationFields.tsx'
-import { destinationFormOptions, toFormValues, validateValues, type Draft } from './destinationValues.ts'
+import {
+  DestinationFailure,
+  IncrementalField,
+  KindField,
+  LocationFields,
+  NewPassphraseFields,
+} from './DestinationFields.tsx'
+import {
+  destinationFormOptions,
+  isIncremental,
+  toFormValues,
+  validateValues,
+  type Draft,
+} from './destinationValues.ts'
 import classes from './Backups.module.css'
 
 export interface DestinationFormProps {
@@ -34,10 +46,11 @@ export function DestinationForm({
   const isEncrypted = destination?.encrypted === true
   const form = useFormState({
     initial: { ...toFormValues(destination), encrypts: isForRestore && !isEncrypted },
-    validate: (values) => validateValues(values, destination, isForRestore),
+    validate: (values) => validateValues(values, { destination, isForRestore }),
     ...destinationFormOptions,
   })
   const { kind, encrypts } = form.values
+  const incremental = isIncremental(form.values)
   const save = async (draft: Draft) => {
     const saved = await client.backups.saveDestination({
       ...draft,
@@ -60,6 +73,7 @@ export function DestinationForm({
         />
       )}
       <LocationFields form={form} isNew={isNew} />
+      {!isForRestore && <IncrementalField form={form} incremental={incremental} />}
       {isEncrypted || isForRestore ? (
         <PasswordInput
           label="Passphrase"
@@ -70,7 +84,7 @@ export function DestinationForm({
           visibilityToggleButtonProps={{ 'aria-label': 'Show the passphrase' }}
         />
       ) : (
-        <NewPassphraseFields form={form} />
+        <NewPassphraseFields form={form} incremental={incremental} />
       )}
       <DestinationFailure
         form={form}

@@ -118,6 +118,25 @@ it('leaves out secrets without a passphrase, and shows what the backup cannot re
   )
 }, 30_000)
 
+it('preselects incremental backups for S3, and requires a passphrase for them', async () => {
+  const { inputsOf, onClose } = open()
+  await userEvent.click(await screen.findByRole('switch', { name: /^Encrypt/ }))
+  await userEvent.click(screen.getByText('S3 storage'))
+  await enter('Address', 'https://s3.invalid')
+  await enter('Bucket', 'vault')
+  await enter('Access key', 'key')
+  expect(screen.getByRole('checkbox', { name: 'Incremental backups (recommended)' })).toBeChecked()
+  await start()
+  await screen.findByText('Incremental backups need a passphrase.')
+  await enter('Passphrase', 'correct horse')
+  await enter('Repeat the passphrase', 'correct horse')
+  await start()
+  await waitFor(() => expect(onClose).toHaveBeenCalled())
+  expect(inputsOf('backups.saveDestination')).toMatchObject([
+    { incremental: true, passphrase: 'correct horse' },
+  ])
+}, 30_000)
+
 it('runs an existing rule without changing how many backups it keeps', async () => {
   const { calls, onClose } = open(
     { 'automation.watch': () => [{ rules: [backupRule({ on: false })], runs: [], followsLabels: false }] },

@@ -24,9 +24,16 @@ import { InitialTriggerContext, useTrigger } from '../ruleTriggers/useTrigger.ts
 import { formatLocation } from './backupLabels.ts'
 import { DefinitionFields, RetentionFields, ServiceModeField, TestFields } from './BackupOptionFields.tsx'
 import { initialOptions, toRetention, toTestInterval, type BackupAction } from './backupOptions.ts'
-import { DestinationFailure, KindField, LocationFields, NewPassphraseFields } from './DestinationFields.tsx'
+import {
+  DestinationFailure,
+  IncrementalField,
+  KindField,
+  LocationFields,
+  NewPassphraseFields,
+} from './DestinationFields.tsx'
 import {
   destinationFormOptions,
+  isIncremental,
   nameDestination,
   toFormValues,
   validateValues,
@@ -116,7 +123,7 @@ function SetUpBackupsForm({ connectionId, destinations, rules, onClose }: FormPr
   const form = useFormState({
     initial: { ...toFormValues(null), encrypts: true },
     validate: (values): Validated<Draft | null> =>
-      isNew ? validateValues({ ...values, name: 'new' }, null, false) : { data: null },
+      isNew ? validateValues({ ...values, name: 'new' }, { saved: destinations }) : { data: null },
     ...destinationFormOptions,
   })
   const options = useFormState({ initial: { ...initialOptions(undefined), secretValues: isAdmin } })
@@ -138,7 +145,8 @@ function SetUpBackupsForm({ connectionId, destinations, rules, onClose }: FormPr
     testEveryDays,
     testVolumes: true,
   })
-  const isEncrypted = destination?.encrypted ?? form.values.encrypts
+  const incremental = isIncremental(form.values, destinations)
+  const isEncrypted = destination?.encrypted ?? (form.values.encrypts || incremental)
   const action = buildAction(chosen, isEncrypted)
   const knownRules = [...rules, ...createdRules]
   const existingRule = findRule(knownRules, chosen)
@@ -215,7 +223,8 @@ function SetUpBackupsForm({ connectionId, destinations, rules, onClose }: FormPr
         <>
           <KindField form={form} />
           <LocationFields form={form} isNew autoFocus={!form.isDirty} />
-          <NewPassphraseFields form={form} />
+          <IncrementalField form={form} incremental={incremental} />
+          <NewPassphraseFields form={form} incremental={incremental} />
         </>
       )}
       <ConsequenceList label="Warnings" items={warnings} />

@@ -1,7 +1,13 @@
 // The values of the destination fields, and their conversion to a destination that can be saved.
 import type { AppErrorData } from '../../../shared/errors.ts'
-import { destinationDraft, type BackupLocation } from '../../../shared/model/backupDestination.ts'
+import {
+  backupLocation,
+  destinationDraft,
+  INCREMENTAL_NEEDS_PASSPHRASE,
+  type BackupLocation,
+} from '../../../shared/model/backupDestination.ts'
 import type { DestinationState } from '../../../shared/storage/backupOverview.ts'
+import { isLoopbackUrl } from '../../../shared/util/loopback.ts'
 import type { FieldErrors, Validated } from '../../ui/form/validation.ts'
 import {
   emptyForm,
@@ -25,6 +31,8 @@ export interface DestinationValues {
   readonly folder: string
   readonly accessKey: string
   readonly secretKey: string
+  /** Null until the user changes the checkbox. */
+  readonly incremental: boolean | null
   readonly encrypts: boolean
   readonly passphrase: string
   readonly repeatedPassphrase: string
@@ -57,16 +65,35 @@ export function toFormValues(destination: DestinationState | null): DestinationV
     folder: s3?.folder ?? '',
     accessKey: s3?.accessKey ?? '',
     secretKey: '',
+    incremental: destination === null ? null : destination.incremental === true,
     encrypts: false,
     passphrase: '',
     repeatedPassphrase: '',
   }
 }
 
+/**
+ * Incremental backups are preselected only for a new location that the nodes may be able to reach.
+ * @param saved the destinations that the form updates if their location matches
+ */
+export function isIncremental(values: DestinationValues, saved: readonly DestinationState[] = []): boolean {
+  if (values.kind !== 's3') return false
+  const place = backupLocation.safeParse({ ...values, accessKey: 'any' }).data
+  const same = place && findAtLocation(place, saved)
+  return values.incremental ?? (same ? same.incremental === true : !isLoopbackUrl(values.url))
+}
+
+interface ValidateOptions {
+  /** The destination that the form edits. */
+  readonly destination?: DestinationState | null
+  readonly isForRestore?: boolean
+  /** See `isIncremental`. */
+  readonly saved?: readonly DestinationState[]
+}
+
 export function validateValues(
   formValues: DestinationValues,
-  destination: DestinationState | null,
-  isForRestore: boolean,
+  { destination = null, isForRestore = false, saved }: ValidateOptions,
 ): Validated<Draft> {
   const { kind, name, path, url, region, bucket, folder, accessKey, secretKey, passphrase } = formValues
   const previousEndpoint = destination?.place.kind === 'ssh' ? destination.place.endpoint : undefined
@@ -80,18 +107,23 @@ export function validateValues(
       : kind === 's3'
         ? { kind, url, region, bucket, folder, accessKey }
         : { kind, path, endpoint: ssh !== null && 'draft' in ssh ? ssh.draft.endpoint : null }
+  const incremental = !isForRestore && isIncremental(formValues, saved)
+  const needsPassphrase = destination?.encrypted !== true && (formValues.encrypts || incremental)
   const parsed = destinationDraft.safeParse({
     name,
     place: location,
     ...(kind === 's3' && secretKey !== '' ? { secretKey } : {}),
-    ...(formValues.encrypts || (destination?.encrypted === true && passphrase !== '') ? { passphrase } : {}),
+    // For a restore, the setting follows the backups that are found.
+    ...(kind === 's3' && !isForRestore ? { incremental } : {}),
+    ...(needsPassphrase || (destination?.encrypted === true && passphrase !== '') ? { passphrase } : {}),
   })
   const errors: Record<string, string> = ssh !== null && 'errors' in ssh ? { ...ssh.errors } : {}
   for (const { path: issuePath, message } of parsed.error?.issues ?? []) {
     const field = toFormField(issuePath.join('.'))
     if (field !== 'ssh') errors[field] ??= message
   }
-  if (formValues.encrypts && !isForRestore && formValues.repeatedPassphrase !== passphrase)
+  if (needsPassphrase && incremental && passphrase === '') errors['passphrase'] = INCREMENTAL_NEEDS_PASSPHRASE
+  if (needsPassphrase && !isForRestore && formValues.repeatedPassphrase !== passphrase)
     errors['repeatedPassphrase'] = 'The passphrases do not match.'
   return parsed.success && Object.keys(errors).length === 0 ? { data: parsed.data } : { errors }
 }
@@ -120,6 +152,11 @@ const locationKey = (place: BackupLocation): string =>
         ],
   )
 
+const findAtLocation = <Saved extends Pick<DestinationState, 'place'>>(
+  place: BackupLocation,
+  saved: readonly Saved[],
+): Saved | undefined => saved.find((each) => locationKey(each.place) === locationKey(place))
+
 const MAX_BASE_NAME_LENGTH = 50
 
 /** Returns the name of the saved destination at this location, or a new name after its bucket, host or folder. */
@@ -127,7 +164,7 @@ export function nameDestination(
   place: BackupLocation,
   saved: ReadonlyArray<Pick<DestinationState, 'name' | 'place'>>,
 ): { readonly name: string; readonly isNew: boolean } {
-  const same = saved.find((each) => locationKey(each.place) === locationKey(place))
+  const same = findAtLocation(place, saved)
   if (same !== undefined) return { name: same.name, isNew: false }
   const label =
     place.kind === 's3'
