@@ -18,6 +18,7 @@ const partsByPrefix: ReadonlyArray<readonly [prefix: string, part: string]> = [
   ['nodeConnections/', 'nodes'],
   ['docker/', 'connections'],
   ['hosts/', 'connections'],
+  ['transfer/', 'connections'],
   ['state/', 'services'],
   ['operations/swarmActions', 'cluster'],
   ['operations/interruptedMigration', 'storage'],

@@ -6,6 +6,7 @@ import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import type { Channel, TerminalChannel } from '../ssh/hopClient.ts'
 import type { Attempt, TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
+import type { HostKey } from '../ssh/hostKeys.ts'
 import type { SshSession } from '../ssh/sshSession.ts'
 import { hopName } from '../dockerEndpoints/endpoint.ts'
 import { raceAbort } from '../ssh/raceAbort.ts'
@@ -92,6 +93,10 @@ export class SshLink {
   onSessionsFull(closeIdle: () => boolean): () => void {
     this.#group.idleClosers.add(closeIdle)
     return () => void this.#group.idleClosers.delete(closeIdle)
+  }
+
+  get hostKey(): HostKey {
+    return this.#session.hostKey
   }
 
   get isLost(): boolean {

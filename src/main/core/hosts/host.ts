@@ -4,6 +4,7 @@ import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import type { Endpoint, SshAuth } from '../../../shared/model/connection.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { Attempt, PromptUser } from '../dockerEndpoints/transportDeps.ts'
+import type { HostKey } from '../ssh/hostKeys.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 
 export interface ShellResult {
@@ -135,6 +136,8 @@ export interface Host {
    * commands.
    */
   testLogin?(auth: SshAuth, signal: AbortSignal): Promise<void>
+  /** Returns the server's key, as verified for the current connection. Only SSH hosts have this method. */
+  hostKey?(signal: AbortSignal): Promise<HostKey>
   /** Reports the progress of SSH logins, such as a wait for the agent. Returns an unsubscribe function. */
   onLoginStep?(listener: Attempt['onStep']): () => void
   /** Ends the pause after failed SSH connections. Call it only at the user's request. */

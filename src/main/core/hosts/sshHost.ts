@@ -14,6 +14,7 @@ import { LazyResource } from './lazyResource.ts'
 import { createShell } from './createShell.ts'
 import { SshHostConnection } from './sshHostConnection.ts'
 import { SudoPassword, sudoPasswordOf, type RejectedPasswords } from './sudoPassword.ts'
+import type { HostKey } from '../ssh/hostKeys.ts'
 import { getSshPool } from '../ssh/sshPool.ts'
 
 /** An idle connection is closed after this time and reopened on the next use. */
@@ -113,6 +114,10 @@ export class SshHost implements Host {
 
   async connect(address: string, port: number, signal: AbortSignal): Promise<Duplex> {
     return (await this.#get(signal)).connect(address, port, signal)
+  }
+
+  async hostKey(signal: AbortSignal): Promise<HostKey> {
+    return (await this.#get(signal)).hostKey
   }
 
   async testLogin(auth: SshAuth, signal: AbortSignal): Promise<void> {

@@ -10,6 +10,7 @@ import { startHeartbeat } from '../docker/heartbeat.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import { connectEngineOverSsh } from '../docker/engineOverSsh.ts'
 import type { SshLink } from '../docker/sshTransport.ts'
+import type { HostKey } from '../ssh/hostKeys.ts'
 import type { ShellCommand } from './shellCommand.ts'
 import type { RunningCommand } from './createShell.ts'
 import { Semaphore } from '../jobs/semaphore.ts'
@@ -105,6 +106,10 @@ export class SshHostConnection {
       this.#end(true)
     })
     this.#startHeartbeat()
+  }
+
+  get hostKey(): HostKey {
+    return this.#ssh.hostKey
   }
 
   /** Throws AppError `link.lost` if the command cannot start, or the abort reason if `signal` aborts. */

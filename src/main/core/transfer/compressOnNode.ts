@@ -12,7 +12,7 @@ export interface NodeCompressor {
 }
 
 /** Compression level 1 uses far less CPU than the default, which limits the impact on the node's services. */
-const COMMANDS = { zstd: 'zstd -1 -q -c', gzip: 'gzip -1 -c' } as const
+export const COMPRESS_COMMANDS = { zstd: 'zstd -1 -q -c', gzip: 'gzip -1 -c' } as const
 const PROBE_TIMEOUT_MS = 10_000
 const PROBE_BYTES = 4 * 2 ** 20
 /** The approximate throughput of gzip. On a faster connection, gzip would be the bottleneck. */
@@ -64,7 +64,7 @@ export function compressOnNode(
   // POSIX sh has no pipefail, so pass the command's exit status through file descriptor 3.
   const script = [
     'exec 4>&1',
-    `status=$({ { ( ${command} ) 3>&- 4>&-; echo $? >&3; } | ${COMMANDS[format]} >&4; } 3>&1) || exit`,
+    `status=$({ { ( ${command} ) 3>&- 4>&-; echo $? >&3; } | ${COMPRESS_COMMANDS[format]} >&4; } 3>&1) || exit`,
     'exit "${status:-1}"',
   ].join('\n')
   return shell.bytes(script, { signal, onOutput: onStderr })

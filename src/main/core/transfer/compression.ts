@@ -2,7 +2,7 @@
 import type { Hash } from 'node:crypto'
 import { addAbortSignal, type Transform } from 'node:stream'
 import { finished, pipeline } from 'node:stream/promises'
-import { constants, createGunzip, createZstdCompress, createZstdDecompress } from 'node:zlib'
+import { constants, createGunzip, createGzip, createZstdCompress, createZstdDecompress } from 'node:zlib'
 import { raceAgainst } from '../../../shared/util/raceAgainst.ts'
 
 type Bytes = AsyncIterable<Uint8Array>
@@ -21,6 +21,9 @@ export const compressStream = (data: Bytes, signal: AbortSignal): Bytes =>
 
 export const decompressStream = (data: Bytes, signal: AbortSignal): Bytes =>
   pipeThrough(data, createZstdDecompress({ chunkSize: CHUNK_BYTES }), signal)
+
+export const gzipStream = (data: Bytes, signal: AbortSignal): Bytes =>
+  pipeThrough(data, createGzip({ chunkSize: CHUNK_BYTES, level: 1 }), signal)
 
 export const gunzipStream = (data: Bytes, signal: AbortSignal): Bytes =>
   pipeThrough(data, createGunzip({ chunkSize: CHUNK_BYTES }), signal)

@@ -7,6 +7,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { BackupLocation } from '../../../shared/model/backupDestination.ts'
 import type { Connection, SshAuth, SshEndpoint } from '../../../shared/model/connection.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { ADD_KEY_SCRIPT } from '../../core/hosts/authorizedKeys.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import type { Core } from '../../core/core.ts'
 import type { EndpointSecrets } from '../../core/store/endpointSecrets.ts'
@@ -19,16 +20,6 @@ import type { StackDeps } from './moveStacks.ts'
 export type AccessDeps = Pick<Core, 'transportDeps' | 'openHost' | 'nodeConnections'> &
   Pick<StackDeps, 'store' | 'clusters'>
 
-/** Appends a key to the user's authorized_keys, unless it is already there. */
-const AUTHORIZE_KEY_SCRIPT = `
-umask 077
-key=$(cat)
-file=~/.ssh/authorized_keys
-mkdir -p ~/.ssh && touch "$file"
-grep -qxF "$key" "$file" && exit 0
-[ -z "$(tail -c 1 "$file")" ] || echo >>"$file"
-printf '%s\\n' "$key" >>"$file"
-`
 const SYNC_TIMEOUT_MS = 15_000
 
 /**
@@ -183,7 +174,7 @@ export async function authorizeAlwaysOnKey(
 ): Promise<string[]> {
   if (key === null || endpoint.kind !== 'ssh') return []
   const authorize = async (host: Host): Promise<void> => {
-    await (await host.shell(signal)).runOrThrow(AUTHORIZE_KEY_SCRIPT, { signal, input: key })
+    await (await host.shell(signal)).runOrThrow(ADD_KEY_SCRIPT, { signal, input: key })
   }
   const routeTargets = route.flatMap(({ hop, index }, at) => {
     if (!usesKeyAuth(hop.auth)) return []

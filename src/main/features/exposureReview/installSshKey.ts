@@ -6,6 +6,7 @@ import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { consequence, formatList, pluralize } from '../../core/actions/previewText.ts'
 import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
 import { runSteps, type Step } from '../../core/actions/steps.ts'
+import { ADD_KEY_SCRIPT } from '../../core/hosts/authorizedKeys.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { expandPath } from '../../core/platform/paths.ts'
 import { parseHostKey } from '../../core/ssh/hostKeys.ts'
@@ -15,23 +16,6 @@ import { getNode } from '../../core/state/read/nodes.ts'
 type InstallAction = ActionOf<'cluster.installSshKey'>
 
 const NODE_TIMEOUT_MS = 90_000
-
-/**
- * Appends the key to authorized_keys only if it is missing. A second entry would bypass any restrictions on
- * the existing one, such as `command=`.
- */
-export const APPEND_KEY_SCRIPT = String.raw`
-set -e
-read -r type key
-cd
-umask 077
-mkdir -p .ssh
-file=.ssh/authorized_keys
-if grep -sv '^[[:space:]]*#' "$file" | grep -qF "$key"; then exit 0; fi
-if [ -s "$file" ] && [ -n "$(tail -c 1 "$file")" ]; then echo >>"$file"; fi
-printf '%s %s added-by-swarmdeck\n' "$type" "$key" >>"$file"
-if command -v restorecon >/dev/null; then restorecon -F .ssh "$file" || true; fi
-`
 
 /**
  * Derives the public key from the private key if possible. The `.pub` file is only a fallback, because it may
@@ -73,7 +57,7 @@ async function installKey(
     // passphrase.
     if (!(error instanceof AppError) || error.code !== 'ssh.authFailed') throw error
   }
-  await shell.runOrThrow(APPEND_KEY_SCRIPT, { signal, input: keyLine })
+  await shell.runOrThrow(ADD_KEY_SCRIPT, { signal, input: keyLine })
   await logIn().catch((cause: unknown) => {
     signal.throwIfAborted()
     throw new AppError(

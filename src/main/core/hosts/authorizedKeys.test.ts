@@ -1,0 +1,37 @@
+import { spawnSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { ADD_KEY_SCRIPT } from './authorizedKeys.ts'
+
+const KEY = 'ssh-ed25519 AAAAnew'
+const ADDED = `${KEY} added-by-swarmdeck\n`
+const OTHER = 'ssh-ed25519 AAAAother colleague'
+
+function addKey(before: string, preamble = '') {
+  const home = mkdtempSync(join(tmpdir(), 'swarmdeck-key-'))
+  onTestFinished(() => rmSync(home, { recursive: true }))
+  const file = join(home, '.ssh', 'authorized_keys')
+  mkdirSync(dirname(file))
+  writeFileSync(file, before)
+  const options = { input: `${KEY}\n`, env: { ...process.env, HOME: home } }
+  const { status } = spawnSync('sh', ['-c', preamble + ADD_KEY_SCRIPT], options)
+  return { status, after: readFileSync(file, 'utf8') }
+}
+
+describe.skipIf(process.platform === 'win32')('adding a key', () => {
+  test.each([
+    ['keeps the other keys', `${OTHER}\n`, `${OTHER}\n${ADDED}`],
+    ['ends an unterminated last line first', OTHER, `${OTHER}\n${ADDED}`],
+    ['does not bypass a restriction on the same key', `command="true" ${KEY}\n`, `command="true" ${KEY}\n`],
+    ['ignores a commented-out entry', `# ${KEY}\n`, `# ${KEY}\n${ADDED}`],
+  ])('%s', (_, before, after) => {
+    expect(addKey(before)).toEqual({ status: 0, after })
+  })
+
+  test.runIf(process.platform === 'linux')('leaves no partial line if the disk is full', () => {
+    const before = `${OTHER.padEnd(500)}\n`
+    expect(addKey(before, "trap '' XFSZ; prlimit --pid $$ --fsize=512")).toEqual({ status: 1, after: before })
+  })
+})

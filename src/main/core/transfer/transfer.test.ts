@@ -1,0 +1,108 @@
+// Runs both ends in the local shell, with a fake `docker` that runs the command outside of a container.
+import { createHash, randomBytes } from 'node:crypto'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { localDeps } from '../../../testing/docker/hostFixture.ts'
+import { fakeEngine, handshake, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import type { Host } from '../hosts/host.ts'
+import { openHost } from '../hosts/openHost.ts'
+import { openTransfer, type PipeCommand, type PipeOptions } from './transfer.ts'
+
+const { signal } = new AbortController()
+const data = randomBytes(9 * 2 ** 20)
+const sh = (script: string, more: Partial<PipeCommand> = {}): PipeCommand => ({
+  container: 'helper',
+  command: ['sh', '-c', script],
+  ...more,
+})
+
+describe.runIf(process.platform === 'linux').each([
+  ['sameNode', 'a'],
+  ['relay', 'b'],
+])('a pipe on the route %s', (kind, targetId) => {
+  let folder: string
+  let fake: FakeEngine
+  let local: Host
+  let host: Host
+
+  beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'swarmdeck-pipe-'))
+    fake = await fakeEngine(handshake)
+    fake.stub('/info', { body: { ID: 'engine' } })
+    const docker = `[ $1 = info ] && exec echo engine; cd ${folder}; until [ $1 = helper ]; do shift; done; shift; exec "$@"`
+    writeFileSync(join(folder, 'docker'), `#!/bin/sh\n${docker}\n`, { mode: 0o755 })
+    writeFileSync(join(folder, 'data'), data)
+    const deps = { ...localDeps(folder), env: { PATH: `${folder}:${process.env['PATH']}` } }
+    local = openHost(deps)({ kind: 'local', socket: fake.socketPath }, { hops: [] })
+    const shell = await local.shell(signal)
+    host = {
+      address: 'node',
+      overSsh: true,
+      shell: async () => shell,
+      engine: (stop) => local.engine(stop),
+      close: async () => {},
+    }
+  })
+  afterAll(async () => {
+    await local.close()
+    await fake.close()
+    rmSync(folder, { recursive: true })
+  })
+
+  async function pipe(read: PipeCommand, write: PipeCommand, options: Partial<PipeOptions> = {}) {
+    const source = { id: 'a', hostname: 'node', address: '127.0.0.1' }
+    const transfer = await openTransfer(
+      { source, target: { ...source, id: targetId }, nodeHost: async () => host },
+      signal,
+    )
+    expect(transfer.route.kind).toBe(kind)
+    let output = ''
+    const result = await transfer.pipe(read, write, {
+      signal,
+      onOutput: (text) => (output += text),
+      ...options,
+    })
+    return { ...result, output }
+  }
+
+  it('delivers each input and the data, and counts only the data', async () => {
+    const input = Buffer.from([0, 255, 39, 10])
+    let progress = 0
+    const result = await pipe(sh('cat - data', { input }), sh('md5sum', { input }), {
+      onBytes: (bytes) => (progress += bytes),
+    })
+    const sum = createHash('md5').update(input).update(input).update(data).digest('hex')
+    const exit = { code: 0, stderr: '' }
+    expect(result).toEqual({ source: exit, target: exit, bytes: data.length + 4, output: `${sum}  -\n` })
+    expect(progress).toBe(result.bytes)
+  })
+
+  it('reports the exit code and stderr of each end', async () => {
+    const read = sh('printf x; printf %s "$WHY" >&2; exit 3', { env: ["WHY=it's $gone"] })
+    expect(await pipe(read, sh('cat; echo full >&2; exit 4'))).toEqual({
+      source: { code: 3, stderr: "it's $gone" },
+      target: { code: 4, stderr: 'full\n' },
+      bytes: 1,
+      output: 'x',
+    })
+  })
+
+  it('does not report success if the target stops reading', async () => {
+    const result = await pipe(sh('cat data; true'), sh('head -c 10 >/dev/null'))
+    expect(result).toMatchObject({ source: { code: null }, target: { code: 0 } })
+  })
+
+  it('fails if the source’s script is killed', async () => {
+    await expect(pipe(sh('head -c 10 data; kill -s KILL 0'), sh('cat >/dev/null'))).rejects.toThrow(
+      /interrupted|killed/,
+    )
+  })
+
+  it('stops when it is cancelled', async () => {
+    const stop = new AbortController()
+    const options = { signal: stop.signal, onBytes: () => stop.abort(new Error('Cancelled.')) }
+    await expect(pipe(sh('cat /dev/urandom'), sh('cat >/dev/null'), options)).rejects.toThrow('Cancelled.')
+  })
+})
