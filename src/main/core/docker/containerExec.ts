@@ -16,6 +16,8 @@ export interface ExecOptions {
   readonly env?: readonly string[]
   /** Written to stdin, which is then closed. An error from the iterable stops the command and is rethrown. */
   readonly input?: AsyncIterable<Uint8Array>
+  /** Receives all of stderr as it arrives. The result has only its start. */
+  readonly onStderr?: (text: string) => void
 }
 
 export interface ExecResult {
@@ -50,7 +52,7 @@ export async function* execStream(
   engine: Engine,
   container: string,
   command: readonly string[],
-  { signal, user, env, input }: ExecOptions,
+  { signal, user, env, input, onStderr }: ExecOptions,
 ): AsyncGenerator<Buffer, Omit<ExecResult, 'stdout'>> {
   const about = 'container'
   const exec = engine.docker.getExec(
@@ -89,6 +91,7 @@ export async function* execStream(
   try {
     for await (const { isError, bytes } of demultiplex(stream)) {
       if (isError) {
+        onStderr?.(bytes.toString('utf8'))
         if (stderr.length < MAX_STDERR_CHARS) stderr += bytes.toString('utf8')
         continue
       }

@@ -21,17 +21,26 @@ import type { BackupAction, VolumeItem } from './backupPlan.ts'
 import type { StoredBackup, NewBackup } from './backupTypes.ts'
 import { dataIdOf } from './backupIdentity.ts'
 import type { NodeCompressor } from '../../core/transfer/compressOnNode.ts'
-import { readArchive, withMountedVolume } from './volumeFiles.ts'
+import {
+  assertVolumeExists,
+  explainMissingPath,
+  readArchive,
+  volumeMounts,
+  withMountedVolume,
+} from './volumeFiles.ts'
 import type { TransferProgress } from './transferProgress.ts'
 import { proposeStops } from '../services/index.ts'
 import type { BackupTools } from './backupTools.ts'
 import { inspectHostPaths } from '../../core/hosts/inspectHostPaths.ts'
 import type { DataInstance } from './hostPathData.ts'
+import { snapshotFiles, withSnapshotWriter } from './restic/createSnapshot.ts'
+import type { Snapshot } from './restic/repository.ts'
 
 export interface BackupContext {
   readonly action: BackupAction
   readonly tools: BackupTools
   readonly steps: StepTools
+  readonly isIncremental: boolean
   /**
    * Called before the backup pauses containers on a node, and again after it unpauses them. `ids` lists
    * every container that may currently be paused.
@@ -41,6 +50,7 @@ export interface BackupContext {
 }
 
 type VolumeUse = VolumeItem['uses'][number]
+type Read = Parameters<typeof withMountedVolume>[3]
 
 /** How long to wait for a service's containers to exit after the service is scaled to 0. */
 const STOP_TIMEOUT_MS = 60_000
@@ -86,6 +96,9 @@ export async function backUpVolume(
     ),
     request,
   )
+  // Pull restic's image and reach the storage while the services still run.
+  for (const on of context.isIncremental ? item.readers.slice(0, 1) : [])
+    await withSnapshotWriter(writerOptions(on, item, context, progress), signal, async () => {})
   let backup: StoredBackup | undefined
   try {
     for (const service of stoppedServices) {
@@ -182,24 +195,25 @@ async function readFromAnyNode(
 
 async function readOnNode(
   on: DataInstance,
-  { data, volume: { name: volume, services }, uses, databases, omitted = [] }: VolumeItem,
-  { action, tools, onPaused, compressorOf }: BackupContext,
+  item: VolumeItem,
+  context: BackupContext,
   progress: TransferProgress,
   signal: AbortSignal,
 ): Promise<StoredBackup> {
+  const { uses, databases, omitted = [] } = item
+  const { action, tools, onPaused, compressorOf } = context
+  const volume = item.volume.name
   const shouldPause = action.meanwhile !== 'run' || databases.length > 0
   const reader = await tools.nodeHost(on.nodeId, signal)
   const hostPath =
     on.hostPath === undefined ? undefined : await describeHostPath(reader, on.hostPath, omitted, signal)
-  async function* mountAndRead(
-    use: VolumeUse,
-    read: Parameters<typeof withMountedVolume>[3],
-  ): AsyncGenerator<Uint8Array> {
+  const hidden = (hostPath?.excluded ?? []).map(({ path }) => path)
+  async function* mountAndRead(use: VolumeUse, read: Read): AsyncGenerator<Uint8Array> {
     const host = await tools.nodeHost(use.on.nodeId, signal)
     await cleanUpScratch(await host.engine(signal), signal)
     const options = {
       volume: use.volume,
-      hidden: use.on === on ? (hostPath?.excluded ?? []).map(({ path }) => path) : [],
+      hidden: use.on === on ? hidden : [],
       paused: shouldPause
         ? (await listRunningContainers(host, use.on.hostPath ?? use.volume, signal)).map(({ id }) => id)
         : [],
@@ -209,27 +223,41 @@ async function readOnNode(
     }
     yield* withMountedVolume(host, options, signal, read)
   }
+  const readWhilePaused = (read: Read): AsyncGenerator<Uint8Array> => {
+    let output = mountAndRead({ volume, on }, read)
+    // Also pause the containers on other nodes that use the same network share.
+    for (const use of shouldPause ? uses.filter((each) => each.on !== on) : []) {
+      const inner = output
+      output = mountAndRead(use, () => inner)
+    }
+    return output
+  }
+  const newBackup = { ...describeBackup(on, item, tools), ...(hostPath && { hostPath }) }
+  if (context.isIncremental) {
+    const engine = await reader.engine(signal)
+    await Promise.all([assertVolumeExists(engine, volume, signal), cleanUpScratch(engine, signal)])
+    const volumes = { Mounts: volumeMounts({ volume, hidden, readOnly: true }) }
+    return withSnapshotWriter(
+      { ...writerOptions(on, item, context, progress), volumes },
+      signal,
+      (writer) => {
+        const run = (): Promise<Snapshot> => snapshotFiles(writer, progress, signal)
+        const createSnapshot = shouldPause ? () => runInside(readWhilePaused, run) : run
+        return tools.copies.add(
+          action.destination,
+          newBackup,
+          { repository: writer.repository, createSnapshot },
+          signal,
+        )
+      },
+    ).catch((error: unknown) => {
+      throw explainMissingPath(error, volume)
+    })
+  }
   const compressor = await compressorOf(reader, signal)
-  let files = mountAndRead({ volume, on }, (engine, container) =>
+  const files = readWhilePaused((engine, container) =>
     readArchive(engine, container, { volume, compressor, onBytes: progress.add }, signal),
   )
-  // Also pause the containers on other nodes that use the same network share.
-  for (const use of shouldPause ? uses.filter((each) => each.on !== on) : []) {
-    const inner = files
-    files = mountAndRead(use, () => inner)
-  }
-  const newBackup: NewBackup = {
-    kind: 'volume',
-    cluster: tools.connection.name,
-    dataId: dataIdOf(data),
-    name: volume,
-    service: data.services[0] ?? null,
-    node: on.hostname,
-    image: data.image,
-    volume: { name: volume, driver: on.driver, options: on.options, labels: on.labels },
-    mounts: services.map(({ name, target }) => ({ service: name, target })),
-    ...(hostPath && { hostPath }),
-  }
   try {
     return await tools.copies.add(
       action.destination,
@@ -243,6 +271,49 @@ async function readOnNode(
     await files.return(undefined)
   }
 }
+
+/** Runs work that yields no data in place of a read. */
+async function runInside<T>(
+  wrap: (read: Read) => AsyncGenerator<Uint8Array>,
+  work: () => Promise<T>,
+): Promise<T> {
+  const result = Promise.withResolvers<T>()
+  async function* read(): AsyncGenerator<Uint8Array> {
+    result.resolve(await work())
+    yield* []
+  }
+  await wrap(read).next()
+  return result.promise
+}
+
+const describeBackup = (
+  on: DataInstance,
+  { data, volume: { name, services } }: VolumeItem,
+  { connection }: BackupTools,
+): NewBackup => ({
+  kind: 'volume',
+  cluster: connection.name,
+  dataId: dataIdOf(data),
+  name,
+  service: data.services[0] ?? null,
+  node: on.hostname,
+  image: data.image,
+  volume: { name, driver: on.driver, options: on.options, labels: on.labels },
+  mounts: services.map((service) => ({ service: service.name, target: service.target })),
+})
+
+const writerOptions = (
+  on: DataInstance,
+  item: VolumeItem,
+  { action, tools }: BackupContext,
+  { setStatus }: TransferProgress,
+) => ({
+  tools,
+  node: { id: on.nodeId, hostname: on.hostname },
+  destination: action.destination,
+  backup: describeBackup(on, item, tools),
+  setStatus,
+})
 
 /** Omits only folders that exist on the node. Their owner and mode are recorded, so that a restore can create them. */
 async function describeHostPath(

@@ -1,38 +1,36 @@
 // Stores backups as files that can be restored without Swarmdeck: CLUSTER/NAME/2026-12-23T030000Z-RANDOM.tar.zst.
 // Each data file has a JSON manifest next to it. The manifest is written last, so a data file without a
-// manifest is treated as incomplete.
-import { createHash, randomBytes } from 'node:crypto'
+// manifest is treated as incomplete. The data file of an incremental backup is a snapshot in a restic repository.
+import { randomBytes } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
-import type { BackupManifest, DataKind } from '../../../shared/storage/backup.ts'
+import type { BackupManifest } from '../../../shared/storage/backup.ts'
 import { isAvailable } from '../../../shared/storage/backupOverview.ts'
 import { pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { Log } from '../../core/deps.ts'
-import { withPeriodicGc } from '../../core/platform/garbageCollector.ts'
-import type { BackupStore, StoredBackup } from './backupTypes.ts'
+import type { BackupStore, IdentifiedBackup, SnapshotData, StoredBackup } from './backupTypes.ts'
 import type { DestinationStore, CachedBackup } from './destinationStore.ts'
 import { openMaskedStorage } from './destinationPrivacy.ts'
 import type { Destinations } from './destinations.ts'
-import { EmptinessCheck } from './emptyBackupCheck.ts'
-import { cryptStream } from './encryption.ts'
 import { belongsTo, dataIdOfBackup } from './backupIdentity.ts'
-import {
-  dataPath,
-  folderOf,
-  isDataPath,
-  isManifestPath,
-  isWrongPassphrase,
-  readManifest,
-  writeManifest,
-} from './manifests.ts'
-import { compressStream, decompressStream, StreamMonitor } from '../../core/transfer/compression.ts'
+import { dataPath, folderOf, isDataPath, isManifestPath, readManifest, writeManifest } from './manifests.ts'
 import { PARTIAL_FILE_SUFFIX, type BackupStorage, type StoredFile } from './storage/storage.ts'
 import { getInheritedFields } from './retention.ts'
 import { createDamagedManifestFinder } from './clusterDefinitions/damagedManifests.ts'
 import { applyMoves } from './movedVolumes.ts'
+import { readBackupFile, writeBackupFile, wrongPassphraseError, type WrittenData } from './backupFile.ts'
+import {
+  chooseRepository,
+  createResticEnv,
+  FILE_EXTENSIONS,
+  hashPassword,
+  opensRepository,
+  snapshotPath,
+} from './restic/repository.ts'
+import { listSnapshots, removeRepository, repositoriesOf } from './restic/storedSnapshots.ts'
 
 interface Deps {
   readonly destinationStore: DestinationStore
-  readonly destinations: Pick<Destinations, 'find' | 'open' | 'passphrase' | 'recordProblem'>
+  readonly destinations: Pick<Destinations, 'find' | 'open' | 'passphrase' | 'secretKey' | 'recordProblem'>
   readonly log: Log
   readonly now?: () => Date
 }
@@ -42,18 +40,15 @@ interface Scan {
   readonly backups: StoredBackup[]
   /**
    * The paths of manifests that cannot be parsed. A JSON file is treated as a manifest only if a matching
-   * data file exists.
+   * data file exists, or the destination is incremental.
    */
   readonly unreadable: readonly string[]
+  /** The files of all snapshots in the repositories of `backups`. */
+  readonly snapshots: readonly StoredFile[]
+  /** False if a manifest could not be read, so that `backups` may not name all snapshots that are in use. */
+  readonly isComplete: boolean
 }
 
-const FILE_EXTENSIONS: Readonly<Record<DataKind, string>> = {
-  volume: 'tar',
-  postgres: 'sql',
-  mysql: 'sql',
-  mongodb: 'archive',
-  redis: 'rdb',
-}
 /** After this long, a data file without a manifest counts as a leftover from an interrupted backup. */
 const LEFTOVER_AGE_MS = 24 * 60 * 60_000
 const PARALLEL_READS = 8
@@ -69,7 +64,7 @@ export function createBackupStore({
   log,
   now = () => new Date(),
 }: Deps): BackupStore {
-  /** The paths of data files that are being written. */
+  /** The paths of the data files and repositories that are being written. */
   const writesInProgress = new Set<string>()
   const findDamagedDefinitions = createDamagedManifestFinder()
   let cache: {
@@ -146,7 +141,6 @@ export function createBackupStore({
     // Read the cache first. Otherwise a backup added during the listing would be treated as deleted.
     const cachedByPath = new Map(store.listBackups(name, folder).map((each) => [each.path, each]))
     const files = await storage.list(folder, signal)
-    const sizes = new Map(files.map(({ path, bytes }) => [path, bytes]))
     const damaged = new Set<string>()
     const inspect = async (file: StoredFile): Promise<CachedBackup[]> => {
       const { path } = file
@@ -155,10 +149,7 @@ export function createBackupStore({
       try {
         const manifest =
           cached?.version === version ? cached.manifest : await readManifest(storage, path, signal)
-        const bytes = sizes.get(dataPath(path, manifest))
-        const fileProblem =
-          bytes === manifest.storedBytes ? undefined : bytes === undefined ? 'missing' : 'wrongSize'
-        return [{ path, version, manifest, fileProblem }]
+        return [{ path, version, manifest }]
       } catch (error) {
         if (!(error instanceof AppError) || !['backup.damaged', 'backup.notFound'].includes(error.code))
           throw error
@@ -168,9 +159,23 @@ export function createBackupStore({
       }
     }
     const manifests = files.filter(({ path }) => isManifestPath(path))
-    const found: CachedBackup[] = []
+    const readable: CachedBackup[] = []
     for (let offset = 0; offset < manifests.length; offset += PARALLEL_READS)
-      found.push(...(await Promise.all(manifests.slice(offset, offset + PARALLEL_READS).map(inspect))).flat())
+      readable.push(
+        ...(await Promise.all(manifests.slice(offset, offset + PARALLEL_READS).map(inspect))).flat(),
+      )
+    const snapshots = await listSnapshots(
+      storage,
+      repositoriesOf(readable.map(({ manifest }) => manifest)),
+      signal,
+    )
+    const sizes = new Map([...files, ...snapshots].map(({ path, bytes }) => [path, bytes]))
+    const found = readable.map(({ path, version, manifest }): CachedBackup => {
+      const bytes = sizes.get(dataPath(path, manifest))
+      const expected = manifest.restic?.snapshotBytes ?? manifest.storedBytes
+      const fileProblem = bytes === expected ? undefined : bytes === undefined ? 'missing' : 'wrongSize'
+      return { path, version, manifest, fileProblem }
+    })
     const paths = new Set(found.map(({ path }) => path))
     const removedPaths = [...cachedByPath.keys()].filter((path) => !paths.has(path))
     const changed = found.filter(({ path, version, fileProblem }) => {
@@ -179,10 +184,12 @@ export function createBackupStore({
     })
     if (removedPaths.length > 0) store.removeBackups(name, removedPaths)
     if (changed.length > 0) store.saveBackups(name, changed)
-    const unreadable = files.flatMap(({ path }) =>
-      damaged.has(manifestPathOf(path)) && isDataPath(path) ? manifestPathOf(path) : [],
+    const withData = new Set(files.flatMap(({ path }) => (isDataPath(path) ? manifestPathOf(path) : [])))
+    const unreadable = [...damaged].filter(
+      (path) => withData.has(path) || destinations.find(name).incremental === true,
     )
-    return { files, backups: found.map(toStoredBackup(name)).sort(newestFirst), unreadable }
+    const backups = found.map(toStoredBackup(name)).sort(newestFirst)
+    return { files, backups, unreadable, snapshots, isComplete: found.length === manifests.length }
   }
 
   /**
@@ -192,7 +199,7 @@ export function createBackupStore({
   const removeLeftovers = async (
     storage: BackupStorage,
     newManifest: string,
-    { files, backups }: Scan,
+    { files, backups, snapshots, isComplete }: Scan,
     signal: AbortSignal,
   ): Promise<void> => {
     const folder = folderOf(newManifest)
@@ -209,54 +216,121 @@ export function createBackupStore({
       const isOrphan = folderOf(path) === folder && isDataPath(completePath) && !isNeeded
       return isOrphan && changedAt.getTime() < cutoff ? path : []
     })
+    for (const { path, changedAt } of isComplete ? snapshots : [])
+      if (!referenced.has(path) && changedAt.getTime() < cutoff) leftovers.push(path)
     if (leftovers.length > 0) await storage.remove(leftovers, signal)
     await storage.cleanUp?.(folder, signal)
+  }
+
+  /** Returns the earlier backups of the same data, newest first. */
+  const listEarlier = (destination: string, { swarmId, cluster, dataId }: IdentifiedBackup): StoredBackup[] =>
+    listCached().filter(
+      (each) =>
+        each.destination === destination &&
+        belongsTo(each, { swarmId, name: cluster }) &&
+        dataIdOfBackup(each) === dataId,
+    )
+
+  const openRepository: BackupStore['openRepository'] = async (destination, path, signal) => {
+    const { place } = destinations.find(destination)
+    if (place.kind !== 's3')
+      throw new AppError(
+        'backup.destinationRefused',
+        `Incremental backups can only be read from S3 storage.`,
+        {
+          hint: `Copy the files of ${destination} to a bucket, or restore with restic.`,
+        },
+      )
+    const storage = await open(destination, signal)
+    const secrets = {
+      secretKey: destinations.secretKey(destination) ?? '',
+      passphrase: passphraseOf(destination),
+    }
+    // The password takes a second to derive, during which the caller can start its container.
+    const env = createResticEnv(place, secrets, path)
+    env.catch(() => {})
+    return { destination, path, storage, env }
+  }
+
+  /** Throws if the repository was deleted during the backup, or if the node wrote to another storage. */
+  const writeSnapshot = async (data: SnapshotData, signal: AbortSignal): Promise<WrittenData> => {
+    const { destination, storage, path: repository } = data.repository
+    const { id, bytes, addedBytes, isEmpty } = await data.createSnapshot()
+    const [snapshots, keys] = await Promise.all([
+      listSnapshots(storage, [repository], signal),
+      storage.list(`${repository}/keys`, signal),
+    ])
+    const stored = snapshots.find(({ path }) => path === snapshotPath(repository, id))
+    if (stored === undefined || keys.length === 0)
+      throw new AppError(
+        'backup.destinationRefused',
+        `restic made a backup, but it is not at ${destination}.`,
+        {
+          hint: 'Check that the nodes and this computer reach the same storage at its URL, then back up again.',
+        },
+      )
+    const passwordHash = await hashPassword(passphraseOf(destination), repository)
+    return {
+      format: 2,
+      bytes,
+      file: id,
+      storedBytes: addedBytes,
+      sha256: id,
+      restic: { repository, passwordHash, snapshotBytes: stored.bytes },
+      encrypted: true,
+      ...(isEmpty ? { empty: true } : {}),
+    }
   }
 
   return {
     open,
     passphraseOf,
     listCached,
+    openRepository,
+    isIncremental: (destination) => {
+      const { incremental, place, encrypted } = destinations.find(destination)
+      return incremental === true && place.kind === 's3' && encrypted
+    },
+    openRepositoryOf: async ({ destination, path }, signal) => {
+      const { restic } = await readManifest(await open(destination, signal), path, signal)
+      if (restic === undefined) throw new AppError('input.invalid', 'This backup is not incremental.')
+      if (!(await opensRepository(passphraseOf(destination), restic))) throw wrongPassphraseError(destination)
+      return openRepository(destination, restic.repository, signal)
+    },
+    chooseRepository: async (destination, backup, signal) => {
+      const folder = folderFor(backup)
+      await scan(destination, await open(destination, signal), folder, signal)
+      return chooseRepository(folder, backup, listEarlier(destination, backup))
+    },
     add: async (destination, backup, data, signal) => {
       const { encrypted } = destinations.find(destination)
       const storage = await open(destination, signal)
-      const folder = `${toSafeName(backup.cluster)}/${toSafeName(backup.name)}`
+      const folder = folderFor(backup)
       const createdAt = now()
-      await scan(destination, storage, folder, signal)
-      const swarm = { swarmId: backup.swarmId, name: backup.cluster }
-      const earlier = listCached().filter(
-        (each) =>
-          each.destination === destination &&
-          belongsTo(each, swarm) &&
-          dataIdOfBackup(each) === backup.dataId,
-      )
+      // `chooseRepository` has already scanned the folder.
+      if (!('repository' in data)) await scan(destination, storage, folder, signal)
+      const earlier = listEarlier(destination, backup)
       const extension = `.${FILE_EXTENSIONS[backup.kind]}.zst${encrypted ? '.age' : ''}`
       // The random suffix prevents collisions with other backups written to this folder in the same second.
       const stem = `${folder}/${createdAt.toISOString().slice(0, 19).replaceAll(':', '')}Z-${randomBytes(4).toString('hex')}`
-      const path = stem + extension
+      const path = 'repository' in data ? data.repository.path : stem + extension
       const manifestPath = `${stem}.json`
       writesInProgress.add(path)
       try {
-        const plain = new StreamMonitor()
-        const hash = createHash('sha256')
-        const stored = new StreamMonitor(hash)
-        const emptiness = new EmptinessCheck(backup.kind)
-        const compressed = emptiness.tap('zstd' in data ? data.zstd : compressStream(plain.tap(data), signal))
-        const written = encrypted
-          ? cryptStream('encrypt', compressed, passphraseOf(destination), toError, signal)
-          : compressed
-        await storage.write(path, withPeriodicGc(stored.tap(written)), signal, earlier[0]?.storedBytes)
-        const bytes = 'zstd' in data ? data.bytes() : plain.bytes
+        const passphrase = encrypted ? passphraseOf(destination) : null
+        const target = {
+          storage,
+          path,
+          kind: backup.kind,
+          passphrase,
+          expectedBytes: earlier[0]?.storedBytes,
+        }
         const manifest: BackupManifest = {
-          format: 1,
           ...backup,
           createdAt: createdAt.toISOString(),
-          bytes,
-          file: path.slice(folder.length + 1),
-          storedBytes: stored.bytes,
-          sha256: hash.digest('hex'),
-          encrypted,
-          ...(emptiness.isEmpty(bytes) ? { empty: true } : {}),
+          ...(await ('repository' in data
+            ? writeSnapshot(data, signal)
+            : writeBackupFile(target, data, signal))),
           ...getInheritedFields(earlier),
         }
         let added: StoredBackup | undefined
@@ -274,7 +348,9 @@ export function createBackupStore({
               },
             )
         } catch (error) {
-          await storage.remove([manifestPath, path], AbortSignal.timeout(10_000)).catch(() => {})
+          await storage
+            .remove([manifestPath, dataPath(manifestPath, manifest)], AbortSignal.timeout(10_000))
+            .catch(() => {})
           store.removeBackups(destination, [manifestPath])
           throw error
         }
@@ -294,34 +370,14 @@ export function createBackupStore({
     read: async function* ({ destination, path }, signal) {
       const storage = await open(destination, signal)
       const manifest = await readManifest(storage, path, signal)
-      const hash = createHash('sha256')
-      const plain = new StreamMonitor()
-      const damaged = (cause?: unknown): AppError =>
-        new AppError(
-          'backup.damaged',
-          `${dataPath(path, manifest)} is damaged: its contents have changed since it was written.`,
-          { cause },
-        )
-      const toDecryptError = (cause: unknown): AppError =>
-        isWrongPassphrase(cause)
-          ? new AppError(
-              'backup.destinationRefused',
-              `The passphrase saved for ${destination} does not decrypt this backup.`,
-              {
-                hint: 'Add a new destination for the same location, and enter the passphrase that was used for this backup.',
-              },
-            )
-          : damaged(cause)
-      try {
-        const written = new StreamMonitor(hash).tap(storage.read(dataPath(path, manifest), signal))
-        const compressed = manifest.encrypted
-          ? cryptStream('decrypt', written, passphraseOf(destination), toDecryptError, signal)
-          : written
-        yield* plain.tap(decompressStream(compressed, signal))
-      } catch (error) {
-        throw isZstdError(error) ? damaged(error) : error
-      }
-      if (plain.bytes !== manifest.bytes || hash.digest('hex') !== manifest.sha256) throw damaged()
+      if (manifest.restic !== undefined)
+        throw new AppError('internal', 'Only a node can read an incremental backup.')
+      const passphrase = manifest.encrypted ? passphraseOf(destination) : null
+      yield* readBackupFile(
+        { storage, destination, path: dataPath(path, manifest), passphrase },
+        manifest,
+        signal,
+      )
     },
     find: async ({ destination, path }, signal) =>
       toStoredBackup(destination)({
@@ -358,23 +414,40 @@ export function createBackupStore({
       store.saveBackups(destination, [{ path, version: '', manifest, fileProblem }])
     },
     remove: async (backups, signal) => {
+      const removed: StoredBackup[] = []
       for (const [destination, destinationBackups] of Map.groupBy(backups, (each) => each.destination)) {
         const storage = await open(destination, signal)
         const cached = new Map(store.listBackups(destination).map((each) => [each.path, each.manifest]))
         const paths = destinationBackups.map(({ path }) => path)
-        const dataPaths: string[] = []
+        const convert = toStoredBackup(destination)
+        const stored: StoredBackup[] = []
         for (const path of paths)
-          dataPaths.push(dataPath(path, cached.get(path) ?? (await readManifest(storage, path, signal))))
+          stored.push(
+            convert({ path, manifest: cached.get(path) ?? (await readManifest(storage, path, signal)) }),
+          )
         // Delete the manifests first, so that an interruption never leaves a manifest whose data file is missing.
         await storage.remove(paths, signal)
         store.removeBackups(destination, paths)
-        await storage.remove(dataPaths, signal)
+        await storage.remove(
+          stored.map((backup) => dataPath(backup.path, backup)),
+          signal,
+        )
+        const incremental = stored.filter(({ restic }) => restic !== undefined)
+        for (const [folder, inFolder] of Map.groupBy(incremental, ({ path }) => folderOf(path))) {
+          const rest = await scan(destination, storage, folder, signal)
+          const inUse = new Set([...repositoriesOf(rest.backups), ...writesInProgress])
+          for (const repository of rest.isComplete ? repositoriesOf(inFolder) : [])
+            if (!inUse.has(repository)) await removeRepository(storage, repository, signal)
+        }
+        removed.push(...stored)
       }
+      return removed
     },
   }
 }
 
-const toError = (error: unknown): Error => (error instanceof Error ? error : new Error(String(error)))
+const folderFor = ({ cluster, name }: IdentifiedBackup): string =>
+  `${toSafeName(cluster)}/${toSafeName(name)}`
 const newestFirst = (a: StoredBackup, b: StoredBackup): number => b.createdAt.localeCompare(a.createdAt)
 
 /**
@@ -402,6 +475,3 @@ const unreadableManifestsError = (paths: readonly string[]): AppError =>
       hint: `Repair ${formatList(paths)}, or move these manifests and their data files out of the backup destination.`,
     },
   )
-
-const isZstdError = (error: unknown): boolean =>
-  error instanceof Error && 'code' in error && /^(?:ZSTD_error|Z_BUF_ERROR)/.test(String(error.code))

@@ -2,6 +2,7 @@
 // backups that one caller may access.
 import type { BackupManifest, FileProblem, RetentionPolicy } from '../../../shared/storage/backup.ts'
 import type { BackupStorage } from './storage/storage.ts'
+import type { Repository, Snapshot } from './restic/repository.ts'
 
 /**
  * The manifest fields that are known before the data is read. If `dataId` is omitted, it is derived from the
@@ -26,18 +27,38 @@ export type BackupRef = Pick<StoredBackup, 'destination' | 'path'>
  * The data to back up. It is either an uncompressed stream or a stream that the node compressed with zstd.
  * After a zstd stream ends, `bytes()` returns its uncompressed size.
  */
-export type BackupData =
+export type StreamedData =
   AsyncIterable<Uint8Array> | { readonly zstd: AsyncIterable<Uint8Array>; bytes(): number }
+
+/** An incremental backup, which a node writes into `repository` when `createSnapshot` is called. */
+export interface SnapshotData {
+  readonly repository: Repository
+  createSnapshot(): Promise<Snapshot>
+}
+
+export type BackupData = StreamedData | SnapshotData
+
+export type IdentifiedBackup = NewBackup & {
+  readonly swarmId: string
+  readonly dataId: string
+  readonly ruleId?: string
+}
 
 /** Errors from these methods never reveal a destination's bucket, host or credentials. */
 interface BackupAccess {
-  /** Yields the decrypted, decompressed data. Throws at the end if its size or checksum is wrong. */
+  /** Yields the decrypted, decompressed data of a full backup. Throws at the end if its size or checksum is wrong. */
   read(backup: BackupRef, signal: AbortSignal): AsyncIterable<Uint8Array>
   /** Reads one manifest. */
   find(backup: BackupRef, signal: AbortSignal): Promise<StoredBackup>
   /** Lists the backups, newest first. Includes backups whose data file is missing or has the wrong size. */
   list(destination: string, signal: AbortSignal): Promise<StoredBackup[]>
-  remove(backups: readonly BackupRef[], signal: AbortSignal): Promise<void>
+  /** Returns the removed backups. Call `freeSpace` with them afterward. */
+  remove(backups: readonly BackupRef[], signal: AbortSignal): Promise<StoredBackup[]>
+  isIncremental(destination: string): boolean
+  /** Gives access to any repository, so `path` must not come from a caller. */
+  openRepository(destination: string, path: string, signal: AbortSignal): Promise<Repository>
+  /** Throws AppError `backup.destinationRefused` if the saved passphrase does not open the incremental backup. */
+  openRepositoryOf(backup: BackupRef, signal: AbortSignal): Promise<Repository>
 }
 
 export interface BackupStore extends BackupAccess {
@@ -46,10 +67,12 @@ export interface BackupStore extends BackupAccess {
   readonly passphraseOf: (destination: string) => string
   add(
     destination: string,
-    backup: NewBackup & { readonly swarmId: string; readonly dataId: string; readonly ruleId?: string },
+    backup: IdentifiedBackup,
     data: BackupData,
     signal: AbortSignal,
   ): Promise<StoredBackup>
+  /** Returns the path of the repository that the next incremental backup of this data continues. */
+  chooseRepository(destination: string, backup: IdentifiedBackup, signal: AbortSignal): Promise<string>
   /** Newest first. A backup found in several folders is listed only under the first folder. */
   listFolders(destination: string, folders: readonly string[], signal: AbortSignal): Promise<StoredBackup[]>
   /** The cached backups of all destinations, newest first. Does not contact any destination. */
@@ -69,6 +92,7 @@ export interface ScopedBackups extends BackupAccess {
    * `data`
    */
   add(destination: string, backup: NewBackup, data: BackupData, signal: AbortSignal): Promise<StoredBackup>
+  chooseRepository(destination: string, backup: NewBackup, signal: AbortSignal): Promise<string>
   isOwn(backup: Pick<StoredBackup, 'cluster' | 'swarmId'>): boolean
   /** Lists only the backups that belong to this swarm. */
   listOwn(destination: string, signal: AbortSignal): Promise<StoredBackup[]>

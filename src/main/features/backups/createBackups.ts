@@ -28,6 +28,8 @@ import { compressedExec, findCompressor, type NodeCompressor } from '../../core/
 import { readPlan } from './readDataInventory.ts'
 import { withTransferProgress, type TransferProgress } from './transferProgress.ts'
 import type { BackupTools } from './backupTools.ts'
+import { withSnapshotWriter } from './restic/createSnapshot.ts'
+import { snapshotDump } from './restic/snapshotDump.ts'
 
 type ReadableItem = Extract<BackupItem, { kind: 'database' | 'volume' }>
 
@@ -66,6 +68,7 @@ export async function createBackups(
   const shared: Omit<BackupContext, 'steps'> = {
     action,
     tools,
+    isIncremental: tools.copies.isIncremental(action.destination),
     onPaused: (volume, { nodeId, hostname }, ids) => {
       const command = `docker unpause ${ids.map((id) => id.slice(0, 12)).join(' ')}`
       const text = `Containers that use ${volume} may still be paused. To unpause them, run this command on ${hostname}: ${command}`
@@ -91,7 +94,7 @@ export async function createBackups(
       bytes += backup.bytes
       const notes = yield* testAndPruneBackups(backup, action, { tools, steps }, signal)
       written.add(backup.path)
-      const size = `${formatPreciseBytes(backup.bytes)}, ${formatPreciseBytes(backup.storedBytes)} compressed`
+      const size = `${formatPreciseBytes(backup.bytes)}, ${formatPreciseBytes(backup.storedBytes)} ${backup.restic === undefined ? 'compressed' : 'uploaded'}`
       const log = abandoned === undefined ? [] : [abandoned.message]
       return { state: 'done', detail: [size, ...notes].join('; '), log } as const
     },
@@ -230,7 +233,7 @@ async function* backUp(
 
 async function backUpDatabase(
   data: ReadableItem['data'],
-  { action, tools, steps, compressorOf }: BackupContext,
+  { action, tools, steps, isIncremental, compressorOf }: BackupContext,
   progress: TransferProgress,
   signal: AbortSignal,
   { timeoutMs, onStart }: { readonly timeoutMs: number; readonly onStart: () => void },
@@ -261,6 +264,18 @@ async function backUpDatabase(
     image,
     volume: null,
   }
+  const database = { container: task.containerId, kind, name }
+  if (isIncremental) {
+    const node = { id: task.nodeId, hostname: newBackup.node, address: '' }
+    const ends = { source: node, target: node, nodeHost: async () => host }
+    const { destination } = action
+    const options = { tools, node, destination, backup: newBackup, setStatus: progress.setStatus }
+    return withSnapshotWriter(options, signal, (writer) => {
+      onStart()
+      const createSnapshot = () => snapshotDump(writer, database, { ends, progress }, signal)
+      return tools.copies.add(destination, newBackup, { repository: writer.repository, createSnapshot }, signal)
+    })
+  }
   const compressor = await compressorOf(host, signal)
   const exec: typeof execStream = (...args) => {
     onStart()
@@ -268,7 +283,7 @@ async function backUpDatabase(
   }
   const dump = dumpDatabase(
     await host.engine(signal),
-    { container: task.containerId, kind, name, exec },
+    { ...database, exec },
     signal,
   )
   return tools.copies.add(action.destination, newBackup, progress.count(dump), signal)

@@ -4,7 +4,7 @@ import { zstdDecompressSync } from 'node:zlib'
 import type { DataKind } from '../../../shared/storage/backup.ts'
 
 /** A backup that is larger than this when uncompressed is assumed to contain data and is not inspected. */
-const MAX_INSPECTED_BYTES = 32 * 1024
+export const MAX_INSPECTED_BYTES = 32 * 1024
 const TAR_BLOCK_BYTES = 512
 
 export class EmptinessCheck {
@@ -33,11 +33,14 @@ export class EmptinessCheck {
     if (plainBytes === 0) return true
     if (plainBytes > MAX_INSPECTED_BYTES) return false
     const data = zstdDecompressSync(Buffer.concat(this.#head))
-    if (this.#kind === 'volume') return hasOnlyFolders(data)
-    if (this.#kind === 'postgres') return !/^CREATE (?:\w+ )?TABLE /m.test(data.toString('latin1'))
-    // In a Redis dump, each non-empty database starts with 0xFE (SELECTDB), its number, and 0xFB (RESIZEDB).
-    return this.#kind === 'redis' && !/\xFE.{1,2}\xFB/s.test(data.toString('latin1'))
+    return this.#kind === 'volume' ? hasOnlyFolders(data) : isEmptyDump(this.#kind, data)
   }
+}
+
+export function isEmptyDump(kind: DataKind, dump: Buffer): boolean {
+  if (kind === 'postgres') return !/^CREATE (?:\w+ )?TABLE /m.test(dump.toString('latin1'))
+  // In a Redis dump, each non-empty database starts with 0xFE (SELECTDB), its number, and 0xFB (RESIZEDB).
+  return kind === 'redis' && !/\xFE.{1,2}\xFB/s.test(dump.toString('latin1'))
 }
 
 function hasOnlyFolders(tar: Buffer): boolean {

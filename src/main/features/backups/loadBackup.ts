@@ -17,12 +17,15 @@ import { pullImage } from '../../core/images/pullImage.ts'
 import type { StoredBackup } from './backupTypes.ts'
 import { loadDatabase, type NewServer } from './loadDatabase.ts'
 import { cleanUpScratch, isReservedName } from '../storage/index.ts'
-import { createHelperContainer, putFiles, writeFiles } from './volumeFiles.ts'
+import { createHelperContainer, putFiles, volumeMounts, writeFiles } from './volumeFiles.ts'
 import { withTransferProgress } from './transferProgress.ts'
 import type { BackupTools } from './backupTools.ts'
+import type { SwarmNode } from '../../../shared/model/node.ts'
+import { openDump, restoreFiles, type ReadOptions } from './restic/readSnapshot.ts'
 
 export interface LoadSource {
   readonly backup: StoredBackup
+  readonly node: SwarmNode
   /** The temporary database server to load a dump into. Null if the backup contains a volume's files. */
   readonly server: Omit<NewServer, 'volume'> | null
 }
@@ -51,7 +54,7 @@ export interface LoadResult {
   readonly expected: readonly ExpectedFile[]
 }
 
-type LoadTools = Pick<BackupTools, 'copies' | 'logins'>
+type LoadTools = Pick<BackupTools, 'copies' | 'logins' | 'nodeHost'>
 
 const REMOVE_TIMEOUT_MS = 20_000
 
@@ -61,11 +64,15 @@ const REMOVE_TIMEOUT_MS = 20_000
  */
 export async function* loadBackup(
   host: Host,
-  { backup, server }: LoadSource,
+  { backup, server, node }: LoadSource,
   target: LoadTarget | null,
-  { copies, logins }: LoadTools,
+  tools: LoadTools,
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, LoadResult> {
+  const { copies, logins } = tools
+  const snapshot: ReadOptions | null = backup.restic === undefined ? null : { backup, node, tools }
+  const describeFiles = (count: number): string =>
+    `${pluralize(count, 'file')}, ${formatPreciseBytes(backup.bytes)}`
   try {
     return yield* withTransferProgress(
       `Loading ${backup.name}`,
@@ -73,14 +80,21 @@ export async function* loadBackup(
       async (progress): Promise<LoadResult> => {
         const engine = await host.engine(signal)
         await cleanUpScratch(engine, signal)
-        const data = progress.count(copies.read(backup, signal))
+        if (server === null && snapshot !== null) {
+          const volumes = { Mounts: volumeMounts({ volume: target?.volume ?? null, readOnly: false }) }
+          const parent = typeof target?.folder === 'string' ? `/volume/${target.folder}` : '/'
+          const { count, samples } = await restoreFiles({ ...snapshot, volumes }, parent, progress, signal)
+          return { summary: describeFiles(count), expected: samples }
+        }
+        const dump =
+          snapshot === null
+            ? { data: progress.count(copies.read(backup, signal)), bytes: backup.bytes }
+            : openDump(snapshot, signal)
         if (server === null) {
           const files: ArchiveSummary = { count: 0, samples: new Map() }
-          await unpack(engine, target, { data: summarizeArchive(data, files), logins }, signal)
-          const summary = `${pluralize(files.count, 'file')}, ${formatPreciseBytes(backup.bytes)}`
-          return { summary, expected: [...new Set(files.samples.values())] }
+          await unpack(engine, target, { data: summarizeArchive(dump.data, files), logins }, signal)
+          return { summary: describeFiles(files.count), expected: [...new Set(files.samples.values())] }
         }
-        const dump = { data, bytes: backup.bytes }
         if (target === null)
           return {
             summary: await loadDatabase(engine, { ...server, volume: null }, dump, logins, signal),

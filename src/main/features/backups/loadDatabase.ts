@@ -1,5 +1,6 @@
 // Loads a dump into a new database server, either to test a backup or to restore it into a volume. The
 // server runs in a temporary container without a network.
+import { buffer } from 'node:stream/consumers'
 import { z } from 'zod'
 import {
   commandWords,
@@ -12,7 +13,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { execInContainer } from '../../core/docker/containerExec.ts'
+import { execInContainer, type ExecResult } from '../../core/docker/containerExec.ts'
 import { parseRecord, text, numberOrZero } from '../../core/docker/fieldSchemas.ts'
 import { removeContainer, createContainer } from '../../core/containers/createContainer.ts'
 import { createTarStream } from '../../core/docker/tar.ts'
@@ -25,6 +26,8 @@ import { databaseTools } from './databaseDumpScripts.ts'
 import { scratchLabels, createScratchName } from '../storage/index.ts'
 import { putFiles } from './volumeFiles.ts'
 import { pollAttempts } from '../../core/jobs/waitUntil.ts'
+import { pause } from '../../../shared/util/pause.ts'
+import { chunksToStream } from './chunksToStream.ts'
 
 export interface NewServer {
   readonly kind: DatabaseKind
@@ -40,16 +43,37 @@ export interface NewServer {
   readonly passwords?: readonly DatabaseCredentials[]
 }
 
-interface Dump {
+export interface Dump {
   readonly data: AsyncIterable<Uint8Array>
   readonly bytes: number
+  /** If set, the node fetches the dump itself, so that it does not pass through Swarmdeck. */
+  readonly writeOnNode?: (target: DumpTarget, signal: AbortSignal) => Promise<void>
 }
+
+interface DumpTarget {
+  readonly container: string
+  /** A path in one of the container's volumes. */
+  readonly path: string
+  /** Whether to create a named pipe instead of a file. */
+  readonly isPipe: boolean
+  /** Replaces the dump's first `skippedBytes` bytes. */
+  readonly head: Uint8Array
+  readonly skippedBytes: number
+  /** Follows the dump. */
+  readonly tail: Uint8Array
+}
+
+const PIPE_FOLDER = '/swarmdeck-dump'
+const PIPE_PATH = `${PIPE_FOLDER}/pipe`
+const READ_FROM_PIPE = `until [ -p ${PIPE_PATH} ]; do sleep 1; done; exec <${PIPE_PATH}`
+const NO_BYTES = Buffer.alloc(0)
 
 const START_TIMEOUT_MS = 5 * 60_000
 const POLL_INTERVAL_MS = 500
 /** A large database can take a long time to flush its data on shutdown. */
 const STOP_TIMEOUT_SECONDS = 300
 const REMOVE_TIMEOUT_MS = 60_000
+const PIPE_GRACE_MS = 10_000
 /** The size of /dev/shm. Parallel index builds need more than Docker's default of 64 MiB. */
 const SHARED_MEMORY_BYTES = 256 * 2 ** 20
 
@@ -73,8 +97,11 @@ export async function loadDatabase(
   const { kind, image, volume, user, passwords = [] } = server
   const tools = databaseTools[kind]
   const about = `a temporary ${image} server`
-  const { superuser, data } =
-    kind === 'postgres' ? await preparePostgresDump(dump.data) : { superuser: null, data: dump.data }
+  const { writeOnNode } = dump
+  const { superuser, data, head, skippedBytes } =
+    kind === 'postgres'
+      ? await preparePostgresDump(dump.data, writeOnNode === undefined)
+      : { superuser: null, data: dump.data, head: NO_BYTES, skippedBytes: 0 }
   const { Env, ...command } = serverSettings(server)
   const body = {
     Image: image,
@@ -91,6 +118,7 @@ export async function loadDatabase(
       ShmSize: SHARED_MEMORY_BYTES,
       Mounts: [
         ...(volume === null ? [] : [{ Type: 'volume', Source: volume.name, Target: volume.folder }]),
+        ...(writeOnNode === undefined ? [] : [{ Type: 'volume', Target: PIPE_FOLDER }]),
         // Hide the image's init scripts, because the dump already contains everything they create.
         { Type: 'tmpfs', Target: '/docker-entrypoint-initdb.d' },
       ],
@@ -111,7 +139,11 @@ export async function loadDatabase(
         `${image} stores its data in ${folder}, which is not in the volume mounted at ${volume.folder}.`,
         { hint: `Mount the service’s volume at ${dataMount?.target ?? folder}, then try again.` },
       )
-    if (tools.loadsFile) {
+    const onNode = { container: id, head, skippedBytes }
+    // Another container can write the file only if the data folder is in a volume.
+    if (tools.loadsFile && writeOnNode !== undefined && dataMount)
+      await writeOnNode({ ...onNode, path: `${folder}/${marker}`, isPipe: false, tail: NO_BYTES }, signal)
+    else if (tools.loadsFile) {
       const content = { kind: 'file', size: dump.bytes, read: () => data } as const
       const root = dataMount?.target ?? folder
       const archive = createTarStream([
@@ -124,12 +156,19 @@ export async function loadDatabase(
     await waitUntilReady(engine, { id, about, ready: tools.ready, env }, signal)
     await checkDataFiles(engine, { container: id, kind, name: image }, signal, true)
     const script = volume === null ? tools.load : `${CHECK_MARKER}\n${tools.load}`
-    const options = {
-      signal,
-      env,
-      ...(tools.loadsFile ? {} : { input: appendPasswordChanges(kind, data, passwords) }),
-    }
-    const { code, stdout, stderr } = await execInContainer(engine, id, ['sh', '-c', script], options)
+    const load = (text: string, input?: AsyncIterable<Uint8Array>): Promise<ExecResult> =>
+      execInContainer(engine, id, ['sh', '-c', text], { signal, env, ...(input && { input }) })
+    const { code, stdout, stderr } = tools.loadsFile
+      ? await load(script)
+      : writeOnNode === undefined
+        ? await load(script, appendPasswordChanges(kind, data, passwords))
+        : await loadFromPipe(load(`${READ_FROM_PIPE}\n${script}`), async (stop) => {
+            const tail = await buffer(appendPasswordChanges(kind, chunksToStream(), passwords))
+            await writeOnNode(
+              { ...onNode, path: PIPE_PATH, isPipe: true, tail },
+              AbortSignal.any([signal, stop]),
+            )
+          })
     if (code !== 0) throw loadError('The dump could not be loaded', { code, output: stderr }, FAILURE_HINT)
     if (kind === 'mongodb') for (const login of passwords) await setMongoPassword(engine, id, login, signal)
     if (volume !== null) await post('stop', { t: STOP_TIMEOUT_SECONDS })
@@ -140,6 +179,37 @@ export async function loadDatabase(
       // Ignore the error: the next backup removes the leftover container.
     })
   }
+}
+
+/** Reports the cause: a failed load also breaks the pipe, and a damaged backup also fails the load. */
+async function loadFromPipe(
+  loading: Promise<ExecResult>,
+  write: (stop: AbortSignal) => Promise<void>,
+): Promise<ExecResult> {
+  const finished = new AbortController()
+  const failedLoad = loading.then(
+    ({ code }) => code !== 0,
+    () => true,
+  )
+  // The writer would wait forever for a server that exited before it opened the pipe.
+  const stop = new AbortController()
+  const stopAfterFailedLoad = async (): Promise<void> => {
+    if (!(await failedLoad)) return
+    await pause(PIPE_GRACE_MS, finished.signal)
+    stop.abort()
+  }
+  void stopAfterFailedLoad()
+  try {
+    await write(stop.signal)
+  } catch (error) {
+    const isBrokenPipe =
+      stop.signal.aborted || (error instanceof AppError && error.code === 'operation.failed')
+    if (!isBrokenPipe || !(await Promise.race([failedLoad, pause(PIPE_GRACE_MS, finished.signal)])))
+      throw error
+  } finally {
+    finished.abort()
+  }
+  return loading
 }
 
 /**
@@ -238,10 +308,17 @@ async function waitUntilReady(
  * Reads the superuser's name from the first line of a PostgreSQL dump. Removes the CREATE ROLE statement for
  * that user, because the new server already has the user. Only the start of the dump is buffered, because all
  * role statements come before the data.
+ * @param needsData false to stop reading after the start
  */
 export async function preparePostgresDump(
   dump: AsyncIterable<Uint8Array>,
-): Promise<{ readonly superuser: string; readonly data: AsyncIterable<Uint8Array> }> {
+  needsData = true,
+): Promise<
+  Pick<DumpTarget, 'head' | 'skippedBytes'> & {
+    readonly superuser: string
+    readonly data: AsyncIterable<Uint8Array>
+  }
+> {
   const chunks = dump[Symbol.asyncIterator]()
   let head = ''
   while (!head.includes('\n\\connect ')) {
@@ -251,6 +328,8 @@ export async function preparePostgresDump(
     // bytes.
     head += Buffer.from(next.value).toString('latin1')
   }
+  if (!needsData) await chunks.return?.()
+  const skippedBytes = head.length
   const name = /^-- Superuser: (.+)\n/.exec(head)?.[1] ?? 'postgres'
   const createRoleStatements = [
     `\nCREATE ROLE ${name};\n`,
@@ -259,6 +338,8 @@ export async function preparePostgresDump(
   for (const line of createRoleStatements) head = head.replace(line, () => '\n')
   return {
     superuser: Buffer.from(name, 'latin1').toString(),
+    head: Buffer.from(head, 'latin1'),
+    skippedBytes,
     data: (async function* () {
       yield Buffer.from(head, 'latin1')
       yield* { [Symbol.asyncIterator]: () => chunks }

@@ -6,6 +6,7 @@ import type { DefinitionManifest } from '../../../shared/storage/clusterDefiniti
 import { isContentPath } from './clusterDefinitions/definitionPaths.ts'
 import { cryptStream } from './encryption.ts'
 import type { BackupStorage } from './storage/storage.ts'
+import { namesOwnSnapshot, snapshotPath } from './restic/repository.ts'
 
 /**
  * Matches a backup's file name without the extension. The name is a timestamp followed by suffixes that make
@@ -19,7 +20,8 @@ const MAX_MANIFEST_BYTES = 1024 * 1024
 const MAX_PASSPHRASE_TRIES = 8
 
 export const folderOf = (path: string): string => path.slice(0, path.lastIndexOf('/'))
-export const dataPath = (path: string, { file }: BackupManifest): string => `${folderOf(path)}/${file}`
+export const dataPath = (path: string, { file, restic, sha256 }: BackupManifest): string =>
+  restic === undefined ? `${folderOf(path)}/${file}` : snapshotPath(restic.repository, sha256)
 export const isManifestPath = (path: string): boolean => MANIFEST_PATH.test(path)
 export const isDataPath = (path: string): boolean => DATA_NAME.test(path.slice(path.lastIndexOf('/') + 1))
 
@@ -54,7 +56,11 @@ export async function readManifest(
   try {
     // TextDecoder drops a byte order mark, which some editors add.
     const manifest = backupManifest.parse(JSON.parse(new TextDecoder().decode(Buffer.concat(chunks))))
-    if (DATA_NAME.test(manifest.file)) return redactTest(manifest)
+    const isValid =
+      manifest.format === 2
+        ? namesOwnSnapshot(folderOf(path), manifest)
+        : manifest.restic === undefined && DATA_NAME.test(manifest.file)
+    if (isValid) return redactTest(manifest)
     throw new Error('the manifest does not name a valid data file')
   } catch (error) {
     throw new AppError(

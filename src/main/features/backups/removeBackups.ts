@@ -9,6 +9,7 @@ import { seriesIdOf } from './backupIdentity.ts'
 import { isDefinitionPath } from './clusterDefinitions/definitionPaths.ts'
 import { findProtectedBackups } from './retention.ts'
 import type { BackupTools } from './backupTools.ts'
+import { freeSpace } from './restic/freeSpace.ts'
 
 type RemoveAction = ActionOf<'backup.remove'>
 
@@ -104,11 +105,14 @@ export async function removeBackups(
       run: async (signal: AbortSignal) => {
         const paths = copies.map(({ copy }) => copy)
         await tools.definitions.remove(destination, paths.filter(isDefinitionPath), signal)
-        await tools.copies.remove(
+        const removed = await tools.copies.remove(
           paths.flatMap((path) => (isDefinitionPath(path) ? [] : { destination, path })),
           signal,
         )
-        return { state: 'done', detail: 'Removed' } as const
+        return {
+          state: 'done',
+          detail: ['Removed', ...(await freeSpace(removed, tools, signal))].join('; '),
+        } as const
       },
     }),
   )

@@ -4,7 +4,14 @@ import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { retentionPolicy, type RetentionPolicy } from '../../../shared/storage/backup.ts'
 import type { Log } from '../../core/deps.ts'
-import type { BackupStore, ScopedBackups, BackupRef, StoredBackup } from './backupTypes.ts'
+import type {
+  BackupStore,
+  ScopedBackups,
+  BackupRef,
+  IdentifiedBackup,
+  NewBackup,
+  StoredBackup,
+} from './backupTypes.ts'
 import { belongsTo, dataIdOfBackup, type Swarm } from './backupIdentity.ts'
 import type { DefinitionStore } from './clusterDefinitions/definitionStore.ts'
 import { toFailedTest, folderOf, isEmptySummary } from './manifests.ts'
@@ -44,6 +51,12 @@ export function createScopedBackups(
   const checkAccess = async (backup: BackupRef, signal: AbortSignal): Promise<void> => {
     if (isRestricted) await find(backup, signal)
   }
+  const identify = (backup: NewBackup): IdentifiedBackup => {
+    const { swarmId, name } = swarm()
+    if (swarmId === undefined)
+      throw new AppError('connection.notConnected', `The swarm ID of ${name} is not known yet.`)
+    return { ...backup, swarmId, dataId: dataIdOfBackup(backup), ...(ruleId === undefined ? {} : { ruleId }) }
+  }
   const selectSeries = (backups: readonly StoredBackup[], backup: StoredBackup): StoredBackup[] =>
     filterBySwarm(backups).filter(
       (each) => each.destination === backup.destination && dataIdOfBackup(each) === dataIdOfBackup(backup),
@@ -73,12 +86,14 @@ export function createScopedBackups(
     list: (destination, signal) =>
       isRestricted ? listOwn(destination, signal) : store.list(destination, signal),
     seriesOf: (backup) => selectSeries(store.listCached(), backup),
-    add: async (destination, backup, data, signal) => {
-      const { swarmId, name } = swarm()
-      if (swarmId === undefined)
-        throw new AppError('connection.notConnected', `The swarm ID of ${name} is not known yet.`)
-      const ids = { swarmId, dataId: dataIdOfBackup(backup), ...(ruleId === undefined ? {} : { ruleId }) }
-      return store.add(destination, { ...backup, ...ids }, data, signal)
+    add: async (destination, backup, data, signal) => store.add(destination, identify(backup), data, signal),
+    chooseRepository: async (destination, backup, signal) =>
+      store.chooseRepository(destination, identify(backup), signal),
+    isIncremental: (destination) => store.isIncremental(destination),
+    openRepository: (destination, path, signal) => store.openRepository(destination, path, signal),
+    openRepositoryOf: async (backup, signal) => {
+      await checkAccess(backup, signal)
+      return store.openRepositoryOf(backup, signal)
     },
     async *read(backup, signal) {
       await checkAccess(backup, signal)
@@ -86,7 +101,7 @@ export function createScopedBackups(
     },
     remove: async (backups, signal) => {
       for (const backup of backups) await checkAccess(backup, signal)
-      await store.remove(backups, signal)
+      return store.remove(backups, signal)
     },
     wouldDelete: async (destination, dataIds, requested, signal, expiredDefinitions) => {
       const keep = getEffectiveRetention(requested)

@@ -1,4 +1,5 @@
-// Derives the key that protects the header of an `age` file. This is slow by design, and each file has its own salt.
+// Derives keys from a passphrase, for `age` files and restic repositories. This is slow by design, and each key has
+// its own salt.
 import { hash, scrypt } from 'node:crypto'
 
 export interface KeyRequest {
@@ -7,7 +8,7 @@ export interface KeyRequest {
   readonly workFactor: number
 }
 
-const SALT_PREFIX = 'age-encryption.org/v1/scrypt'
+const AGE_SALT_PREFIX = 'age-encryption.org/v1/scrypt'
 const KEY_BYTES = 32
 const BLOCK_SIZE = 8
 /** A file is often read again soon: by its restore test, or by each preview of a rebuild. */
@@ -16,8 +17,12 @@ const KEY_TTL_MS = 10 * 60_000
 /** Holds promises, so that concurrent reads share a derivation, and a canceled read does not waste it. */
 const recentKeys = new Map<string, Promise<Uint8Array>>()
 
-export function deriveKey(passphrase: string, { salt, workFactor }: KeyRequest): Promise<Uint8Array> {
-  const id = hash('sha256', JSON.stringify([passphrase, [...salt], workFactor]))
+export function deriveKey(
+  passphrase: string,
+  { salt, workFactor }: KeyRequest,
+  saltPrefix = AGE_SALT_PREFIX,
+): Promise<Uint8Array> {
+  const id = hash('sha256', JSON.stringify([passphrase, saltPrefix, [...salt], workFactor]))
   const cached = recentKeys.get(id)
   if (cached !== undefined) return cached
   const cost = 2 ** workFactor
@@ -25,7 +30,7 @@ export function deriveKey(passphrase: string, { salt, workFactor }: KeyRequest):
   const key = new Promise<Uint8Array>((resolve, reject) =>
     scrypt(
       passphrase,
-      Buffer.concat([Buffer.from(SALT_PREFIX), salt]),
+      Buffer.concat([Buffer.from(saltPrefix), salt]),
       KEY_BYTES,
       options,
       (error, derived) => (error === null ? resolve(derived) : reject(error)),

@@ -10,6 +10,8 @@ import { getFreeDiskBytes } from './diskSpace.ts'
 import { DAY_MS, latestTest, findSizeDrops } from './retention.ts'
 import { runTest, planTest } from './testBackup.ts'
 import type { BackupTools } from './backupTools.ts'
+import { folderOf } from './manifests.ts'
+import { freeSpace } from './restic/freeSpace.ts'
 
 const DEFAULT_TEST_EVERY_DAYS = 7
 /**
@@ -40,6 +42,11 @@ export function isTestDue(
 export const fitsOnDisk = (bytes: number, freeBytes: number | undefined): boolean =>
   bytes <= (freeBytes === undefined ? MAX_UNCHECKED_TEST_BYTES : freeBytes / 2)
 
+function replacesRepository({ path, restic }: StoredBackup, series: readonly StoredBackup[]): boolean {
+  const previous = series.find((each) => each.path !== path && folderOf(each.path) === folderOf(path))?.restic
+  return restic !== undefined && previous !== undefined && previous.repository !== restic.repository
+}
+
 /** Returns notes to show with the step, such as "deleted 2 older backups". Throws if the restore test fails. */
 export async function* testAndPruneBackups(
   backup: StoredBackup,
@@ -62,12 +69,15 @@ export async function* testAndPruneBackups(
       throw new AppError(error.code, message, { hint: error.hint, cause: error })
     }
   }
+  if (replacesRepository(backup, tools.copies.seriesOf(backup)))
+    notes.push('stored in full, because the data of earlier backups is damaged')
   if (backup.empty === true) notes.push('the backup is empty')
   else if (findSizeDrops(tools.copies.seriesOf(backup)).some(({ small }) => small.path === path))
     notes.push('much smaller than the previous backup')
   try {
     const deleted = await tools.copies.prune(backup, keep, signal)
     if (deleted.length > 0) notes.push(`deleted ${pluralize(deleted.length, 'older backup')}`)
+    notes.push(...(await freeSpace(deleted, tools, signal)))
   } catch (error) {
     if (!(error instanceof AppError) && !signal.aborted) throw error
     // A pruning error does not fail the backup. The next run deletes the remaining expired backups.

@@ -1,14 +1,13 @@
 // Tests a restore: loads the backup into a temporary container and records the result in its manifest.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { consequence } from '../../core/actions/previewText.ts'
 import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
 import { runSteps, type StepProgress, type Step } from '../../core/actions/steps.ts'
 import { formatUtcTime } from '../cluster/index.ts'
-import { checkReachability } from '../nodes/index.ts'
+import { findReachableNode } from './findReachableNode.ts'
 import type { StoredBackup } from './backupTypes.ts'
 import { loadBackup, type LoadSource } from './loadBackup.ts'
 import { isEmptySummary } from './manifests.ts'
@@ -18,18 +17,11 @@ import type { BackupTools } from './backupTools.ts'
 
 type TestAction = ActionOf<'backup.test'>
 
-interface TestPlan extends LoadSource {
-  readonly node: SwarmNode
-}
-
-/**
- * Finds the backup and a node to test it on. Prefers the node on which the backup was made, because that node
- * already has the required image.
- */
+/** Finds the backup and a node to test it on. */
 export async function planTest(
   { destination, copy: path, name }: Omit<TestAction, 'kind'>,
   { engine, tools, signal }: Pick<ActionContext<BackupTools>, 'engine' | 'tools' | 'signal'>,
-): Promise<TestPlan> {
+): Promise<LoadSource> {
   const state = await tools.clusterState(signal)
   const backup =
     path === 'newest'
@@ -40,12 +32,7 @@ export async function planTest(
     backup.kind === 'volume'
       ? null
       : await resolveServerConfig(backup, backup.kind, service, { engine, signal })
-  const ready = [...state.nodes.values()]
-    .filter((each) => each.state === 'ready')
-    .toSorted((a, b) => Number(b.hostname === backup.node) - Number(a.hostname === backup.node))
-  for (const node of ready)
-    if ((await checkReachability(tools, node.id, signal)).kind === 'reached') return { backup, server, node }
-  throw new AppError('engine.conflict', 'The backup cannot be tested, because no node is reachable.')
+  return { backup, server, node: await findReachableNode(tools, backup.node, signal) }
 }
 
 async function findNewestBackup(
@@ -85,7 +72,7 @@ export async function previewTest(
 
 /** Loads the backup, records the result in its manifest, and returns a summary of its contents. */
 export async function* runTest(
-  plan: TestPlan,
+  plan: LoadSource,
   tools: BackupTools,
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, string> {

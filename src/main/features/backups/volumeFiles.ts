@@ -59,6 +59,12 @@ interface ArchiveOptions {
   readonly onBytes: (bytes: number) => void
 }
 
+/** Docker would create an empty volume for a container that mounts a missing one. */
+export async function assertVolumeExists(engine: Engine, volume: string, signal: AbortSignal): Promise<void> {
+  if (!isHostPath(volume) && (await inspectVolume(engine, volume, signal)) === null)
+    throw new AppError('engine.notFound', `There is no volume named ${volume} on this node.`)
+}
+
 /**
  * Mounts the volume in a helper container, pauses the given containers, and yields the output of `read`.
  * @throws AppError `engine.notFound` if the volume does not exist
@@ -70,10 +76,7 @@ export async function* withMountedVolume(
   read: (engine: Engine, helperId: string) => AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
   const engine = await host.engine(signal)
-  // Check that the volume exists, because Docker would create an empty one when the helper container mounts
-  // it.
-  if (!isHostPath(volume) && (await inspectVolume(engine, volume, signal)) === null)
-    throw new AppError('engine.notFound', `There is no volume named ${volume} on this node.`)
+  await assertVolumeExists(engine, volume, signal)
   const helperId = await createHelperContainer(
     engine,
     { volume, hidden, readOnly: true, paused, logins },
@@ -256,15 +259,17 @@ interface HelperOptions extends Pick<ReadOptions, 'hidden' | 'paused' | 'logins'
   readonly readOnly: boolean
 }
 
-export async function createHelperContainer(
-  engine: Engine,
-  { volume, hidden = [], readOnly, paused, logins }: HelperOptions,
-  signal: AbortSignal,
-): Promise<string> {
+/** Returns the mounts that put a volume or host path at `/volume`. */
+export function volumeMounts({
+  volume,
+  hidden = [],
+  readOnly,
+}: Omit<HelperOptions, 'paused' | 'logins'>): object[] {
+  if (volume === null) return []
   const volumeMount = { Type: 'volume', VolumeOptions: { NoCopy: true } }
-  const mounts = [
+  return [
     {
-      ...(isHostPath(volume ?? '') ? { Type: 'bind' } : volumeMount),
+      ...(isHostPath(volume) ? { Type: 'bind' } : volumeMount),
       Source: volume,
       Target: `/${ARCHIVE_ROOT}`,
       ReadOnly: readOnly,
@@ -272,10 +277,25 @@ export async function createHelperContainer(
     // An empty anonymous volume hides a folder. It is removed with the container.
     ...hidden.map((path) => ({ ...volumeMount, Target: `/${ARCHIVE_ROOT}/${path}` })),
   ]
+}
+
+export const explainMissingPath = (error: unknown, path: string): unknown =>
+  error instanceof AppError && error.message.includes('bind source path does not exist')
+    ? new AppError('engine.notFound', `${path} does not exist on this node.`, {
+        hint: 'If the data was deleted, restore its backup in place.',
+      })
+    : error
+
+export async function createHelperContainer(
+  engine: Engine,
+  options: HelperOptions,
+  signal: AbortSignal,
+): Promise<string> {
+  const { volume, paused, logins } = options
   const body = {
     Entrypoint: ['none'],
     Labels: scratchLabels(paused),
-    HostConfig: { NetworkMode: 'none', Mounts: volume === null ? [] : mounts },
+    HostConfig: { NetworkMode: 'none', Mounts: volumeMounts(options) },
   }
   const create = (image: string): Promise<string> =>
     createContainer(
@@ -288,10 +308,8 @@ export async function createHelperContainer(
     try {
       return await create(id)
     } catch (error) {
-      if (error instanceof AppError && error.message.includes('bind source path does not exist'))
-        throw new AppError('engine.notFound', `${volume ?? ''} does not exist on this node.`, {
-          hint: 'If the data was deleted, restore its backup in place.',
-        })
+      const explained = explainMissingPath(error, volume ?? '')
+      if (explained !== error) throw explained
       // The containerd store also lists images that have no layers for the node's platform.
       if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
     }

@@ -32,6 +32,7 @@ export {
   SHARE_STAGING_PREFIX,
   checkShareEmpty,
   isReservedName,
+  RESERVED_NAME_PATTERNS,
   runShareScript,
   shareStagingFolder,
 } from './replaceData/replaceShareContents.ts'

@@ -1,5 +1,5 @@
-// Tests whether a cluster could be rebuilt from a saved definition and its data backups. The test reads only
-// from the backup destination.
+// Tests whether a cluster could be rebuilt from a saved definition and its data backups. The test changes
+// nothing in the cluster.
 import { AppError } from '../../../../shared/errors.ts'
 import type { ClusterDefinition } from '../../../../shared/state/clusterDefinition.ts'
 import type { DefinitionGap } from '../../../../shared/storage/clusterDefinitionManifest.ts'
@@ -8,11 +8,13 @@ import { defineAction, type ActionContext } from '../../../core/actions/defineAc
 import { runSteps, type Step } from '../../../core/actions/steps.ts'
 import { formatUtcTime } from '../../cluster/index.ts'
 import type { BackupTools } from '../backupTools.ts'
-import type { BackupRef } from '../backupTypes.ts'
+import type { BackupRef, StoredBackup } from '../backupTypes.ts'
 import { withTransferProgress } from '../transferProgress.ts'
 import { damagedError } from './definitionFiles.ts'
 import { countMissing, isMissing, missingGap, needsSecrets, noteGap } from './missingDataWarnings.ts'
 import { isTemporary, planDefinitionData, type DataProblem } from './planDefinitionData.ts'
+import { findReachableNode } from '../findReachableNode.ts'
+import { verifySnapshot } from '../restic/readSnapshot.ts'
 
 const MAX_GAPS_IN_MESSAGE = 5
 
@@ -80,6 +82,15 @@ const verifyStep = (
     }
   },
 })
+
+async function* readOnNode(
+  backup: StoredBackup,
+  tools: BackupTools,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array> {
+  await verifySnapshot({ backup, tools, node: await findReachableNode(tools, backup.node, signal) }, signal)
+  yield* []
+}
 
 function incompleteError(name: string, gaps: readonly DefinitionGap[]): AppError {
   const listed = gaps.slice(0, MAX_GAPS_IN_MESSAGE)
@@ -151,7 +162,10 @@ export const testDefinition = defineAction<'backup.testDefinition', BackupTools>
     const dataSteps = backups.map((backup) =>
       verifyStep(
         `backup of ${backup.name}`,
-        (signal) => copies.read(backup, signal),
+        (signal) =>
+          backup.restic === undefined
+            ? copies.read(backup, signal)
+            : readOnNode(backup, context.tools, signal),
         (message, error) => {
           gaps.push(missingGap('data', backup.name, message, 'Back up again.'))
           return copies.recordLoad(backup, { error })

@@ -5,7 +5,8 @@ import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 import type { BackupLocation } from '../../../../shared/model/backupDestination.ts'
-import type { BackupStorage } from './storage.ts'
+import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
+import { REPOSITORIES_FOLDER, type BackupStorage, type StoredFile } from './storage.ts'
 
 type Bucket = Extract<BackupLocation, { kind: 's3' }>
 
@@ -43,6 +44,7 @@ const oversizedFolders = new Set<string>()
 
 /** Objects are deleted individually, because not every server supports batch deletes. */
 const PARALLEL_DELETES = 8
+const PARALLEL_LISTINGS = 8
 
 interface S3Options {
   readonly send: typeof fetch
@@ -116,6 +118,18 @@ export function createS3Storage(
     if (isRequestedRange && response.headers.get('etag') === etag) return response.body
     await response?.body?.cancel()
     return null
+  }
+  /** With `isShallow`, each subfolder is one entry whose path ends with a slash. */
+  const listKeys = async (start: string, signal: AbortSignal, isShallow = false): Promise<StoredFile[]> => {
+    const options = isShallow ? { delimiter: '/' } : {}
+    const found = await withRetries(signal, (s3) => s3.listObjects('/', keyOf(start), undefined, options))
+    if (found === null) throw bucketNotFoundError(bucket)
+    const prefix = keyOf('')
+    return found.map(({ Key, Size, LastModified }) => ({
+      path: Key.slice(prefix.length),
+      bytes: Size,
+      changedAt: LastModified,
+    }))
   }
   return {
     write: async (path, data, signal, expectedBytes = 0) => {
@@ -194,15 +208,15 @@ export function createS3Storage(
       }
     },
     list: async (folder, signal) => {
-      const start = folder === '' ? '' : `${folder}/`
-      const prefix = keyOf('')
-      const found = await withRetries(signal, (s3) => s3.listObjects('/', keyOf(start)))
-      if (found === null) throw bucketNotFoundError(bucket)
-      return found.map(({ Key, Size, LastModified }) => ({
-        path: Key.slice(prefix.length),
-        bytes: Size,
-        changedAt: LastModified,
-      }))
+      if (folder !== '') return listKeys(`${folder}/`, signal)
+      const top = await listKeys('', signal, true)
+      const others = top.filter(({ path }) => path !== `${REPOSITORIES_FOLDER}/`)
+      if (others.length === top.length) return listKeys('', signal)
+      const lists: StoredFile[][] = []
+      await forEachConcurrent(others, PARALLEL_LISTINGS, async (entry) => {
+        lists.push(entry.path.endsWith('/') ? await listKeys(entry.path, signal) : [entry])
+      })
+      return lists.flat()
     },
     remove: async (paths, signal) => {
       for (let offset = 0; offset < paths.length; offset += PARALLEL_DELETES)

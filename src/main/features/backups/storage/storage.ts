@@ -19,7 +19,10 @@ export interface BackupStorage {
     expectedBytes?: number,
   ): Promise<void>
   read(path: string, signal: AbortSignal): AsyncIterable<Uint8Array>
-  /** Lists `folder` (`''` for the root) recursively, including `.part` files. A missing folder counts as empty. */
+  /**
+   * Lists `folder` (`''` for the root) recursively, including `.part` files. A missing folder counts as empty. A
+   * bucket's root is listed without `REPOSITORIES_FOLDER`, which can hold a very large number of files.
+   */
   list(folder: string, signal: AbortSignal): Promise<StoredFile[]>
   /** Ignores files that do not exist. */
   remove(paths: readonly string[], signal: AbortSignal): Promise<void>
@@ -28,3 +31,5 @@ export interface BackupStorage {
 }
 
 export const PARTIAL_FILE_SUFFIX = '.part'
+/** Holds the restic repositories of incremental backups. No cluster's folder starts with a dot. */
+export const REPOSITORIES_FOLDER = '.restic'

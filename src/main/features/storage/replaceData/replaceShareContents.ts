@@ -22,6 +22,8 @@ const RESERVED_NAMES = ['lost+found', '.snapshot', '.zfs', '#snapshot', '#recycl
 export const isReservedName = (name: string): boolean =>
   RESERVED_NAMES.includes(name) || RESERVED_PREFIXES.some((prefix) => name.startsWith(prefix))
 
+export const RESERVED_NAME_PATTERNS = [...RESERVED_PREFIXES.map((prefix) => `${prefix}*`), ...RESERVED_NAMES]
+
 const RESERVED_PATTERN = [
   ...RESERVED_PREFIXES.map((prefix) => `${prefix}*`),
   ...RESERVED_NAMES.map((name) => `'${name}'`),

@@ -1,0 +1,110 @@
+// Stores files or a dump as a restic snapshot. The data goes from the node straight to the storage.
+import { z } from 'zod'
+import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
+import type { BackupTools } from '../backupTools.ts'
+import type { NewBackup } from '../backupTypes.ts'
+import type { TransferProgress } from '../transferProgress.ts'
+import { prepareRepository } from './prepareRepository.ts'
+import { contentPath, snapshotPath, type Repository, type Snapshot } from './repository.ts'
+import { withRestic, type ResticContainer, type ResticOptions } from './resticContainer.ts'
+
+export interface SnapshotWriter {
+  readonly container: ResticContainer
+  readonly repository: Repository
+}
+
+interface WriterOptions extends Omit<ResticOptions, 'tools'> {
+  readonly tools: BackupTools
+  readonly destination: string
+  readonly backup: NewBackup
+  readonly setStatus: TransferProgress['setStatus']
+}
+
+/** With the same host and path, restic skips the files that have not changed since the last snapshot. */
+export const BACKUP_COMMAND = 'restic backup --json --host swarmdeck --retry-lock 1m'
+
+const DISCARD_TIMEOUT_MS = 10_000
+/** What a tar archive adds on average. */
+const TAR_BYTES_PER_FILE = 768
+const TAR_BYTES_PER_FOLDER = 512
+
+/** Starts restic on the node, and calls `work` once the repository of the backup's data is ready. */
+export async function withSnapshotWriter<T>(
+  { destination, backup, setStatus, ...options }: WriterOptions,
+  signal: AbortSignal,
+  work: (writer: SnapshotWriter) => Promise<T>,
+): Promise<T> {
+  const { tools, node } = options
+  const open = (path: string): Promise<Repository> => tools.copies.openRepository(destination, path, signal)
+  const opening = tools.copies.chooseRepository(destination, backup, signal).then(open)
+  opening.catch(() => {})
+  setStatus(`Starting restic on ${node.hostname}`)
+  return withRestic(options, signal, async (container) => {
+    setStatus(`Checking the earlier backups of ${backup.name}`)
+    const repository = await prepareRepository(container, await opening, { ...tools, open }, signal)
+    setStatus(null)
+    return work({ container, repository })
+  })
+}
+
+const count = z.number().default(0)
+const statusRecord = z.object({ message_type: z.literal('status'), bytes_done: count })
+const summaryRecord = z.object({
+  snapshot_id: z.string().regex(/^[0-9a-f]{64}$/),
+  total_files_processed: count,
+  total_bytes_processed: count,
+  data_added_packed: count,
+  dirs_new: count,
+  dirs_changed: count,
+  dirs_unmodified: count,
+})
+export type BackupSummary = z.infer<typeof summaryRecord>
+
+export const parseSummary = (line: string): BackupSummary | undefined =>
+  summaryRecord.safeParse(tryParseJson(line)).data
+
+/** restic saves a snapshot even of incomplete data. If this fails, a later backup removes the snapshot. */
+export async function discardSnapshot({ storage, path }: Repository, summary?: BackupSummary): Promise<void> {
+  if (summary === undefined) return
+  const signal = AbortSignal.timeout(DISCARD_TIMEOUT_MS)
+  await storage.remove([snapshotPath(path, summary.snapshot_id)], signal).catch(() => {})
+}
+
+/** Returns a function that reads the byte count from each of restic's status lines. */
+export function trackProgress(progress: Pick<TransferProgress, 'add'>): (line: string) => void {
+  let reported = 0
+  return (line) => {
+    const bytes = statusRecord.safeParse(tryParseJson(line)).data?.bytes_done ?? reported
+    progress.add(bytes - reported)
+    reported = bytes
+  }
+}
+
+/** Backs up the folder or file that the container mounts at `/volume`. */
+export async function snapshotFiles(
+  { container, repository }: SnapshotWriter,
+  progress: TransferProgress,
+  signal: AbortSignal,
+): Promise<Snapshot> {
+  const path = contentPath('volume')
+  // restic detects changes by their time, which a write to a memory-mapped page updates only after a flush.
+  const script = `sync -f ${path} 2>/dev/null; ${BACKUP_COMMAND} ${path}`
+  const track = trackProgress(progress)
+  let summary: BackupSummary | undefined
+  const result = await container.run(repository, script, signal, (line) => {
+    track(line)
+    summary ??= parseSummary(line)
+  })
+  if (result.code !== 0 || summary === undefined) {
+    await discardSnapshot(repository, summary)
+    throw container.toError(repository, result)
+  }
+  const files = summary.total_files_processed
+  const folders = summary.dirs_new + summary.dirs_changed + summary.dirs_unmodified
+  return {
+    id: summary.snapshot_id,
+    bytes: summary.total_bytes_processed + files * TAR_BYTES_PER_FILE + folders * TAR_BYTES_PER_FOLDER,
+    addedBytes: summary.data_added_packed,
+    isEmpty: files === 0,
+  }
+}
