@@ -273,7 +273,12 @@ async function backUpDatabase(
     return withSnapshotWriter(options, signal, (writer) => {
       onStart()
       const createSnapshot = () => snapshotDump(writer, database, { ends, progress }, signal)
-      return tools.copies.add(destination, newBackup, { repository: writer.repository, createSnapshot }, signal)
+      return tools.copies.add(
+        destination,
+        newBackup,
+        { repository: writer.repository, createSnapshot },
+        signal,
+      )
     })
   }
   const compressor = await compressorOf(host, signal)
@@ -281,11 +286,7 @@ async function backUpDatabase(
     onStart()
     return (compressor === null ? execStream : compressedExec(compressor))(...args)
   }
-  const dump = dumpDatabase(
-    await host.engine(signal),
-    { ...database, exec },
-    signal,
-  )
+  const dump = dumpDatabase(await host.engine(signal), { ...database, exec }, signal)
   return tools.copies.add(action.destination, newBackup, progress.count(dump), signal)
 }
 

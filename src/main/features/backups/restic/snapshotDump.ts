@@ -60,7 +60,12 @@ export async function snapshotDump(
     const summary = readSummary()
     if (summary === undefined) throw container.toError(repository, { code: 0, stderr: '' })
     const { snapshot_id: id, total_bytes_processed: bytes, data_added_packed: addedBytes } = summary
-    return { id, bytes, addedBytes, isEmpty: bytes <= MAX_INSPECTED_BYTES && isEmptyDump(database.kind, readEnd()) }
+    return {
+      id,
+      bytes,
+      addedBytes,
+      isEmpty: bytes <= MAX_INSPECTED_BYTES && isEmptyDump(database.kind, readEnd()),
+    }
   } catch (error) {
     await discardSnapshot(repository, readSummary())
     throw error
