@@ -45,6 +45,10 @@ export default defineConfig({
     tags: [
       { name: 'core', description: 'Lab tests that every `npm test` runs.' },
       { name: 'data', description: 'Lab tests of actions that can destroy data: `npm run test:data`.' },
+      {
+        name: 'incrementalData',
+        description: '`npm run test:data` also runs these with incremental backups.',
+      },
     ],
     // These timeouts only catch hanging tests. They are generous, because the computer may be busy.
     testTimeout: 60_000,

@@ -8,4 +8,3 @@ const { place, secretKey, restic, stop, exited } = await startLabS3(
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => void stop())
 process.stdout.write(`${JSON.stringify({ place, secretKey, restic }, null, 2)}\n`)
 await exited
-await stop()

@@ -15,8 +15,13 @@ const { values, positionals: filters } = parseArgs({
 const labs = parseLabCount(values.labs)
 
 const run = new TestRun({ strict: true })
-const jobs = filesTagged('data')
-  .filter((file) => filters.length === 0 || filters.some((filter) => file.includes(filter)))
-  .map((file) => fileJob(run, file, { tag: 'data' }))
+const findFiles = (tag: string): string[] =>
+  filesTagged(tag).filter((file) => filters.length === 0 || filters.some((filter) => file.includes(filter)))
+const jobs = [
+  ...findFiles('data').map((file) => fileJob(run, file, { tag: 'data' })),
+  ...findFiles('incrementalData').map((file) =>
+    fileJob(run, file, { tag: 'incrementalData', storage: 'incremental' }),
+  ),
+]
 await runQueue(run, jobs, labs)
 run.end()

@@ -1,13 +1,14 @@
 // Defines the jobs of the test queue. Each test file that needs a swarm gets a new swarm, so that a file cannot
 // affect later files. Starting a swarm takes only seconds.
 import { needsVirtualDisplay } from '../e2e/electron/display.ts'
+import { isOnPath } from './debianPackages.ts'
 import { root } from './nodeVersion.mjs'
 import { run as runProgram } from './processes.ts'
 import { applyExitCode, parseSummary } from './testReports.ts'
 import { filesTagged, isSpec, readSource, requirementsOf } from './testParts.ts'
 import type { TestJob } from './testQueue.ts'
 import type { LabEnvironment, TestRun } from './testRun.ts'
-import { type Outcome, playwright, vitest } from './testRunners.ts'
+import { type Outcome, playwright, skipped, vitest } from './testRunners.ts'
 
 /** The engines that `test:engines` covers in addition to the default lab. */
 export const engines = [
@@ -27,17 +28,23 @@ interface FileOptions {
   readonly tag?: string
   readonly grep?: string | undefined
   readonly engine?: Engine
+  /** The kind of backups that src/testing/backups/labDestination.ts sets up. The default is full backups. */
+  readonly storage?: 'incremental'
 }
 
-export function fileJob(run: TestRun, file: string, { engine, ...filter }: FileOptions = {}): TestJob {
+export function fileJob(
+  run: TestRun,
+  file: string,
+  { engine, storage, ...filter }: FileOptions = {},
+): TestJob {
   const source = readSource(file)
   const { lab, bases } = requirementsOf(file, source)
-  const variant = [filter.tag, filter.grep, engine?.name].filter(Boolean).join(', ')
+  const variant = [filter.tag, filter.grep, engine?.name, storage].filter(Boolean).join(', ')
   const name = variant === '' ? file : `${file} (${variant})`
   const report = name.replaceAll(/[^\w.]+/g, '-').slice(0, 200)
 
   const runFile = async (env: LabEnvironment): Promise<Outcome> => {
-    const options = { ...filter, env, files: [file] }
+    const options = { ...filter, env: { ...env, SWARMDECK_BACKUP_STORAGE: storage ?? 'full' }, files: [file] }
     if (!isSpec(file)) return await vitest(report, ['lab', 'slow'], options)
     return await withDisplay(async () => playwright(report, await run.specHosts(), options))
   }
@@ -47,6 +54,7 @@ export function fileJob(run: TestRun, file: string, { engine, ...filter }: FileO
     estimatedSeconds: source.split('\n').length * (lab === 'own' || bases.length > 0 ? 3 : 1),
     slots: file === TIMING_SENSITIVE_FILE ? Number.MAX_SAFE_INTEGER : 1,
     run: async () => {
+      if (storage === 'incremental' && !isOnPath('micromamba')) return skipped
       if (isSpec(file)) await run.build()
       if (lab === 'none') return await runFile({})
       await run.makeBases(['sid', ...bases])

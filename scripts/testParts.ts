@@ -63,6 +63,9 @@ export const filesTagged = (tag: string): string[] =>
 export const hasTag = (source: string, tag: string): boolean =>
   new RegExp(String.raw`\btags:\s*(\[[^\]]*)?['"]${tag}['"]|@${tag}['" ]`).test(source)
 
+/** Such a file runs twice: with full backups, and with incremental backups. */
+export const usesLabDestination = (file: string): boolean => readSource(file).includes('/labDestination.ts')
+
 export interface Requirements {
   /** `provided`: the test runner starts a three-node swarm for the file. `own`: the file starts its own servers. */
   readonly lab: 'provided' | 'own' | 'none'

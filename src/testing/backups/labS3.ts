@@ -16,21 +16,29 @@ export const canStartLabS3 = isOnPath('micromamba')
 export interface LabS3 extends S3Server {
   /** The path of a restic binary on this computer. */
   readonly restic: string
+  /** While the server is unreachable, every connection to it is reset. */
+  setReachable(isReachable: boolean): Promise<void>
 }
 
 /**
  * Starts an S3 server at the address of the lab's registry, and loads the restic image on every host. All hosts must
- * be running. The server exits with the lab, but only `stop` deletes its data.
+ * be running. The server exits with the lab or with this process.
  * @param folder the lab's folder. The default is the lab that the test runner provides.
  */
 export async function startLabS3(folder = process.env['SWARMDECK_LAB'] ?? ''): Promise<LabS3> {
   const [, name, net] = /^NAME=(.+)\nNET=(.+)/.exec(readFileSync(join(folder, 'settings'), 'utf8')) ?? []
   const restic = await obtainRestic()
   const nodes = readdirSync(folder).filter((each) => /^node\d$/.test(each))
-  const starting = startS3Server({ address: `${net}.2`, namespace: `/run/netns/${name}-switch` })
+  const namespace = `/run/netns/${name}-switch`
+  const starting = startS3Server({ address: `${net}.2`, namespace })
   try {
     const [server] = await Promise.all([starting, ...nodes.map((node) => loadImage(folder, node, restic))])
-    return { ...server, restic: restic.program }
+    const rule = `INPUT -p tcp -d ${net}.2 --dport ${new URL(server.place.url).port} -j REJECT --reject-with tcp-reset`
+    const setReachable = async (isReachable: boolean): Promise<void> => {
+      const iptables = ['/usr/sbin/iptables', '-w', isReachable ? '-D' : '-I', ...rule.split(' ')]
+      await execute('nsenter', [`--net=${namespace}`, ...iptables])
+    }
+    return { ...server, restic: restic.program, setReachable }
   } catch (error) {
     await (await starting).stop()
     throw error

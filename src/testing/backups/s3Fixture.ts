@@ -66,10 +66,16 @@ export async function startS3Server(network?: S3Network): Promise<S3Server> {
       : spawn('nsenter', [`--net=${network.namespace}`, program, ...args], options)
   await once(server, 'spawn')
   const exited = once(server, 'exit')
+  const remove = (): void => {
+    server.kill('SIGKILL')
+    rmSync(folder, { recursive: true, force: true, maxRetries: 5 })
+  }
+  process.once('exit', remove)
   const stop = async (): Promise<void> => {
+    process.off('exit', remove)
     server.kill('SIGKILL')
     await exited
-    rmSync(folder, { recursive: true, force: true })
+    remove()
   }
   const url = `http://${address}:${ports[0]}`
   const s3 = new S3mini({

@@ -1,16 +1,18 @@
 // Creates, tests and restores backups of real databases and volumes, including after a lost node or connection.
-import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { action as actionSchema, type ActionInput } from '../../../shared/actions/index.ts'
 import type { DestinationDraft } from '../../../shared/model/backupDestination.ts'
 import type { BackupOverview } from '../../../shared/storage/backupOverview.ts'
 import { hasLab, labScript, sshTo, tryOn } from '../../../testing/lab/labMachines.ts'
+import {
+  isIncremental,
+  type LabDestination,
+  openDestination,
+} from '../../../testing/backups/labDestination.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { deployByCli, removeStack } from '../../../testing/lab/labStack.ts'
-import { hasS3Server, startS3Server } from '../../../testing/backups/s3Fixture.ts'
+import { hasS3Server } from '../../../testing/backups/s3Fixture.ts'
 
 const destination = 'nas'
 const stack = 'shop'
@@ -90,17 +92,14 @@ const content = () => ({
 })
 
 describe.skipIf(!hasLab)('backups, on the lab', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-backups-'))
-  const copies = (name: string): string[] => {
-    const series = join(folder, 'lab', name)
-    return existsSync(series) ? readdirSync(series).sort() : []
-  }
+  let storage: LabDestination
   let lab: LabApp
   beforeAll(async () => {
     labScript('databases')
     await removeVolumes()
     lab = await labApp([1, 2, 3], true)
-    await save({ name: destination, place: { kind: 'folder', path: folder } })
+    storage = await openDestination(destination)
+    await storage.addTo(lab)
     deployByCli(stack, { 'stack.yml': file('node2'), 'db.txt': 'geheim' })
     await eventually(() => {
       sql(
@@ -122,7 +121,7 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
     await removeStack(stack)
     await removeVolumes()
     await lab.close()
-    rmSync(folder, { recursive: true })
+    await storage.close()
   }, 120_000)
 
   const expectSuccess = async (action: ActionInput): Promise<void> => {
@@ -160,7 +159,7 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
       ).trim()
     dockerOn(2, 'exec', '-d', ...psql, 'BEGIN; LOCK TABLE held; SELECT pg_sleep(300)')
     await eventually(() => expect(locks(true)).toBe('1'))
-    const countBefore = copies('shop_db').length
+    const countBefore = (await storage.listFiles('shop_db')).length
     const running = await lab.run({ ...backUp, sources: [{ kind: 'database', service: 'shop_db' }] })
     await eventually(async () =>
       expect(locks(false), formatOperation(await lab.until(running, () => true))).toBe('1'),
@@ -173,37 +172,41 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
       "SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'PgSleep'",
     )
     await lab.until(running, ({ log }) => log.some(({ text }) => text.includes('shop_db was interrupted')))
-    const remaining = copies('shop_db')
+    const remaining = await storage.listFiles('shop_db')
     labScript('heal', 'node2')
     const operation = await lab.until(running, ({ state }) => state !== 'running')
     expect(operation.state, formatOperation(operation)).toBe('converged')
     expect(remaining).toHaveLength(countBefore)
-    expect(copies('shop_db')).toHaveLength(countBefore + 2)
+    expect(await storage.listFiles('shop_db')).toHaveLength(countBefore + 2)
   }, 300_000)
 
-  it('raises an alert if a destination is full or missing', async () => {
-    const onNode1 = (script: string): string => labScript('exec', 'node1', 'sh', '-c', script)
-    onNode1('mkdir -p /mnt/small && mount -t tmpfs -o size=256k small /mnt/small')
-    try {
-      await save({ name: 'small', place: { kind: 'ssh', endpoint: sshTo(1), path: '/mnt/small' } })
+  it.skipIf(isIncremental)(
+    'raises an alert if a destination is full or missing',
+    async () => {
+      const onNode1 = (script: string): string => labScript('exec', 'node1', 'sh', '-c', script)
+      onNode1('mkdir -p /mnt/small && mount -t tmpfs -o size=256k small /mnt/small')
+      try {
+        await save({ name: 'small', place: { kind: 'ssh', endpoint: sshTo(1), path: '/mnt/small' } })
+        await lab.runToEnd({
+          ...backUp,
+          destination: 'small',
+          sources: [{ kind: 'database', service: 'shop_db' }],
+        })
+        expect(onNode1('find /mnt/small -type f').trim()).toBe('/mnt/small/.swarmdeck')
+        await eventually(async () => expect(await alerts()).toMatch(/shop_db.*no space left in its folder/))
+      } finally {
+        onNode1('umount /mnt/small')
+      }
       await lab.runToEnd({
         ...backUp,
         destination: 'small',
-        sources: [{ kind: 'database', service: 'shop_db' }],
+        sources: [{ kind: 'database', service: 'shop_blog' }],
       })
-      expect(onNode1('find /mnt/small -type f').trim()).toBe('/mnt/small/.swarmdeck')
-      await eventually(async () => expect(await alerts()).toMatch(/shop_db.*no space left in its folder/))
-    } finally {
-      onNode1('umount /mnt/small')
-    }
-    await lab.runToEnd({
-      ...backUp,
-      destination: 'small',
-      sources: [{ kind: 'database', service: 'shop_blog' }],
-    })
-    expect(onNode1('ls -A /mnt/small')).toBe('')
-    await eventually(async () => expect(await alerts()).toMatch(/shop_blog.*may not be mounted/))
-  }, 400_000)
+      expect(onNode1('ls -A /mnt/small')).toBe('')
+      await eventually(async () => expect(await alerts()).toMatch(/shop_blog.*may not be mounted/))
+    },
+    400_000,
+  )
 
   /** Runs a scheduled backup, kills the stack's node, and restores all data on the other worker. */
   async function survivesLostNode(place: string): Promise<void> {
@@ -243,28 +246,29 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
   it.skipIf(!hasS3Server)(
     'restores a stack from S3 storage after its node is lost',
     async () => {
-      const { place, secretKey, stop } = await startS3Server()
-      try {
-        await save({ name: 's3', place, secretKey })
-        await survivesLostNode('s3')
-      } finally {
-        await stop()
-      }
+      const s3 = await openDestination('s3', { full: 's3' })
+      onTestFinished(() => s3.close())
+      await s3.addTo(lab)
+      await survivesLostNode('s3')
     },
     1_200_000,
   )
 
-  it('restores a stack from an encrypted backup on an SSH host after its node is lost', async () => {
-    labScript('exec', 'node1', 'sh', '-c', 'rm -rf /srv/backups && mkdir -p /srv/backups')
-    const place = { kind: 'ssh', endpoint: sshTo(1), path: '/srv/backups' } as const
-    await save({ name: 'vault', place, passphrase: 'open sesame' })
-    await survivesLostNode('vault')
-    expect(labScript('exec', 'node1', 'ls', '/srv/backups/lab/shop_db')).toMatch(/Z-\w+\.sql\.zst\.age$/m)
-  }, 1_200_000)
+  it.skipIf(isIncremental)(
+    'restores a stack from an encrypted backup on an SSH host after its node is lost',
+    async () => {
+      labScript('exec', 'node1', 'sh', '-c', 'rm -rf /srv/backups && mkdir -p /srv/backups')
+      const place = { kind: 'ssh', endpoint: sshTo(1), path: '/srv/backups' } as const
+      await save({ name: 'vault', place, passphrase: 'open sesame' })
+      await survivesLostNode('vault')
+      expect(labScript('exec', 'node1', 'ls', '/srv/backups/lab/shop_db')).toMatch(/Z-\w+\.sql\.zst\.age$/m)
+    },
+    1_200_000,
+  )
 })
 
 describe.skipIf(!hasLab)('the backup of a volume, on the lab', { tags: 'core' }, () => {
-  const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-backups-'))
+  let storage: LabDestination
   const image = 'registry.lab:5000/web:1.0'
   const mount = 'type=volume,source=notes,target=/data'
   const file = (volume: string): string =>
@@ -272,8 +276,8 @@ describe.skipIf(!hasLab)('the backup of a volume, on the lab', { tags: 'core' },
   let lab: LabApp
   beforeAll(async () => {
     lab = await labApp()
-    const place = { kind: 'folder', path: folder } as const
-    await lab.app.handlers.backups.saveDestination({ name: destination, place, isNew: true }, lab.context)
+    storage = await openDestination(destination)
+    await storage.addTo(lab)
     dockerOn(
       1,
       'service',
@@ -292,7 +296,7 @@ describe.skipIf(!hasLab)('the backup of a volume, on the lab', { tags: 'core' },
     dockerOn(1, 'service', 'rm', 'notes')
     await removeVolumes()
     await lab.close()
-    rmSync(folder, { recursive: true })
+    await storage.close()
   })
 
   it('pauses or stops writers, and restores in place while keeping the old data', async () => {
@@ -330,8 +334,8 @@ describe.skipIf(!hasLab)('the backup of a volume, on the lab', { tags: 'core' },
       await eventually(() => expect(dockerOn(2, 'ps', '--format', '{{.Status}}')).toMatch(/^Up [^(]*$/))
     }
     write('second')
-    const [manifest = ''] = readdirSync(join(folder, 'lab', 'notes')).filter((each) => each.endsWith('.json'))
-    const copy = { destination, copy: `lab/notes/${manifest}`, name: 'notes' }
+    const [first] = await storage.listBackups('notes')
+    const copy = { destination, copy: first?.path ?? '', name: 'notes' }
     const restored = await lab.runToEnd({ kind: 'backup.restore', ...copy, into: { kind: 'inPlace' } })
     expect(restored.state, formatOperation(restored)).toBe('converged')
     expect(file('notes')).toBe('first')

@@ -1,14 +1,15 @@
 // Tests backups on a real swarm: pausing and stopping services, transferring data, and pruning old backups.
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { zstdDecompressSync } from 'node:zlib'
+import { rmSync } from 'node:fs'
 import { afterAll, assert, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { action as actionSchema, type ActionInput } from '../../../shared/actions/index.ts'
-import { backupManifest } from '../../../shared/storage/backup.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
 import { hasLab, labDeps, labScript, sshTo, tryOn } from '../../../testing/lab/labMachines.ts'
 import { openHost } from '../../core/hosts/openHost.ts'
+import {
+  isIncremental,
+  type LabDestination,
+  openDestination,
+} from '../../../testing/backups/labDestination.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { compressedExec, findCompressor } from '../../core/transfer/compressOnNode.ts'
@@ -56,18 +57,18 @@ const runningNodes = (service: string): string[] =>
     .sort()
 
 describe.skipIf(!hasLab)('making backups, on the lab', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-create-'))
+  let storage: LabDestination
   let lab: LabApp
   beforeAll(async () => {
     // Pull an image, because Swarmdeck needs one for the helper container that reads a volume.
     dockerOn(2, 'pull', '--quiet', IMAGE)
     lab = await labApp()
-    const place = { kind: 'folder', path: folder } as const
-    await lab.app.handlers.backups.saveDestination({ name: destination, place, isNew: true }, lab.context)
+    storage = await openDestination(destination)
+    await storage.addTo(lab)
   })
   afterAll(async () => {
     await lab.close()
-    rmSync(folder, { recursive: true })
+    await storage.close()
   })
 
   const backupOf = (volume: string, overrides: object = {}): ActionInput => ({
@@ -86,16 +87,11 @@ describe.skipIf(!hasLab)('making backups, on the lab', () => {
     const request = { connectionId: lab.connectionId, action: actionSchema.parse(input) }
     return lab.until(await lab.app.handlers.actions.run(request, context), ({ state }) => state !== 'running')
   }
-  /** Oldest first. */
-  const manifests = (volume: string) =>
-    readdirSync(join(folder, 'lab', volume))
-      .filter((name) => name.endsWith('.json'))
-      .map((name) =>
-        backupManifest.parse(JSON.parse(readFileSync(join(folder, 'lab', volume, name), 'utf8'))),
-      )
-      .sort((a, b) => a.createdAt.localeCompare(b.createdAt))
-  const newestArchive = (volume: string): Buffer =>
-    zstdDecompressSync(readFileSync(join(folder, 'lab', volume, manifests(volume).at(-1)?.file ?? '')))
+  async function readNewest(volume: string) {
+    const backup = (await storage.listBackups(volume)).at(-1)
+    assert(backup !== undefined, `${volume} has no backup`)
+    return { ...backup, archive: await storage.readArchive(backup) }
+  }
   const waitForPreview = (action: ActionInput, text: RegExp): Promise<unknown> =>
     eventually(async () =>
       expect((await lab.preview(action)).consequences.map((each) => each.text).join('\n')).toMatch(text),
@@ -126,7 +122,7 @@ describe.skipIf(!hasLab)('making backups, on the lab', () => {
     const operation = await expectSuccess(action)
     expect(runningNodes('writer'), formatOperation(operation)).toEqual(['node2'])
     expect(dockerOn(2, 'ps', '--quiet', '--filter', 'name=agent.', '--filter', 'status=running')).toBe(agent)
-    expect(newestArchive('notes').includes('the-only-note')).toBe(true)
+    expect((await readNewest('notes')).archive.includes('the-only-note')).toBe(true)
     expect(formatOperation(operation)).toContain('Not backed up: /opt')
   })
 
@@ -137,13 +133,13 @@ describe.skipIf(!hasLab)('making backups, on the lab', () => {
     for (let run = 0; run < 3; run += 1) expect((await runAsRule(rule)).state).toBe('converged')
     await expectSuccess(backupOf('history'))
     await expectSuccess(backupOf('history'))
-    const before = manifests('history')
+    const before = await storage.listBackups('history')
     expect(before.map(({ ruleId }) => ruleId)).toEqual(['nightly', 'nightly', undefined, undefined])
 
     const pruning = backupOf('history', { keep: { copies: 2 } })
     await waitForPreview(pruning, /^1 older backup will be deleted/m)
     await expectSuccess(pruning)
-    expect(manifests('history').slice(0, -1)).toEqual(before.toSpliced(2, 1))
+    expect((await storage.listBackups('history')).slice(0, -1)).toEqual(before.toSpliced(2, 1))
   })
 
   it('fails a rule whose volume is no longer used by the service', async () => {
@@ -161,38 +157,42 @@ describe.skipIf(!hasLab)('making backups, on the lab', () => {
       error: { code: 'engine.conflict' },
     })
     await expectSuccess(backupOf('moved'))
-    expect(manifests('moved')).toHaveLength(1)
+    expect(await storage.listBackups('moved')).toHaveLength(1)
   })
 
-  it('stores the same archive whether the node has zstd, only gzip, or neither', async () => {
-    createVolume(2, 'text')
-    onNode(2, `yes 'a line of text' | head -c 20000000 >${pathOf('text')}/file`)
-    const sent = (): number => Number(/bytes.*\n\s*(\d+)[^\n]*$/.exec(onNode(2, 'ip -s link show eth0'))?.[1])
-    async function backUp() {
-      const before = sent()
-      await expectSuccess(backupOf('text'))
-      const archive = newestArchive('text')
-      expect(manifests('text').at(-1)?.bytes).toBe(archive.length)
-      return { archive, isCompressed: sent() - before < archive.length / 2 }
-    }
-    const hide = (program: string): void => {
-      const path = onNode(2, `readlink -f "$(command -v ${program})"`)
-      onNode(2, `mv ${path} ${path}.hidden`)
-      onTestFinished(() => void onNode(2, `mv ${path}.hidden ${path}`))
-    }
-    const zstd = await backUp()
-    hide('zstd')
-    // Limit the bandwidth, because gzip is used only on a slow connection.
-    onNode(2, 'tc qdisc add dev eth0 root tbf rate 100mbit burst 128kb latency 50ms')
-    onTestFinished(() => void onNode(2, 'tc qdisc del dev eth0 root'))
-    const gzip = await backUp()
-    hide('gzip')
-    const plain = await backUp()
-    expect([zstd, gzip, plain].map(({ isCompressed }) => isCompressed)).toEqual([true, true, false])
-    expect([zstd.archive.equals(plain.archive), gzip.archive.equals(plain.archive)]).toEqual([true, true])
-  })
+  it.skipIf(isIncremental)(
+    'stores the same archive whether the node has zstd, only gzip, or neither',
+    async () => {
+      createVolume(2, 'text')
+      onNode(2, `yes 'a line of text' | head -c 20000000 >${pathOf('text')}/file`)
+      const sent = (): number =>
+        Number(/bytes.*\n\s*(\d+)[^\n]*$/.exec(onNode(2, 'ip -s link show eth0'))?.[1])
+      async function backUp() {
+        const before = sent()
+        await expectSuccess(backupOf('text'))
+        const { archive, bytes } = await readNewest('text')
+        expect(bytes).toBe(archive.length)
+        return { archive, isCompressed: sent() - before < archive.length / 2 }
+      }
+      const hide = (program: string): void => {
+        const path = onNode(2, `readlink -f "$(command -v ${program})"`)
+        onNode(2, `mv ${path} ${path}.hidden`)
+        onTestFinished(() => void onNode(2, `mv ${path}.hidden ${path}`))
+      }
+      const zstd = await backUp()
+      hide('zstd')
+      // Limit the bandwidth, because gzip is used only on a slow connection.
+      onNode(2, 'tc qdisc add dev eth0 root tbf rate 100mbit burst 128kb latency 50ms')
+      onTestFinished(() => void onNode(2, 'tc qdisc del dev eth0 root'))
+      const gzip = await backUp()
+      hide('gzip')
+      const plain = await backUp()
+      expect([zstd, gzip, plain].map(({ isCompressed }) => isCompressed)).toEqual([true, true, false])
+      expect([zstd.archive.equals(plain.archive), gzip.archive.equals(plain.archive)]).toEqual([true, true])
+    },
+  )
 
-  it('runs a dump command through the CLI of the node, and can cancel it', async () => {
+  it.skipIf(isIncremental)('runs a dump command through the CLI of the node, and can cancel it', async () => {
     const container = dockerOn(2, 'run', '--detach', IMAGE)
     onTestFinished(() => void dockerOn(2, 'rm', '--force', container))
     const deps = await labDeps()
@@ -231,6 +231,6 @@ describe.skipIf(!hasLab)('making backups, on the lab', () => {
     const action: ActionInput = { kind: 'backup.create', sources: [], destination }
     await waitForPreview(action, /1 node is down: node3/)
     await expectSuccess(action)
-    expect(manifests('alive')).toHaveLength(1)
+    expect(await storage.listBackups('alive')).toHaveLength(1)
   })
 })

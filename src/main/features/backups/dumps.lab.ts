@@ -1,11 +1,9 @@
 // Dumps of real databases with unusual settings and data: custom ports and folders, large rows, odd names,
 // setup scripts and locks.
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join, sep } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
+import { type LabDestination, openDestination } from '../../../testing/backups/labDestination.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 
@@ -14,14 +12,14 @@ const TIMEOUT_MS = 400_000
 const destination = 'disk'
 
 describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
-  const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-dumps-'))
+  let storage: LabDestination
   let lab: LabApp
   let service = ''
   beforeAll(async () => {
     labScript('databases')
     lab = await labApp()
-    const place = { kind: 'folder', path: folder } as const
-    await lab.app.handlers.backups.saveDestination({ name: destination, place, isNew: true }, lab.context)
+    storage = await openDestination(destination)
+    await storage.addTo(lab)
   }, 900_000)
   afterEach(async () => {
     tryOn(1, 'docker', 'service', 'rm', service)
@@ -32,7 +30,7 @@ describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
   }, 150_000)
   afterAll(async () => {
     await lab.close()
-    rmSync(folder, { recursive: true })
+    await storage.close()
   })
 
   /** @param rest more arguments for `docker service create`: flags, then the image and its command */
@@ -60,14 +58,13 @@ describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
     expect(operation.state, `${operation.error?.message}\n${formatOperation(operation)}`).toBe('converged')
     return operation.detail
   }
-  function newestBackup() {
-    const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).toSorted()
-    const manifest = files.findLast((path) => path.includes(service) && path.endsWith('.json')) ?? ''
-    return { destination, copy: manifest.replaceAll(sep, '/'), name: service }
+  async function newestBackup() {
+    const copy = (await storage.listBackups(service)).at(-1)?.path ?? ''
+    return { destination, copy, name: service }
   }
-  const restore = (): ActionInput => ({
+  const restore = async (): Promise<ActionInput> => ({
     kind: 'backup.restore',
-    ...newestBackup(),
+    ...(await newestBackup()),
     into: { kind: 'inPlace' },
   })
 
@@ -98,7 +95,7 @@ describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
     }
     await succeed(backUp())
     for (const name of names) sql(name, 'DELETE FROM items')
-    await succeed(restore())
+    await succeed(await restore())
     await eventually(() => expect(names.map((name) => sql(name, 'TABLE items'))).toEqual(['7', '7']))
     expect(inTask('grep', '^local *all', '/var/lib/postgresql/data/pg_hba.conf')).toContain('scram-sha-256')
   })
@@ -128,7 +125,7 @@ describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
 
     const timedOut = await lab.runToEnd(backUp(), TIMEOUT_MS)
     expect(timedOut.error?.message, formatOperation(timedOut)).toContain('locked')
-    expect(newestBackup().copy).toBe('')
+    expect(await storage.listFiles(service)).toEqual([])
   })
 
   const mariadb = ['mariadb', '-uroot', '-psecret', '--max-allowed-packet=1G', 'shop', '-Ne']
@@ -148,7 +145,7 @@ describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
     const before = checksum()
     await succeed(backUp())
     inTask(...mariadb, 'DELETE FROM scan')
-    await succeed(restore())
+    await succeed(await restore())
     await eventually(() => expect(checksum()).toBe(before))
   })
 
@@ -166,11 +163,9 @@ describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
     const row = "SET check_constraint_checks = 0; INSERT INTO staff VALUES ('Jane Doe, salary 91000')"
     inTask(...mariadb, `CREATE TABLE staff (note TEXT CHECK (note = '')); ${row}`)
     await succeed(backUp())
-    const failed = await lab.runToEnd({ kind: 'backup.test', ...newestBackup() }, TIMEOUT_MS)
+    const failed = await lab.runToEnd({ kind: 'backup.test', ...(await newestBackup()) }, TIMEOUT_MS)
     expect(failed.error?.message, formatOperation(failed)).toContain('4025')
-    expect(JSON.stringify(failed) + readFileSync(join(folder, newestBackup().copy), 'utf8')).not.toContain(
-      'Jane',
-    )
+    expect(JSON.stringify([failed, await storage.listBackups(service)])).not.toContain('Jane')
     expect(lab.hasRecorded('Jane Doe')).toBe(false)
 
     const sessions = (state: string): string =>
@@ -202,7 +197,7 @@ describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
     await eventually(() => expect(redis('set', 'a', '1')).toBe('OK'))
     await succeed(backUp())
     redis('del', 'a')
-    await succeed(restore())
+    await succeed(await restore())
     await eventually(() => expect(redis('get', 'a')).toBe('1'))
   })
 
@@ -221,7 +216,7 @@ describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
     )
     await eventually(() => expect(inTask('redis-cli', 'set', 'a', '1')).toBe('OK'))
     await succeed(backUp())
-    const error = await lab.runToEnd(restore(), TIMEOUT_MS).then(
+    const error = await lab.runToEnd(await restore(), TIMEOUT_MS).then(
       (operation) => operation.error,
       (rejection: unknown) => rejection,
     )

@@ -1,10 +1,8 @@
 // Backs up and restores bind mounts and volumes that bind a folder, on a real swarm.
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { afterAll, assert, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { action as actionSchema, type ActionInput } from '../../../shared/actions/index.ts'
 import type { BackupOverview } from '../../../shared/storage/backupOverview.ts'
+import { type LabDestination, openDestination } from '../../../testing/backups/labDestination.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { dockerOn, formatOperation, labApp, type LabApp } from '../../../testing/lab/labApp.ts'
 import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
@@ -20,16 +18,16 @@ const fingerprint = (path: string): string =>
 const containerOf = (service: string): string => dockerOn(2, 'ps', '-q', '--filter', `name=${service}.`)
 
 describe.skipIf(!hasLab)('host folders, on the lab', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-host-folders-'))
+  let storage: LabDestination
   let lab: LabApp
   beforeAll(async () => {
     lab = await labApp()
-    const place = { kind: 'folder', path: folder } as const
-    await lab.app.handlers.backups.saveDestination({ name: destination, place, isNew: true }, lab.context)
+    storage = await openDestination(destination)
+    await storage.addTo(lab)
   })
   afterAll(async () => {
     await lab.close()
-    rmSync(folder, { recursive: true })
+    await storage.close()
   })
 
   /** The part of the name before `_` is the stack. */

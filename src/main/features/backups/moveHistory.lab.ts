@@ -1,8 +1,7 @@
 // Tests on a real swarm that health knows where a service's current data is after a move, a node failure and a
 // restore.
-import { mkdtempSync, readdirSync } from 'node:fs'
-import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { type LabDestination, openDestination } from '../../../testing/backups/labDestination.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { dockerOn, labApp, type LabApp } from '../../../testing/lab/labApp.ts'
 import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
@@ -12,14 +11,16 @@ const TIMEOUT_MS = 120_000
 
 describe.skipIf(!hasLab)('a service without its current data', { timeout: 600_000 }, () => {
   let lab: LabApp
-  let backups: string
+  let storage: LabDestination
   beforeAll(async () => {
     lab = await labApp([1, 2, 3], true, { shareCheckIntervalMs: 1000 })
-    backups = mkdtempSync(join(lab.app.home, 'disk-'))
-    const place = { kind: 'folder', path: backups } as const
-    await clientOf(lab).backups.saveDestination({ name: 'disk', place, isNew: true })
+    storage = await openDestination('disk')
+    await storage.addTo(lab)
   })
-  afterAll(() => lab.close())
+  afterAll(async () => {
+    await lab.close()
+    await storage.close()
+  })
 
   const docker = (command: string): string => dockerOn(1, ...command.split(' '))
   const waitUntilRunning = (service: string, node: string) =>
@@ -77,11 +78,11 @@ describe.skipIf(!hasLab)('a service without its current data', { timeout: 600_00
     await expectFindings(folder, empty('rebuilt'), empty('restored'))
     await waitUntilRunning('restored', 'node3')
 
-    const manifest = readdirSync(join(backups, 'lab/restored')).find((each) => each.endsWith('.json'))
+    const [backup] = await storage.listBackups('restored')
     await runToSuccess(lab, {
       kind: 'backup.restore',
       destination: 'disk',
-      copy: `lab/restored/${manifest}`,
+      copy: backup?.path ?? '',
       name: 'restored',
       into: { kind: 'newVolume', volume: 'restored-2', node: 'node3', move: true },
       acceptDataLoss: true,

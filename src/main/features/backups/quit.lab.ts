@@ -2,13 +2,18 @@
 // and paused a container.
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import { testApp } from '../../../testing/appFixture.ts'
+import {
+  isIncremental,
+  type LabDestination,
+  openDestination,
+} from '../../../testing/backups/labDestination.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 
 const IMAGE = 'registry.lab:5000/web:1.0'
@@ -16,9 +21,10 @@ const TOKEN = 'a-token-for-the-quit-test'
 
 describe.skipIf(!canStartLab)('quitting during a backup, on the lab', () => {
   const home = mkdtempSync(join(tmpdir(), 'swarmdeck-quit-'))
-  const backups = join(home, 'backups')
+  const keyFile = join(home, 'key')
   const children: ChildProcess[] = []
   let lab: FreshLab
+  let storage: LabDestination
   const docker = async (...args: string[]): Promise<string> =>
     (await lab.exec('node1', 'docker', ...args)).trim()
   const state = async () => ({
@@ -28,7 +34,7 @@ describe.skipIf(!canStartLab)('quitting during a backup, on the lab', () => {
   const healthy = { replicas: '1', paused: 0 }
 
   async function startHost() {
-    const args = ['--data', join(home, 'data'), '--port', '0', '--token', TOKEN]
+    const args = ['--data', join(home, 'data'), '--port', '0', '--token', TOKEN, '--key-file', keyFile]
     const child = spawn(process.execPath, [join(import.meta.dirname, '../../headless.ts'), ...args], {
       env: { ...process.env, HOME: home },
     })
@@ -84,15 +90,16 @@ describe.skipIf(!canStartLab)('quitting during a backup, on the lab', () => {
     // Create a huge sparse file, so that the backup is still running when the test sends its signal.
     const folder = await docker('volume', 'inspect', '--format', '{{.Mountpoint}}', 'data')
     await lab.exec('node1', 'truncate', '-s', '500G', `${folder}/large`)
-    mkdirSync(backups)
+    storage = await openDestination('disk', { lab: lab.folder })
     const host = await startHost()
     await host.post('api/connections', { name: 'lab', endpoint: lab.ssh('node1') })
-    await host.post('api/backups/destinations', { name: 'disk', place: { kind: 'folder', path: backups } })
+    await host.post('api/backups/destinations', storage.draft)
     host.child.kill('SIGTERM')
     expect(await host.exited).toBe(0)
   })
   afterAll(async () => {
     for (const child of children) child.kill('SIGKILL')
+    await storage.close()
     await lab.down()
     rmSync(home, { recursive: true, force: true })
   })
@@ -111,26 +118,26 @@ describe.skipIf(!canStartLab)('quitting during a backup, on the lab', () => {
     expect(await state()).toEqual(healthy)
     expect(await docker('ps', '--quiet', '--filter', 'name=web.1')).not.toBe('')
     expect(await docker('ps', '--all', '--quiet', '--filter', 'name=swarmdeck-backup-')).toBe('')
-    const files = readdirSync(backups, { recursive: true, withFileTypes: true }).filter((each) =>
-      each.isFile(),
-    )
-    expect(files.map(({ name }) => name)).toEqual(['.swarmdeck'])
+    expect(await storage.listFiles()).toEqual([])
     expect(await readHistory()).toMatchObject({
       backup: { outcome: 'stopped', detail: expect.stringMatching(/quit.*0 of 1/) },
       operations: [],
     })
   })
 
-  it('restarts Docker on a manager where it was stopped for a Raft backup', async () => {
-    const { child, output, exited, post } = await startHost()
-    await post('api/actions', { kind: 'swarm.backup', node: 'node1', consent: true })
-    await eventually(() => expect(docker('version')).rejects.toThrow())
-    child.kill('SIGTERM')
-    expect(await exited, output.stderr).toBe(0)
-    expect(output.stderr).toContain('canceling running work')
-    expect(await docker('node', 'ls', '--format', '{{.ManagerStatus}}')).toBe('Leader')
-    await docker('start', 'standalone')
-  })
+  it.skipIf(isIncremental)(
+    'restarts Docker on a manager where it was stopped for a Raft backup',
+    async () => {
+      const { child, output, exited, post } = await startHost()
+      await post('api/actions', { kind: 'swarm.backup', node: 'node1', consent: true })
+      await eventually(() => expect(docker('version')).rejects.toThrow())
+      child.kill('SIGTERM')
+      expect(await exited, output.stderr).toBe(0)
+      expect(output.stderr).toContain('canceling running work')
+      expect(await docker('node', 'ls', '--format', '{{.ManagerStatus}}')).toBe('Leader')
+      await docker('start', 'standalone')
+    },
+  )
 
   it('lists the changes it could not revert, exits with code 1 and recovers at the next start', async () => {
     const { child, output, exited } = await startBackup('stop')

@@ -2,14 +2,15 @@
 // service.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, relative } from 'node:path'
-import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { join } from 'node:path'
+import { afterAll, afterEach, assert, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
-import { backupManifest, type DataSource } from '../../../shared/storage/backup.ts'
+import type { DataSource } from '../../../shared/storage/backup.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
 import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
+import { type LabDestination, openDestination } from '../../../testing/backups/labDestination.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 
@@ -60,16 +61,12 @@ function createService(name: string, image: string, mounts: Record<string, strin
 
 // The first database test also builds and pushes the database images.
 describe.skipIf(!hasLab)('restores, on the lab', { timeout: 900_000 }, () => {
-  const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-restore-'))
+  let storage: LabDestination
   let lab: LabApp
-  const addDestination = ({ app, context }: LabApp) =>
-    app.handlers.backups.saveDestination(
-      { name: destination, place: { kind: 'folder', path: folder }, isNew: true },
-      context,
-    )
   beforeAll(async () => {
     lab = await labApp()
-    await addDestination(lab)
+    storage = await openDestination(destination)
+    await storage.addTo(lab)
   })
   afterEach(async () => {
     for (const name of lines(dockerOn(1, 'service', 'ls', '-q', '--filter', 'name=rs-')))
@@ -85,7 +82,7 @@ describe.skipIf(!hasLab)('restores, on the lab', { timeout: 900_000 }, () => {
   })
   afterAll(async () => {
     await lab.close()
-    rmSync(folder, { recursive: true })
+    await storage.close()
   })
 
   async function succeed(action: ActionInput): Promise<Operation> {
@@ -104,14 +101,9 @@ describe.skipIf(!hasLab)('restores, on the lab', { timeout: 900_000 }, () => {
       expect(nodes).toEqual(['node2'])
     })
     await succeed({ kind: 'backup.create', sources: [source], destination })
-    const series = join(folder, 'lab', name)
-    const manifest = join(series, readdirSync(series).find((file) => file.endsWith('.json')) ?? '')
-    const restore = { kind: 'backup.restore', destination, copy: relative(folder, manifest), name } as const
-    return {
-      restore,
-      manifest: () => backupManifest.parse(JSON.parse(readFileSync(manifest, 'utf8'))),
-      series,
-    }
+    const [backup] = await storage.listBackups(name)
+    assert(backup !== undefined, `${name} has no backup`)
+    return { backup, restore: { kind: 'backup.restore', destination, copy: backup.path, name } as const }
   }
 
   async function backUpFiles(name: string, script = '') {
@@ -138,7 +130,7 @@ describe.skipIf(!hasLab)('restores, on the lab', { timeout: 900_000 }, () => {
 
   it(
     'restores a volume in place twice in a row, and keeps the earlier data each time',
-    { tags: 'data' },
+    { tags: ['data', 'incrementalData'] },
     async () => {
       const { restore } = await backUpFiles('rs-twice', 'chown 33:33 .; chmod 750 .')
       dockerOn(
@@ -219,15 +211,11 @@ describe.skipIf(!hasLab)('restores, on the lab', { timeout: 900_000 }, () => {
   })
 
   it('marks a damaged backup and changes nothing', async () => {
-    const { restore, manifest, series } = await backUpFiles(
-      'rs-damaged',
-      'head -c 300000 /dev/urandom >large',
-    )
-    const file = join(series, manifest().file)
-    writeFileSync(file, readFileSync(file).fill(0, 100_000))
+    const { restore, backup } = await backUpFiles('rs-damaged', 'head -c 300000 /dev/urandom >large')
+    await storage.damage(backup)
     for (const into of [inPlace, { kind: 'newVolume', volume: 'rs-partial', node: 'node3' }] as const)
       expect((await lab.runToEnd({ ...restore, into })).error?.code).toBe('backup.damaged')
-    expect(manifest().tested?.passed).toBe(false)
+    expect(await storage.listBackups('rs-damaged')).toMatchObject([{ tested: { passed: false } }])
     expect(inTask(2, 'rs-damaged', 'cat /data/note')).toBe('later')
     expect([...volumesOn(2, 'rs-'), ...volumesOn(3, 'rs-')]).toEqual(['rs-damaged'])
   })
@@ -236,9 +224,7 @@ describe.skipIf(!hasLab)('restores, on the lab', { timeout: 900_000 }, () => {
     const { restore } = await backUpFiles('rs-crash')
     const home = mkdtempSync(join(tmpdir(), 'swarmdeck-restore-home-'))
     onTestFinished(() => rmSync(home, { recursive: true }))
-    const setup = await labApp([1, 2, 3], false, { homeDir: home })
-    await addDestination(setup)
-    await setup.close()
+    await (await labApp([1, 2, 3], false, { homeDir: home })).close()
 
     // Hold the restore just before it replaces the data, by faking a running backup. A restore waits for any
     // container whose name starts with `swarmdeck-backup-`.
@@ -246,7 +232,8 @@ describe.skipIf(!hasLab)('restores, on the lab', { timeout: 900_000 }, () => {
     const image = dockerOn(2, 'inspect', '-f', '{{.Image}}', containerOf(2, 'rs-crash'))
     dockerOn(2, 'create', '--name', blocker, '--volume', 'rs-crash:/data', image)
     const crashing = await startHost(home)
-    await crashing.run({ ...restore, into: inPlace })
+    await crashing.post('api/backups/destinations', storage.draft)
+    await crashing.post('api/actions', { ...restore, into: inPlace })
     await eventually(() => expect(inVolume(2, 'rs-crash-restoring-*', 'ls')).toBe('note'))
     await crashing.kill()
     expect(volumesOn(2, 'rs-')).toEqual(['rs-crash', expect.stringMatching(/^rs-crash-restoring-/)])
@@ -274,14 +261,14 @@ async function startHost(home: string) {
   let output = ''
   child.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()))
   await eventually(() => expect(output).toContain('ready'))
-  const run = async (action: ActionInput): Promise<void> => {
+  const post = async (path: string, body: unknown): Promise<void> => {
     const request = {
       method: 'POST',
       headers: { authorization: `Bearer ${token}` },
-      body: JSON.stringify(action),
+      body: JSON.stringify(body),
     }
-    const response = await fetch(`${/http:[^#]+/.exec(output)?.[0] ?? ''}api/actions`, request)
+    const response = await fetch(`${/http:[^#]+/.exec(output)?.[0] ?? ''}${path}`, request)
     expect(response.ok, await response.text()).toBe(true)
   }
-  return { run, kill }
+  return { post, kill }
 }

@@ -1,8 +1,6 @@
 // Restores the host folders of a lost node, on a real swarm.
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { openDestination } from '../../../testing/backups/labDestination.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { dockerOn, formatOperation, labApp } from '../../../testing/lab/labApp.ts'
 import { hasLab, labScript } from '../../../testing/lab/labMachines.ts'
@@ -52,14 +50,13 @@ describe.skipIf(!hasLab)('a lost node with host folders, on the lab', () => {
       // The service web may run on either worker, but must start on node2.
       dockerOn(1, 'node', 'update', '--availability', 'pause', 'node3')
       deployByCli('shop', { 'stack.yml': stackFile })
-      const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-lost-node-'))
+      const storage = await openDestination(destination)
       const lab = await labApp()
       onTestFinished(async () => {
         await lab.close()
-        rmSync(folder, { recursive: true })
+        await storage.close()
       })
-      const place = { kind: 'folder', path: folder } as const
-      await lab.app.handlers.backups.saveDestination({ name: destination, place, isNew: true }, lab.context)
+      await storage.addTo(lab)
       let original: string[] = []
       await eventually(() => {
         query(2, 'CREATE TABLE IF NOT EXISTS items AS SELECT generate_series(1, 1000) AS id')

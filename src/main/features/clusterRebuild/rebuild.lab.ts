@@ -4,12 +4,13 @@ import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { contract } from '../../../shared/contract/index.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
 import { keychain } from '../../../testing/appFixture.ts'
-import { hasS3Server, startS3Server, type S3Server } from '../../../testing/backups/s3Fixture.ts'
+import { hasS3Server } from '../../../testing/backups/s3Fixture.ts'
+import { type LabDestination, openDestination } from '../../../testing/backups/labDestination.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { dockerOn, formatOperation, labApp, type LabApp } from '../../../testing/lab/labApp.ts'
 import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
@@ -76,7 +77,7 @@ const readNodeId = (node: number): string => dockerOn(1, 'node', 'inspect', '-f'
 describe.skipIf(!hasLab || !hasS3Server)('rebuilding, on the lab', { timeout: 2 * TIMEOUT_MS }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-rebuild-'))
   let lab: LabApp
-  let s3: S3Server
+  let storage: LabDestination
   let checksums: ReturnType<typeof readChecksums>
   const repository = labRepository('site', () => lab)
   const client = () => localClient(contract, lab.app.handlers, lab.context.caller)
@@ -89,14 +90,7 @@ describe.skipIf(!hasLab || !hasS3Server)('rebuilding, on the lab', { timeout: 2 
   }
   async function startSwarmdeck(): Promise<void> {
     lab = await openHome(mkdtempSync(join(folder, 'home-')))
-    const { place, secretKey } = s3
-    await client().backups.saveDestination({
-      name: destination,
-      place,
-      secretKey,
-      passphrase: 'correct horse battery',
-      isNew: true,
-    })
+    await storage.addTo(lab)
   }
   async function loseEverything(): Promise<void> {
     await lab.close()
@@ -126,7 +120,7 @@ describe.skipIf(!hasLab || !hasS3Server)('rebuilding, on the lab', { timeout: 2 
 
   beforeAll(async () => {
     labScript('databases')
-    s3 = await startS3Server()
+    storage = await openDestination(destination, { full: 's3' })
     dockerOn(1, 'node', 'update', '--label-add', 'disk=ssd', 'node2')
     labScript(
       'exec',
@@ -173,7 +167,7 @@ describe.skipIf(!hasLab || !hasS3Server)('rebuilding, on the lab', { timeout: 2 
   }, 2 * TIMEOUT_MS)
   afterAll(async () => {
     await lab?.close()
-    await s3?.stop()
+    await storage?.close()
     repository.remove()
     rmSync(folder, { recursive: true })
   })
@@ -235,12 +229,10 @@ describe.skipIf(!hasLab || !hasS3Server)('rebuilding, on the lab', { timeout: 2 
     await expectShopRestored()
   })
 
-  it('restores a lost node from plain data backups, including a service that restarted empty', async () => {
-    await client().backups.saveDestination({
-      name: 'disk',
-      place: { kind: 'folder', path: mkdtempSync(join(folder, 'disk-')) },
-      isNew: true,
-    })
+  it('restores a lost node from data backups, including a service that restarted empty', async () => {
+    const disk = await openDestination('disk')
+    onTestFinished(() => disk.close())
+    await disk.addTo(lab)
     const from = ['node.role==worker', 'node.hostname==node2']
     const changes = [{ field: 'constraints' as const, from, to: from.slice(0, 1) }]
     await succeed({

@@ -3,7 +3,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { contract } from '../../../shared/contract/index.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
-import { hasS3Server, startS3Server, type S3Server } from '../../../testing/backups/s3Fixture.ts'
+import { hasS3Server } from '../../../testing/backups/s3Fixture.ts'
+import { type LabDestination, openDestination } from '../../../testing/backups/labDestination.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { dockerOn, formatOperation, labApp, type LabApp } from '../../../testing/lab/labApp.ts'
 import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
@@ -67,7 +68,7 @@ const readData = () => ({
 
 describe.skipIf(!hasLab || !hasS3Server)('rebuilding host folders', { timeout: 2 * TIMEOUT_MS }, () => {
   let lab: LabApp
-  let s3: S3Server
+  let storage: LabDestination
   let original: ReturnType<typeof readData>
   const client = () => localClient(contract, lab.app.handlers, lab.context.caller)
 
@@ -78,9 +79,7 @@ describe.skipIf(!hasLab || !hasS3Server)('rebuilding host folders', { timeout: 2
   }
   async function startSwarmdeck(): Promise<void> {
     lab = await labApp()
-    const { place, secretKey } = s3
-    const passphrase = 'correct horse battery'
-    await client().backups.saveDestination({ name: destination, place, secretKey, passphrase, isNew: true })
+    await storage.addTo(lab)
   }
   const backUp = () => succeed({ kind: 'backup.create', sources: [], destination, exclude: ['/srv/cache'] })
   async function findNewestDefinition() {
@@ -100,7 +99,7 @@ describe.skipIf(!hasLab || !hasS3Server)('rebuilding host folders', { timeout: 2
 
   beforeAll(async () => {
     labScript('databases')
-    s3 = await startS3Server()
+    storage = await openDestination(destination, { full: 's3' })
     for (const node of [1, 2, 3])
       onNode(
         node,
@@ -137,7 +136,7 @@ describe.skipIf(!hasLab || !hasS3Server)('rebuilding host folders', { timeout: 2
   }, 2 * TIMEOUT_MS)
   afterAll(async () => {
     await lab?.close()
-    await s3?.stop()
+    await storage?.close()
   })
 
   it('restores every service with its data on fewer, empty servers', { tags: 'data' }, async () => {
