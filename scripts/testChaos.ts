@@ -4,12 +4,13 @@
 //   npm run test:chaos -- --seed 7 --steps 12       replays the first 12 steps; with --list, only prints them
 //   --only restore,rule    skips steps of other kinds        --keep-going    continues after a violation
 //   --app FOLDER           tests the build in another checkout
+//   --destination incremental    backs up to S3 with restic instead of to a folder
 import { randomInt } from 'node:crypto'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { z } from 'zod'
-import { BackupLedger } from '../e2e/chaos/backupLedger.ts'
+import { Destination, destinationKinds } from '../e2e/chaos/destination.ts'
 import { Lab } from '../e2e/chaos/lab.ts'
 import { actionKindNames, describeStep, planSteps } from '../e2e/chaos/plan.ts'
 import { StepRunner } from '../e2e/chaos/runStep.ts'
@@ -69,21 +70,22 @@ await runSteps().catch((error: unknown) => abort(String(error)))
 process.exit(counts.failed === 0 && counts.passed > 0 ? 0 : 1)
 
 function* chosenSteps(count: number): Generator<Step> {
-  for (const step of planSteps(seed)) {
+  for (const step of planSteps(seed, options.destination)) {
     if (Number(step.id) > count) return
     if (only === undefined || only.includes(step.kind)) yield step
   }
 }
 
 async function runSteps(): Promise<void> {
-  const runner = new StepRunner(lab, swarmdeck, new BackupLedger(lab, swarmdeck), await setUp(lab, swarmdeck))
+  const destination = await Destination.open(lab, options.destination)
+  const runner = new StepRunner(lab, swarmdeck, destination, await setUp(lab, swarmdeck, destination))
   startedAt = Date.now()
   const minutes = options.minutes ?? (options.steps === undefined ? 10 : Infinity)
   const shouldStop = (): boolean => counts.failed > 0 && !options['keep-going']
   for (const step of chosenSteps(options.steps ?? Infinity)) {
     if (shouldStop() || Date.now() - startedAt > minutes * 60_000) return
     lastStep = Number(step.id)
-    const prerequisites = step.action.prerequisites?.(runner.context(step.id)) ?? []
+    const prerequisites = step.action.prerequisites?.(runner.context(step)) ?? []
     for (const [index, action] of prerequisites.entries()) {
       const id = `${step.id}${'abc'.charAt(index)}`
       if (!shouldStop()) await runStep(runner, { id, kind: step.kind, action, failure: null })
@@ -114,6 +116,7 @@ function printSummary(): void {
   console.log(`\n${writes} acknowledged writes. Actions: ${tally.join(', ') || 'none'}.`)
   const replay = [
     `--seed ${seed} --steps ${Math.max(lastStep, 1)}`,
+    ...(options.destination === 'folder' ? [] : [`--destination ${options.destination}`]),
     ...(only === undefined ? [] : [`--only ${only.join(',')}`]),
     ...(options['keep-going'] ? ['--keep-going'] : []),
     ...(options.app === undefined ? [] : [`--app ${app}`]),
@@ -151,6 +154,7 @@ function readOptions() {
       .transform((list) => list.split(','))
       .pipe(z.array(z.enum(actionKindNames)))
       .optional(),
+    destination: z.enum(destinationKinds).default('folder'),
     app: z.string().optional(),
     list: z.boolean(),
     'keep-going': z.boolean(),
@@ -161,6 +165,7 @@ function readOptions() {
       minutes: text,
       steps: text,
       only: text,
+      destination: text,
       app: text,
       list: flag,
       'keep-going': flag,

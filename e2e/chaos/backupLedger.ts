@@ -1,12 +1,10 @@
 // Tracks the backups that Swarmdeck reports as usable. For each backup, it records which rule created the
 // backup, whether the file is intact, and which data a restore produces.
-import { createHash } from 'node:crypto'
-import { readFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
 import { z } from 'zod'
+import { DESTINATION, type Destination, type Manifest } from './destination.ts'
 import type { Violation } from './invariants.ts'
 import { type Lab, retry } from './lab.ts'
-import { DESTINATION, type Swarmdeck } from './swarmdeck.ts'
+import type { Swarmdeck } from './swarmdeck.ts'
 import { type WorkloadName, workloadOf } from './workloads.ts'
 
 export interface Backup {
@@ -41,11 +39,6 @@ const backupListSchema = z.array(
     ),
   }),
 )
-const manifest = z.object({
-  createdAt: z.string(),
-  file: z.string(),
-  sha256: z.string(),
-})
 
 export async function listBackups(swarmdeck: Swarmdeck): Promise<z.infer<typeof backupListSchema>> {
   return backupListSchema.parse(await retry(() => swarmdeck.data('GET', '/api/backups')))
@@ -56,9 +49,11 @@ export class BackupLedger {
   backups: readonly Backup[] = []
   readonly #lab: Lab
   readonly #swarmdeck: Swarmdeck
+  readonly #destination: Destination
   #testRestoreCount = 0
 
-  constructor(lab: Lab, swarmdeck: Swarmdeck) {
+  constructor(lab: Lab, swarmdeck: Swarmdeck, destination: Destination) {
+    this.#destination = destination
     this.#lab = lab
     this.#swarmdeck = swarmdeck
   }
@@ -73,20 +68,26 @@ export class BackupLedger {
     )
     const byPath = new Map(usableBackups.map((copy) => [copy.path, copy]))
     const violations: Violation[] = []
+    const checks = new Map<string, Promise<unknown>>()
     const backups = await Promise.all(
       [...byPath.values()].map(async ({ path, name, node }) => {
         const trackedBackup = this.backups.find((backup) => backup.path === path)
         if (trackedBackup?.writes === null) return [trackedBackup]
         let backup = trackedBackup
         try {
-          const { createdAt } = this.#readVerifiedManifest(path)
+          const manifest = await this.#destination.verify(path, checks)
           const workload = workloadOf(name)
           if (workload === undefined) throw new Error(`${name} does not belong to any workload`)
-          backup ??= { path, workload, name, node, createdAt, owner, writes: null }
+          backup ??= { path, workload, name, node, createdAt: manifest.createdAt, owner, writes: null }
           // When data moves to another volume or node, Swarmdeck lists the old backups under the new
           // location. Update the tracked backup's name and node to match.
           return [
-            { ...backup, name, node, writes: trackedBackup?.writes ?? (await this.#restoreAndRead(backup)) },
+            {
+              ...backup,
+              name,
+              node,
+              writes: trackedBackup?.writes ?? (await this.#restoreAndRead(backup, manifest)),
+            },
           ]
         } catch (error) {
           violations.push({ invariant: 'backup-restores', detail: `${path}: ${String(error)}` })
@@ -98,16 +99,7 @@ export class BackupLedger {
     return violations
   }
 
-  #readVerifiedManifest(path: string): z.infer<typeof manifest> {
-    const manifestPath = join(this.#lab.destination, path)
-    const parsed = manifest.parse(JSON.parse(readFileSync(manifestPath, 'utf8')))
-    const content = readFileSync(join(dirname(manifestPath), parsed.file))
-    if (createHash('sha256').update(content).digest('hex') !== parsed.sha256)
-      throw new Error('the file does not match the checksum in its manifest')
-    return parsed
-  }
-
-  async #restoreAndRead({ path, workload, name, node }: Backup): Promise<Set<string>> {
+  async #restoreAndRead({ path, workload, name, node }: Backup, manifest: Manifest): Promise<Set<string>> {
     this.#testRestoreCount += 1
     const volume = `trial-${this.#testRestoreCount}`
     const { status, detail } = await this.#swarmdeck.act({
@@ -120,6 +112,8 @@ export class BackupLedger {
     if (status !== 'succeeded') throw new Error(`the restore ${status}: ${detail}`)
     const writes = await this.#lab.readVolume(workload, { node, volume })
     await retry(() => this.#lab.docker(node, 'volume', 'rm', volume))
+    const missing = await this.#destination.findMissingWrites(manifest, workload, writes)
+    if (missing.length > 0) throw new Error(`a restore with plain restic lacks ${missing.length} writes`)
     return writes
   }
 }

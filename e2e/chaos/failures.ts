@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { rmSync, statfsSync } from 'node:fs'
 import { join } from 'node:path'
+import type { DestinationKind } from './destination.ts'
 import { MANAGER } from './lab.ts'
 import type { Random } from './random.ts'
 import type { Context, Failure } from './step.ts'
@@ -72,6 +73,15 @@ function fillDestination(random: Random): Failure {
   }
 }
 
+const stopS3 = (): Failure => ({
+  description: 'stop S3',
+  async start({ destination: { s3 } }) {
+    if (s3 === null) throw new Error('The destination is not on S3.')
+    await s3.setReachable(false)
+    return { end: () => s3.setReachable(true) }
+  },
+})
+
 const stopRegistry = (): Failure => ({
   description: 'stop the registry',
   async start({ lab }) {
@@ -80,10 +90,12 @@ const stopRegistry = (): Failure => ({
   },
 })
 
-export const failureKinds: ReadonlyArray<(random: Random) => Failure> = [
+export const listFailureKinds = (
+  destination: DestinationKind,
+): ReadonlyArray<(random: Random) => Failure> => [
   killNode,
   cutSsh,
   killSwarmdeck,
-  fillDestination,
+  destination === 'folder' ? fillDestination : stopS3,
   stopRegistry,
 ]

@@ -17,6 +17,8 @@ export interface Violation {
     | 'success-is-true'
     | 'actions-complete'
     | 'rules-do-no-harm'
+    | 'moves-are-direct'
+    | 'nothing-left-behind'
   readonly detail: string
 }
 
@@ -197,6 +199,16 @@ export function checkPruning(
     )
     return newer.length >= request.keep ? [] : violation(`although it is among the last ${request.keep}`)
   })
+}
+
+/** Each workload has more incompressible data than this. A login alone takes a few kilobytes. */
+const MIN_MOVED_BYTES = 500_000
+
+export function checkRoute({ status }: Outcome, directBytes: number | undefined): Violation[] {
+  if (status !== 'succeeded' || directBytes === undefined || directBytes >= MIN_MOVED_BYTES) return []
+  return [
+    { invariant: 'moves-are-direct', detail: `the old node sent only ${directBytes} bytes to the new node` },
+  ]
 }
 
 /**

@@ -107,6 +107,19 @@ export class Lab {
     await this.control('start', node).catch(() => retry(() => this.docker(node, 'info')))
   }
 
+  /** Starts counting the bytes that `target` receives from the sshd of `source`. The returned function ends the count. */
+  async countSshBytes(source: string, target: string): Promise<() => Promise<number>> {
+    const rule = `INPUT -s ${this.address(source)} -p tcp --sport 22`
+    await this.shell(target, `iptables -w -I ${rule}`)
+    return async () => {
+      const counters = await this.shell(
+        target,
+        `iptables -w -nvxL INPUT | grep spt:22 && iptables -w -D ${rule}`,
+      )
+      return Number(counters.split(/\s+/)[1])
+    }
+  }
+
   async waitForNodes(): Promise<void> {
     await retry(async () => {
       const states = await this.docker(MANAGER, 'node', 'ls', '--format', '{{.Hostname}} {{.Status}}')

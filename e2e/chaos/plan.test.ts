@@ -3,7 +3,7 @@ import { actionKindNames, describeStep, planSteps } from './plan.ts'
 import type { Step } from './step.ts'
 
 function firstSteps(seed: number, count: number): Step[] {
-  const steps = planSteps(seed)
+  const steps = planSteps(seed, 'folder')
   return Array.from({ length: count }, () => steps.next().value)
 }
 

@@ -14,7 +14,8 @@ import { restart } from './actions/restart.ts'
 import { restore } from './actions/restore.ts'
 import { retention } from './actions/retention.ts'
 import { rule } from './actions/rule.ts'
-import { failureKinds } from './failures.ts'
+import type { DestinationKind } from './destination.ts'
+import { listFailureKinds } from './failures.ts'
 import { Random } from './random.ts'
 import type { Action, ScheduledFailure, Step } from './step.ts'
 
@@ -47,12 +48,12 @@ const FAILURE_PERCENT = 50
  * Shuffles the lists of actions and failures, and uses each list completely before shuffling it again. A
  * short run therefore still covers every kind.
  */
-export function* planSteps(seed: number): Generator<Step, never> {
+export function* planSteps(seed: number, destination: DestinationKind): Generator<Step, never> {
   const actions = deal(
     new Random(`${seed}/actions`),
     actionKinds.flatMap((each) => Array.from({ length: each.weight }, () => each)),
   )
-  const failures = deal(new Random(`${seed}/failures`), failureKinds)
+  const failures = deal(new Random(`${seed}/failures`), listFailureKinds(destination))
   for (let number = 1; ; number += 1) {
     const random = new Random(`${seed}/${number}`)
     const { kind, create } = actions.next().value

@@ -1,22 +1,28 @@
 // Runs one test step while clients keep writing data. Then reads the nodes' state and checks the invariants.
-import type { BackupLedger } from './backupLedger.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { BackupLedger } from './backupLedger.ts'
+import type { Destination } from './destination.ts'
 import { runActionWithFailure } from './injectFailure.ts'
 import {
   checkHostFolders,
   checkNewBackups,
   checkOutcome,
   checkPruning,
+  checkRoute,
   checkWrites,
   type History,
   movedBySwarm,
   type Violation,
 } from './invariants.ts'
 import { type Lab, RECOVERY_TIMEOUT_MS } from './lab.ts'
+import { findLeftovers, type Leftover, LeftoverTracker } from './leftovers.ts'
 import { observe, prepareWorkloads, restartWorkload, type Snapshot } from './scenario.ts'
 import type { Context, Step } from './step.ts'
 import type { Outcome, Swarmdeck } from './swarmdeck.ts'
 import { forWorkloads, mapWorkloads, type WorkloadName, workloadNames } from './workloads.ts'
 import { Writer } from './writer.ts'
+
+const CLEANUP_TIMEOUT_MS = 30_000
 
 export interface StepReport {
   readonly outcome: Outcome
@@ -28,7 +34,9 @@ export interface StepReport {
 export class StepRunner {
   readonly #lab: Lab
   readonly #swarmdeck: Swarmdeck
+  readonly #destination: Destination
   readonly #ledger: BackupLedger
+  readonly #leftovers = new LeftoverTracker()
   /**
    * The state after the previous step. Each step is compared with this state instead of the initial state, so a
    * lost write is not reported again in later steps.
@@ -38,25 +46,34 @@ export class StepRunner {
   constructor(
     lab: Lab,
     swarmdeck: Swarmdeck,
-    ledger: BackupLedger,
+    destination: Destination,
     snapshots: Readonly<Record<WorkloadName, Snapshot>>,
   ) {
     this.#lab = lab
     this.#swarmdeck = swarmdeck
-    this.#ledger = ledger
+    this.#destination = destination
+    this.#ledger = new BackupLedger(lab, swarmdeck, destination)
     this.#snapshots = snapshots
   }
 
-  context(stepId: string): Context {
+  context({ id: stepId, failure }: Step): Context {
     const tasks = mapWorkloads((workload) => this.#snapshots[workload].task)
-    return { lab: this.#lab, swarmdeck: this.#swarmdeck, tasks, backups: this.#ledger.backups, stepId }
+    return {
+      lab: this.#lab,
+      swarmdeck: this.#swarmdeck,
+      destination: this.#destination,
+      tasks,
+      backups: this.#ledger.backups,
+      stepId,
+      hasFailure: failure !== null,
+    }
   }
 
   /** If this method throws, the background writers keep running, so the caller must end the test. */
   async run(step: Step): Promise<StepReport> {
     const lab = this.#lab
     const start = await prepareWorkloads(lab, this.#snapshots)
-    const context = this.context(step.id)
+    const context = this.context(step)
 
     const writers = mapWorkloads((workload) => new Writer(lab, workload, step.id))
     const violations = await this.#waitForServices(writers)
@@ -104,15 +121,34 @@ export class StepRunner {
     }
     violations.push(...checkPruning(context.backups, backups, backup))
     const moved = Object.values(histories).filter(({ anywhere }) => anywhere !== null)
-    violations.push(...checkOutcome(outcome, step.failure !== null))
+    violations.push(
+      ...checkOutcome(outcome, step.failure !== null),
+      ...checkRoute(outcome, result.directBytes),
+    )
     if (outcome.status === 'succeeded')
-      violations.push(...toFalseSuccessViolations(await result.verify?.(this.context(step.id))))
+      violations.push(...toFalseSuccessViolations(await result.verify?.(this.context(step))))
 
     const notes = moved.map(
       ({ workload, taskAfter }) => `Swarm moved ${workload} away from its data; it runs on ${taskAfter.node}`,
     )
+    if (result.directBytes !== undefined) notes.push(`${result.directBytes} bytes went from node to node`)
+    const leftovers = await this.#waitForCleanup(step.failure !== null || lostNode !== undefined)
+    violations.push(...this.#leftovers.report(leftovers, Date.now()))
+    notes.push(...leftovers.map(({ name }) => `Not removed yet: ${name}`))
     const acknowledgedWrites = Object.values(writers).flatMap((writer) => writer.acknowledged).length
     return { outcome, violations, notes, acknowledgedWrites }
+  }
+
+  /** Returns the leftovers that remain. */
+  async #waitForCleanup(hadFailure: boolean): Promise<Leftover[]> {
+    const deadline = Date.now() + CLEANUP_TIMEOUT_MS
+    while (true) {
+      const leftovers = await findLeftovers(this.#lab)
+      const now = Date.now()
+      if (hadFailure) this.#leftovers.allow(leftovers, now)
+      if (now > deadline || this.#leftovers.findOverdue(leftovers, now).length === 0) return leftovers
+      await sleep(1000)
+    }
   }
 
   /**

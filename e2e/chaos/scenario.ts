@@ -1,4 +1,5 @@
 // Sets up the swarm for the chaos test, and resets the workloads between steps.
+import type { Destination } from './destination.ts'
 import { type Lab, MANAGER, NODES, retry, type Task } from './lab.ts'
 import { initialLocations, stackFile } from './stackFile.ts'
 import { OPERATION_TIMEOUT_S, type Swarmdeck } from './swarmdeck.ts'
@@ -26,15 +27,14 @@ export interface Snapshot {
 }
 type Snapshots = Readonly<Record<WorkloadName, Snapshot>>
 
-export async function setUp(lab: Lab, swarmdeck: Swarmdeck): Promise<Snapshots> {
-  await lab.control('disk', '256m')
+export async function setUp(lab: Lab, swarmdeck: Swarmdeck, destination: Destination): Promise<Snapshots> {
   await lab.control('databases')
   for (const image of [SHELL_IMAGE, workloads.db.image])
     await Promise.all(NODES.map((node) => lab.docker(node, 'pull', '--quiet', image)))
   // On a busy machine, a late heartbeat must not count as a node failure.
   await lab.docker(MANAGER, 'swarm', 'update', '--dispatcher-heartbeat=10s', '--task-history-limit=2')
   await lab.waitForNodes()
-  await swarmdeck.install()
+  await swarmdeck.install(destination.draft)
   await Promise.all(NODES.map((node) => lab.shell(node, `mkdir -p ${HOST_FOLDER}`)))
   const compose = stackFile(initialLocations, () => 'initial')
   await swarmdeck.data('POST', '/api/swarm/deploy-stack', { name: STACK, compose, wait: OPERATION_TIMEOUT_S })

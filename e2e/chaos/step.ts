@@ -1,5 +1,6 @@
 // In each step, the chaos test makes Swarmdeck run one action. Some steps also inject a failure.
 import type { Backup } from './backupLedger.ts'
+import type { Destination } from './destination.ts'
 import type { Lab, Task } from './lab.ts'
 import type { Outcome, Swarmdeck } from './swarmdeck.ts'
 import type { WorkloadName } from './workloads.ts'
@@ -7,12 +8,14 @@ import type { WorkloadName } from './workloads.ts'
 export interface Context {
   readonly lab: Lab
   readonly swarmdeck: Swarmdeck
+  readonly destination: Destination
   /** Where each workload ran when the step started. */
   readonly tasks: Readonly<Record<WorkloadName, Task>>
   /** The backups that were listed when the step started, oldest first. */
   readonly backups: readonly Backup[]
   /** Unique within a run, and valid in a volume name. */
   readonly stepId: string
+  readonly hasFailure: boolean
 }
 
 export interface Action {
@@ -42,6 +45,8 @@ export interface ActionResult {
   readonly restored?: readonly Backup[]
   /** The node that the action killed and restored from backups. */
   readonly lostNode?: string
+  /** For a move without a failure: the bytes that the new node received from the old node's sshd. */
+  readonly directBytes?: number | undefined
   /** The IDs of writes that the action deleted on purpose. They do not count as data loss. */
   readonly deletedWrites?: readonly string[]
   /**

@@ -4,10 +4,10 @@ import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
 import type { ActionInput } from '../../src/shared/actions/index.ts'
+import type { DestinationDraft } from '../../src/shared/model/backupDestination.ts'
 import { type BrowserHost, type Folders, readLogFile, startBrowserHost } from '../fixtures/browserHost.ts'
 import { type Lab, MANAGER, NODES, retry } from './lab.ts'
 
-export const DESTINATION = 'disk'
 /** Must be shorter than the five-minute response timeout of `fetch`. */
 export const OPERATION_TIMEOUT_S = 280
 
@@ -52,7 +52,9 @@ export class Swarmdeck {
     // setpriv makes the kernel kill the Swarmdeck process if the test process is killed.
     const headless = join(this.#app, 'out', 'main', 'headless.js')
     const command = ['setpriv', '--pdeathsig=KILL', process.execPath, headless] as const
-    this.#host = await startBrowserHost(this.#folders, [], {}, command)
+    // With a key file, the destination's secrets survive a restart.
+    const args = ['--key-file', join(this.#folders.home, 'key')]
+    this.#host = await startBrowserHost(this.#folders, args, {}, command)
   }
 
   async kill(): Promise<void> {
@@ -64,7 +66,7 @@ export class Swarmdeck {
   }
 
   /** Performs the initial setup: trusts the lab's host keys, then adds the cluster and the backup destination. */
-  async install(): Promise<void> {
+  async install(destination: DestinationDraft): Promise<void> {
     const lab = this.#lab
     const ssh = join(this.#folders.home, '.ssh')
     const key = join(ssh, 'id_ed25519')
@@ -83,8 +85,7 @@ export class Swarmdeck {
     }
     const connection = await this.data('POST', '/api/connections', { name: 'lab', endpoint })
     this.#connectionId = z.object({ id: z.string() }).parse(connection).id
-    const place = { kind: 'folder', path: lab.destination }
-    await this.data('POST', '/api/backups/destinations', { name: DESTINATION, place })
+    await this.data('POST', '/api/backups/destinations', destination)
     await this.waitForNodes()
   }
 

@@ -1,8 +1,8 @@
 // The chaos test action that backs up one service or the whole stack on demand.
 import type { DataSource } from '../../../src/shared/storage/backup.ts'
+import { DESTINATION } from '../destination.ts'
 import type { Random } from '../random.ts'
 import type { Action, Context } from '../step.ts'
-import { DESTINATION } from '../swarmdeck.ts'
 import { serviceName, STACK, type WorkloadName, workloadNames } from '../workloads.ts'
 
 export const backup = (random: Random): Action =>

@@ -57,12 +57,14 @@ export function pickMoveFailure(
 export async function runMove(
   workload: WorkloadName,
   node: string,
-  { lab, swarmdeck, tasks }: Context,
-): Promise<Required<Pick<ActionResult, 'outcome' | 'finish' | 'verify'>>> {
+  { lab, swarmdeck, tasks, hasFailure }: Context,
+): Promise<Required<Pick<ActionResult, 'outcome' | 'directBytes' | 'finish' | 'verify'>>> {
   const old = tasks[workload]
   const service = serviceName(workload)
+  const endCount = hasFailure ? undefined : await lab.countSshBytes(old.node, node)
   return {
     outcome: await swarmdeck.act({ kind: 'service.move', service, node, image: SHELL_IMAGE }),
+    directBytes: await endCount?.(),
     async finish() {
       // Every step checks the host folders.
       if (workload === 'bind') return []

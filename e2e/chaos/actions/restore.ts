@@ -2,9 +2,9 @@
 // switches the service to a new volume.
 import type { Backup } from '../backupLedger.ts'
 import { NODES } from '../lab.ts'
+import { DESTINATION } from '../destination.ts'
 import type { Random } from '../random.ts'
 import type { Action, Context } from '../step.ts'
-import { DESTINATION } from '../swarmdeck.ts'
 import { pickWorkload, serviceName, volumeName, type WorkloadName } from '../workloads.ts'
 import { manualBackup } from './backup.ts'
 

@@ -2,9 +2,10 @@
 // volume by name, so Swarmdeck must update that rule when the data moves to another volume.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
+import { DESTINATION } from '../destination.ts'
 import type { Random } from '../random.ts'
 import type { Action, BackupRequest, Context } from '../step.ts'
-import { DESTINATION, OPERATION_TIMEOUT_S, type Outcome, type Swarmdeck } from '../swarmdeck.ts'
+import { OPERATION_TIMEOUT_S, type Outcome, type Swarmdeck } from '../swarmdeck.ts'
 import { STACK, workloadNames } from '../workloads.ts'
 import { sourceOf } from './backup.ts'
 
