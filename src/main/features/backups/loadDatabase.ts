@@ -119,9 +119,10 @@ export async function loadDatabase(
       Mounts: [
         ...(volume === null ? [] : [{ Type: 'volume', Source: volume.name, Target: volume.folder }]),
         ...(writeOnNode === undefined ? [] : [{ Type: 'volume', Target: PIPE_FOLDER }]),
-        // Hide the image's init scripts, because the dump already contains everything they create.
-        { Type: 'tmpfs', Target: '/docker-entrypoint-initdb.d' },
       ],
+      // Hide the image's init scripts, because the dump already contains everything they create. In `Mounts`, a
+      // tmpfs would keep another container from using this one's volumes.
+      Tmpfs: { '/docker-entrypoint-initdb.d': '' },
     },
   }
   const id = await createContainer(engine, body, { about, logins, name: createScratchName() }, signal)
