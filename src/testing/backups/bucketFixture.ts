@@ -12,6 +12,7 @@ interface Version {
   readonly id: string
   /** Null for a delete marker. */
   readonly data: Buffer | null
+  changedAt: Date
 }
 
 interface Upload {
@@ -62,7 +63,10 @@ export async function startFakeBucket({ versioned = false, locked = false } = {}
   let lastId = 0
   const nextId = (): string => `id${(lastId += 1)}`
   const store = (key: string, data: Buffer | null): void =>
-    void versions.set(key, [...(versioned ? (versions.get(key) ?? []) : []), { id: nextId(), data }])
+    void versions.set(key, [
+      ...(versioned ? (versions.get(key) ?? []) : []),
+      { id: nextId(), data, changedAt: new Date() },
+    ])
   const current = (key: string): Buffer | null => versions.get(key)?.at(-1)?.data ?? null
 
   function list(query: URLSearchParams): Reply {
@@ -86,13 +90,16 @@ export async function startFakeBucket({ versioned = false, locked = false } = {}
           ),
         ),
       )
-    return listing(
-      'ListBucketResult',
-      keys.flatMap((Key) => {
-        const Size = current(Key)?.length
-        return Size === undefined ? [] : xml('Contents', { Key, Size, LastModified: '2026-01-01T00:00:00Z' })
-      }),
-    )
+    const delimiter = query.get('delimiter')
+    const entries = keys.flatMap((Key) => {
+      const { data, changedAt } = versions.get(Key)?.at(-1) ?? {}
+      if (!data) return []
+      const end = delimiter === null ? -1 : Key.indexOf(delimiter, prefix.length)
+      return end === -1
+        ? xml('Contents', { Key, Size: data.length, LastModified: changedAt?.toISOString() ?? '' })
+        : xml('CommonPrefixes', { Prefix: Key.slice(0, end + 1) })
+    })
+    return listing('ListBucketResult', [...new Set(entries)])
   }
 
   function remove(key: string, versionId: string | null): Reply {
