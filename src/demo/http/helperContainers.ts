@@ -103,7 +103,7 @@ const MOVE_OUTPUTS: Readonly<Record<string, string>> = {
   'swarmdeck-move-probe': 'ready\n',
   'swarmdeck-move-used': '4\t.\n',
   'swarmdeck-move-free': '10000000 4096\n',
-  'swarmdeck-move-list': '41ed 0:0 4096 0 0 1:2 0:0 .//\n',
+  'swarmdeck-move-list': '41ed 0:0 4096 8 0 0 1:2 0:0 .//\n',
 }
 
 /** Simulates the output of the scripts that move a service's data. Every demo volume appears to be empty. */

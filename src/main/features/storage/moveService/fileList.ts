@@ -13,6 +13,8 @@ export interface FileEntry {
   /** `uid:gid`. */
   readonly owner: string
   readonly size: number
+  /** True if the file takes up less disk space than its size, so it may have holes. */
+  readonly isSparse: boolean
   readonly mtime: number
   readonly ctime: number
   readonly inode: string
@@ -23,13 +25,14 @@ export interface FileEntry {
 export type FileList = ReadonlyMap<string, FileEntry>
 
 const MAX_FILES = 1_000_000
+const SECTOR_BYTES = 512
 const KINDS: Readonly<Record<number, FileEntry['kind']>> = { 4: 'folder', 8: 'file', 10: 'symlink' }
 
 /**
  * Each record ends with two slashes, which never occur in a path. Sockets are excluded, because they
  * cannot be copied. So are the hidden folders of restores and earlier moves.
  */
-export const LIST_SCRIPT = `find . \\( -name '${SHARE_BEFORE_PREFIX}*' -o -name '${SHARE_STAGING_PREFIX}*' \\) -prune -o ! -type s -exec stat -c '%f %u:%g %s %Y %Z %d:%i %t:%T %n//' {} +`
+export const LIST_SCRIPT = `find . \\( -name '${SHARE_BEFORE_PREFIX}*' -o -name '${SHARE_STAGING_PREFIX}*' \\) -prune -o ! -type s -exec stat -c '%f %u:%g %s %b %Y %Z %d:%i %t:%T %n//' {} +`
 
 export function parseFileList(output: string): FileList {
   const records = output.split('//\n').slice(0, -1)
@@ -37,7 +40,7 @@ export function parseFileList(output: string): FileList {
   const rows = records
     .map((record) => {
       const fields = record.split(' ')
-      return { fields, path: fields.slice(7).join(' ') }
+      return { fields, path: fields.slice(8).join(' ') }
     })
     .sort((a, b) => (a.path < b.path ? -1 : 1))
   const files = new Map<string, FileEntry>()
@@ -46,13 +49,14 @@ export function parseFileList(output: string): FileList {
     // Skip duplicates and entries whose parent folder is missing. Both can occur if a running service renames
     // or replaces a folder during the listing.
     if (files.has(path) || (path !== '.' && files.get(posix.dirname(path))?.kind !== 'folder')) continue
-    const [hexMode = '', owner = '', size, mtime, ctime, inode = '', device = ''] = fields
+    const [hexMode = '', owner = '', size, sectors, mtime, ctime, inode = '', device = ''] = fields
     const mode = Number.parseInt(hexMode, 16)
     const kind = KINDS[mode >> 12] ?? 'special'
     const linkTo = kind === 'file' ? (firstPaths.get(inode) ?? null) : null
     if (kind === 'file' && linkTo === null) firstPaths.set(inode, path)
     const numbers = { size: kind === 'file' ? Number(size) : 0, mtime: Number(mtime), ctime: Number(ctime) }
-    files.set(path, { path, kind, mode, owner, inode, device, linkTo, ...numbers })
+    const isSparse = Number(sectors) * SECTOR_BYTES < numbers.size
+    files.set(path, { path, kind, mode, owner, inode, device, linkTo, isSparse, ...numbers })
   }
   if (!files.has('.')) throw new AppError('host.commandFailed', 'The volume’s files could not be listed.')
   return files

@@ -3,7 +3,15 @@ import type { FileEntry } from './fileList.ts'
 
 export const BLOCK_BYTES = 2 ** 20
 const LARGE_FILE_BYTES = 4 * BLOCK_BYTES
-const MAX_ARGUMENT_BYTES = 100_000
+/** Linux allows a quarter of the stack limit, which is 2 MiB by default. */
+const MAX_ARGUMENT_BYTES = 2 ** 20
+/** A pointer and a terminating zero. */
+const ARGUMENT_OVERHEAD_BYTES = 9
+/** A checksum, two spaces and a line break. */
+const HASH_LINE_OVERHEAD_BYTES = 35
+/** PIPE_BUF on Linux. */
+const ATOMIC_WRITE_BYTES = 4096
+const PIPE_BYTES = 2 ** 16
 const HASH_WORKERS = 4
 const DD = `dd bs=${BLOCK_BYTES} iflag=fullblock status=none`
 
@@ -23,18 +31,28 @@ export const listBlocks = (file: FileEntry): number[] =>
  */
 const quote = (path: string): string => `'${path.replaceAll("'", `'\\''`)}'`
 
-/** Splits the files across several commands, so that no command exceeds the argument size limit. */
-function toCommands(command: string, files: readonly FileEntry[]): string[] {
-  const commands: string[] = []
-  let paths = ''
-  for (const [index, { path }] of files.entries()) {
-    paths += ` ${quote(path)}`
-    if (paths.length < MAX_ARGUMENT_BYTES && index < files.length - 1) continue
-    commands.push(command + paths)
-    paths = ''
+/** Splits files into groups in which the paths, plus `extraBytes` for each, take up at most `maxBytes`. */
+function splitBySize(files: readonly FileEntry[], maxBytes: number, extraBytes: number): FileEntry[][] {
+  const groups: FileEntry[][] = []
+  let bytes = Infinity
+  for (const file of files) {
+    const fileBytes = file.path.length + extraBytes
+    if (bytes + fileBytes > maxBytes) {
+      groups.push([])
+      bytes = 0
+    }
+    groups.at(-1)?.push(file)
+    bytes += fileBytes
   }
-  return commands
+  return groups
 }
+
+const toCommand = (command: string, files: readonly FileEntry[]): string =>
+  [command, ...files.map(({ path }) => quote(path))].join(' ')
+
+/** Splits the files across several commands, so that no command exceeds the argument size limit. */
+const toCommands = (command: string, files: readonly FileEntry[]): string[] =>
+  splitBySize(files, MAX_ARGUMENT_BYTES, ARGUMENT_OVERHEAD_BYTES).map((group) => toCommand(command, group))
 
 const toGroupedCommands = (files: readonly FileEntry[], commandOf: (file: FileEntry) => string): string[] =>
   [...Map.groupBy(files, commandOf)].flatMap(([command, group]) => toCommands(command, group))
@@ -129,23 +147,44 @@ export const attributesScript = (files: readonly FileEntry[]): string =>
 const isHashedByName = (file: FileEntry): boolean =>
   file.kind === 'file' && !isLarge(file) && !/[\n\r\\]/.test(file.path)
 
+/** Returns the commands with which one worker hashes its share of a file. */
+function hashFileCommands(
+  file: FileEntry,
+  index: number,
+  blocks: readonly number[],
+  worker: number,
+): string[] {
+  const path = quote(file.path)
+  const wholeFileCommand = file.kind === 'symlink' ? `readlink ${path} | md5sum` : `md5sum <${path}`
+  // A small buffer lets dd and md5sum work at the same time, and is much cheaper to allocate.
+  const reads = BLOCK_BYTES / PIPE_BYTES
+  const command = isLarge(file)
+    ? `dd bs=${PIPE_BYTES} iflag=fullblock status=none if=${path} skip=$((block * ${reads})) count=${reads} | md5sum`
+    : wholeFileCommand
+  const workerBlocks = blocks.filter((block) => (index + block) % HASH_WORKERS === worker)
+  return workerBlocks.length === 0
+    ? []
+    : [`for block in ${workerBlocks.join(' ')}; do sum=$(${command}); echo "$sum:${index}:$block"; done`]
+}
+
 export function hashScript(selection: BlockSelection): string {
-  const workers = Array.from({ length: HASH_WORKERS }, (_, worker) =>
-    [...selection].flatMap(([file, blocks], index) => {
-      const workerBlocks = blocks.filter((block) => (index + block) % HASH_WORKERS === worker)
-      if (workerBlocks.length === 0 || isHashedByName(file)) return []
-      const path = quote(file.path)
-      const wholeFileCommand = file.kind === 'symlink' ? `readlink ${path} | md5sum` : `md5sum <${path}`
-      const command = isLarge(file)
-        ? `${DD} conv=sync if=${path} skip=$block count=1 | md5sum`
-        : wholeFileCommand
-      return `for block in ${workerBlocks.join(' ')}; do sum=$(${command}); echo "$sum:${index}:$block"; done`
-    }),
-  )
+  // The checksums of a group are printed with one atomic write, so that the workers' output does not mix.
+  const named = [...selection.keys()].filter(isHashedByName)
+  const groups = splitBySize(named, ATOMIC_WRITE_BYTES, HASH_LINE_OVERHEAD_BYTES)
+  const workers = Array.from({ length: HASH_WORKERS }, (_, worker) => [
+    ...groups
+      .filter((_group, index) => index % HASH_WORKERS === worker)
+      .map((group) => `sums=$(${toCommand('md5sum', group)}); echo "$sums"`),
+    ...[...selection].flatMap(([file, blocks], index) =>
+      isHashedByName(file) ? [] : hashFileCommands(file, index, blocks, worker),
+    ),
+  ])
   return [
-    ...toCommands('md5sum', [...selection.keys()].filter(isHashedByName)),
-    ...workers.flatMap((lines) => (lines.length === 0 ? [] : `{\n${lines.join('\n')}\n} &`)),
-    'wait',
+    'workers=',
+    ...workers.flatMap((lines) =>
+      lines.length === 0 ? [] : `{\n${lines.join('\n')}\n} & workers="$workers $!"`,
+    ),
+    'for worker in $workers; do wait $worker; done',
   ].join('\n')
 }
 

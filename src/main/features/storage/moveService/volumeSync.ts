@@ -74,23 +74,17 @@ export class VolumeSync {
   async runPass(options: PassOptions): Promise<void> {
     const { isLive, signal } = options
     const files = await listFiles(this.#source, options)
-    if (isLive) {
-      // Make sure that any later write changes the file's ctime, which the next pass uses to detect changes:
-      // - Wait for the next second, because ctimes are compared in whole seconds.
-      // - Flush dirty pages, because a write to a dirty memory-mapped page does not update the ctime.
-      await pause(TIMESTAMP_RESOLUTION_MS, signal)
-      await runScript(this.#source, { name: 'flush', text: FLUSH_SCRIPT }, signal)
-    }
     const changed = new Map<string, FileEntry>()
     for (const [path, file] of files)
       if (!isUntouched(file, this.#verified.get(path)) || changed.has(file.linkTo ?? ''))
         changed.set(path, file)
+    if (isLive && changed.size === 0 && files.size === this.#targetFiles.size) return
     const contents = selectContents([...changed.values()])
-    const [sourceHash] = await Promise.all([
-      hashFiles(this.#source, contents, options),
-      this.#copySmallFiles(files, changed, options),
+    const hashing = this.#hashSource(contents, options)
+    const [sourceHash, written] = await Promise.all([
+      hashing,
+      this.#copySmallFiles(files, changed, options).then(() => this.#copyBlocks(contents, hashing, options)),
     ])
-    const written = await this.#copyBlocks(contents, sourceHash, options)
     const [targetHash, filesAfter] = await Promise.all([
       hashFiles(this.#target, written, options),
       isLive ? files : listFiles(this.#source, options),
@@ -136,6 +130,16 @@ export class VolumeSync {
     return [...possiblyChanged].some(([file, blocks]) =>
       blocks.some((block) => source(file, block) === null || source(file, block) !== target(file, block)),
     )
+  }
+
+  /** The copy may run at the same time. If a file changes in between, the checksums differ. */
+  async #hashSource(contents: BlockSelection, options: PassOptions): Promise<HashLookup> {
+    if (!options.isLive || contents.size === 0) return hashFiles(this.#source, contents, options)
+    // Make sure that any later write changes the file's ctime, which the next pass uses to detect changes:
+    // - Wait for the next second, because ctimes are compared in whole seconds.
+    // - Flush dirty pages, because a write to a dirty memory-mapped page does not update the ctime.
+    await pause(TIMESTAMP_RESOLUTION_MS, options.signal)
+    return hashFiles(this.#source, contents, options, FLUSH_SCRIPT)
   }
 
   #assertComplete(files: FileList): void {
@@ -186,18 +190,22 @@ export class VolumeSync {
    */
   async #copyBlocks(
     contents: BlockSelection,
-    sourceHash: HashLookup,
+    hashing: Promise<HashLookup>,
     options: PassOptions,
   ): Promise<BlockSelection> {
-    const written = [...contents].map(([file, blocks]) => {
+    const written = new Map(contents)
+    for (const [file, blocks] of contents) {
+      // A new file without holes is copied in full, so its copy does not have to wait for the checksums.
+      if (!isLarge(file) || !(file.isSparse || this.#targetBlocks.has(file.path))) continue
+      const sourceHash = await hashing
       // The last block is always copied, because truncating the file can change it.
       const isNeeded = (block: number): boolean =>
         block === blocks.length - 1 || sourceHash(file, block) !== this.#knownHash(file, block)
-      return [file, blocks.filter(isNeeded)] as const
-    })
-    const large = new Map(written.filter(([file]) => isLarge(file)))
+      written.set(file, blocks.filter(isNeeded))
+    }
+    const large = new Map([...written].filter(([file]) => isLarge(file)))
     if (large.size > 0) await this.#pipe(readBlocksScript(large), writeBlocksScript(large), options)
-    return new Map(written)
+    return written
   }
 
   /** Sets owners, modes and times on the target. Then flushes the target to disk and refreshes `#targetFiles`. */
@@ -234,10 +242,9 @@ async function hashFiles(
   shell: VolumeShell,
   selection: BlockSelection,
   { isLive, signal }: PassOptions,
+  scriptBefore = '',
 ): Promise<HashLookup> {
   if (selection.size === 0) return () => null
-  return parseHashes(
-    selection,
-    await runScript(shell, { name: 'hash', text: hashScript(selection), isLive }, signal),
-  )
+  const text = `${scriptBefore}\n${hashScript(selection)}`
+  return parseHashes(selection, await runScript(shell, { name: 'hash', text, isLive }, signal))
 }
