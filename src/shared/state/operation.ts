@@ -35,6 +35,17 @@ export const serviceRelocation = z.object({
 })
 export type ServiceRelocation = z.infer<typeof serviceRelocation>
 
+/** A field is null if its value is not known yet, or cannot be found out. */
+export const copyEstimate = z.object({
+  bytes: z.number().nullable(),
+  /** `direct`: from node to node. `relay`: through Swarmdeck. */
+  route: z.enum(['direct', 'relay']).nullable(),
+  /** For the relay, a clause such as `node2 has no SSH client`. */
+  relayReason: z.string().nullable(),
+  seconds: z.number().nullable(),
+})
+export type CopyEstimate = z.infer<typeof copyEstimate>
+
 export const actionPreview = z.object({
   /** The display name of the action's target. The action itself may contain only an ID. */
   subject: z.string().optional(),
@@ -70,6 +81,8 @@ export const actionPreview = z.object({
   rebuildOffers: z
     .object({ dropConstraints: z.array(z.string()), useCurrentImages: z.array(z.string()) })
     .optional(),
+  /** For `service.move`, if there is data to copy. */
+  copy: copyEstimate.optional(),
   ...risks.shape,
   asOf: z.iso.datetime(),
 })

@@ -25,6 +25,7 @@ export interface VolumeSpec {
 const volumeRecord = z.object({
   Name: z.string(),
   Driver: text,
+  Mountpoint: text,
   Labels: z.record(z.string(), z.string()).nullish(),
   Options: z
     .record(z.string(), z.string())

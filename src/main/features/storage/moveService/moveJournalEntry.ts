@@ -10,6 +10,7 @@ import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { labelMap } from '../../../core/docker/fieldSchemas.ts'
 import type { RawSpec } from '../../../core/state/read/rawService.ts'
+import type { Transfer } from '../../../core/transfer/transfer.ts'
 import { mountsOf, withMounts } from '../mountVolume.ts'
 import { hostTarget } from '../replaceData/replaceHostPath.ts'
 import { MOVE_HELPER_PREFIX } from '../replaceData/scratchContainers.ts'
@@ -137,6 +138,8 @@ export class Move {
   readonly warnings = new Set<string>()
   /** The node that the services ended up on, or null if the outcome is not known yet. */
   result: Side | null = null
+  /** Null until the move has data to copy. */
+  transfer: Promise<Transfer> | null = null
   readonly tools: MoveTools
 
   constructor(record: MoveRecord, tools: MoveTools) {

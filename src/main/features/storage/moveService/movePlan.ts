@@ -8,7 +8,9 @@ import type { SwarmNode } from '../../../../shared/model/node.ts'
 import { localData } from '../../../../shared/model/service.ts'
 import { isHostPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { meetsConstraints } from '../../../../shared/swarm/constraintMatch.ts'
+import { awaitAll } from '../../../../shared/util/awaitAll.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
 import { inspectHostPaths } from '../../../core/hosts/inspectHostPaths.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
@@ -42,6 +44,8 @@ export interface MovePlan {
   readonly requested: RawService
   readonly services: ReadonlyArray<{ readonly raw: RawService; readonly moved: MovedService }>
   readonly nodes: Readonly<Record<Side, SwarmNode>>
+  /** Valid only right after planning, because a node can reconnect. */
+  readonly engines: Readonly<Record<Side, Engine>>
   /** The volumes that the target node already has. Their data is set aside. */
   readonly staleVolumes: readonly string[]
   readonly paths: readonly PlannedPath[]
@@ -53,7 +57,14 @@ const nodeError = (message: string): AppError =>
   new AppError('input.invalid', message, { field: 'node', hint: 'Choose another node.' })
 
 /** @param id the ID of a move in progress, to recheck that move without reporting a conflict with itself */
-export async function planMove(
+export async function planMove(action: MoveAction, context: Context, id?: string): Promise<MovePlan> {
+  const plan = await draftMove(action, context, id)
+  await checkMove(plan, context)
+  return plan
+}
+
+/** Returns a plan that has yet to pass `checkMove`. */
+export async function draftMove(
   action: MoveAction,
   context: Context,
   id = randomBytes(6).toString('hex'),
@@ -78,11 +89,13 @@ export async function planMove(
   const nodes = { source, target }
   const describe = (raw: RawService) => ({ raw, moved: describeService(raw, nodes, state, tools) })
   const services = new Map([[requested.ID, describe(requested)]])
-  const hosts = {
-    source: await tools.nodeHost(source.id, signal),
-    target: await tools.nodeHost(target.id, signal),
+  const connect = async ({ id: nodeId }: SwarmNode) => {
+    const host = await tools.nodeHost(nodeId, signal)
+    return { host, engine: await host.engine(signal) }
   }
-  const engines = { source: await hosts.source.engine(signal), target: await hosts.target.engine(signal) }
+  const [from, to] = await Promise.all([connect(source), connect(target)])
+  const hosts = { source: from.host, target: to.host }
+  const engines = { source: from.engine, target: to.engine }
   const bound: Partial<Record<Side, ReadonlyMap<string, string>>> = {}
   const findUsers = async (side: Side, { path, info }: PlannedPath) => {
     const boundVolumes = (bound[side] ??= await listBoundVolumes(engines[side], signal))
@@ -168,23 +181,32 @@ export async function planMove(
     services: [...services.values()].map(({ moved }) => moved),
   }
   assertNotMoving(record, tools)
-  await assertNoOtherWriters(engines.source, record, signal)
-  await assertUnusedOnTarget(
-    engines.target,
-    record,
-    [...staleVolumes, ...written.flatMap(({ path, info }) => [path, info.target.realPath])],
-    async () => engine,
-    signal,
-  )
-  await tools.preflight(await proposeStops([...services.keys()], context), context)
   return {
     record,
     requested,
     services: [...services.values()],
     nodes,
+    engines,
     staleVolumes: [...staleVolumes],
     paths,
   }
+}
+
+export async function checkMove(plan: MovePlan, context: Context): Promise<void> {
+  const { record, engines, staleVolumes, paths } = plan
+  const { engine, tools, signal } = context
+  const written = paths.flatMap(({ path, use, info }) =>
+    use === 'write' ? [path, info.target.realPath] : [],
+  )
+  const [proposal] = await awaitAll([
+    proposeStops(
+      record.services.map(({ id }) => id),
+      context,
+    ),
+    assertNoOtherWriters(engines.source, record, signal),
+    assertUnusedOnTarget(engines.target, record, [...staleVolumes, ...written], async () => engine, signal),
+  ])
+  await tools.preflight(proposal, context)
 }
 
 /** The volumes and host paths that may need to move with the service. */

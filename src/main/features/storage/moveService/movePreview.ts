@@ -1,27 +1,45 @@
 import { readDatabaseRecord } from '../../../../shared/databases/databaseStateLabels.ts'
-import type { Consequence } from '../../../../shared/state/operation.ts'
+import type { Consequence, CopyEstimate } from '../../../../shared/state/operation.ts'
 import { isNetworkFileSystem } from '../../../../shared/storage/classifyMount.ts'
 import { isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
-import { consequence, formatList } from '../../../core/actions/previewText.ts'
+import { consequence, formatList, pluralize } from '../../../core/actions/previewText.ts'
 import type { ActionContext, PreviewBody } from '../../../core/actions/defineAction.ts'
 import { labelMap } from '../../../core/docker/fieldSchemas.ts'
 import { withStackFiles } from '../migrationPreview.ts'
 import { SHARE_BEFORE_PREFIX } from '../replaceData/replaceShareContents.ts'
-import { planMove, type MoveAction, type MovePlan } from './movePlan.ts'
-import { specForSide, type MoveTools } from './moveJournalEntry.ts'
+import { estimateCopy } from './estimateCopy.ts'
+import { checkMove, draftMove, type MoveAction, type MovePlan } from './movePlan.ts'
+import { specForSide, type MoveTools, type Side } from './moveJournalEntry.ts'
+
+/** From this duration on, a copy through Swarmdeck gets a warning. */
+const LONG_RELAY_SECONDS = 15 * 60
 
 export async function previewMove(
   action: MoveAction,
   context: ActionContext<MoveTools>,
 ): Promise<PreviewBody> {
-  const plan = await planMove(action, context)
+  const plan = await draftMove(action, context)
   const { record, requested, services } = plan
+  const volumes = record.volumes.map(({ source }) => source)
+  const paths = listCopiedPaths(plan).map(({ info }) => info.source.realPath)
+  const [copy] = await Promise.all([
+    volumes.length + paths.length === 0 ? undefined : estimateCopy(plan.nodes, { volumes, paths }, context),
+    checkMove(plan, context),
+  ])
+  const isRunning = record.services.some(({ replicas }) => replicas > 0)
   const body = {
     title: `Move ${requested.Spec.Name} to ${plan.nodes.target.hostname}?`,
-    intro:
-      'Swarmdeck will copy the data while the service runs, then stop the service to copy the last changes.',
-    consequences: [...describeServices(plan), ...describePaths(plan), ...describeData(plan, context.tools)],
+    intro: copy
+      ? `${describeCopy(copy, plan.nodes)}${isRunning ? ' The service stops only at the end.' : ''}`
+      : '',
+    consequences: [
+      ...describeServices(plan),
+      ...(copy ? describeRelay(copy) : []),
+      ...describePaths(plan),
+      ...describeData(plan, context.tools),
+    ],
+    ...(copy && { copy }),
     confirm: 'Move',
     destructive: false,
     typedName: null,
@@ -38,6 +56,36 @@ export async function previewMove(
     `The stack file for ${stack} does not reflect this move.`,
     'Update the file before the next deploy, or the service may go back to using its old data.',
   ])
+}
+
+function formatEstimate(seconds: number): string {
+  if (seconds < 45) return 'under a minute'
+  const minutes = Math.round(seconds / 60)
+  return `about ${minutes < 90 ? pluralize(minutes, 'minute') : pluralize(Math.round(minutes / 60), 'hour')}`
+}
+
+export function describeCopy(
+  { bytes, route, seconds }: CopyEstimate,
+  { source, target }: Readonly<Record<Side, { readonly hostname: string }>>,
+): string {
+  const size = bytes === null ? 'the data' : formatPreciseBytes(bytes)
+  const nodes = `from ${source.hostname} to ${target.hostname}`
+  const routes = { direct: `directly ${nodes}`, relay: `${nodes} through this computer` }
+  return `Copies ${size} ${route === null ? nodes : routes[route]}${seconds === null ? '' : `, in ${formatEstimate(seconds)}`}.`
+}
+
+export function describeRelay({ relayReason, seconds }: CopyEstimate): Consequence[] {
+  if (relayReason === null) return []
+  const reason = consequence(
+    'idle',
+    `The data passes through this computer, because ${relayReason}.`,
+    seconds === null ? '' : 'The estimate assumes a home internet connection.',
+  )
+  if (seconds === null || seconds < LONG_RELAY_SECONDS) return [reason]
+  return [
+    consequence('warn', 'This computer must stay awake and online until the move has finished.'),
+    reason,
+  ]
 }
 
 function describeServices({ services, requested, nodes: { target } }: MovePlan): Consequence[] {

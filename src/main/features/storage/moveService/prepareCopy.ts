@@ -6,8 +6,10 @@ import { AppError } from '../../../../shared/errors.ts'
 import { isNetworkFileSystem } from '../../../../shared/storage/classifyMount.ts'
 import { isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
+import { awaitAll } from '../../../../shared/util/awaitAll.ts'
 import { removeContainer } from '../../../core/containers/createContainer.ts'
 import { imageOf } from '../../../core/state/read/rawService.ts'
+import { openTransfer } from '../../../core/transfer/transfer.ts'
 import { volumeExistsError } from '../checkVolumeName.ts'
 import {
   createHostFolder,
@@ -260,8 +262,13 @@ class CopyPreparation {
     to: HelperMounts,
     openDestination?: DataCopy['openDestination'],
   ): Promise<void> {
-    const signal = this.#signal
-    const [source, target] = [await this.#open('source', data, from), await this.#open('target', data, to)]
+    const [move, signal] = [this.#move, this.#signal]
+    move.transfer ??= openTransfer({ ...this.#plan.nodes, nodeHost: move.tools.nodeHost }, signal)
+    const [source, target, transfer] = await awaitAll([
+      this.#open('source', data, from),
+      this.#open('target', data, to),
+      move.transfer,
+    ])
     const [used, free] = await Promise.all([
       runScript(source, { name: 'used', text: 'du -sk .', isLive: true }, signal),
       runScript(target, { name: 'free', text: `stat -f -c '%a %S %i' .` }, signal),
@@ -280,7 +287,10 @@ class CopyPreparation {
         `${this.#move.record.nodes.target.hostname} has only ${formatPreciseBytes(freeBytes)} free for ${data}, but the move needs ${formatPreciseBytes(neededBytes)}.`,
         'Free up space on that node, or choose another node.',
       )
-    this.copies.push({ sync: new VolumeSync(source, target), ...(openDestination && { openDestination }) })
+    this.copies.push({
+      sync: new VolumeSync({ transfer, source, target }),
+      ...(openDestination && { openDestination }),
+    })
   }
 
   /** Returns the definition for the volume on the target node. */

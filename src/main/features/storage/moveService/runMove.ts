@@ -1,6 +1,7 @@
 // The steps of `service.move`. The old data is only ever mounted read-only.
 import { AppError } from '../../../../shared/errors.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
+import { awaitAll } from '../../../../shared/util/awaitAll.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { stableStringify } from '../../../../shared/util/json.ts'
 import type { AcceptedAction, StepTools } from '../../../core/actions/acceptedAction.ts'
@@ -11,6 +12,7 @@ import { PULL_ALLOWANCE_MS } from '../../../core/actions/timeouts.ts'
 import { watchServiceUpdate } from '../../../core/actions/watchServiceUpdate.ts'
 import { withProgress } from '../../../core/actions/withProgress.ts'
 import { whileNodesRespond } from '../../../core/actions/whileNodesRespond.ts'
+import { describeRoute } from '../../../core/transfer/transfer.ts'
 import { pinService } from '../temporaryConstraints.ts'
 import { suspendRecovery } from '../stopServices.ts'
 import { assertNotMoving } from './checkDataUsers.ts'
@@ -49,11 +51,19 @@ export async function runMove(
       copy = yield* prepare(move, plan, action, tools, signal)
       return `There is enough space for ${formatPreciseBytes(copy.bytes)}`
     }),
-    step('Copy the data', (_, signal) => copyWhileRunning(copy, signal)),
+    step('Copy the data', async function* (_, signal) {
+      yield* copyWhileRunning(copy, signal)
+      const route = (await move.transfer)?.route
+      if (route === undefined) return 'Nothing to copy'
+      return `Copied ${formatPreciseBytes(copy.bytes)} ${describeRoute(route, plan.nodes)}`
+    }),
     watchedStep(move, `Stop ${names}`, async function* (tools, signal) {
       for (const { sync } of copy.copies) sync.prestartPass()
       const current = { ...context, engine: await tools.engine(signal), signal }
-      const { record } = await planMove({ ...action, service: id, node: target.id }, current, move.record.id)
+      const [{ record }] = await awaitAll([
+        planMove({ ...action, service: id, node: target.id }, current, move.record.id),
+        copy.copies[0]?.sync.checkRoute(signal),
+      ])
       if (toFingerprint(record) !== toFingerprint(move.record)) throw changedError(names)
       yield* stopServices(move, 'source', tools, signal)
       return 'Stopped'
@@ -72,6 +82,7 @@ export async function runMove(
           move.result = 'source'
           return { state: 'skipped', detail: 'Not needed' }
         }
+        const closing = move.transfer?.then((transfer) => transfer.close()).catch(() => {})
         try {
           yield* finishMove(move, tools, signal)
         } finally {
@@ -79,6 +90,7 @@ export async function runMove(
             move.operationId,
             [...move.stopped].map((service) => service.id),
           )
+          await closing
         }
         return { state: 'done', detail: '' }
       },
@@ -166,7 +178,7 @@ async function* prepare(
  * Copies the data while the service runs, in up to `MAX_LIVE_PASSES` passes. Each later pass sends only the
  * changes. Stops early once the changes are small or no longer shrinking.
  */
-async function* copyWhileRunning(copy: PreparedCopy, signal: AbortSignal): Progress<string> {
+async function* copyWhileRunning(copy: PreparedCopy, signal: AbortSignal): Progress {
   let previous = Infinity
   for (let pass = 1; pass <= MAX_LIVE_PASSES; pass += 1) {
     const subject = pass === 1 ? formatPreciseBytes(copy.bytes) : 'new changes'
@@ -174,7 +186,6 @@ async function* copyWhileRunning(copy: PreparedCopy, signal: AbortSignal): Progr
     if (bytes < SMALL_PASS_BYTES || bytes >= previous) break
     previous = bytes
   }
-  return `Copied ${formatPreciseBytes(copy.bytes)}`
 }
 
 /** @returns the number of bytes sent */
@@ -189,10 +200,14 @@ const copyPass = (
     const onBytes = (count: number): void => void (bytes += count)
     report(label)
     const timer = setInterval(() => report(`${label}: ${formatPreciseBytes(bytes)} sent`), REPORT_INTERVAL_MS)
+    // If one script of a pass fails, the others must stop too.
+    const stop = new AbortController()
+    const options = { isLive, signal: AbortSignal.any([signal, stop.signal]), onBytes }
     try {
-      for (const { sync } of copies) await sync.runPass({ isLive, signal, onBytes })
+      for (const { sync } of copies) await sync.runPass(options)
       return bytes
     } finally {
+      stop.abort()
       clearInterval(timer)
     }
   })

@@ -89,7 +89,13 @@ export const packScripts = (files: readonly FileEntry[]): string[] =>
     (command) =>
       `case $(tar --version 2>&1) in *GNU*) literal=--no-unquote ;; *) literal= ;; esac\n${command}`,
   )
-export const UNPACK_SCRIPT = `tar -xf - --numeric-owner && ${DD} of=/dev/null`
+
+/** Reads the rest of the input, so that the source can finish and report its exit code. */
+export const DRAIN_SCRIPT = `${DD} of=/dev/null`
+
+/** A running service can change files while they are packed, which leaves the archive incomplete. */
+export const unpackScript = (isLive: boolean): string =>
+  `tar -xf - --numeric-owner${isLive ? ' || exit 0' : ''}\n${DRAIN_SCRIPT}`
 
 function toRanges(blocks: readonly number[]): Array<{ start: number; count: number }> {
   const ranges: Array<{ start: number; count: number }> = []
@@ -119,6 +125,7 @@ export const writeBlocksScript = (selection: BlockSelection): string =>
       ),
       `truncate -s ${size} ${quote(path)}`,
     ])
+    .concat(DRAIN_SCRIPT)
     .join('\n')
 
 /**

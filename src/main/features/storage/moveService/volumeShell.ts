@@ -8,6 +8,7 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
+import type { CommandExit, PipeCommand, PipeOptions, Transfer } from '../../../core/transfer/transfer.ts'
 import { copyLabel } from '../copyVolumeData.ts'
 import { tooLargeError } from './fileList.ts'
 import { PROBE_SCRIPT } from './syncScripts.ts'
@@ -17,7 +18,6 @@ export interface Script {
   readonly name: string
   /** The script is sent as Latin-1 (one character per byte), because file names may not be valid UTF-8. */
   readonly text: string
-  readonly input?: AsyncIterable<Uint8Array>
   /**
    * True if the service is still changing its files. Script errors are then tolerated, except for a full
    * disk.
@@ -28,13 +28,14 @@ export interface Script {
 export interface VolumeShell {
   /** For example, `data on node1`. */
   readonly label: string
+  readonly container: string
   /** True if each `exec` call takes up an SSH session. sshd allows only a few sessions per connection. */
   readonly hasSessionLimit?: boolean
   exec(
     command: readonly string[],
     input: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
-  ): AsyncGenerator<Buffer, { readonly code: number | null; readonly stderr: string }>
+  ): AsyncGenerator<Buffer, CommandExit>
 }
 
 /**
@@ -47,40 +48,43 @@ const toCommand = (name: string): string[] => ['sh', '-c', LOADER, `swarmdeck-mo
 const MAX_OUTPUT_BYTES = 400 * 2 ** 20
 const HELPER_LIFETIME_SECONDS = 7 * 24 * 3600
 
-/** Yields the script's output. Throws AppError `host.commandFailed` if the script fails, or `timeout` if no data flows. */
-export async function* streamScript(
-  shell: VolumeShell,
-  { name, text, input, isLive = false }: Script,
-  signal: AbortSignal,
-): AsyncGenerator<Buffer> {
+function toInput({ text, isLive = false }: Script): Buffer {
+  const script = `set ${isLive ? '+e' : '-e'}\n${text}`
+  return Buffer.from(`${script.length}\n${script}`, 'latin1')
+}
+
+function assertSucceeded(shell: VolumeShell, { name, isLive = false }: Script, exit: CommandExit): void {
+  const { code, stderr } = exit
+  const diskFull = /No space left on device|quota exceeded/i.exec(stderr)?.[0]
+  // BusyBox find can miss files and still exit with 0. Treat a listing as incomplete if it wrote to stderr.
+  const isComplete = code === 0 && (name !== 'list' || stderr === '')
+  if (diskFull === undefined && code !== null && (isComplete || isLive)) return
+  // Show only the reason at the end of the error message, because the rest can contain confidential file
+  // names.
+  const reason = diskFull ?? /: ([\w /-]+)$/m.exec(stderr)?.[1] ?? `exit code ${code ?? 'unknown'}`
+  throw new AppError('host.commandFailed', `The copy failed in ${shell.label}: ${reason}.`, {
+    hint: 'Check the node’s disk and connection, then try the move again.',
+  })
+}
+
+/** Returns the script's output. Throws AppError `host.commandFailed` if the script fails, or `timeout` if no data flows. */
+export async function runScript(shell: VolumeShell, script: Script, signal: AbortSignal): Promise<string> {
   const stop = new AbortController()
   const timer = setTimeout(() => stop.abort(), STALL_TIMEOUT_MS).unref()
-  const script = Buffer.from(`set ${isLive ? '+e' : '-e'}\n${text}`, 'latin1')
   async function* stdin(): AsyncGenerator<Uint8Array> {
-    yield Buffer.concat([Buffer.from(`${script.length}\n`), script])
-    for await (const chunk of input ?? []) {
-      timer.refresh()
-      yield chunk
-    }
+    yield toInput(script)
   }
   try {
-    const output = shell.exec(toCommand(name), stdin(), AbortSignal.any([signal, stop.signal]))
-    let next = await output.next()
-    for (; next.done !== true; next = await output.next()) {
+    const running = shell.exec(toCommand(script.name), stdin(), AbortSignal.any([signal, stop.signal]))
+    let output = ''
+    let next = await running.next()
+    for (; next.done !== true; next = await running.next()) {
       timer.refresh()
-      yield next.value
+      output += next.value.toString('latin1')
+      if (output.length > MAX_OUTPUT_BYTES) throw tooLargeError()
     }
-    const { code, stderr } = next.value
-    const diskFull = /No space left on device|quota exceeded/i.exec(stderr)?.[0]
-    // BusyBox find can miss files and still exit with 0. Treat a listing as incomplete if it wrote to stderr.
-    const isComplete = code === 0 && (name !== 'list' || stderr === '')
-    if (diskFull === undefined && code !== null && (isComplete || isLive)) return
-    // Show only the reason at the end of the error message, because the rest can contain confidential file
-    // names.
-    const reason = diskFull ?? /: ([\w /-]+)$/m.exec(stderr)?.[1] ?? `exit code ${code ?? 'unknown'}`
-    throw new AppError('host.commandFailed', `The copy failed in ${shell.label}: ${reason}.`, {
-      hint: 'Check the node’s disk and connection, then try the move again.',
-    })
+    assertSucceeded(shell, script, next.value)
+    return output
   } catch (error) {
     if (stop.signal.aborted) throw stallError(STALL_TIMEOUT_MS, `the copy of ${shell.label}`)
     throw toAppError(error, shell.label)
@@ -90,13 +94,37 @@ export async function* streamScript(
   }
 }
 
-export async function runScript(shell: VolumeShell, script: Script, signal: AbortSignal): Promise<string> {
-  let output = ''
-  for await (const chunk of streamScript(shell, script, signal)) {
-    output += chunk.toString('latin1')
-    if (output.length > MAX_OUTPUT_BYTES) throw tooLargeError()
-  }
-  return output
+export interface Pipe {
+  readonly transfer: Pick<Transfer, 'pipe'>
+  readonly source: VolumeShell
+  readonly target: VolumeShell
+}
+
+/**
+ * Pipes the output of `read` on the source into `write` on the target. Errors of `read` are tolerated if `isLive`
+ * is true, so the caller must verify the data.
+ */
+export async function pipeScripts(
+  { transfer, source, target }: Pipe,
+  { read, write, isLive }: { readonly read: string; readonly write: string; readonly isLive: boolean },
+  options: PipeOptions,
+): Promise<void> {
+  const reader = { name: 'read', text: read, isLive }
+  const writer = { name: 'write', text: write }
+  const toPipeCommand = ({ container }: VolumeShell, script: Script): PipeCommand => ({
+    container,
+    command: toCommand(script.name),
+    input: toInput(script),
+  })
+  const result = await transfer
+    .pipe(toPipeCommand(source, reader), toPipeCommand(target, writer), options)
+    .catch((error: unknown) => {
+      throw toAppError(error, source.label)
+    })
+  // A failed source makes the target fail too. A source without an exit code was cut off by the target.
+  if (result.source.code !== null) assertSucceeded(source, reader, result.source)
+  assertSucceeded(target, writer, result.target)
+  if (!isLive) assertSucceeded(source, reader, result.source)
 }
 
 /**
@@ -122,7 +150,7 @@ export function prestartScripts(shell: VolumeShell, names: readonly string[]): V
     return started
   })
   return {
-    label: shell.label,
+    ...shell,
     async *exec(command, input, signal) {
       signal.throwIfAborted()
       const started = waiting.find((each) => each.isAvailable && each.command.at(-1) === command.at(-1))
@@ -189,6 +217,7 @@ export async function openVolumeShell(
       await engineRequest(engine, { method: 'POST', path: `/containers/${id}/start`, about: subject }, signal)
       const shell: VolumeShell = {
         label: subject,
+        container: id,
         hasSessionLimit: engine.maxSockets !== undefined,
         async *exec(command, input, execSignal) {
           return yield* execStream(await connect(execSignal), id, command, { input, signal: execSignal })

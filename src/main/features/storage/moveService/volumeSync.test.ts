@@ -4,9 +4,11 @@ import { once } from 'node:events'
 import { mkdirSync, mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import type { PipeCommand, Transfer } from '../../../core/transfer/transfer.ts'
 import { BLOCK_BYTES } from './syncScripts.ts'
 import type { VolumeShell } from './volumeShell.ts'
 import { VolumeSync } from './volumeSync.ts'
@@ -14,7 +16,8 @@ import { VolumeSync } from './volumeSync.ts'
 const { signal } = new AbortController()
 const DESCRIBE = `{ find . -exec stat -c '%N %f %h' {} +; find . -type f -exec md5sum {} + -exec stat -c '%n %Y' {} +; } | sort`
 
-function createFolders(afterWrite = '') {
+/** @param maxBytes each pipe silently loses its data after this many bytes */
+function createFolders({ afterWrite = '', maxBytes = Infinity } = {}) {
   const root = mkdtempSync(join(tmpdir(), 'swarmdeck-sync-'))
   onTestFinished(() => void execFileSync('rm', ['-rf', root]))
   const sh = (side: string, script: string): string =>
@@ -25,6 +28,7 @@ function createFolders(afterWrite = '') {
   const env = { PATH: `${root}/bin:/usr/bin:/bin` }
   const shell = (label: string): VolumeShell => ({
     label,
+    container: label,
     async *exec([program = '', ...args], input) {
       const child = spawn(program, args, { cwd: join(root, label), env })
       const ended = Promise.all([
@@ -34,11 +38,29 @@ function createFolders(afterWrite = '') {
       ])
       yield* child.stdout
       const [stderr] = await ended
-      if (args.includes('swarmdeck-move-write')) sh('.', afterWrite)
       return { code: child.exitCode, stderr }
     },
   })
-  return { sh, sync: new VolumeSync(shell('source'), shell('target')) }
+  const pipe: Transfer['pipe'] = async (read, write, { onBytes }) => {
+    const source = await run(shell(read.container), read)
+    const data = source.stdout.subarray(0, maxBytes)
+    onBytes?.(data.length)
+    const target = await run(shell(write.container), write, data)
+    sh('.', afterWrite)
+    return { source, target, bytes: data.length }
+  }
+  return {
+    sh,
+    sync: new VolumeSync({ transfer: { pipe }, source: shell('source'), target: shell('target') }),
+  }
+}
+
+async function run(shell: VolumeShell, { command, input }: PipeCommand, data: Uint8Array = Buffer.alloc(0)) {
+  const output = shell.exec(command, Readable.from([input ?? '', data]), signal)
+  const chunks: Buffer[] = []
+  let next = await output.next()
+  for (; next.done !== true; next = await output.next()) chunks.push(next.value)
+  return { ...next.value, stdout: Buffer.concat(chunks) }
 }
 
 describe.skipIf(process.platform !== 'linux')('copying a volume in passes', { timeout: 60_000 }, () => {
@@ -71,12 +93,36 @@ describe.skipIf(process.platform !== 'linux')('copying a volume in passes', { ti
     expect(await sync.hasTargetChanged(signal)).toBe(true)
   })
 
+  test('skips the holes of a sparse file', async () => {
+    const { sh, sync } = createFolders()
+    sh('source', 'truncate -s 30M sparse; echo data | dd of=sparse bs=1M seek=9 conv=notrunc status=none')
+    await sync.runPass({ isLive: true, signal })
+    expect(sh('target', DESCRIBE)).toBe(sh('source', DESCRIBE))
+    expect(Number.parseInt(sh('target', 'du -k sparse'), 10) * 1024).toBeLessThan(3 * BLOCK_BYTES)
+  })
+
+  test('verifies many files in one pass, although several workers print their checksums', async () => {
+    const { sh, sync } = createFolders()
+    sh('source', 'seq 3000 | split -l 1 -a 40')
+    await sync.runPass({ isLive: false, signal })
+    expect(sh('target', 'cat *')).toBe(sh('source', 'seq 3000'))
+  })
+
+  test('never accepts data that was cut off', async () => {
+    const { sh, sync } = createFolders({ maxBytes: 1024 })
+    sh('source', 'echo 1 >a; echo 2 >b; head -c 5000000 /dev/urandom >large')
+    await sync.runPass({ isLive: true, signal })
+    await expect(sync.runPass({ isLive: false, signal })).rejects.toThrow(
+      /differs from the original in 1 file/,
+    )
+  })
+
   test.each([
     ['a small file is damaged', 'echo 2 >target/small'],
     ['a block is damaged', 'echo damaged | dd of=target/large conv=notrunc status=none'],
     ['something still writes to the source', 'touch source/new'],
   ])('the last pass fails if %s', async (_, damage) => {
-    const { sh, sync } = createFolders(damage)
+    const { sh, sync } = createFolders({ afterWrite: damage })
     sh('source', 'echo 1 >small; ln -s small a; ln -s small b; head -c 5000000 /dev/urandom >large')
     await expect(sync.runPass({ isLive: false, signal })).rejects.toThrow(
       /differs from the original in [12] file/,

@@ -16,6 +16,7 @@ import {
 import {
   attributesScript,
   BLOCK_BYTES,
+  DRAIN_SCRIPT,
   FLUSH_SCRIPT,
   hasContent,
   hashScript,
@@ -25,12 +26,12 @@ import {
   parseHashes,
   prepareScript,
   readBlocksScript,
-  UNPACK_SCRIPT,
+  unpackScript,
   writeBlocksScript,
   type BlockSelection,
   type HashLookup,
 } from './syncScripts.ts'
-import { prestartScripts, runScript, streamScript, type VolumeShell } from './volumeShell.ts'
+import { pipeScripts, prestartScripts, runScript, type Pipe, type VolumeShell } from './volumeShell.ts'
 
 /** Slightly more than one second, because file timestamps are compared in whole seconds. */
 const TIMESTAMP_RESOLUTION_MS = 1100
@@ -43,6 +44,7 @@ export interface PassOptions {
 }
 
 export class VolumeSync {
+  readonly #transfer: Pipe['transfer']
   #source: VolumeShell
   #target: VolumeShell
   readonly #zeroHash = hash('md5', Buffer.alloc(BLOCK_BYTES))
@@ -56,15 +58,21 @@ export class VolumeSync {
   readonly #targetBlocks = new Map<string, ReadonlyArray<string | null>>()
 
   /** The target must be empty. */
-  constructor(source: VolumeShell, target: VolumeShell) {
+  constructor({ transfer, source, target }: Pipe) {
+    this.#transfer = transfer
     this.#source = source
     this.#target = target
   }
 
   /** Starts the processes for the next copy pass early, so that their startup does not add to the downtime. */
   prestartPass(): void {
-    this.#source = prestartScripts(this.#source, ['list', 'hash', 'read', 'list'])
-    this.#target = prestartScripts(this.#target, ['prepare', 'write', 'hash', 'list'])
+    this.#source = prestartScripts(this.#source, ['list', 'hash', 'list'])
+    this.#target = prestartScripts(this.#target, ['prepare', 'hash', 'list'])
+  }
+
+  /** Sends nothing. Renews the login between the nodes if it has expired, and fails if the route is broken. */
+  async checkRoute(signal: AbortSignal): Promise<void> {
+    await this.#pipe('', DRAIN_SCRIPT, { isLive: false, signal })
   }
 
   /**
@@ -72,7 +80,7 @@ export class VolumeSync {
    * source and the target is an error. Do not run another pass after an error.
    */
   async runPass(options: PassOptions): Promise<void> {
-    const { isLive, signal } = options
+    const { isLive } = options
     const files = await listFiles(this.#source, options)
     const changed = new Map<string, FileEntry>()
     for (const [path, file] of files)
@@ -176,12 +184,16 @@ export class VolumeSync {
       return kind === 'folder' ? file.kind !== 'folder' : !(isLarge(file) && this.#targetBlocks.has(path))
     })
     for (const { path } of obsolete) this.#targetBlocks.delete(path)
-    const text = prepareScript(obsolete, [...changed.values()])
-    if (text !== '') await runScript(this.#target, { name: 'prepare', text }, options.signal)
-    const small = [...changed.values()].filter(
-      (file) => file.kind !== 'folder' && file.linkTo === null && !isLarge(file),
+    const prepare = prepareScript(obsolete, [...changed.values()])
+    const packs = packScripts(
+      [...changed.values()].filter(
+        (file) => file.kind !== 'folder' && file.linkTo === null && !isLarge(file),
+      ),
     )
-    for (const pack of packScripts(small)) await this.#pipe(pack, UNPACK_SCRIPT, options)
+    if (packs.length === 0 && prepare !== '')
+      await runScript(this.#target, { name: 'prepare', text: prepare }, options.signal)
+    for (const [index, pack] of packs.entries())
+      await this.#pipe(pack, `${index === 0 ? prepare : ''}\n${unpackScript(options.isLive)}`, options)
   }
 
   /**
@@ -217,18 +229,9 @@ export class VolumeSync {
     this.#targetFiles = parseFileList(await runScript(this.#target, { name: 'list', text, isLive }, signal))
   }
 
-  async #pipe(read: string, write: string, { isLive, signal, onBytes }: PassOptions): Promise<void> {
-    const output = streamScript(this.#source, { name: 'read', text: read, isLive }, signal)
-    async function* count(): AsyncGenerator<Buffer> {
-      for await (const chunk of output) {
-        onBytes?.(chunk.length)
-        yield chunk
-      }
-    }
-    // A running service can change files while they are packed, which leaves the archive incomplete. A live
-    // pass therefore tolerates unpacking errors, but no other write errors.
-    const script = { name: 'write', text: write, input: count(), isLive: isLive && write === UNPACK_SCRIPT }
-    await runScript(this.#target, script, signal)
+  #pipe(read: string, write: string, { isLive, ...options }: PassOptions): Promise<void> {
+    const pipe = { transfer: this.#transfer, source: this.#source, target: this.#target }
+    return pipeScripts(pipe, { read, write, isLive }, options)
   }
 }
 
