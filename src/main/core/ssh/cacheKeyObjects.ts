@@ -2,6 +2,7 @@
 // which on Node 24 takes about 80 µs with a Buffer and 8 µs with a KeyObject.
 import { createSecretKey } from 'node:crypto'
 import type { Client } from 'ssh2'
+import { getObjectField } from './ssh2Internals.ts'
 
 /** Call after each key exchange. Does nothing if a newer ssh2 no longer has the private fields used here. */
 export function cacheKeyObjects(client: Client): void {
@@ -12,9 +13,4 @@ export function cacheKeyObjects(client: Client): void {
       if (cipher !== null && Buffer.isBuffer(key)) Reflect.set(cipher, name, createSecretKey(key))
     }
   }
-}
-
-function getObjectField(target: object | null, name: string): object | null {
-  const value: unknown = target === null ? null : Reflect.get(target, name)
-  return typeof value === 'object' ? value : null
 }

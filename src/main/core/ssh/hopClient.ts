@@ -2,6 +2,7 @@
 import type { Duplex, Readable } from 'node:stream'
 import type { Client, ClientChannel } from 'ssh2'
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
+import { FlowControl } from './flowControl.ts'
 
 /**
  * The part of ssh2's channel API that Swarmdeck uses. The 'exit' and 'close' events both carry the exit code.
@@ -41,21 +42,25 @@ export interface HopClient {
 }
 
 export function wrapSsh2Client(client: Client): HopClient {
+  const flow = new FlowControl(client)
+  const open: typeof openChannel = (signal, request) =>
+    openChannel(signal, (done) =>
+      request((error, channel) => done(error, error ? channel : flow.limit(channel))),
+    )
   const listeners = new Map<number, (socket: Duplex) => void>()
   client.on('tcp connection', ({ destPort }, accept, reject) => {
     const listener = listeners.get(destPort)
-    if (listener) listener(accept())
+    if (listener) listener(flow.limit(accept()))
     else reject()
   })
   return {
     forward: (host, port, signal) =>
-      openChannel(signal, (done) => client.forwardOut('127.0.0.1', 0, host, port, done)),
-    streamLocal: (path, signal) =>
-      openChannel(signal, (done) => client.openssh_forwardOutStreamLocal(path, done)),
-    exec: (command, signal) => openChannel(signal, (done) => client.exec(command, done)),
+      open(signal, (done) => client.forwardOut('127.0.0.1', 0, host, port, done)),
+    streamLocal: (path, signal) => open(signal, (done) => client.openssh_forwardOutStreamLocal(path, done)),
+    exec: (command, signal) => open(signal, (done) => client.exec(command, done)),
     terminal: async (command, { cols, rows }, signal) => {
       const pty = { term: 'xterm-256color', cols, rows }
-      const channel = await openChannel(signal, (done) => client.exec(command, { pty }, done))
+      const channel = await open(signal, (done) => client.exec(command, { pty }, done))
       return Object.assign(channel, {
         setSize: (size: TerminalSize) => channel.setWindow(size.rows, size.cols, 0, 0),
       })
@@ -74,9 +79,7 @@ export function wrapSsh2Client(client: Client): HopClient {
         }
       }
     },
-    // To ping the server, ask it to cancel a port forward that does not exist. The server rejects the request
-    // immediately, and no channel has to be opened.
-    ping: (onResponse) => void client.unforwardIn('127.0.0.1', 1, onResponse),
+    ping: (onResponse) => flow.ping(onResponse),
     onEnd: (listener) => void client.once('close', listener).once('end', listener),
     end: () => void client.end(),
     destroy: () => void client.destroy(),
@@ -84,7 +87,6 @@ export function wrapSsh2Client(client: Client): HopClient {
 }
 
 /** Opens an SSH channel. If it opens after the signal has aborted, it is closed immediately. */
-
 function openChannel(
   signal: AbortSignal,
   open: (done: (error: Error | undefined, channel: ClientChannel) => void) => void,

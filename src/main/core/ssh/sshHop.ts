@@ -13,6 +13,7 @@ import {
   type HostKeyRecord,
 } from './hostKeys.ts'
 import { cacheKeyObjects } from './cacheKeyObjects.ts'
+import { compressDownloads } from './compressDownloads.ts'
 import type { Login } from './sshAuth.ts'
 
 export interface HopLogin {
@@ -26,6 +27,7 @@ export interface HopLogin {
   readonly index: number
   readonly record: HostKeyRecord
   readonly login: Login
+  readonly compress?: boolean
 }
 
 /** After this time, the login fails if the server has sent data but no valid SSH banner. */
@@ -146,6 +148,7 @@ export function logIn(
           else offer(method)
         },
       })
+      if (hop.compress) compressDownloads(client)
     } catch (error) {
       fail(error)
     }
