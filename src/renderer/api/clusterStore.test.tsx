@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { AppError } from '../../shared/errors.ts'
 import type { ClusterChange } from '../../shared/state/cluster.ts'
 import type { LinkState } from '../../shared/model/connection.ts'
@@ -129,4 +129,24 @@ test('closes the stream a minute after the last release', async () => {
   expect(opened[0]?.signal.aborted).toBe(false)
   await vi.advanceTimersByTimeAsync(2_000)
   expect(opened[0]?.signal.aborted).toBe(true)
+})
+
+test('closes the stream while the window stays hidden, and reopens it at once', async () => {
+  const visibility = vi.spyOn(document, 'visibilityState', 'get')
+  onTestFinished(() => visibility.mockRestore())
+  const show = async (state: DocumentVisibilityState, ms: number) => {
+    visibility.mockReturnValue(state)
+    document.dispatchEvent(new Event('visibilitychange'))
+    await vi.advanceTimersByTimeAsync(ms)
+    return opened.map(({ signal }) => !signal.aborted)
+  }
+  const { opened, store } = setUp()
+  store.acquire()
+  expect(await show('hidden', 5000)).toEqual([true])
+  expect(await show('visible', 60_000)).toEqual([true])
+  expect(await show('hidden', 30_000)).toEqual([false])
+  expect(await show('visible', 0)).toEqual([false, true])
+  store.close()
+  await show('hidden', 30_000)
+  expect(await show('visible', 0)).toEqual([false, false])
 })

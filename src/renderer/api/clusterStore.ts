@@ -9,7 +9,7 @@ import {
   type ClusterObjects,
   type SnapshotState,
 } from './applyClusterChanges.ts'
-import { keepStreamOpen } from './keepStreamOpen.ts'
+import { keepStreamOpenWhileVisible } from './keepStreamOpen.ts'
 import { frameBatch } from './frameBatch.ts'
 import { liveValue, type LiveValue } from './liveValue.ts'
 import type { TransportStatus } from './transportStatus.ts'
@@ -96,7 +96,7 @@ export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
   }
 
   function openStream(): void {
-    stopStream ??= keepStreamOpen({
+    stopStream ??= keepStreamOpenWhileVisible({
       transportStatus,
       open: watch,
       onItem: batch.add,

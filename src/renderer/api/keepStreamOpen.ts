@@ -19,6 +19,8 @@ export interface FollowOptions<T> {
 
 const INITIAL_RETRY_DELAY_MS = 500
 const MAX_RETRY_DELAY_MS = 15_000
+/** Reopening a stream reloads its state, so a brief switch to another window does not close it. */
+const HIDDEN_CLOSE_DELAY_MS = 20_000
 
 /** Subscribes to the stream and returns an unsubscribe function. */
 export function keepStreamOpen<T>({ open, onItem, onError, transportStatus }: FollowOptions<T>): () => void {
@@ -49,6 +51,31 @@ export function keepStreamOpen<T>({ open, onItem, onError, transportStatus }: Fo
       await pause(waitMs, stop.signal)
       waitMs = Math.min(waitMs * 2, MAX_RETRY_DELAY_MS)
     }
+  }
+}
+
+/**
+ * Like `keepStreamOpen`, but closes the stream while the window or tab is hidden. Use it for streams that make
+ * the backend poll a cluster. The stream must start with the full state.
+ */
+export function keepStreamOpenWhileVisible<T>(options: FollowOptions<T>): () => void {
+  let stop: (() => void) | null = keepStreamOpen(options)
+  let timer: ReturnType<typeof setTimeout> | undefined
+  const close = (): void => {
+    stop?.()
+    stop = null
+  }
+  const update = (): void => {
+    clearTimeout(timer)
+    if (document.visibilityState === 'hidden') timer = setTimeout(close, HIDDEN_CLOSE_DELAY_MS)
+    else stop ??= keepStreamOpen(options)
+  }
+  update()
+  document.addEventListener('visibilitychange', update)
+  return () => {
+    document.removeEventListener('visibilitychange', update)
+    clearTimeout(timer)
+    close()
   }
 }
 

@@ -1,7 +1,7 @@
 // The metrics of one cluster. All subscribers share one stream, which is open only while needed.
 import type { AppErrorData } from '../../shared/errors.ts'
 import type { ClusterMetrics, NodeMetrics, ServiceMetrics, TaskMetrics } from '../../shared/model/metrics.ts'
-import { keepStreamOpen } from './keepStreamOpen.ts'
+import { keepStreamOpenWhileVisible } from './keepStreamOpen.ts'
 import { liveValue, type LiveValue } from './liveValue.ts'
 import type { TransportStatus } from './transportStatus.ts'
 
@@ -86,7 +86,7 @@ export function createMetricsStore({ watch, transportStatus, onIdle }: MetricsSt
       const unsubscribe = subscribe(listener)
       listenerCount += 1
       clearTimeout(closeTimer)
-      stopStream ??= keepStreamOpen({
+      stopStream ??= keepStreamOpenWhileVisible({
         transportStatus,
         open: watch,
         onItem: addSample,

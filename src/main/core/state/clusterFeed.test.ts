@@ -1,5 +1,5 @@
 // Tests ClusterFeed against a fake Docker Engine over a real socket.
-import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import type { ClusterChange } from '../../../shared/state/cluster.ts'
 import { ClusterFeed } from './clusterFeed.ts'
 import {
@@ -10,6 +10,7 @@ import {
 } from '../../../testing/engine/fakeEngine.ts'
 import { FakeConnection } from '../../../testing/state/fakeConnection.ts'
 import { summarizeCluster } from './health/clusterSummary.ts'
+import { clusterHealth } from './health/health.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import info from '../../../testing/data/engine/info.json' with { type: 'json' }
 import networks from '../../../testing/data/engine/networks.json' with { type: 'json' }
@@ -363,5 +364,72 @@ describe('the cluster feed', () => {
     fake.stub('/services', { body: [] })
     fake.emit(event('remove', webId))
     await expect(watching).rejects.toMatchObject({ code: 'engine.notFound' })
+  })
+})
+
+describe('with the container events of the nodes', () => {
+  let node: FakeEngine
+
+  async function follow(nodeCount: number): Promise<void> {
+    node = await fakeEngine()
+    onTestFinished(node.close)
+    link.connect()
+    await feed.synced(controller.signal)
+    for (const { ID } of nodes.slice(0, nodeCount))
+      feed.followNode(ID, node.engine, controller.signal).catch(() => {})
+    await eventually(() => expect(node.requests).toHaveLength(nodeCount))
+    await sleep(2000)
+  }
+
+  async function countRequests(ms: number) {
+    const before = fake.requests.length
+    await sleep(ms)
+    const paths = fake.requests.slice(before).map(({ path }) => path)
+    return { all: paths.length, services: paths.filter((path) => path === '/services').length }
+  }
+
+  function killTasks(): void {
+    const failed = tasks
+      .filter((task) => task.ServiceID === webId)
+      .map((task) => ({ ...task, Status: { ...task.Status, State: 'failed' } }))
+    fake.stub('/tasks', { body: failed })
+    const Attributes = { 'com.docker.swarm.service.id': webId }
+    node.emit({ Type: 'container', Action: 'die', Actor: { ID: 'container', Attributes } })
+  }
+  const countRunning = (): number | undefined => feed.state.services.get(webId)?.running
+
+  it('polls little while a page is visible, and still shows a dead task within 2 s', async () => {
+    collect()
+    await follow(3)
+    const { all, services } = await countRequests(60_000)
+    expect(services).toBeLessThanOrEqual(4)
+    expect(all).toBeLessThanOrEqual(28)
+    expect(countRunning()).toBeGreaterThan(0)
+    killTasks()
+    await sleep(2000)
+    expect(countRunning()).toBe(0)
+  }, 60_000)
+
+  it('polls less while no page is visible, and still reports a dead task for alerts', async () => {
+    await follow(3)
+    await sleep(30_000)
+    expect((await countRequests(60_000)).all).toBeLessThanOrEqual(9)
+    expect(clusterHealth(feed.state).overall).toBe('healthy')
+    killTasks()
+    await sleep(2000)
+    expect(clusterHealth(feed.state).overall).not.toBe('healthy')
+  }, 60_000)
+
+  it('polls the services at the full rate if a node is not followed', async () => {
+    collect()
+    await follow(2)
+    expect((await countRequests(8000)).services).toBeGreaterThanOrEqual(4)
+  })
+
+  it('returns to the full rate if a stream ends', async () => {
+    collect()
+    await follow(3)
+    node.dropStreams()
+    expect((await countRequests(8000)).services).toBeGreaterThanOrEqual(4)
   })
 })

@@ -36,6 +36,7 @@ import {
 import { noDataFacts, type DataFacts } from './health/dataFacts.ts'
 import { noExits, type Exits } from './health/restarts.ts'
 import type { ResourcePressure } from './health/resourcePressure.ts'
+import { streamTaskEvents } from './read/events.ts'
 import { toSwarmError } from '../docker/swarmError.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
@@ -59,6 +60,8 @@ const RESTART_RETRY_MS = 1_000
  * requests are likely.
  */
 const WATCHED_FOR_MS = 30_000
+/** A larger swarm is polled instead. It is rarely idle, and some node is usually unreachable. */
+const MAX_FOLLOWED_NODES = 20
 
 export interface FeedOptions {
   /** Whether the connection reached a swarm the last time Swarmdeck ran. */
@@ -89,6 +92,8 @@ export class ClusterFeed {
   readonly #pollListeners = new Set<() => void>()
   readonly #watchers = new Set<(change: ClusterChange) => void>()
   readonly #eventListeners = new Set<(event: SwarmEvent | null) => void>()
+  /** One entry for each open stream of container events. */
+  readonly #nodeStreams = new Set<{ readonly nodeId: string }>()
   readonly #unsubscribe: () => void
   readonly #inspector: HealthCheckInspector | undefined
   readonly #isOneShot: boolean
@@ -312,6 +317,35 @@ export class ClusterFeed {
   }
 
   /**
+   * Follows a node's container events until the stream ends. Swarm emits no task events, so the service list
+   * must be polled often unless every node is followed.
+   */
+  async followNode(nodeId: string, engine: Engine, signal: AbortSignal): Promise<void> {
+    // If sockets are limited, the stream would permanently use one of the few SSH sessions.
+    if (this.state.nodes.size > MAX_FOLLOWED_NODES || engine.maxSockets !== undefined) return
+    const stream = { nodeId }
+    const onOpen = (): void => {
+      this.#nodeStreams.add(stream)
+      // A task may have exited since the last poll.
+      this.#poller?.request({ services: true })
+    }
+    try {
+      for await (const serviceId of streamTaskEvents(engine, signal, onOpen)) {
+        if (!this.state.services.has(serviceId)) continue
+        if (!this.#scheduler.isBusy(Date.now())) this.#pollTimer.wake()
+        this.#scheduler.touch(serviceId, Date.now())
+      }
+    } finally {
+      this.#nodeStreams.delete(stream)
+    }
+  }
+
+  get #followsAllNodes(): boolean {
+    const followed = new Set([...this.#nodeStreams].map(({ nodeId }) => nodeId))
+    return [...this.state.nodes.values()].every(({ id, state }) => state === 'down' || followed.has(id))
+  }
+
+  /**
    * These setters add the results of Swarmdeck's own checks to the state. Each result is also saved in a
    * field, so that it can be restored after a full sync rebuilds the state from Docker's data.
    */
@@ -490,6 +524,7 @@ export class ClusterFeed {
       pulse: this.#pollTimer,
       current: () => this.#snapshot,
       isWatched: () => this.#isWatched,
+      followsAllNodes: () => this.#nodeStreams.size > 0 && this.#followsAllNodes,
       needsAll: () => this.#needsAll || this.#watchers.size > 0,
       publish: (snapshot) => this.#publish(snapshot),
       exitsOf: (swarmId) =>

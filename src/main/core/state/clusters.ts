@@ -175,6 +175,11 @@ export class Clusters {
     return this.#open.get(id)?.isOffline ?? false
   }
 
+  /** See `ClusterFeed.followNode`. Does not connect. */
+  async followNode(id: string, nodeId: string, engine: Engine, signal: AbortSignal): Promise<void> {
+    await this.#open.get(id)?.feed.followNode(nodeId, engine, signal)
+  }
+
   setPressures(id: string, pressures: readonly ResourcePressure[]): void {
     this.#open.get(id)?.feed.setPressures(pressures)
   }

@@ -37,6 +37,7 @@ export function createMetricsFeature(
     audit: store.audit,
     activity,
     history,
+    followNode: (...args) => clusters.followNode(...args),
     setPressures: (id, pressures) => clusters.setPressures(id, pressures),
   })
   /**

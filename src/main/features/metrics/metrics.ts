@@ -9,6 +9,7 @@ import { numberOrZero } from '../../core/docker/fieldSchemas.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import type { NodeConnections } from '../../core/nodeConnections/nodeConnections.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
+import type { Clusters } from '../../core/state/clusters.ts'
 import { inspectService } from '../../core/state/read/services.ts'
 import type { ResourcePressure } from '../../core/state/health/resourcePressure.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
@@ -21,6 +22,7 @@ import type { History } from './history/historyClient.ts'
 import type { Subject } from './history/series.ts'
 import { toSamples } from './history/toSamples.ts'
 import { DiskAnalyzer } from './diskAnalyzer.ts'
+import { withNodeEvents } from './followNodeEvents.ts'
 import { fullestDisk, type FullestDisk } from './fullestDisk.ts'
 import { HostMonitor } from './hostMonitor.ts'
 import { buildMarkers } from './chartMarkers.ts'
@@ -44,6 +46,7 @@ export interface MetricsDeps {
   readonly audit: Pick<AuditLog, 'list'>
   readonly activity: Pick<Activity, 'list' | 'exitsSince'>
   readonly history: History
+  readonly followNode: Clusters['followNode']
   /** Receives the health problems found after each reading. */
   readonly setPressures: (connectionId: string, pressures: readonly ResourcePressure[]) => void
 }
@@ -247,7 +250,7 @@ export class Metrics {
   #getCollector(connectionId: string): ClusterCollector {
     const existing = this.#collectors.get(connectionId)
     if (existing) return existing
-    const { waitForState, currentState, nodeConnections, history, setPressures } = this.#deps
+    const { waitForState, currentState, nodeConnections, history, followNode, setPressures } = this.#deps
     const pressures = new PressureMonitor()
     const hosts = new HostMonitor((nodeId, signal) =>
       nodeConnections.hostUnlessRefused(connectionId, nodeId, signal),
@@ -285,8 +288,12 @@ export class Metrics {
     const collector = new ClusterCollector({
       connect: (signal) => waitForState(connectionId, signal),
       clusterState: () => currentState(connectionId),
-      open: async (nodeId, signal) =>
-        openReader(await nodeConnections.hostUnlessRefused(connectionId, nodeId, signal), signal),
+      open: async (nodeId, signal) => {
+        const host = await nodeConnections.hostUnlessRefused(connectionId, nodeId, signal)
+        return withNodeEvents(await openReader(host, signal), host, (engine, closed) =>
+          followNode(connectionId, nodeId, engine, closed),
+        )
+      },
       onRound: (metrics, state) => {
         const to = Date.parse(metrics.at)
         const from =

@@ -4,7 +4,7 @@ import type { AppErrorData } from '../../../shared/errors.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { useApi } from '../../api/ApiProvider.tsx'
 import { useClusterSelect } from '../../api/clusterHooks.ts'
-import { keepStreamOpen } from '../../api/keepStreamOpen.ts'
+import { keepStreamOpenWhileVisible } from '../../api/keepStreamOpen.ts'
 import { markDepartedTasksStopped } from './taskOrder.ts'
 
 export interface ServiceTasks {
@@ -23,7 +23,7 @@ export function useServiceTasks(connectionId: string, serviceId: string): Servic
   const api = useApi()
   const [state, setState] = useState(initialState)
   useEffect(() => {
-    return keepStreamOpen({
+    return keepStreamOpenWhileVisible({
       transportStatus: api.transportStatus,
       open: (signal) => api.client.services.watchTasks({ connectionId, service: serviceId }, { signal }),
       onItem: (tasks) => setState({ tasks, error: null }),

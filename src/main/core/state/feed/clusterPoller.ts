@@ -18,13 +18,6 @@ import { withNetworks, withNodes, withServices, withTasks, type FeedSnapshot } f
 import { isUnstable, type TaskPollScheduler } from './taskPollScheduler.ts'
 
 /**
- * Services are polled most often, because a change in a service's replica count shows that its tasks have
- * changed too.
- */
-const SERVICES_INTERVAL_MS = 1_500
-const NODES_INTERVAL_MS = 4_000
-const NETWORKS_AND_INFO_INTERVAL_MS = 30_000
-/**
  * Multiply a poll's duration by this factor to get how long its result stays fresh. For example, if a poll
  * took 200 ms, its result is reused for 2 s. This reduces the load on slow swarms.
  */
@@ -35,6 +28,13 @@ export interface PollRequest {
   services: boolean
   nodes: boolean
   rest: boolean
+}
+
+export interface PollIntervals {
+  readonly servicesMs: number
+  readonly nodesMs: number
+  /** For networks and the cluster's information. */
+  readonly restMs: number
 }
 
 interface ServicesRead {
@@ -104,16 +104,16 @@ export class ClusterPoller {
   async poll(
     current: () => FeedSnapshot,
     apply: (next: FeedSnapshot) => void,
+    { servicesMs, nodesMs, restMs }: PollIntervals,
     signal: AbortSignal,
   ): Promise<void> {
     const now = Date.now()
     const startedAt = performance.now()
     const requested = this.#requested
     this.#requested = { services: false, nodes: false, rest: false }
-    const readNodes = requested.nodes || now - this.#nodesAt >= NODES_INTERVAL_MS
-    const readServices = requested.services || now - this.#servicesAt >= SERVICES_INTERVAL_MS
-    const readNetworksAndInfo =
-      requested.rest || now - this.#networksAndInfoAt >= NETWORKS_AND_INFO_INTERVAL_MS
+    const readNodes = requested.nodes || now - this.#nodesAt >= nodesMs
+    const readServices = requested.services || now - this.#servicesAt >= servicesMs
+    const readNetworksAndInfo = requested.rest || now - this.#networksAndInfoAt >= restMs
     const [raw, nodes, networks, info] = await Promise.all([
       readServices ? this.#fetchServices(signal) : null,
       readNodes ? this.#fetchNodes(signal) : null,
@@ -136,7 +136,7 @@ export class ClusterPoller {
       }
     }
     apply(snapshot)
-    await this.#readTasks(current, apply, signal)
+    await this.#readTasks(current, apply, readServices, signal)
     if (raw !== null) this.#lastPoll = { startedAt, durationMs: performance.now() - startedAt }
   }
 
@@ -221,10 +221,16 @@ export class ClusterPoller {
   async #readTasks(
     current: () => FeedSnapshot,
     apply: (next: FeedSnapshot) => void,
+    includeStable: boolean,
     signal: AbortSignal,
   ): Promise<void> {
     const before = current()
-    const ids = this.#scheduler.next(before.state.services, (id) => before.tasksOf.get(id), Date.now())
+    const ids = this.#scheduler.next(
+      before.state.services,
+      (id) => before.tasksOf.get(id),
+      Date.now(),
+      includeStable,
+    )
     const services = ids.map((id) => before.state.services.get(id)).filter((each) => each !== undefined)
     if (services.length === 0) return
     const reported = await listTasksOf(this.#engine, services, before.state.nodes, signal)

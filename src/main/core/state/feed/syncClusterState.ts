@@ -5,7 +5,7 @@ import type { Engine } from '../../docker/engine.ts'
 import { streamEvents, withoutScope, type ScopedEvent } from '../read/events.ts'
 import { findTasksToInspect } from '../health/healthCheckInspector.ts'
 import type { FeedHistory } from '../read/services.ts'
-import { ClusterPoller } from './clusterPoller.ts'
+import { ClusterPoller, type PollIntervals } from './clusterPoller.ts'
 import type { FeedSnapshot } from './feedSnapshot.ts'
 import { type WakeableTimer } from '../../jobs/wakeableTimer.ts'
 import { readCluster } from './readCluster.ts'
@@ -34,6 +34,15 @@ const STABLE_STREAM_MS = 10_000
 const BASE_BACKOFF_MS = 150
 const MAX_BACKOFF_MS = 15_000
 
+/** A change in a service's replica count shows that its tasks have changed, so services are polled most often. */
+const POLLING_INTERVALS: PollIntervals = { servicesMs: 1_500, nodesMs: 4_000, restMs: 30_000 }
+/**
+ * With container events, the service list is only a fallback. Nodes are still polled, because Docker emits no
+ * event if a manager becomes unreachable.
+ */
+const WATCHED_EVENT_INTERVALS: PollIntervals = { ...POLLING_INTERVALS, servicesMs: 15_000 }
+const UNWATCHED_EVENT_INTERVALS: PollIntervals = { servicesMs: 60_000, nodesMs: 15_000, restMs: 60_000 }
+
 export interface SyncClusterStateDeps {
   readonly scheduler: TaskPollScheduler
   readonly correctTasks: FeedHistory['correctTasks']
@@ -42,6 +51,8 @@ export interface SyncClusterStateDeps {
   current(): FeedSnapshot
   /** Whether a client is subscribed to the cluster state or has requested it recently. */
   isWatched(): boolean
+  /** Whether every node that is up reports its container events. */
+  followsAllNodes(): boolean
   /** Whether all tasks must be loaded. If false, a large swarm can skip the tasks of its stable services. */
   readonly needsAll: () => boolean
   publish(snapshot: FeedSnapshot): void
@@ -105,7 +116,7 @@ async function pollLoop(
       if (signal.aborted) return
       deps.publish({ ...next, state: { ...next.state, asOf: new Date().toISOString() } })
     }
-    await poller.poll(() => deps.current(), publish, signal)
+    await poller.poll(() => deps.current(), publish, getPollIntervals(deps), signal)
     deps.onPolled()
     const durationMs = Date.now() - startedAt
     const baseIntervalMs = deps.isWatched() ? IDLE_POLL_MS : UNWATCHED_POLL_MS
@@ -122,6 +133,11 @@ async function pollLoop(
     // Debounces events, and keeps an expensive poll from repeating immediately.
     await pause(pauseMs, signal)
   }
+}
+
+function getPollIntervals(deps: SyncClusterStateDeps): PollIntervals {
+  if (!deps.followsAllNodes() || deps.scheduler.isBusy(Date.now())) return POLLING_INTERVALS
+  return deps.isWatched() ? WATCHED_EVENT_INTERVALS : UNWATCHED_EVENT_INTERVALS
 }
 
 /**

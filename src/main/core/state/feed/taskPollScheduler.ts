@@ -66,6 +66,7 @@ export class TaskPollScheduler {
     services: ReadonlyMap<string, Service>,
     tasksOf: (id: string) => readonly Task[] | undefined,
     now: number,
+    includeStable = true,
   ): string[] {
     const due: { id: string; readAt: number }[] = []
     let stable: { id: string; readAt: number } | null = null
@@ -80,7 +81,7 @@ export class TaskPollScheduler {
     }
     due.sort((a, b) => a.readAt - b.readAt)
     const ids = due.slice(0, MAX_SERVICES_PER_POLL).map((each) => each.id)
-    return stable === null ? ids : [...ids, stable.id]
+    return stable === null || !includeStable ? ids : [...ids, stable.id]
   }
 
   /** Whether any service needs fast polling. */

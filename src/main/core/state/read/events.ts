@@ -11,6 +11,7 @@ export type ScopedEvent = SwarmEvent & { readonly scope: string }
 const types = ['service', 'node', 'secret', 'config', 'network'] as const
 /** Docker keeps only a few hundred events, so it is safe to request all of them. */
 const EPOCH_START = '1'
+const SERVICE_ID_LABEL = 'com.docker.swarm.service.id'
 
 export interface PastEvents {
   /** Swarm-scoped events, oldest first. */
@@ -58,6 +59,23 @@ export async function* streamEvents(
   onOpen?.()
   for await (const raw of jsonLines(stream, signal)) yield normalizeEvent(raw)
   if (!signal.aborted) throw new AppError('link.lost', 'Docker closed the event stream.')
+}
+
+/**
+ * Yields the service ID whenever a task's container on this engine starts, exits or changes its health.
+ * `onOpen` is called once Docker starts to respond.
+ */
+export async function* streamTaskEvents(
+  engine: Engine,
+  signal: AbortSignal,
+  onOpen: () => void,
+): AsyncGenerator<string, void, undefined> {
+  const filters = { type: ['container'], event: ['start', 'die', 'health_status'], label: [SERVICE_ID_LABEL] }
+  const request = { path: '/events', query: { filters }, about: 'the container events' }
+  const stream = await requestStream(engine, request, signal)
+  onOpen()
+  for await (const raw of jsonLines(stream, signal))
+    yield normalizeEvent(raw).attributes[SERVICE_ID_LABEL] ?? ''
 }
 
 const toSeconds = (milliseconds: number): string => (milliseconds / 1000).toFixed(3)
