@@ -13,18 +13,26 @@ const MAX_QUEUE_DELAY_MS = 40
 const MAX_QUEUE_DELAY_RATIO = 0.4
 /** A shorter delay is jitter, such as a busy CPU, and does not shrink the window. */
 const CONGESTED_AFTER_ROUND_TRIPS = 3
+/** A local network empties a full window quickly, and its delays usually come from a busy CPU. */
+const MAX_LOCAL_ROUND_TRIP_MS = 10
 /** Data is released in this many steps per window, because a burst would fill the queue. */
 const STEPS_PER_WINDOW = 8
+
+interface Path {
+  minRoundTripMs: number
+}
 
 /** The limit for one direction of one channel: its measured rate times the acceptable round-trip time. */
 class FlowWindow {
   bytes: number
+  readonly #path: Path
   #baseMs: number
   #congestedSince: number | null = null
 
-  constructor(bytes: number, baseMs: number) {
+  constructor(bytes: number, path: Path) {
     this.bytes = bytes
-    this.#baseMs = baseMs
+    this.#path = path
+    this.#baseMs = path.minRoundTripMs
   }
 
   get stepBytes(): number {
@@ -37,7 +45,8 @@ class FlowWindow {
     const targetMs = this.#baseMs + Math.max(MAX_QUEUE_DELAY_MS, this.#baseMs * MAX_QUEUE_DELAY_RATIO)
     const ideal = Math.round((deliveredBytes * targetMs) / Math.max(1, roundTripMs)) + HEADROOM_BYTES
     this.#congestedSince = roundTripMs <= targetMs ? null : (this.#congestedSince ?? now)
-    if (ideal >= this.bytes) this.bytes = Math.min(ideal, MAX_WINDOW_BYTES)
+    if (this.#path.minRoundTripMs < MAX_LOCAL_ROUND_TRIP_MS) this.bytes = MAX_WINDOW_BYTES
+    else if (ideal >= this.bytes) this.bytes = Math.min(ideal, MAX_WINDOW_BYTES)
     else if (now - (this.#congestedSince ?? now) >= CONGESTED_AFTER_ROUND_TRIPS * targetMs) {
       // If even the smallest window does not help, other traffic or a new route causes the delay.
       if (this.bytes === MIN_WINDOW_BYTES) this.#baseMs = roundTripMs
@@ -48,7 +57,7 @@ class FlowWindow {
 
 export class FlowControl {
   readonly #client: Client
-  #minRoundTripMs = Infinity
+  readonly #path: Path = { minRoundTripMs: Infinity }
 
   constructor(client: Client) {
     this.#client = client
@@ -63,7 +72,7 @@ export class FlowControl {
     const sentAt = performance.now()
     this.#client.unforwardIn('127.0.0.1', 1, () => {
       const roundTripMs = performance.now() - sentAt
-      this.#minRoundTripMs = Math.min(this.#minRoundTripMs, roundTripMs)
+      this.#path.minRoundTripMs = Math.min(this.#path.minRoundTripMs, roundTripMs)
       onResponse(roundTripMs)
     })
   }
@@ -83,7 +92,7 @@ export class FlowControl {
   }
 
   #limitUpload(channel: ClientChannel): void {
-    const window = new FlowWindow(INITIAL_UPLOAD_WINDOW_BYTES, this.#minRoundTripMs)
+    const window = new FlowWindow(INITIAL_UPLOAD_WINDOW_BYTES, this.#path)
     const write = channel._write.bind(channel)
     const bytes = { sent: 0, pinged: 0, confirmed: 0 }
     let blockedWrite: (() => void) | null = null
@@ -124,7 +133,7 @@ export class FlowControl {
     const incoming = getObjectField(channel, 'incoming')
     const outgoing = getObjectField(channel, 'outgoing')
     if (typeof adjustWindow !== 'function' || incoming === null || outgoing === null) return
-    const window = new FlowWindow(MAX_WINDOW_BYTES, this.#minRoundTripMs)
+    const window = new FlowWindow(MAX_WINDOW_BYTES, this.#path)
     const bytes = { received: 0, pinged: 0, allowed: Number(Reflect.get(incoming, 'window')) }
     Reflect.set(incoming, 'window', Infinity)
     const fullStreams = new Set<object>()
