@@ -58,7 +58,7 @@ export async function runMove(
   workload: WorkloadName,
   node: string,
   { lab, swarmdeck, tasks, hasFailure }: Context,
-): Promise<Required<Pick<ActionResult, 'outcome' | 'directBytes' | 'finish' | 'verify'>>> {
+): Promise<ActionResult & Required<Pick<ActionResult, 'finish'>>> {
   const old = tasks[workload]
   const service = serviceName(workload)
   const endCount = hasFailure ? undefined : await lab.countSshBytes(old.node, node)
