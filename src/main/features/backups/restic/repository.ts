@@ -42,7 +42,10 @@ export const contentPath = (kind: DataKind): string =>
 
 export const snapshotPath = (repository: string, id: string): string => `${repository}/snapshots/${id}`
 
-/** Continues the repository of the newest earlier backup in `folder`. */
+/**
+ * Continues the repository of the newest earlier backup in `folder`, unless a test or restore found damage in it.
+ * The check before a backup reads no file data, so the backup would reuse the damaged data.
+ */
 export function chooseRepository(
   folder: string,
   { swarmId, dataId }: { readonly swarmId: string; readonly dataId: string },
@@ -50,7 +53,11 @@ export function chooseRepository(
 ): string {
   const stem = `${REPOSITORIES_FOLDER}/${folder}/${hash('sha256', `${swarmId} ${dataId}`).slice(0, 8)}-`
   const paths = newestFirst.map(({ restic }) => restic?.repository)
-  return paths.find((path) => path?.startsWith(stem) === true) ?? `${stem}1`
+  const current = paths.find((path) => path?.startsWith(stem) === true) ?? `${stem}1`
+  const isDamaged = newestFirst.some(
+    ({ restic, tested }) => restic?.repository === current && tested?.code === 'backup.damaged',
+  )
+  return isDamaged ? nextRepository(current) : current
 }
 
 export const nextRepository = (path: string): string =>
