@@ -6,7 +6,7 @@ import { AUTHORIZED_KEYS_FUNCTIONS } from '../hosts/authorizedKeys.ts'
 import type { Shell, ShellOptions } from '../hosts/host.ts'
 import type { HostKey } from '../ssh/hostKeys.ts'
 import type { NodeCli } from './nodeCli.ts'
-import { readerCommand, TEMP_PREFIX, WAITING_LINE, type NodePipe } from './nodePipe.ts'
+import { onExit, readerCommand, TEMP_PREFIX, WAITING_LINE, type NodePipe } from './nodePipe.ts'
 
 const KEY_LIFETIME_SECONDS = 120
 /** An unused login ends after this time, for example if Swarmdeck has crashed. */
@@ -27,9 +27,8 @@ export interface LoginOptions {
   readonly hostKey: HostKey
 }
 
-/** Runs the EXIT trap on a signal too, and removes the folders of transfers that were killed. */
-const PREAMBLE = `trap exit HUP TERM PIPE
-find /tmp/ -maxdepth 1 -type d -path '${TEMP_PREFIX}*' -user "$(id -u)" -mmin +60 -exec rm -rf {} + 2>/dev/null`
+/** Removes the folders of transfers that were killed. */
+const PREAMBLE = `find /tmp/ -maxdepth 1 -type d -path '${TEMP_PREFIX}*' -user "$(id -u)" -mmin +60 -exec rm -rf {} + 2>/dev/null`
 
 /**
  * Reads a public key from stdin, and authorizes it until stdin closes. The expiry is in the node's time zone,
@@ -52,13 +51,12 @@ expiry=$(date -d @$until +%Y%m%d%H%M%S) || exit
 for old in $(sed -n 's/^restrict,.* swarmdeck-transfer-[0-9a-f]*-\([0-9]*\)$/\1/p' "$keys" 2>/dev/null); do
   [ $old -ge $now ] || remove_keys "^restrict,.* swarmdeck-transfer-[0-9a-f]*-$old$"
 done
-clean_up() {
-  trap '' HUP TERM PIPE
+revoke() {
   remove_keys " swarmdeck-transfer-${transferId}-$until$"
   [ -z "$is_new_file" ] || (lock_keys; [ -s "$keys" ] || rm -f "$keys")
   [ -z "$is_new_folder" ] || rmdir ~/.ssh
 }
-trap clean_up EXIT
+${onExit('revoke')}
 command=${shellQuote(readerCommand(transferId))}
 add_key "$key" "restrict,expiry-time=\"$expiry\",command=\"$command\" ssh-ed25519 $key swarmdeck-transfer-${transferId}-$until" || exit
 echo authorized
@@ -102,7 +100,7 @@ function loginScript({ transferId, source, addresses, port, hostKey }: LoginOpti
   return `${PREAMBLE}
 folder=${TEMP_PREFIX}${transferId}-key
 mkdir -m 700 $folder || exit
-trap 'rm -rf $folder; [ "$result" = ok ] || ${logoutScript(transferId)}' EXIT
+${onExit(`rm -rf $folder; [ "$result" = ok ] || ${logoutScript(transferId)}`)}
 cd $folder && rm -f ${socketPath(transferId)} && ssh-keygen -q -t ed25519 -N '' -C '' -f key </dev/null || exit
 echo ${shellQuote(`source ${hostKey.type} ${hostKey.base64}`)} >known_hosts
 cut -d ' ' -f 2 key.pub

@@ -11,6 +11,11 @@ const DATA_LINE = 'swarmdeck-data'
 
 export const createId = (): string => randomBytes(12).toString('hex')
 
+/** Runs `commands` when the script ends. A signal runs them itself, because `exit` would cut an EXIT trap short. */
+export const onExit = (commands: string): string => `clean_up() { trap '' EXIT HUP TERM PIPE; ${commands}; }
+trap clean_up EXIT
+trap 'clean_up; exit 1' HUP TERM PIPE`
+
 /**
  * Returns the only command that a transfer's key can run. It reads a pipe's ID from stdin, waits for that FIFO,
  * and prints its data. While it waits, it prints lines, so that it exits if the target has gone. It has no double
@@ -57,10 +62,8 @@ export async function runNodePipe(
   // Opening the FIFO blocks until the reader opens it too. The trap opens it to release a reader that is blocked.
   const sendScript = `${sent.define(read)}
 folder=${TEMP_PREFIX}${transferId}-${pipeId}
-mkdir -m 700 $folder || exit
-trap 'true 4<>$folder/pipe; rm -rf $folder' EXIT
-trap exit HUP TERM PIPE
-mkfifo -m 600 $folder/pipe || exit
+${onExit('true 4<>$folder/pipe; rm -rf $folder')}
+mkdir -m 700 $folder && mkfifo -m 600 $folder/pipe || exit
 ${source.asRoot && ssh !== null ? `chown ${shellQuote(source.user)} $folder $folder/pipe || exit` : ''}
 exec >$folder/pipe
 rm -rf $folder

@@ -1,13 +1,15 @@
 // Runs both ends in the local shell, with a fake `docker` that runs the command outside of a container.
 import { createHash, randomBytes } from 'node:crypto'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, assert, beforeAll, describe, expect, it, vi } from 'vitest'
 import { localDeps } from '../../../testing/docker/hostFixture.ts'
 import { fakeEngine, handshake, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import type { Host } from '../hosts/host.ts'
 import { openHost } from '../hosts/openHost.ts'
+import { findNodeCli } from './nodeCli.ts'
+import { createId, runNodePipe } from './nodePipe.ts'
 import { openTransfer, type PipeCommand, type PipeOptions } from './transfer.ts'
 
 const { signal } = new AbortController()
@@ -99,6 +101,25 @@ describe.runIf(process.platform === 'linux').each([
       /interrupted|killed/,
     )
   })
+
+  it.runIf(kind === 'sameNode')(
+    'runs neither command and removes its FIFO if the login has ended',
+    async () => {
+      const cli = await findNodeCli(host, signal)
+      assert(cli !== null)
+      const transferId = createId()
+      const ssh = {
+        check: `until [ -p /tmp/*${transferId}*/pipe ]; do sleep 0.1; done; sleep 0.2; false`,
+        read: '',
+      }
+      const command = { line: `touch ${folder}/started` }
+      expect(
+        await runNodePipe({ transferId, source: cli, target: cli, ssh }, command, command, { signal }),
+      ).toBeNull()
+      await vi.waitFor(() => expect(readdirSync('/tmp').join()).not.toContain(transferId), 10_000)
+      expect(readdirSync(folder)).not.toContain('started')
+    },
+  )
 
   it('stops when it is cancelled', async () => {
     const stop = new AbortController()
