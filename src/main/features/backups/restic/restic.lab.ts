@@ -235,7 +235,9 @@ describe.skipIf(!hasLab || !canStartLabS3)('incremental backups, on the lab', ()
   }, 900_000)
 
   it('dumps and loads a database on its node, and keeps no snapshot of a failed dump', async () => {
-    const db = dockerOn(2, 'ps', '-q', '--filter', 'name=shop_db')
+    const findDb = (): string => dockerOn(2, 'ps', '-q', '--filter', 'name=shop_db')
+    await eventually(() => void dockerOn(2, 'exec', findDb(), 'pg_isready', '-h', '127.0.0.1'))
+    const db = findDb()
     const sql = (query: string): string => dockerOn(2, 'exec', db, 'psql', '-U', 'shop', '-Atc', query)
     sql(
       'CREATE TABLE items AS SELECT md5(id::text) FROM generate_series(1, 200000) AS id; CREATE TABLE held ()',
