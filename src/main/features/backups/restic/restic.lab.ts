@@ -11,6 +11,7 @@ import { addressOfNode, hasLab, labScript, tryOn } from '../../../../testing/lab
 import { deployByCli, removeStack } from '../../../../testing/lab/labStack.ts'
 import { createResticEnv, derivePassword } from './repository.ts'
 import { RESTIC_IMAGE } from './resticContainer.ts'
+import { backupManifest } from '../../../../shared/storage/backup.ts'
 
 const destination = 'bucket'
 const passphrase = 'a passphrase for restic'
@@ -44,12 +45,10 @@ describe.skipIf(!hasLab || !canStartLabS3)('incremental backups, on the lab', ()
   const isFromNode = ({ socket }: IncomingMessage): boolean => socket.remoteAddress !== socket.localAddress
   const proxy = createServer((incoming, response) => {
     const verdict = filter(incoming)
-    if (verdict === 'hold') return
-    if (verdict === 'reset') return void incoming.socket.resetAndDestroy()
+    if (verdict === 'reset') incoming.socket.resetAndDestroy()
     if (verdict === 'deny')
-      return void response
-        .writeHead(403)
-        .end('<Error><Code>AccessDenied</Code><Message>Access Denied.</Message></Error>')
+      response.writeHead(403).end('<Error><Code>AccessDenied</Code><Message>Access Denied.</Message></Error>')
+    if (verdict !== 'pass') return
     const { method, headers } = incoming
     const forwarded = request(s3.place.url + incoming.url, { method, headers }, (answer) => {
       if (!isFromNode(incoming))
@@ -81,7 +80,7 @@ describe.skipIf(!hasLab || !canStartLabS3)('incremental backups, on the lab', ()
   }
   const newestRepository = async (): Promise<string> => {
     const key = (await objects(/_srv_files\/[^/]+\.json$/)).at(-1)?.Key ?? ''
-    return JSON.parse((await s3.client.getObject(key)) ?? '').restic.repository
+    return backupManifest.parse(JSON.parse((await s3.client.getObject(key)) ?? '')).restic?.repository ?? ''
   }
   const replaceData = (): string => onNode('head -c 8000000 /dev/urandom >/srv/files/large')
   const helpers = (): string => dockerOn(2, 'ps', '-aq', '--filter', 'name=swarmdeck-backup-')
@@ -96,9 +95,10 @@ describe.skipIf(!hasLab || !canStartLabS3)('incremental backups, on the lab', ()
     ;[s3, lab] = await Promise.all([startLabS3(), labApp()])
     const address = addressOfNode(1).replace(/\d+$/, '1')
     await once(proxy.listen(0, address), 'listening')
+    const bound = proxy.address()
     place = {
       ...s3.place,
-      url: `http://${address}:${(proxy.address() as { port: number }).port}`,
+      url: `http://${address}:${typeof bound === 'object' ? bound?.port : 0}`,
       folder: 'a b#c',
     }
     await lab.app.handlers.backups.saveDestination(
