@@ -415,9 +415,12 @@ describe('with the container events of the nodes', () => {
     await sleep(30_000)
     expect((await countRequests(60_000)).all).toBeLessThanOrEqual(9)
     expect(clusterHealth(feed.state).overall).toBe('healthy')
+    const before = fake.requests.length
     killTasks()
     await sleep(2000)
     expect(clusterHealth(feed.state).overall).not.toBe('healthy')
+    // The counts of jobs and global services come from the service list.
+    expect(fake.urls().slice(before)).toContain('/services?status=true')
   }, 60_000)
 
   it('polls the services at the full rate if a node is not followed', async () => {

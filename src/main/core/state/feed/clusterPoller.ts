@@ -17,6 +17,8 @@ import { reuseIfEqual } from './reuseUnchanged.ts'
 import { withNetworks, withNodes, withServices, withTasks, type FeedSnapshot } from './feedSnapshot.ts'
 import { isUnstable, type TaskPollScheduler } from './taskPollScheduler.ts'
 
+/** Without container events, only a change in a service's replica count shows that its tasks have changed. */
+export const MIN_SERVICES_INTERVAL_MS = 1_500
 /**
  * Multiply a poll's duration by this factor to get how long its result stays fresh. For example, if a poll
  * took 200 ms, its result is reused for 2 s. This reduces the load on slow swarms.
@@ -52,6 +54,8 @@ export class ClusterPoller {
   #servicesResponse: Buffer = Buffer.alloc(0)
   #nodesResponse: Buffer = Buffer.alloc(0)
   #servicesAt = 0
+  /** True if tasks have changed since the last service poll. Some replica counts come from the service list. */
+  #areCountsOutdated = false
   #nodesAt = 0
   #networksAndInfoAt = 0
   #requested: PollRequest = { services: false, nodes: false, rest: false }
@@ -112,7 +116,9 @@ export class ClusterPoller {
     const requested = this.#requested
     this.#requested = { services: false, nodes: false, rest: false }
     const readNodes = requested.nodes || now - this.#nodesAt >= nodesMs
-    const readServices = requested.services || now - this.#servicesAt >= servicesMs
+    const readServices =
+      requested.services ||
+      now - this.#servicesAt >= (this.#areCountsOutdated ? MIN_SERVICES_INTERVAL_MS : servicesMs)
     const readNetworksAndInfo = requested.rest || now - this.#networksAndInfoAt >= restMs
     const [raw, nodes, networks, info] = await Promise.all([
       readServices ? this.#fetchServices(signal) : null,
@@ -122,7 +128,10 @@ export class ClusterPoller {
     ])
     if (nodes !== null && current().state.partial === true)
       await this.#scheduleServicesOnDownNodes(current(), nodes, signal)
-    if (raw !== null) this.#servicesAt = now
+    if (raw !== null) {
+      this.#servicesAt = now
+      this.#areCountsOutdated = false
+    }
     if (readNodes) this.#nodesAt = now
     if (networks !== null) this.#networksAndInfoAt = now
     let snapshot = current()
@@ -241,6 +250,7 @@ export class ClusterPoller {
     const polledTasks = new Map(await Promise.all(corrected))
     const now = Date.now()
     const { snapshot, changed } = withTasks(current(), polledTasks, now)
+    if (changed.size > 0) this.#areCountsOutdated = true
     for (const id of polledTasks.keys()) this.#scheduler.done(id, now, changed.has(id))
     apply(snapshot)
   }

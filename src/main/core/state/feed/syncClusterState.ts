@@ -5,7 +5,7 @@ import type { Engine } from '../../docker/engine.ts'
 import { streamEvents, withoutScope, type ScopedEvent } from '../read/events.ts'
 import { findTasksToInspect } from '../health/healthCheckInspector.ts'
 import type { FeedHistory } from '../read/services.ts'
-import { ClusterPoller, type PollIntervals } from './clusterPoller.ts'
+import { ClusterPoller, MIN_SERVICES_INTERVAL_MS, type PollIntervals } from './clusterPoller.ts'
 import type { FeedSnapshot } from './feedSnapshot.ts'
 import { type WakeableTimer } from '../../jobs/wakeableTimer.ts'
 import { readCluster } from './readCluster.ts'
@@ -34,8 +34,11 @@ const STABLE_STREAM_MS = 10_000
 const BASE_BACKOFF_MS = 150
 const MAX_BACKOFF_MS = 15_000
 
-/** A change in a service's replica count shows that its tasks have changed, so services are polled most often. */
-const POLLING_INTERVALS: PollIntervals = { servicesMs: 1_500, nodesMs: 4_000, restMs: 30_000 }
+const POLLING_INTERVALS: PollIntervals = {
+  servicesMs: MIN_SERVICES_INTERVAL_MS,
+  nodesMs: 4_000,
+  restMs: 30_000,
+}
 /**
  * With container events, the service list is only a fallback. Nodes are still polled, because Docker emits no
  * event if a manager becomes unreachable.
@@ -136,7 +139,7 @@ async function pollLoop(
 }
 
 function getPollIntervals(deps: SyncClusterStateDeps): PollIntervals {
-  if (!deps.followsAllNodes() || deps.scheduler.isBusy(Date.now())) return POLLING_INTERVALS
+  if (!deps.followsAllNodes()) return POLLING_INTERVALS
   return deps.isWatched() ? WATCHED_EVENT_INTERVALS : UNWATCHED_EVENT_INTERVALS
 }
 
