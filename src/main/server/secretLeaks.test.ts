@@ -41,6 +41,8 @@ const EXPECTED_ERRORS: Readonly<Record<string, ErrorCode>> = {
   'standalone.compose': 'host.noShell',
   'alerts.testChannel': 'alert.undelivered',
   'backups.acceptSize': 'backup.notFound',
+  'backups.files': 'backup.notFound',
+  'backups.download': 'backup.notFound',
   'backups.measureHostPath': 'input.invalid',
   'volumes.exports': 'host.commandFailed',
   'preview of app.beside': 'input.invalid',

@@ -103,6 +103,8 @@ describe('a viewer', () => {
         "apps.plan",
         "webhooks.secret",
         "backups.measureHostPath",
+        "backups.files",
+        "backups.download",
         "rebuild.propose",
         "swarm.joinToken",
         "swarm.unlockKey",

@@ -2,8 +2,11 @@
 // backup, use an action.
 import { z } from 'zod'
 import { backUpData } from '../actions/backups.ts'
+import { absolutePath } from '../model/containerFile.ts'
+import { downloadItem } from '../model/download.ts'
 import { reference } from '../model/reference.ts'
 import { backupDestination, destinationDraft, destinationName } from '../model/backupDestination.ts'
+import { backupFolder } from '../storage/backupFiles.ts'
 import { backupOverview, destinationState, hostPathSize, newestBackup } from '../storage/backupOverview.ts'
 import { definitionSummary } from '../storage/clusterDefinitionManifest.ts'
 import { consequence } from '../state/operation.ts'
@@ -15,6 +18,15 @@ import { command, query, stream } from './defineMethod.ts'
  * point to any local folder.
  */
 const admin = { role: 'admin', clusters: 'all' } as const
+
+/** `copy` is the path of a backup's manifest. `path` starts at the top of the volume or host folder. */
+const inBackup = onConnection.extend({
+  destination: destinationName,
+  copy: z.string().min(1).max(2000),
+  path: absolutePath,
+})
+/** The same access as for a restore, which also reads the data of any swarm's backup. */
+const readsContents = { role: 'operator', clusters: 'all' } as const
 
 export const backupsContract = {
   /**
@@ -50,6 +62,14 @@ export const backupsContract = {
     hostPathSize,
     { role: 'operator' },
   ),
+  /**
+   * Lists a folder in an incremental backup of files. restic runs on a node, so read-only connections are refused.
+   * Throws AppError `backup.notFound` if the backup or the path does not exist, and `input.invalid` for any other
+   * kind of backup or if the path is not a folder.
+   */
+  files: query(inBackup, backupFolder, readsContents),
+  /** Streams one regular file from an incremental backup. Throws the same errors as `files`. */
+  download: stream('lossless', inBackup, downloadItem, readsContents),
   /** Describes how a backup would read the data, and what it would skip. The destination need not exist yet. */
   previewData: query(onConnection.extend({ action: backUpData.schema }), z.array(consequence)),
   /** Lists the backups that the rule's next run would delete. `nextAt` is null if the rule has no schedule. */

@@ -1,6 +1,7 @@
 // Access to a task's container through the node that runs it.
 import { z } from 'zod'
-import { containerFolder, MAX_UPLOAD_FILES } from '../model/containerFile.ts'
+import { absolutePath as path, containerFolder, MAX_UPLOAD_FILES } from '../model/containerFile.ts'
+import { downloadItem } from '../model/download.ts'
 import { containerProcess } from '../model/process.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './defineMethod.ts'
@@ -8,11 +9,6 @@ import { scopedByField, stackIndependent } from './stackAccessRules.ts'
 
 /** `task` is a task ID. */
 const onTask = onConnection.extend({ task: z.string().min(1) })
-/** An absolute path in a container. */
-const path = z
-  .string()
-  .max(4096)
-  .regex(/^\/[^\0]*$/, 'The path must start with /.')
 /** A file name or relative path, such as `site/css/main.css`. */
 const filePath = z
   .string()
@@ -46,21 +42,14 @@ export const tasksContract = {
    */
   files: query(onTask.extend({ path }), containerFolder, { role: 'operator', stacks: scopedByField('task') }),
   /**
-   * Streams a file, or a folder as a tar archive. The first item has the name and size, and the remaining
-   * items are base64 chunks.
+   * Streams a file, or a folder as a tar archive.
    * Throws AppError `engine.notFound` if the task or path does not exist, and `input.invalid` if the
    * download is too large.
    */
-  download: stream(
-    'lossless',
-    onTask.extend({ path }),
-    z.discriminatedUnion('kind', [
-      /** `bytes` is null if the size is not known in advance. */
-      z.object({ kind: z.literal('begin'), name: z.string(), bytes: z.number().nullable() }),
-      z.object({ kind: z.literal('piece'), base64: z.string() }),
-    ]),
-    { role: 'operator', stacks: scopedByField('task') },
-  ),
+  download: stream('lossless', onTask.extend({ path }), downloadItem, {
+    role: 'operator',
+    stacks: scopedByField('task'),
+  }),
   /**
    * Starts an upload into a folder, creating subfolders as needed. Send the contents with
    * `tasks.uploadPiece`, one file after another. If a name already exists and `replace` is false, the upload

@@ -1,6 +1,11 @@
 // A file or folder in a container.
 import { z } from 'zod'
 
+export const absolutePath = z
+  .string()
+  .max(4096)
+  .regex(/^\/[^\0]*$/, 'The path must start with /.')
+
 export const containerFile = z.object({
   name: z.string(),
   /** `other`: a device, socket or pipe. */

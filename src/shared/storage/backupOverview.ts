@@ -25,6 +25,8 @@ export const backupSummary = backupManifest
      * its origin. Legacy backups are never deleted automatically.
      */
     origin: z.enum(['rule', 'manual', 'legacy']).optional(),
+    /** If true, `storedBytes` is only the size that the backup added. */
+    incremental: z.boolean().optional(),
     fileProblem: fileProblem.optional(),
     /**
      * True if the backup is empty or much smaller than an earlier one. Cleared once the user confirms that
@@ -88,6 +90,9 @@ export const destinationState = backupDestination.extend({
   problem: appErrorData.nullable(),
   /** The number of backups, across all clusters. */
   copies: z.number().int(),
+  /** Omitted if there are none. */
+  incrementalCopies: z.number().int().optional(),
+  /** Too low if there are incremental backups, because they also use the data that deleted backups added. */
   storedBytes: z.number(),
 })
 export type DestinationState = z.infer<typeof destinationState>

@@ -346,6 +346,8 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
         },
       ],
       measureHostPath: [{ connectionId, node: 'demo-node1', path: hostFolder }],
+      files: [{ connectionId, destination: 'disk', copy: 'none', path: '/' }],
+      download: [{ connectionId, destination: 'disk', copy: 'none', path: '/file' }],
       acceptSize: [{ connectionId, dataId: 'none' }],
       destinations: [target, {}],
       saveDestination: 'adminOnly',

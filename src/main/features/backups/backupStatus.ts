@@ -313,6 +313,7 @@ function toSummaries(backups: readonly StoredBackup[]): BackupSummary[] {
       destination,
       path,
       origin: isLegacy(backup) ? 'legacy' : backup.ruleId === undefined ? 'manual' : 'rule',
+      ...(backup.restic === undefined ? {} : { incremental: true }),
       ...(tested === undefined ? {} : { tested }),
       ...(earlierTest === undefined ? {} : { earlierTest }),
       ...(empty === undefined ? {} : { empty }),

@@ -20,6 +20,7 @@ import { readSettings, type SettingsDeps } from './clusterDefinitions/readSettin
 import { createDestinationStore } from './destinationStore.ts'
 import { maskError } from './destinationPrivacy.ts'
 import { Destinations } from './destinations.ts'
+import { createBrowseHandlers } from './browse/browseHandlers.ts'
 import { backupsHandlers } from './handlers.ts'
 import { belongsTo, claimLegacyBackups, dataIdOfBackup } from './backupIdentity.ts'
 import { createBackupStore } from './backupStore.ts'
@@ -51,7 +52,7 @@ interface ScheduledRule {
 }
 
 export function openCatalog(
-  { deps, store, clusters, openHost }: Core,
+  { deps, store, clusters, openHost, work }: Core,
   { tools, rules, stacks, allRules }: BackupsFeatureDeps,
   database: DatabaseSync,
   usesStore: (connection: { readonly demo: boolean }) => boolean,
@@ -117,6 +118,12 @@ export function openCatalog(
         .flatMap((rule) =>
           backupActionsOf(rule).some((each) => each.destination === destination) ? rule.name : [],
         ),
+  })
+  const browseHandlers = createBrowseHandlers({
+    clusters,
+    audit: store.audit,
+    work,
+    tools: (connection, caller) => extendTools(tools(connection, caller)),
   })
   /**
    * Reports problems with the destinations that this cluster uses. If a backup rule has failed, its
@@ -200,7 +207,7 @@ export function openCatalog(
   ]
   return {
     extendTools,
-    handlers,
+    handlers: { ...handlers, ...browseHandlers },
     store: destinationStore,
     recordMove: history.recordMove,
     listCached: () => backupStore.listCached(),

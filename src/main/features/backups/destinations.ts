@@ -1,6 +1,5 @@
 // Manages named backup destinations. Each destination is tested before it is saved.
 import { randomUUID } from 'node:crypto'
-import { basename } from 'node:path/posix'
 import { buffer } from 'node:stream/consumers'
 import { AppError, assertNever } from '../../../shared/errors.ts'
 import {
@@ -15,7 +14,7 @@ import { expandPath } from '../../core/platform/paths.ts'
 import { splitEndpoint, findStaleSecretHops, type EndpointSecrets } from '../../core/store/endpointSecrets.ts'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
 import type { DestinationStore, StoredDestination } from './destinationStore.ts'
-import { canDecryptExistingBackups, isManifestPath, readManifest } from './manifests.ts'
+import { canDecryptExistingBackups, isNewestIncremental } from './manifests.ts'
 import { createFolderStorage } from './storage/folderStorage.ts'
 import type { BackupStorage } from './storage/storage.ts'
 import { createS3Storage } from './storage/s3Storage.ts'
@@ -53,24 +52,6 @@ function checkIncremental({ kind }: BackupLocation, encrypted: boolean): void {
       field: 'passphrase',
       hint: 'Enter a passphrase, or turn off incremental backups.',
     })
-}
-
-/** Skips damaged manifests. */
-async function isNewestIncremental(
-  storage: BackupStorage,
-  paths: readonly string[],
-  signal: AbortSignal,
-): Promise<boolean> {
-  // The name of a manifest starts with the time of its backup.
-  const manifests = paths.filter(isManifestPath).sort((a, b) => basename(b).localeCompare(basename(a)))
-  for (const path of manifests) {
-    try {
-      return (await readManifest(storage, path, signal)).restic !== undefined
-    } catch (error) {
-      if (!(error instanceof AppError) || error.code !== 'backup.damaged') throw error
-    }
-  }
-  return false
 }
 
 export class Destinations {

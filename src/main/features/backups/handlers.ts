@@ -37,7 +37,7 @@ interface BackupHandlerDeps {
 
 const LIST_TIMEOUT_MS = 30_000
 
-export function backupsHandlers(deps: BackupHandlerDeps): Handlers['backups'] {
+export function backupsHandlers(deps: BackupHandlerDeps): Omit<Handlers['backups'], 'files' | 'download'> {
   const { clusters, audit, destinationStore: store, destinations, backupStore } = deps
   const recordAudit = (
     caller: Caller,
@@ -65,7 +65,13 @@ export function backupsHandlers(deps: BackupHandlerDeps): Handlers['backups'] {
         .listCached()
         .filter(({ destination, fileProblem }) => destination === each.name && fileProblem !== 'missing')
       const storedBytes = stored.reduce((sum, backup) => sum + backup.storedBytes, 0)
-      return visibleDestination({ ...each, copies: stored.length, storedBytes }, caller)
+      const incrementalCopies = stored.filter(({ restic }) => restic !== undefined).length
+      const counts = {
+        copies: stored.length,
+        storedBytes,
+        ...(incrementalCopies > 0 && { incrementalCopies }),
+      }
+      return visibleDestination({ ...each, ...counts }, caller)
     })
   const buildResponse = (
     connectionId: string,

@@ -83,6 +83,8 @@ export function createBackupsFeature(core: Core, featureDeps: BackupsFeatureDeps
     read: (input, context) => catalogOf(input.connectionId).handlers.read(input, context),
     newest: async (input, context) => catalogOf(input.connectionId).handlers.newest(input, context),
     definitions: async (input, context) => catalogOf(input.connectionId).handlers.definitions(input, context),
+    files: async (input, context) => catalogOf(input.connectionId).handlers.files(input, context),
+    download: (input, context) => catalogOf(input.connectionId).handlers.download(input, context),
     previewData: async (input, context) => catalogOf(input.connectionId).handlers.previewData(input, context),
     previewRetention: async (input, context) =>
       catalogOf(input.connectionId).handlers.previewRetention(input, context),

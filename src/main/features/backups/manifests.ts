@@ -1,12 +1,13 @@
 // Reads and writes manifests, the JSON files that describe each backup. Manifests are not encrypted, so they
 // must not contain user data.
+import { basename } from 'node:path/posix'
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 import { backupManifest, type BackupManifest, type RestoreTest } from '../../../shared/storage/backup.ts'
 import type { DefinitionManifest } from '../../../shared/storage/clusterDefinitionManifest.ts'
 import { isContentPath } from './clusterDefinitions/definitionPaths.ts'
 import { cryptStream } from './encryption.ts'
-import type { BackupStorage } from './storage/storage.ts'
-import { namesOwnSnapshot, snapshotPath } from './restic/repository.ts'
+import type { BackupStorage, StoredFile } from './storage/storage.ts'
+import { namesOwnSnapshot, opensRepository, snapshotPath } from './restic/repository.ts'
 
 /**
  * Matches a backup's file name without the extension. The name is a timestamp followed by suffixes that make
@@ -120,18 +121,17 @@ export async function canDecryptExistingBackups(
   passphrase: string,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const files = (await storage.list('', signal))
-    .filter(({ path }) => isContentPath(path) || (isDataPath(path) && path.endsWith('.age')))
-    .sort((a, b) => b.changedAt.getTime() - a.changedAt.getTime())
-  // Try each cluster's newest and oldest backup, because passphrases can differ between clusters and over time.
-  const byCluster = Map.groupBy(files, ({ path }) => path.slice(0, path.indexOf('/')))
-  const samples = new Set(
-    [...byCluster.values()].flatMap((clusterFiles) =>
-      [clusterFiles[0] ?? [], clusterFiles.at(-1) ?? []].flat(),
-    ),
-  )
+  const files = await storage.list('', signal)
   let wasRejected = false
-  for (const { path } of [...samples].slice(0, MAX_PASSPHRASE_TRIES)) {
+  for (const path of sampleFiles(files, isManifestPath)) {
+    const restic = (await tryReadManifest(storage, path, signal))?.restic
+    if (restic === undefined) continue
+    if (await opensRepository(passphrase, restic)) return true
+    wasRejected = true
+  }
+  const isEncrypted = (path: string): boolean =>
+    isContentPath(path) || (isDataPath(path) && path.endsWith('.age'))
+  for (const path of sampleFiles(files, isEncrypted)) {
     const toDecryptError = (cause: unknown): AppError =>
       new AppError('backup.damaged', `${path} cannot be decrypted.`, { cause })
     try {
@@ -151,3 +151,38 @@ export async function canDecryptExistingBackups(
   }
   return !wasRejected
 }
+
+/** Returns each cluster's newest and oldest file, because passphrases can differ between clusters and over time. */
+function sampleFiles(files: readonly StoredFile[], isWanted: (path: string) => boolean): string[] {
+  const paths = files
+    .filter(({ path }) => isWanted(path))
+    .sort((a, b) => b.changedAt.getTime() - a.changedAt.getTime())
+    .map(({ path }) => path)
+  const byCluster = Map.groupBy(paths, (path) => path.slice(0, path.indexOf('/')))
+  const samples = [...byCluster.values()].flatMap((each) => [each[0] ?? [], each.at(-1) ?? []].flat())
+  return [...new Set(samples)].slice(0, MAX_PASSPHRASE_TRIES)
+}
+
+/** Skips damaged manifests. */
+export async function isNewestIncremental(
+  storage: BackupStorage,
+  paths: readonly string[],
+  signal: AbortSignal,
+): Promise<boolean> {
+  // The name of a manifest starts with the time of its backup.
+  for (const path of paths.filter(isManifestPath).sort((a, b) => basename(b).localeCompare(basename(a)))) {
+    const manifest = await tryReadManifest(storage, path, signal)
+    if (manifest !== null) return manifest.restic !== undefined
+  }
+  return false
+}
+
+const tryReadManifest = (
+  storage: BackupStorage,
+  path: string,
+  signal: AbortSignal,
+): Promise<BackupManifest | null> =>
+  readManifest(storage, path, signal).catch((error: unknown) => {
+    if (error instanceof AppError && ['backup.damaged', 'backup.notFound'].includes(error.code)) return null
+    throw error
+  })

@@ -207,18 +207,40 @@ async function describeDestination(
   const dataIds = dataIdsOf(items)
   try {
     const backups = await tools.copies.listOwn(destination, signal)
-    const newest = new Map(backups.toReversed().map((backup) => [dataIdOfBackup(backup), backup.storedBytes]))
-    const bytes = dataIds.reduce((sum, id) => sum + (newest.get(id) ?? 0), 0)
-    const size = bytes === 0 ? '' : `The last backup of this data used ${formatPreciseBytes(bytes)}.`
+    const newest = new Map(backups.toReversed().map((backup) => [dataIdOfBackup(backup), backup]))
     const deleted = await predictDeletions(dataIds, action, context)
+    const previous = dataIds.map((id) => newest.get(id))
     return [
-      consequence('ok', `The backups will be saved to ${destination}.`, size),
+      describeUpload(destination, previous, tools.copies.isIncremental(destination)),
       describeDeletions(deleted),
     ]
   } catch (error) {
     if (signal.aborted || !(error instanceof AppError)) throw error
     return [consequence('bad', `${destination} is currently unavailable.`, error.message)]
   }
+}
+
+/** @param previous the newest backup of each item. Its size is comparable only if it is of the same kind. */
+function describeUpload(
+  destination: string,
+  previous: ReadonlyArray<StoredBackup | undefined>,
+  isIncremental: boolean,
+): Consequence {
+  const comparable = previous.filter((backup) => (backup?.restic !== undefined) === isIncremental)
+  const bytes = comparable.reduce((sum, backup) => sum + (backup?.storedBytes ?? 0), 0)
+  const size =
+    bytes === 0
+      ? ''
+      : `The last backup of this data ${isIncremental ? 'added' : 'used'} ${formatPreciseBytes(bytes)}.`
+  if (!isIncremental || previous.length === 0)
+    return consequence('ok', `The backups will be saved to ${destination}.`, size)
+  return consequence(
+    'ok',
+    `The nodes will upload the changes directly to ${destination}.`,
+    comparable.length < previous.length
+      ? 'The first incremental backup of each item uploads all of its data.'
+      : size,
+  )
 }
 
 type Deletion = Pick<StoredBackup, 'name' | 'createdAt'>

@@ -1,15 +1,16 @@
 // Task data comes from a manager, and container data from the task's node. Downloads and uploads are recorded
 // in the audit log.
 import { z } from 'zod'
-import type { Caller, Handlers } from '../../../shared/contract/index.ts'
+import type { Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { normalizePath, firstSegmentOf } from '../../../shared/model/containerFile.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
+import type { DownloadItem } from '../../../shared/model/download.ts'
 import { list, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
-import { startAuditEntry, type AuditSubject } from '../../core/state/sessionRegistry.ts'
+import { startTransfer, trackDownload } from '../../core/downloads/trackTransfer.ts'
 import { maskSharePasswords } from '../../core/state/maskSharePasswords.ts'
-import { createShutdownError, type WorkTracker } from '../../core/jobs/runningWork.ts'
+import type { WorkTracker } from '../../core/jobs/runningWork.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
 import { download } from './files/download.ts'
 import { listFolder } from './files/listFolder.ts'
@@ -58,18 +59,6 @@ const taskAddresses = (raw: unknown): { network: string; address: string }[] =>
 
 export function tasksHandlers(deps: TasksDeps): Handlers['tasks'] {
   const { clusters, uploads, work } = deps
-  /**
-   * Adds the transfer to the audit log and to the list of work in progress.
-   * @returns a function to call when the transfer ends, which records the outcome
-   */
-  const startTransfer = (title: string, entry: AuditSubject, caller: Caller) => {
-    const completeAuditEntry = startAuditEntry(deps, entry, caller)
-    const finish = work.start({ title, clusterName: clusters.connection(entry.connectionId).name })
-    return (error: AppError | null): void => {
-      completeAuditEntry(error)
-      finish()
-    }
-  }
   const withContainer = async <T>(
     { connectionId, task }: TaskRef,
     signal: AbortSignal,
@@ -103,39 +92,22 @@ export function tasksHandlers(deps: TasksDeps): Handlers['tasks'] {
       }),
     download: async function* ({ path, ...taskRef }, { signal, caller }) {
       const container = await findTaskContainer(deps, taskRef.connectionId, taskRef.task, signal)
-      let endTransfer = (_error: AppError | null): void => {}
-      let outcome: AppError | null = new AppError('cancelled', 'Cancelled')
-      // End the transfer when Swarmdeck quits, so that a stalled client cannot delay the shutdown.
-      const endAtShutdown = (): void => {
-        endTransfer(createShutdownError())
-        endTransfer = () => {}
-      }
-      work.signal.addEventListener('abort', endAtShutdown)
-      try {
-        for await (const item of download(container, normalizePath(path), signal)) {
-          work.signal.throwIfAborted()
-          if (item.kind === 'begin')
-            endTransfer = startTransfer(
-              `Downloading ${normalizePath(path)} from ${container.name}`,
-              {
-                connectionId: taskRef.connectionId,
-                what: 'task.download',
-                target: container.name,
-                text: `download ${normalizePath(path)}`,
-              },
-              caller,
-            )
-          yield item
+      const normalized = normalizePath(path)
+      async function* items(): AsyncGenerator<DownloadItem> {
+        try {
+          yield* download(container, normalized, signal)
+        } catch (error) {
+          throw await explainMissingContainer(error, container, signal)
         }
-        outcome = null
-      } catch (error) {
-        const failure = await explainMissingContainer(error, container, signal)
-        if (failure instanceof AppError) outcome = failure
-        throw failure
-      } finally {
-        work.signal.removeEventListener('abort', endAtShutdown)
-        endTransfer(outcome)
       }
+      const { connectionId } = taskRef
+      const entry = {
+        connectionId,
+        what: 'task.download',
+        target: container.name,
+        text: `download ${normalized}`,
+      }
+      yield* trackDownload(deps, `Downloading ${normalized} from ${container.name}`, entry, caller, items())
     },
     upload: async ({ folder, files, replace, ...taskRef }, { signal, caller }) => {
       const { name, readOnly } = clusters.connection(taskRef.connectionId)
@@ -151,7 +123,7 @@ export function tasksHandlers(deps: TasksDeps): Handlers['tasks'] {
           const text = `upload ${names.slice(0, MAX_AUDITED_NAMES).join(', ')}${more} to ${options.folder}`
           const { connectionId } = taskRef
           const entry = { connectionId, what: 'task.upload', target: container.name, text }
-          endTransfer = startTransfer(`Uploading files to ${container.name}`, entry, caller)
+          endTransfer = startTransfer(deps, `Uploading files to ${container.name}`, entry, caller)
           if (work.signal.aborted) await uploads.cancel(started.id)
         }
         return started

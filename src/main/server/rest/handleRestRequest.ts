@@ -7,7 +7,7 @@ import { asAppError } from '../../../shared/rpc/dispatch.ts'
 import { recordOf, textOf } from '../../../shared/util/json.ts'
 import type { Log } from '../../core/deps.ts'
 import { readBody } from './request.ts'
-import { type RestResponse, sendData, sendError, sendJson, sendText } from './response.ts'
+import { type RestResponse, sendData, sendError, sendFile, sendJson, sendText } from './response.ts'
 import type { Route } from './route.ts'
 import { routes } from './routes.ts'
 
@@ -35,6 +35,7 @@ export async function handleRestRequest(
     })
     const page = route.method === 'GET' ? paginate(result, url.searchParams) : result
     if (page.kind === 'text') await sendText(response, page.chunks)
+    else if (page.kind === 'file') await sendFile(response, page.items)
     else if (page.kind === 'document') sendJson(response, 200, page.body)
     else await sendData(response, route.status ?? 200, page.data, page.extra)
   } catch (error) {

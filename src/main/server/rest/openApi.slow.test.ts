@@ -72,7 +72,10 @@ it('has the version of Swarmdeck', () => {
   expect(getPath(document, 'info', 'version')).toBe('1.2.3')
 })
 
-it.for(routes.filter(({ method }) => method === 'GET').map(({ path }) => path))(
+/** These need restic on a real node. */
+const LAB_ROUTES = new Set(['/api/backups/files', '/api/backups/download'])
+
+it.for(routes.flatMap(({ method, path }) => (method === 'GET' && !LAB_ROUTES.has(path) ? path : [])))(
   'describes GET %s',
   { timeout: TIMEOUT_MS },
   async (path) => {

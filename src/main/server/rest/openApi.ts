@@ -103,6 +103,7 @@ function describeRoute(route: Route, schemas: SchemaCollector): Json {
 
 function describeContent({ result, extra }: Route, schemas: SchemaCollector): Json {
   if (result === 'text') return { 'text/plain': { schema: { type: 'string' } } }
+  if (result === 'file') return { 'application/octet-stream': {} }
   if (result === 'document') return asJson({ type: 'object' })
   const fields = { ...(result instanceof z.ZodArray && listFields), ...extra }
   return asJson(schemas.add(z.object({ success: z.literal(true), data: result, ...fields })))

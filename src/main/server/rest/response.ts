@@ -3,12 +3,14 @@
 import type { ServerResponse } from 'node:http'
 import { setImmediate } from 'node:timers/promises'
 import type { AppError, ErrorCode } from '../../../shared/errors.ts'
+import type { DownloadItem } from '../../../shared/model/download.ts'
 import type { Json } from '../../../shared/util/json.ts'
 
 export type RestResponse =
   | { readonly kind: 'data'; readonly data: unknown; readonly extra?: Json }
   | { readonly kind: 'document'; readonly body: Json }
   | { readonly kind: 'text'; readonly chunks: AsyncIterable<string> }
+  | { readonly kind: 'file'; readonly items: AsyncIterable<DownloadItem> }
 
 /** @param extra fields to add at the top level of the response, next to `data` */
 export const data = (value: unknown, extra?: Json): RestResponse => ({
@@ -150,10 +152,10 @@ export function sendError(
 }
 
 const JSON_TYPE = 'application/json'
+const COMMON_HEADERS = { 'cache-control': 'no-store', 'x-content-type-options': 'nosniff' } as const
 const headersOf = (type: string): Record<string, string> => ({
   'content-type': `${type}; charset=utf-8`,
-  'cache-control': 'no-store',
-  'x-content-type-options': 'nosniff',
+  ...COMMON_HEADERS,
 })
 
 export function sendJson(response: ServerResponse, status: number, body: object): void {
@@ -191,6 +193,36 @@ async function sendChunks(
   } finally {
     await iterator.return?.()
   }
+}
+
+/**
+ * Headers are sent with the first piece, so that an early failure still gets a normal error response. After a later
+ * failure, the connection is closed before `content-length` is reached.
+ */
+export async function sendFile(response: ServerResponse, items: AsyncIterable<DownloadItem>): Promise<void> {
+  let headers = {}
+  try {
+    for await (const item of items) {
+      if (response.destroyed) return
+      if (item.kind === 'begin') {
+        const name = Buffer.from(item.name).toString('hex').replaceAll(/../g, '%$&')
+        headers = {
+          ...COMMON_HEADERS,
+          'content-type': 'application/octet-stream',
+          'content-disposition': `attachment; filename*=UTF-8''${name}`,
+          ...(item.bytes !== null && { 'content-length': item.bytes }),
+        }
+        continue
+      }
+      if (!response.headersSent) response.writeHead(200, headers)
+      if (!response.write(item.base64, 'base64')) await waitForDrain(response)
+    }
+  } catch (error) {
+    if (!response.headersSent) throw error
+    return void response.destroy()
+  }
+  if (!response.headersSent) response.writeHead(200, headers)
+  response.end()
 }
 
 function waitForDrain(response: ServerResponse): Promise<void> {

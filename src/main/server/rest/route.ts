@@ -14,7 +14,7 @@ export interface Handler {
   readonly query?: z.ZodObject
   readonly body?: z.ZodType
   /**
-   * The schema of the response's `data` field. If the response has no `data` field, use `'text'` or
+   * The schema of the response's `data` field. If the response has no `data` field, use `'text'`, `'file'` or
    * `'document'` instead of a schema.
    */
   readonly result: z.ZodType | Exclude<RestResponse['kind'], 'data'>

@@ -151,6 +151,8 @@ export const routes: readonly Route[] = [
   route('GET', '/api/backups', 'List volumes and databases with their backups', backups.list),
   route('POST', '/api/backups/accept-size', 'Accept an unusually small backup',
     call('backups', 'acceptSize', { body: z.object({ dataId: z.string() }) })),
+  route('GET', '/api/backups/files', 'List a folder in an incremental backup', backups.files),
+  route('GET', '/api/backups/download', 'Download a file from an incremental backup', backups.download),
   route('GET', '/api/backups/definitions', 'List the saved cluster definitions', call('backups', 'definitions')),
   route('GET', '/api/backups/destinations', 'List backup destinations', call('backups', 'destinations')),
   route('POST', '/api/backups/destinations', 'Add a backup destination',

@@ -99,7 +99,8 @@ interface DestinationProps {
 }
 
 function Destination({ destination, onEdit, onRemove }: DestinationProps) {
-  const { name, encrypted, problem, seenAt, copies, storedBytes } = destination
+  const { name, encrypted, incremental, problem, seenAt, copies, incrementalCopies, storedBytes } =
+    destination
   const [isConfirming, setConfirming] = useState(false)
   if (isConfirming)
     return (
@@ -126,7 +127,9 @@ function Destination({ destination, onEdit, onRemove }: DestinationProps) {
         <strong>{name}</strong>
         <span>{formatLocation(destination)}</span>
         <span className={typography.faint}>
-          {copies === 0 ? 'No backups' : `${formatPlural(copies, 'backup')}, ${formatBytes(storedBytes)}`}
+          {copies === 0 ? 'No backups' : formatPlural(copies, 'backup')}
+          {copies > 0 && incrementalCopies === undefined && `, ${formatBytes(storedBytes)}`}
+          {incremental === true && ', incremental'}
           {encrypted && ', encrypted'}
           {seenAt !== null && (
             <>

@@ -7,7 +7,7 @@ import { formatBytes, formatExact, formatPlural } from '../../ui/format.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
-import { getBackupStatus } from './backupLabels.ts'
+import { backupKey, getBackupStatus } from './backupLabels.ts'
 import classes from './Backups.module.css'
 
 const ORIGINS = { rule: 'by a rule', manual: 'manual', legacy: 'earlier version' } as const
@@ -47,7 +47,7 @@ function RemoveBackups({ connectionId, data: { name, copies }, onClose }: Remove
           const status = getBackupStatus(backup)
           const isSelected = selected.includes(backup)
           return (
-            <label key={`${backup.destination} ${backup.path}`} className={classes.backupRow}>
+            <label key={backupKey(backup)} className={classes.backupRow}>
               <input
                 type="checkbox"
                 checked={isSelected}

@@ -17,7 +17,7 @@ import typography from '../../ui/typography.module.css'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { validateAction } from '../actions/validateAction.ts'
-import { getBackupStatus, formatDataKind } from './backupLabels.ts'
+import { backupKey, getBackupStatus, formatDataKind } from './backupLabels.ts'
 import { initialRestoreOptions } from './initialRestoreOptions.ts'
 import classes from './Backups.module.css'
 
@@ -42,8 +42,6 @@ interface RestoreValues {
   readonly node: string
   readonly move: boolean
 }
-
-const keyOf = ({ destination, path }: BackupSummary): string => `${destination} ${path}`
 
 /** Formats a date like `23dec`, for use in the suggested name of a restored volume. */
 const formatDaySuffix = (iso: string): string =>
@@ -92,12 +90,12 @@ export function RestoreDialog({ connectionId, data, control }: RestoreDialogProp
   const form = useFormState<RestoreValues>({
     initial: { chosen: '', isInPlace: defaults.isInPlace, volume: null, node: '', move: defaults.move },
     suggested: {
-      chosen: defaultBackup === undefined ? '' : keyOf(defaultBackup),
+      chosen: defaultBackup === undefined ? '' : backupKey(defaultBackup),
       node: defaults.node ?? readyHostnames[0] ?? '',
     },
   })
   const { chosen, isInPlace, node, move } = form.values
-  const backup = copies.find((each) => keyOf(each) === chosen) ?? defaultBackup
+  const backup = copies.find((each) => backupKey(each) === chosen) ?? defaultBackup
   if (backup === undefined) return null
   const volume = form.values.volume ?? `${toVolumeName(name)}-${formatDaySuffix(backup.createdAt)}`
   const action: ActionInput = {
@@ -137,7 +135,7 @@ export function RestoreDialog({ connectionId, data, control }: RestoreDialogProp
           <div className={classes.backupList} tabIndex={-1}>
             {copies.map((each) => (
               <label
-                key={keyOf(each)}
+                key={backupKey(each)}
                 className={classes.backupRow}
                 data-chosen={each === backup || undefined}
               >
@@ -145,7 +143,7 @@ export function RestoreDialog({ connectionId, data, control }: RestoreDialogProp
                   type="radio"
                   name="copy"
                   checked={each === backup}
-                  onChange={() => form.set({ chosen: keyOf(each) })}
+                  onChange={() => form.set({ chosen: backupKey(each) })}
                   data-autofocus={each === defaultBackup || undefined}
                 />
                 <span className={classes.timestamp}>{formatExact(each.createdAt)}</span>

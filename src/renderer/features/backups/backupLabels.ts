@@ -72,6 +72,8 @@ export function formatDataKind(data: DataWithBackups): string {
 export const idOf = ({ cluster, otherSwarmId, dataId, name }: DataWithBackups): string =>
   JSON.stringify([otherSwarmId ?? cluster, dataId, name])
 
+export const backupKey = ({ destination, path }: BackupSummary): string => `${destination} ${path}`
+
 export const formatDestinations = ({ copies }: DataWithBackups): string =>
   [...new Set(copies.map(({ destination }) => destination))].sort().join(', ')
 

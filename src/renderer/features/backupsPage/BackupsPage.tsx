@@ -18,6 +18,7 @@ import { StorageTabs } from '../storage/StorageTabs.tsx'
 import { openAcceptSize } from '../backups/AcceptBackupSizeDialog.tsx'
 import { backupColumns } from '../backups/backupColumns.tsx'
 import { hasSizeWarning, idOf, stateOrder, getDataStatus } from '../backups/backupLabels.ts'
+import { findBrowsableBackups, openBrowseBackup } from '../backups/BrowseBackupDialog.tsx'
 import { openDestinations } from '../backups/DestinationsDialog.tsx'
 import { RebuildButton } from '../backups/clusterRebuild/RebuildButton.tsx'
 import { openRemoveBackups } from '../backups/RemoveBackupsDialog.tsx'
@@ -264,6 +265,11 @@ function RowItems({ data, onAcceptSize }: RowItemsProps) {
       <Menu.Item disabled={isDisabled} onClick={() => openRestore(connectionId, data)}>
         Restore…
       </Menu.Item>
+      {findBrowsableBackups(data).length > 0 && (
+        <Menu.Item disabled={isDisabled} onClick={() => openBrowseBackup(connectionId, data)}>
+          Browse files…
+        </Menu.Item>
+      )}
       <Menu.Item
         disabled={isDisabled}
         onClick={() =>

@@ -4,12 +4,12 @@ import { useQuery } from '@tanstack/react-query'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/keepStreamOpen.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'
+import { receiveFile } from '../../ui/downloadFile.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { formatBytes } from '../../ui/format.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import typography from '../../ui/typography.module.css'
 import { contentView } from '../secrets/ConfigContent.tsx'
-import { fetchFile } from './fileTransfer.ts'
 import classes from './Tasks.module.css'
 
 /** Files above this size are not displayed and can only be downloaded. */
@@ -30,11 +30,11 @@ export function FileView({ connectionId, taskId, path, bytes, onDownload, onClos
   const { data, error, refetch } = useQuery({
     queryKey: ['c', connectionId, 'file', taskId, path],
     queryFn: async ({ signal }) => {
-      const request = { connectionId, task: taskId, path }
       const sizeLimit = new AbortController()
       const combined = AbortSignal.any([signal, sizeLimit.signal])
       try {
-        const { blob } = await fetchFile(client, request, combined, ({ done }) => {
+        const items = client.tasks.download({ connectionId, task: taskId, path }, { signal: combined })
+        const { blob } = await receiveFile(items, combined, ({ done }) => {
           if (done > MAX_PREVIEW_BYTES) sizeLimit.abort()
         })
         return contentView(new Uint8Array(await blob.arrayBuffer()))

@@ -21,13 +21,14 @@ import { errorData } from '../../api/keepStreamOpen.ts'
 import { keys } from '../../api/queries.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
+import { downloadFile } from '../../ui/downloadFile.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { formatBytes, formatCount, formatList, formatPlural } from '../../ui/format.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { LoadError } from '../../ui/Page.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { saveFile } from '../../ui/saveFile.ts'
+import { showTransferProgress } from '../../ui/showTransferProgress.tsx'
 import type { Column } from '../../ui/table/column.ts'
 import { DataTable } from '../../ui/table/DataTable.tsx'
 import { RowButton } from '../../ui/table/RowButton.tsx'
@@ -36,8 +37,7 @@ import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { notifyError } from '../../ui/notifyError.ts'
 import { FileView } from './FileView.tsx'
 import { fileSortKey, formatPermissions } from './formatFileMetadata.ts'
-import { showTransferProgress } from './showTransferProgress.tsx'
-import { toUploadFiles, readDroppedFiles, fetchFile, sendFiles, type UploadFile } from './fileTransfer.ts'
+import { toUploadFiles, readDroppedFiles, sendFiles, type UploadFile } from './fileTransfer.ts'
 import classes from './Tasks.module.css'
 
 export interface FilesPaneProps {
@@ -227,12 +227,10 @@ function FilesError({ error, path, task, onRetry }: FilesErrorProps) {
 function useDownload(connectionId: string, { id, name }: Task): (path: string) => void {
   const client = useClient()
   return useMemo(
-    () => (path) => {
-      const title = `Downloading ${baseNameOf(path) || name}`
-      void showTransferProgress(title, (signal, onProgress) =>
-        fetchFile(client, { connectionId, task: id, path }, signal, onProgress),
-      ).then((file) => file !== null && saveFile(file.blob, file.name))
-    },
+    () => (path) =>
+      downloadFile(baseNameOf(path) || name, (signal) =>
+        client.tasks.download({ connectionId, task: id, path }, { signal }),
+      ),
     [client, connectionId, id, name],
   )
 }

@@ -1,60 +1,14 @@
-// Chunked file transfers between a container and the browser.
+// Uploads files to a container in chunks.
 import type { Client } from '../../../shared/contract/index.ts'
 import { UPLOAD_CHUNK_BYTES } from '../../../shared/contract/tasks.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { encodeBase64, decodeBase64 } from '../../ui/saveFile.ts'
+import { encodeBase64 } from '../../ui/saveFile.ts'
+import type { OnProgress } from '../../ui/showTransferProgress.tsx'
 
 export interface TaskRef {
   readonly connectionId: string
   /** The task ID. */
   readonly task: string
-}
-
-export interface Progress {
-  readonly done: number
-  /** Null if unknown. */
-  readonly total: number | null
-}
-
-export type OnProgress = (progress: Progress) => void
-
-/**
- * Downloaded chunks are merged into blobs of this size. This saves memory, because the browser can store
- * blobs on disk.
- */
-const BLOB_BATCH_BYTES = 32 * 2 ** 20
-
-/** Downloads a file or folder from a container. Throws `cancelled` if the signal aborts. */
-export async function fetchFile(
-  client: Client,
-  request: TaskRef & { readonly path: string },
-  signal: AbortSignal,
-  onProgress: OnProgress,
-): Promise<{ readonly name: string; readonly blob: Blob }> {
-  const blobs: Blob[] = []
-  let chunks: BlobPart[] = []
-  let pending = 0
-  let done = 0
-  let name = ''
-  let total: number | null = null
-  for await (const item of client.tasks.download(request, { signal })) {
-    if (item.kind === 'begin') {
-      name = item.name
-      total = item.bytes
-    } else {
-      const bytes = decodeBase64(item.base64)
-      chunks.push(bytes)
-      pending += bytes.length
-      done += bytes.length
-    }
-    onProgress({ done, total })
-    if (pending < BLOB_BATCH_BYTES) continue
-    blobs.push(new Blob(chunks))
-    chunks = []
-    pending = 0
-  }
-  if (signal.aborted) throw new AppError('cancelled', 'The download was canceled.')
-  return { name, blob: new Blob([...blobs, ...chunks]) }
 }
 
 export interface UploadFile {

@@ -1,6 +1,6 @@
 // The main table component. It supports virtualized rows, sorting, search, facets (filters by value), a column
 // picker, bulk selection and keyboard navigation. Rows keep their order while the table is hovered or focused.
-import { useCallback, useLayoutEffect, useMemo, useRef, type ReactNode } from 'react'
+import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, type ReactNode } from 'react'
 import { useNavigate } from 'react-router'
 import { LoadingRows } from '../LoadingRows.tsx'
 import { useSize } from '../useSize.ts'
@@ -98,6 +98,8 @@ export interface DataTableProps<Row extends object> {
   readonly empty: ReactNode
   /** The loading message, or null once loaded. */
   readonly loading?: string | null
+  /** Focuses the first row once the rows are shown. */
+  readonly autoFocus?: boolean
 }
 
 const BY_NAME: TableSort = { column: 'name', descending: false }
@@ -157,6 +159,10 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
 
   const scroller = useRef<HTMLDivElement>(null)
   const enter = useRef(() => {})
+  const takesFocus = props.autoFocus === true && loading === null && width !== null
+  useEffect(() => {
+    if (takesFocus) enter.current()
+  }, [takesFocus])
   const selection = useRowSelection({ ids, selected: state.selected, onChange: set.setSelected })
   const navigate = useNavigate()
   const { LinkContext, root, onLinkClick } = useRowLinks()

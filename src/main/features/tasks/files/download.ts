@@ -2,26 +2,18 @@
 import { extract } from 'tar-stream'
 import { AppError } from '../../../../shared/errors.ts'
 import { MAX_TRANSFER_BYTES, baseNameOf } from '../../../../shared/model/containerFile.ts'
+import type { DownloadItem } from '../../../../shared/model/download.ts'
 import { execStream } from '../../../core/docker/containerExec.ts'
+import { toPieces } from '../../../core/downloads/toPieces.ts'
 import type { TaskContainer } from '../taskContainer.ts'
 import { readArchive, statPath, type PathStat } from './archive.ts'
-
-export type Download =
-  | { readonly kind: 'begin'; readonly name: string; readonly bytes: number | null }
-  | { readonly kind: 'piece'; readonly base64: string }
-
-/**
- * A chunk is 256 KiB after base64 encoding. The size is a multiple of three, so only the last chunk has
- * padding.
- */
-const CHUNK_BYTES = 192 * 1024
 
 /** Throws AppError `engine.notFound` if the path does not exist, and `input.invalid` if the download is too large. */
 export async function* download(
   container: TaskContainer,
   path: string,
   signal: AbortSignal,
-): AsyncGenerator<Download> {
+): AsyncGenerator<DownloadItem> {
   const name = baseNameOf(path) || container.name
   let stat: PathStat
   try {
@@ -33,19 +25,19 @@ export async function* download(
     // Read before yielding `begin`, so that a missing file causes an error instead of an empty download.
     const first = await bytes.next()
     yield { kind: 'begin', name, bytes: null }
-    if (first.done !== true) yield* toChunks(prepend(first.value, bytes), container, path)
+    if (first.done !== true) yield* toPieces(limitSize(prepend(first.value, bytes), container, path))
     return
   }
   if (stat.kind === 'file') {
     if (stat.bytes > MAX_TRANSFER_BYTES) throw tooLargeError(container, path)
     yield { kind: 'begin', name, bytes: stat.bytes }
-    yield* toChunks(readFromArchive(container, stat, signal), container, path)
+    yield* toPieces(limitSize(readFromArchive(container, stat, signal), container, path))
     return
   }
   const archive = await readArchive(container, stat.path, signal)
   try {
     yield { kind: 'begin', name: `${name}.tar`, bytes: null }
-    yield* toChunks(archive, container, path)
+    yield* toPieces(limitSize(archive, container, path))
   } finally {
     archive.destroy()
   }
@@ -109,30 +101,18 @@ async function* prepend(first: Uint8Array, rest: AsyncIterable<Uint8Array>): Asy
   yield* rest
 }
 
-/** Regroups the stream into fixed-size chunks to avoid sending many small messages. */
-async function* toChunks(
+async function* limitSize(
   source: AsyncIterable<unknown>,
   container: TaskContainer,
   path: string,
-): AsyncGenerator<Download> {
-  let buffered: Uint8Array[] = []
-  let length = 0
+): AsyncGenerator<Uint8Array> {
   let total = 0
   for await (const chunk of source) {
     if (!(chunk instanceof Uint8Array)) continue
-    buffered.push(chunk)
-    length += chunk.length
     total += chunk.length
     if (total > MAX_TRANSFER_BYTES) throw tooLargeError(container, path)
-    if (length < CHUNK_BYTES) continue
-    const all = Buffer.concat(buffered)
-    const end = all.length - (all.length % CHUNK_BYTES)
-    for (let offset = 0; offset < end; offset += CHUNK_BYTES)
-      yield { kind: 'piece', base64: all.toString('base64', offset, offset + CHUNK_BYTES) }
-    buffered = [all.subarray(end)]
-    length = all.length - end
+    yield chunk
   }
-  if (length > 0) yield { kind: 'piece', base64: Buffer.concat(buffered).toString('base64') }
 }
 
 const tooLargeError = ({ id, node }: TaskContainer, path: string): AppError =>

@@ -1,12 +1,19 @@
 // Shows the progress of a download or upload in a notification that persists across pages.
 import { Button } from '@mantine/core'
 import { notifications } from '@mantine/notifications'
-import { useLiveValue } from '../../api/clusterHooks.ts'
-import { errorData } from '../../api/keepStreamOpen.ts'
-import { liveValue, type LiveValue } from '../../api/liveValue.ts'
-import { formatBytes } from '../../ui/format.ts'
-import type { OnProgress, Progress } from './fileTransfer.ts'
-import classes from './Tasks.module.css'
+import { useLiveValue } from '../api/clusterHooks.ts'
+import { errorData } from '../api/keepStreamOpen.ts'
+import { liveValue, type LiveValue } from '../api/liveValue.ts'
+import { formatBytes } from './format.ts'
+import classes from './TransferProgress.module.css'
+
+interface Progress {
+  readonly done: number
+  /** Null if unknown. */
+  readonly total: number | null
+}
+
+export type OnProgress = (progress: Progress) => void
 
 let transferCount = 0
 /** Transfers that finish within this time show no progress notification. */
