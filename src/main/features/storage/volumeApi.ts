@@ -25,7 +25,7 @@ export interface VolumeSpec {
 const volumeRecord = z.object({
   Name: z.string(),
   Driver: text,
-  Mountpoint: text,
+  Mountpoint: z.string().optional(),
   Labels: z.record(z.string(), z.string()).nullish(),
   Options: z
     .record(z.string(), z.string())

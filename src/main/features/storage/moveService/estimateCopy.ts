@@ -32,7 +32,7 @@ export async function estimateCopy(
   { tools, signal }: Pick<ActionContext, 'tools' | 'signal'>,
 ): Promise<CopyEstimate> {
   const host = await tools.nodeHost(source.id, signal)
-  const ends = { source, target, nodeHost: tools.nodeHost }
+  const ends = { source, target, nodeHost: tools.nodeHost.bind(tools) }
   const timeout = pause(MAX_WAIT_MS, signal).then(() => null)
   const [route, bytes] = await Promise.all([
     Promise.race([predictRoute(ends, AbortSignal.timeout(MEASURE_TIMEOUT_MS)).catch(() => null), timeout]),

@@ -14,6 +14,7 @@ import {
 import { labRepository } from '../../../../testing/lab/labRepository.ts'
 
 const REGISTRY = 'registry.lab:5000'
+const COPY_STEP = 1
 const STOP_STEP = 2
 const START_STEP = 4
 const FILL = String.raw`cd /data; mkdir -p deep/empty; head -c 9000000 /dev/urandom >deep/large; ln deep/large hard
@@ -79,6 +80,11 @@ describe.skipIf(!canStartLab)('moving a service, on the lab', { timeout: 600_000
       for (const each of ['node1', 'node2'])
         expect(await docker(each, 'ps', '-aq', '--filter', 'name=swarmdeck-move')).toBe('')
     })
+  async function expectNoLogin(): Promise<void> {
+    const list = 'ls /tmp | cat - ~/.ssh/authorized_keys'
+    for (const node of ['node1', 'node2'])
+      expect(await lab.exec(node, 'sh', '-c', list)).not.toContain('swarmdeck-transfer')
+  }
   async function expectReverted(files: string, details = ''): Promise<void> {
     await eventually(async () => expect(await volumesOn('node2'), details).toBe(''))
     await expectRunning('node1', files)
@@ -114,7 +120,16 @@ describe.skipIf(!canStartLab)('moving a service, on the lab', { timeout: 600_000
         '-c',
         DESCRIBE,
       )
-    await move('node2')
+    const { handlers } = swarmdeck.app
+    const action = { ...moveTo('node2'), stackFile: false }
+    await eventually(async () => {
+      const { copy } = await handlers.actions.preview({ connectionId: connection, action }, swarmdeck.context)
+      expect(copy?.route).toBe('direct')
+      expect((copy?.bytes ?? 0) / 1e6).toBeCloseTo(9, 0)
+    })
+    const { steps } = await move('node2')
+    expect(steps[COPY_STEP]?.detail).toContain('directly from node1 to node2')
+    await expectNoLogin()
     const first = await describeOld('node1')
     await expectRunning('node2', first)
 
@@ -130,6 +145,34 @@ describe.skipIf(!canStartLab)('moving a service, on the lab', { timeout: 600_000
     const task = await docker('node1', 'ps', '-q', '--filter', 'name=^files.1')
     await docker('node1', 'service', 'rollback', service)
     expect(await docker('node1', 'ps', '-q', '--filter', 'name=^files.1')).toBe(task)
+  })
+
+  it('relays the data if the nodes lose their SSH connection, or have none', async () => {
+    const write = 'head -c 5000000 /dev/urandom >large; md5sum large >$NODE.md5'
+    await createWithFiles(
+      'relayed',
+      `cd /data; trap 'until rm go; do sleep 1; done; ${write}; exit' TERM`,
+      '5m',
+    )
+    const rule = 'OUTPUT -p tcp --dport 22 -j REJECT'
+    const onBoth = (script: string) =>
+      Promise.all(['node1', 'node2'].map((node) => lab.exec(node, 'sh', '-ec', script)))
+    const running = await swarmdeck.until(
+      await swarmdeck.run(connection, moveTo('node2')),
+      (now) => atStep(/^Stop/)(now) && now.detail.includes('exit'),
+    )
+    await onBoth(`iptables -I ${rule}`)
+    onTestFinished(async () => void (await onBoth(`iptables -D ${rule}`)))
+    await lab.exec('node2', 'sh', '-c', 'ssh -S /tmp/swarmdeck-transfer-*.sock -O exit source')
+    await inTask('node1', 'touch', '/data/go')
+    const ended = await swarmdeck.until(running, ({ state }) => state !== 'running')
+    expect(ended.state, formatOperation(ended)).toBe('converged')
+    await inTask('node2', 'sh', '-ec', 'cd /data; md5sum -c node1.md5; touch go')
+
+    const { steps } = await move('node1')
+    expect(steps[COPY_STEP]?.detail).toContain('through Swarmdeck, because node1 cannot reach')
+    await inTask('node1', 'sh', '-ec', 'cd /data; md5sum -c node2.md5; touch go')
+    await expectNoLogin()
   })
 
   it('copies an app’s image to the new node if the image is not in a registry', async () => {
@@ -215,6 +258,7 @@ describe.skipIf(!canStartLab)('moving a service, on the lab', { timeout: 600_000
     expect(await swarmdeck.close()).toEqual({ unfinished: [] })
     await expectReverted(files)
     expect(await inspect('TaskTemplate.Placement.Constraints')).toBe('[]')
+    await expectNoLogin()
     await startSwarmdeck()
   })
 

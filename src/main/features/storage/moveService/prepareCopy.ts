@@ -31,7 +31,13 @@ import { helperName, MOVE_LABEL, type Move, type Side, type StagedCopy } from '.
 import type { MovePlan } from './movePlan.ts'
 import { conflictError, type PlannedPath } from './planData.ts'
 import { assertSucceeded, createScriptJob, saveStagedCopy } from './stagedCopies.ts'
-import { openVolumeShell, runScript, type HelperMounts, type VolumeShell } from './volumeShell.ts'
+import {
+  openVolumeShell,
+  prestartScripts,
+  runScript,
+  type HelperMounts,
+  type VolumeShell,
+} from './volumeShell.ts'
 import { VolumeSync } from './volumeSync.ts'
 
 /** The target needs 5% extra free space for data that is written during the copy. */
@@ -263,15 +269,10 @@ class CopyPreparation {
     openDestination?: DataCopy['openDestination'],
   ): Promise<void> {
     const [move, signal] = [this.#move, this.#signal]
-    move.transfer ??= openTransfer({ ...this.#plan.nodes, nodeHost: move.tools.nodeHost }, signal)
-    const [source, target, transfer] = await awaitAll([
-      this.#open('source', data, from),
-      this.#open('target', data, to),
-      move.transfer,
-    ])
-    const [used, free] = await Promise.all([
-      runScript(source, { name: 'used', text: 'du -sk .', isLive: true }, signal),
-      runScript(target, { name: 'free', text: `stat -f -c '%a %S %i' .` }, signal),
+    const ends = { ...this.#plan.nodes, nodeHost: move.tools.nodeHost.bind(move.tools) }
+    const [transfer, { source, target, used, free }] = await awaitAll([
+      (move.transfer ??= openTransfer(ends, signal)),
+      this.#openBoth(data, from, to),
     ])
     const [freeBlocks, blockBytes, fileSystem = ''] = free.trim().split(' ')
     const freeBytes = Number(freeBlocks) * Number(blockBytes)
@@ -291,6 +292,18 @@ class CopyPreparation {
       sync: new VolumeSync({ transfer, source, target }),
       ...(openDestination && { openDestination }),
     })
+  }
+
+  async #openBoth(data: string, from: HelperMounts, to: HelperMounts) {
+    const shells = await awaitAll([this.#open('source', data, from), this.#open('target', data, to)])
+    // Start the scripts of the first passes while the space is being checked.
+    const source = prestartScripts(shells[0], ['list', 'list'])
+    const target = prestartScripts(shells[1], ['hash', 'list'])
+    const [used, free] = await Promise.all([
+      runScript(source, { name: 'used', text: 'du -sk .', isLive: true }, this.#signal),
+      runScript(target, { name: 'free', text: `stat -f -c '%a %S %i' .` }, this.#signal),
+    ])
+    return { source, target, used, free }
   }
 
   /** Returns the definition for the volume on the target node. */
