@@ -199,7 +199,8 @@ export function hashScript(selection: BlockSelection): string {
 export type HashLookup = (file: FileEntry, block: number) => string | null
 
 export function parseHashes(selection: BlockSelection, output: string): HashLookup {
-  const sums = new Map([...output.matchAll(/^([0-9a-f]{32}) {2}(.+)$/gm)].map(([, sum, key]) => [key, sum]))
+  const sums = new Map<string, string>()
+  for (const [, sum = '', key = ''] of output.matchAll(/^([0-9a-f]{32}) {2}(.+)$/gm)) sums.set(key, sum)
   const indexes = new Map([...selection.keys()].map((file, index) => [file, index]))
   return (file, block) =>
     sums.get(isHashedByName(file) ? file.path : `-:${indexes.get(file)}:${block}`) ?? null
