@@ -31,7 +31,7 @@ export async function previewMove(
   const body = {
     title: `Move ${requested.Spec.Name} to ${plan.nodes.target.hostname}?`,
     intro: copy
-      ? `${describeCopy(copy, plan.nodes)}${isRunning ? ' The service stops only at the end.' : ''}`
+      ? `${describeCopy(copy, plan.nodes)}${isRunning ? ' The service stops briefly at the end.' : ''}`
       : '',
     consequences: [
       ...describeServices(plan),
