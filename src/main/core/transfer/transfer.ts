@@ -66,8 +66,13 @@ export async function openTransfer(
   onRoute: (route: TransferRoute) => void = () => {},
 ): Promise<Transfer> {
   const transfer = new Transfer(ends, await inspectEnds(ends, signal), onRoute)
-  await transfer.connect(signal)
-  return transfer
+  try {
+    await transfer.connect(signal)
+    return transfer
+  } catch (error) {
+    await transfer.close()
+    throw error
+  }
 }
 
 export type { Transfer }
