@@ -1,7 +1,6 @@
 // An in-process image registry. It implements the part of OCI Distribution 1.1 that `docker push` and
 // `docker pull` use. Nodes reach the registry through their SSH connection, so nothing needs to be installed
-// on them. Only missing layers are transferred. All blobs are stored in one folder, and each file is named
-// after its digest.
+// on them. All blobs are stored in one folder, and each file is named after its digest.
 import { createHash, randomBytes, randomUUID, timingSafeEqual } from 'node:crypto'
 import { createReadStream, createWriteStream } from 'node:fs'
 import { mkdir, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises'
@@ -10,6 +9,7 @@ import { join } from 'node:path'
 import type { Duplex } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { z } from 'zod'
+import { tryParseJson } from '../platform/tryParseJson.ts'
 
 /** Must be the same on every node, because it is part of the image name. */
 export const TUNNEL_PORT = 47_271
@@ -18,11 +18,18 @@ export const TUNNEL_ADDRESS = `127.0.0.1:${TUNNEL_PORT}`
 export interface ImageRegistry {
   /** Every push and pull requires these credentials, because any user on a node can reach the SSH tunnel. */
   readonly login: { readonly username: string; readonly password: string }
-  /** Serves HTTP requests on the socket. */
-  readonly serve: (socket: Duplex) => void
+  /**
+   * Serves HTTP requests on the socket.
+   * @param isSkipped selects blobs that must not cross this socket: a push finds them present, and a pull cannot
+   * download them. Do not skip blobs in a push from the classic image store, which would write wrong sizes.
+   */
+  readonly serve: (socket: Duplex, isSkipped?: (digest: string) => boolean) => void
+  /** Returns the sizes of an image's layers and configuration by digest, or null if its manifest is unknown. */
+  readonly listBlobs: (manifestDigest: string) => Promise<ReadonlyMap<string, number> | null>
+  readonly hasBlob: (digest: string) => Promise<boolean>
 }
 
-const descriptor = z.object({ digest: z.string() })
+const descriptor = z.object({ digest: z.string(), size: z.number().default(0) })
 const manifest = z.object({
   config: descriptor.optional(),
   layers: z.array(descriptor).default([]),
@@ -47,6 +54,7 @@ export async function createImageRegistry(folder: string): Promise<ImageRegistry
     `Basic ${Buffer.from(`${login.username}:${login.password}`).toString('base64')}`,
   )
   const tags = new Map<string, string>()
+  const skippedBlobs = new WeakMap<Duplex, (digest: string) => boolean>()
   const blob = (digest: string): string => join(folder, digest.slice('sha256:'.length))
   const sizeOf = (digest: string): Promise<number | null> =>
     DIGEST_PATTERN.test(digest) ? touchAndGetSize(blob(digest)) : Promise.resolve(null)
@@ -81,6 +89,10 @@ export async function createImageRegistry(folder: string): Promise<ImageRegistry
     const method = request.method ?? ''
     if (kind === 'manifests') return await manifests(request, response, method, `${name}:${rest}`, rest)
     if (rest.startsWith('uploads')) return await upload(request, response, method, name, url)
+    if (skippedBlobs.get(request.socket)?.(rest) === true) {
+      if (method !== 'HEAD') throw NOT_FOUND
+      return response.writeHead(200, { 'Content-Length': 0 }).end()
+    }
     const size = await sizeOf(rest)
     if (size === null || (method !== 'GET' && method !== 'HEAD')) throw NOT_FOUND
     response.writeHead(200, {
@@ -166,9 +178,28 @@ export async function createImageRegistry(folder: string): Promise<ImageRegistry
     return response.end()
   }
 
+  async function listBlobs(digest: string): Promise<Map<string, number> | null> {
+    if ((await sizeOf(digest)) === null) return null
+    const { data } = manifest.safeParse(tryParseJson(await readFile(blob(digest), 'utf8')))
+    if (data === undefined) return null
+    const blobs = [...data.layers, ...(data.config === undefined ? [] : [data.config])]
+    const sizes = new Map(blobs.map((each) => [each.digest, each.size]))
+    for (const child of data.manifests) {
+      const childSizes = await listBlobs(child.digest)
+      if (childSizes === null) return null
+      for (const entry of childSizes) sizes.set(...entry)
+    }
+    return sizes
+  }
+
   return {
     login,
-    serve: (socket) => void server.emit('connection', socket),
+    serve: (socket, isSkipped) => {
+      if (isSkipped !== undefined) skippedBlobs.set(socket, isSkipped)
+      server.emit('connection', socket)
+    },
+    listBlobs,
+    hasBlob: async (digest) => (await sizeOf(digest)) !== null,
   }
 }
 

@@ -24,8 +24,12 @@ const LOGOUT_TIMEOUT_MS = 5000
 /** Typical rates: a small server's disk and network, and a home connection's uplink with some compression. */
 const BYTES_PER_SECOND = { direct: 50e6, sameNode: 50e6, relay: 2e6 } as const
 
+interface FailedLogin {
+  readonly failure: LoginFailure
+  readonly until: number
+}
 /** The last failed login, by source host and target node ID. */
-const failures = new WeakMap<Host, Map<string, { readonly failure: LoginFailure; readonly until: number }>>()
+const failures = new WeakMap<Host, Map<string, FailedLogin>>()
 
 interface End {
   readonly host: Host
@@ -148,7 +152,7 @@ class Transfer {
     if (findRecentFailure(this.#ends, this.#found) === 'refused') return 'refused'
     const failure = await logIn(options, signal)
     const { host } = options.source
-    const byTarget = failures.get(host) ?? new Map()
+    const byTarget = failures.get(host) ?? new Map<string, FailedLogin>()
     failures.set(host, byTarget)
     if (failure === null) byTarget.delete(this.#ends.target.id)
     else byTarget.set(this.#ends.target.id, { failure, until: performance.now() + FAILURE_MEMORY_MS })

@@ -189,7 +189,7 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
     labScript('exec', 'node2', 'sh', '-ec', shrink)
     const options = { registry: '', volumes: [], replicas: 4, buildOn: 'node1', healthCheck: 'port' }
     const started = await lab.run(await repository.deployAction(options))
-    await lab.until(started, ({ detail }) => detail.startsWith('Sending missing layers'), 200_000)
+    await lab.until(started, ({ detail }) => detail.startsWith('Sending the image'), 200_000)
     labScript('kill', 'node3')
     try {
       const done = await lab.until(started, ({ state }) => state !== 'running', 120_000)

@@ -10,6 +10,7 @@ import { localClient } from '../../../shared/rpc/localClient.ts'
 import { connectTestApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { freshFolder, removeFolder } from '../../../testing/lab/isolatedLabApp.ts'
 import { labRepository } from '../../../testing/lab/labRepository.ts'
+import { TUNNEL_PORT } from '../../core/store/imageRegistry.ts'
 import { chunksToStream } from '../backups/chunksToStream.ts'
 import { encrypt } from '../backups/clusterDefinitions/definitionFiles.ts'
 
@@ -120,6 +121,49 @@ describe.skipIf(!canStartLab)('a swarm with both image stores', () => {
     const cache = join(folder, 'data', 'images')
     for (const name of readdirSync(cache)) if (name !== 'uploads') rmSync(join(cache, name))
     await succeed({ kind: 'service.move', service: 'shop', node: 'node2', image: BASE })
+  })
+
+  it('keeps a large image off the link, and relays it if the nodes cannot connect', async () => {
+    const repository = labRepository('large', () => lab)
+    onTestFinished(repository.remove)
+    const megabytes = 40
+    const Dockerfile = `FROM registry.lab:5000/web:1.0
+RUN dd if=/dev/urandom of=/large bs=1M count=${megabytes}\nCOPY page /www/\nEXPOSE 80\nSTOPSIGNAL SIGKILL\n`
+    const nodes = ['node1', 'node2', 'node3']
+    const countRules = `for port in sport dport; do iptables -I INPUT -i lo -p tcp --$port ${TUNNEL_PORT}; done`
+    for (const node of nodes) await sh(node, countRules)
+    /** Returns the share of the image that crossed the node's tunnel to Swarmdeck since the last call. */
+    const readTunnelShare = async (node: string): Promise<number> =>
+      Number(
+        await sh(node, `iptables -nvxL INPUT -Z | awk '/pt:${TUNNEL_PORT}/ { sum += $2 } END { print sum }'`),
+      ) /
+      (megabytes * 2 ** 20)
+    async function expectLittleInTunnel(log: string, checked = nodes): Promise<void> {
+      for (const node of checked) expect(await readTunnelShare(node), `${node}\n${log}`).toBeLessThan(0.005)
+    }
+    async function deploy(files: Record<string, string>, buildOn = 'node1'): Promise<string> {
+      repository.commit('next', files)
+      const { log } = await repository.deploy({ buildOn, replicas: 1 })
+      const image = await imageOf('large')
+      for (const node of nodes) await sh(node, `docker run --rm --pull=never ${image} ls /large`)
+      return log.map(({ text }) => text).join('\n')
+    }
+    const listUnnamed = () => sh('node2', `docker images -aq -f dangling=true`)
+    const unnamedBefore = await listUnnamed()
+    const first = await deploy({ Dockerfile, page: 'first' })
+    expect(first).toContain('directly from node1 to node2')
+    await expectLittleInTunnel(first)
+    const second = await deploy({ page: 'second' })
+    expect(second).toContain('small change to node2')
+    await expectLittleInTunnel(second)
+    await expectLittleInTunnel(await deploy({ page: 'third' }, 'node3'), ['node1', 'node2'])
+    expect(await listUnnamed()).toBe(unnamedBefore)
+
+    await sh('node2', 'chmod -x /usr/bin/ssh-keygen')
+    onTestFinished(async () => void (await sh('node2', 'chmod +x /usr/bin/ssh-keygen')))
+    const relayed = await deploy({ Dockerfile: Dockerfile.replace('bs=1M', 'bs=100k') })
+    expect(relayed).toContain('to node2 through Swarmdeck, because node2 could not log in')
+    expect(await readTunnelShare('node2')).toBeGreaterThan(0.09)
   })
 
   it('backs up a volume on a node whose smallest image has no layers', async () => {

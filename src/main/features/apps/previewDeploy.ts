@@ -100,7 +100,7 @@ export async function previewDeploy(
         ? consequence(
             'ok',
             `${pluralize(nodesWithImage, 'node')} ${nodesWithImage === 1 ? 'will have' : 'will receive'} the image${nodesWithImage === 1 ? '' : ' over SSH'}.`,
-            'Only missing layers will be copied. Nodes that join later will get the image within minutes if Swarmdeck is running.',
+            'Nodes copy it directly from the build node if they can. Nodes that join later will get the image within minutes if Swarmdeck is running.',
           )
         : registry === swarmRegistry
           ? consequence(

@@ -1,19 +1,16 @@
 // Copies an app's image to nodes that lost the image or joined the swarm later. This applies only to apps
 // without a registry. The image comes from another node or from the registry embedded in Swarmdeck. If several
 // Swarmdeck processes share a data folder, only the one that runs background jobs copies images.
-import { z } from 'zod'
 import { appsOf } from '../../../shared/apps/appStateLabels.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { Log } from '../../core/deps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { list } from '../../core/docker/fieldSchemas.ts'
-import { listRepoDigests } from '../../core/images/repoDigests.ts'
 import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
 import { versionLabelKey } from './appSpec.ts'
 import { copyImage, localImageName } from './distributeImage.ts'
+import { listImageDigests } from './imageDelivery.ts'
 
 const CONCURRENCY = 4
 const LIST_TIMEOUT_MS = 15_000
@@ -83,23 +80,11 @@ export async function syncImages(
   }
 }
 
-const images = z.array(
-  z.object({ Id: z.string(), RepoTags: list(z.string()), RepoDigests: list(z.string()) }),
-)
-
 async function listDigests(
   node: SwarmNode,
   { nodeHost }: Pick<ActionTools, 'nodeHost'>,
   signal: AbortSignal,
 ): Promise<ReadonlySet<string>> {
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(LIST_TIMEOUT_MS)])
-  const request = { method: 'GET', path: '/images/json', about: 'the images' } as const
-  const found = images.parse(
-    await engineRequest(await (await nodeHost(node.id, deadline)).engine(deadline), request, deadline),
-  )
-  return new Set(
-    found.flatMap(({ Id: id, RepoTags: tags, RepoDigests: digests }) =>
-      listRepoDigests({ id, tags, digests }),
-    ),
-  )
+  return new Set(await listImageDigests(await (await nodeHost(node.id, deadline)).engine(deadline), deadline))
 }

@@ -47,7 +47,7 @@ export function ImageDistributionPanel({ edits, errors, onChange }: ImageDistrib
               description={
                 hasSwarmRegistry
                   ? 'New nodes can pull the image even when Swarmdeck is not running.'
-                  : `Over SSH, to ${formatPlural(readyNodes.length - disconnectedNodes.length, 'node')}. No registry is needed. Only missing layers are copied.`
+                  : `Over SSH, to ${formatPlural(readyNodes.length - disconnectedNodes.length, 'node')}. No registry is needed.`
               }
             />
             <Radio
