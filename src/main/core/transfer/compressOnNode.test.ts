@@ -101,6 +101,6 @@ describe.skipIf(isWindows)('compression on the node', () => {
     const running = exec(engine, 'db', ['sh', '-c', 'dump'], { signal, env: ["TOKEN=it's secret"] })
     expect(await running.next()).toEqual({ done: false, value: Buffer.from("it's secret") })
     expect(await running.next()).toEqual({ done: true, value: { code: 3, stderr: 'denied\n' } })
-    expect(readFileSync(join(folder, 'arguments'), 'utf8')).toBe('exec --env TOKEN db sh -c dump\n')
+    expect(readFileSync(join(folder, 'arguments'), 'utf8')).toBe('exec -i --env TOKEN db sh -c dump\n')
   })
 })

@@ -1,10 +1,10 @@
 // Compresses data on the node before it is sent over SSH. The output of the node's Docker CLI is piped into
 // zstd or gzip.
 import { AppError } from '../../../shared/errors.ts'
-import { shellLine, shellQuote } from '../../../shared/text/shellQuote.ts'
 import { execStream } from '../docker/containerExec.ts'
 import type { Host, Shell } from '../hosts/host.ts'
 import { decompressStream, gunzipStream, batchChunks } from './compression.ts'
+import { toNodeCommand } from './nodeCli.ts'
 
 export interface NodeCompressor {
   readonly shell: Shell
@@ -79,13 +79,10 @@ const MAX_STDERR_LENGTH = 4000
 export const compressedExec = (compressor: NodeCompressor): typeof execStream =>
   async function* (engine, container, command, options) {
     const { signal, env = [] } = options
-    // Pass the values through the environment, because arguments are visible in the node's process list.
-    const exports = env.map((variable) => `export ${shellQuote(variable)}; `).join('')
-    const flags = env.flatMap((variable) => ['--env', variable.split('=')[0] ?? ''])
-    const commandLine = shellLine(['docker', 'exec', ...flags, container, ...command])
+    const { line } = toNodeCommand({ container, command, env })
     let stderr = ''
     let hasOutput = false
-    const compressed = compressOnNode(compressor, exports + commandLine, signal, (text) => {
+    const compressed = compressOnNode(compressor, line, signal, (text) => {
       if (stderr.length < MAX_STDERR_LENGTH) stderr += text
     })
     let code: number | null = 0

@@ -99,7 +99,13 @@ export function moveNeedsPin(entry: unknown, serviceId: string): boolean {
  * image.
  */
 export type CopyAppImage = (
-  options: { image: string; from: readonly SwarmNode[]; nodes: readonly SwarmNode[]; label: string },
+  options: {
+    image: string
+    from: readonly SwarmNode[]
+    nodes: readonly SwarmNode[]
+    label: string
+    log: (line: string) => void
+  },
   tools: ActionTools,
   manager: (signal: AbortSignal) => Promise<Engine>,
   signal: AbortSignal,

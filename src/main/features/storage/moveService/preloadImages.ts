@@ -16,6 +16,7 @@ export async function preloadImages(
   move: Move,
   { services, nodes }: MovePlan,
   manager: Engine,
+  log: (line: string) => void,
   signal: AbortSignal,
 ): Promise<void> {
   const target = await move.connect('target', signal)
@@ -46,7 +47,7 @@ export async function preloadImages(
         ({ id, state, labels }) =>
           state === 'ready' && labels[key] === value && id !== nodes.source.id && id !== nodes.target.id,
       )
-      const options = { image, from: [nodes.source, ...otherSources], nodes: [nodes.target], label: key }
+      const options = { image, from: [nodes.source, ...otherSources], nodes: [nodes.target], label: key, log }
       const { missing } = await move.tools.moves.copyAppImage(
         options,
         move.tools,

@@ -12,6 +12,7 @@ import { PULL_ALLOWANCE_MS } from '../../../core/actions/timeouts.ts'
 import { watchServiceUpdate } from '../../../core/actions/watchServiceUpdate.ts'
 import { withProgress } from '../../../core/actions/withProgress.ts'
 import { whileNodesRespond } from '../../../core/actions/whileNodesRespond.ts'
+import { streamOutput } from '../../../core/actions/streamOutput.ts'
 import { describeRoute } from '../../../core/transfer/transfer.ts'
 import { pinService } from '../temporaryConstraints.ts'
 import { suspendRecovery } from '../stopServices.ts'
@@ -169,7 +170,8 @@ async function* prepare(
       )
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(PULL_ALLOWANCE_MS)])
   yield { detail: 'Getting the images' }
-  await preloadImages(move, plan, await tools.engine(deadline), deadline)
+  const manager = await tools.engine(deadline)
+  yield* streamOutput((log) => preloadImages(move, plan, manager, log, deadline))
   yield { detail: 'Checking the free space' }
   return await prepareCopy(move, plan, image, deadline)
 }
