@@ -109,19 +109,13 @@ async function compare(
       2,
       `docker volume create ${NAME}; cd ${DATA}; head -c ${megabytes * 1e6} /dev/urandom | ${layout.store}`,
     )
-    const options = `--name ${NAME} --mount source=${NAME},target=/data --constraint node.hostname==node2 --stop-grace-period 1m`
-    await shell(
-      lab,
-      1,
-      `docker service create --detach ${options} ${IMAGE} ${shellLine(['sh', '-c', serviceScript(layout)])}`,
-    )
-    await shell(lab, 2, WAIT_FOR_START)
     for (const bandwidthLimit of bandwidthLimits) {
       for (const node of [2, 3])
         await shell(lab, node, `tc qdisc replace dev eth0 root ${bandwidthLimit.queue}`)
       const app: Times[] = []
       const manual: Times[] = []
       for (let round = 0; round < rounds; round += 1) {
+        await createService(lab, layout)
         app.push(await measure(lab, 2, 3, () => moveWithApp(connected)))
         manual.push(await measure(lab, 3, 2, () => moveWithTar(lab)))
       }
@@ -140,6 +134,19 @@ async function compare(
     for (const node of [2, 3]) await shell(lab, node, `tc qdisc del dev eth0 root || true; ${REMOVE_VOLUME}`)
   }
   return rows
+}
+
+/**
+ * Replaces the service of the previous round. Swarmdeck would refuse to move it again, because after a manual move
+ * back it seems to run on its outdated copy.
+ */
+async function createService(lab: BenchLab, layout: Layout): Promise<void> {
+  await shell(lab, 1, `docker service rm ${NAME} || true`)
+  await shell(lab, 2, `while docker ps -q --filter volume=${NAME} | grep .; do sleep 0.2; done`)
+  const options = `--name ${NAME} --mount source=${NAME},target=/data --constraint node.hostname==node2 --stop-grace-period 1m`
+  const command = shellLine(['sh', '-c', serviceScript(layout)])
+  await shell(lab, 1, `docker service create --detach ${options} ${IMAGE} ${command}`)
+  await shell(lab, 2, WAIT_FOR_START)
 }
 
 /** In seconds. */
