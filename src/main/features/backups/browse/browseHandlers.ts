@@ -6,6 +6,7 @@ import type { Connection } from '../../../../shared/model/connection.ts'
 import { baseNameOf, normalizePath } from '../../../../shared/model/containerFile.ts'
 import type { DownloadItem } from '../../../../shared/model/download.ts'
 import { shellLine } from '../../../../shared/text/shellQuote.ts'
+import { toAppError } from '../../../core/docker/toAppError.ts'
 import { toPieces } from '../../../core/downloads/toPieces.ts'
 import { trackDownload, type TransferDeps } from '../../../core/downloads/trackTransfer.ts'
 import { formatUtcTime } from '../../cluster/index.ts'
@@ -72,7 +73,7 @@ export function createBrowseHandlers(deps: BrowseDeps): Pick<Handlers['backups']
     const snapshotPath = toSnapshotPath(backup, normalizePath(path))
     const listing = await session.folders.list(snapshot, snapshotPath, signal).catch((error: unknown) => {
       session.release(signal.aborted)
-      throw error
+      throw toAppError(error, `Reading the backup of ${backup.name}`)
     })
     if (listing !== undefined) return { backup, session, snapshot, snapshotPath, listing }
     session.release(true)
