@@ -333,6 +333,15 @@ export interface Preview {
 }
 
 const REFETCH_INTERVAL_MS = 5_000
+const ESTIMATE_REFETCH_INTERVAL_MS = 500
+
+/** The first preview of a move does not wait for its estimate, which is usually ready a moment later. */
+const getRefetchInterval = (query: {
+  readonly state: { readonly data: ActionPreview | undefined; readonly dataUpdateCount: number }
+}): number =>
+  query.state.data?.copy?.seconds === null && query.state.dataUpdateCount < 3
+    ? ESTIMATE_REFETCH_INTERVAL_MS
+    : REFETCH_INTERVAL_MS
 /** Throttles refetches for a cluster that changes constantly. */
 const MIN_REFETCH_MS = 1_500
 
@@ -354,7 +363,7 @@ export function usePreview(
       queryFn: ({ signal }: { readonly signal: AbortSignal }) =>
         client.actions.preview({ connectionId, action }, { signal }),
       enabled,
-      refetchInterval: REFETCH_INTERVAL_MS,
+      refetchInterval: getRefetchInterval,
       staleTime: 0,
       gcTime: 0,
     })),

@@ -12,7 +12,7 @@ import { inspectVolume } from '../volumeApi.ts'
 import type { MovePlan } from './movePlan.ts'
 
 /** A slower measurement continues in the background, and a later preview shows its result. */
-const MAX_WAIT_MS = 1000
+const MAX_WAIT_MS = 400
 const MEASURE_TIMEOUT_MS = 60_000
 /** An open dialog refreshes its preview every few seconds, and measuring visits every file. */
 const SIZE_CACHE_MS = 2 * 60_000
