@@ -96,7 +96,7 @@ ${formatTable(['', 'Swarmdeck', 'compared with', 'aim', 'result'], rows.map(toCe
 - Volumes hold random files of 100 kB. Times run from the request until the operation is done, so a move includes its verification and the restart of the service. Each copy, and a restore of Swarmdeck's second backup, is compared with the original.
 - The image's bytes cover the whole deploy, and its time covers only the copy.
 - The second backup follows a change of 1% of the files. restic alone runs in a new container each time.
-- Memory is the peak resident set of a new browser host.
+- Memory is the peak resident set of a new browser host. The first backup includes 268 MB for scrypt.
 - The echo is the median in a node's terminal, at five keys per second. The ping is measured at the same time.
 - Idle traffic is sampled for ${seconds} s in Electron, on the Overview page, so it can miss work that runs less often. Changes are timed on the Services page. The alert rule has no delay.
 

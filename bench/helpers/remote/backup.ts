@@ -2,7 +2,7 @@
 import { shellLine } from '../../../src/shared/text/shellQuote.ts'
 import { type LabS3, startLabS3 } from '../../../src/testing/backups/labS3.ts'
 import { withApp } from './remoteApp.ts'
-import { FILE_BYTES, PREFIX, type RemoteLab, type Usage, volumePath } from './remoteLab.ts'
+import { FILE_BYTES, PREFIX, type RemoteLab, volumePath } from './remoteLab.ts'
 import { formatBytes, formatShare, formatTraffic, memoryRow, type Row, timeRow } from './rows.ts'
 
 /** At the full size, this is a tenth of the changed data. */
@@ -17,8 +17,9 @@ export async function measureBackup(
   try {
     const app = await backUpWithApp(lab, s3, bytes)
     const peer = await backUpWithRestic(lab, s3, bytes)
+    const firstTask = `First backup of ${formatBytes(bytes)}`
     const task = `Second backup of ${formatBytes(bytes)}`
-    report(timeRow(`First backup of ${formatBytes(bytes)}`, app.first.seconds, 'restic', peer.first.seconds))
+    report(timeRow(firstTask, app.first.seconds, 'restic', peer.first.seconds))
     report({
       name: `${task}: stored`,
       swarmdeck: `${formatBytes(app.storedBytes)} (${formatShare(app.storedBytes, bytes)})`,
@@ -37,7 +38,8 @@ export async function measureBackup(
     report(timeRow(task, app.second.seconds, 'restic', peer.second.seconds, 2))
     await lab.cleanUp()
     const tenth = await backUpWithApp(lab, s3, bytes / 10)
-    report(memoryRow(`Both backups of ${formatBytes(bytes)}`, app.peakMemoryBytes, tenth.peakMemoryBytes))
+    report(memoryRow(firstTask, app.first.peakMemoryBytes, tenth.first.peakMemoryBytes))
+    report(memoryRow(task, app.second.peakMemoryBytes, tenth.second.peakMemoryBytes))
   } finally {
     await s3.stop()
   }
@@ -55,14 +57,14 @@ async function backUpWithApp(lab: RemoteLab, s3: LabS3, bytes: number) {
       isNew: true,
     })
     const sources = [{ kind: 'volume', volume: PREFIX, node: 'node2' } as const]
-    const result = await backUpTwice(lab, s3, bytes, () =>
-      lab.measure(() => app.run({ kind: 'backup.create', sources, destination: 's3' })),
-    )
-    const peakMemoryBytes = app.peakMemoryBytes()
+    const result = await backUpTwice(lab, s3, bytes, async () => ({
+      ...(await lab.measure(() => app.run({ kind: 'backup.create', sources, destination: 's3' }))),
+      peakMemoryBytes: app.takePeakMemory(),
+    }))
     const volume = `${PREFIX}-restored`
     await app.restore(PREFIX, { volume, node: 'node3' })
     await lab.requireSameFiles([2, PREFIX], [3, volume])
-    return { ...result, peakMemoryBytes }
+    return result
   })
 }
 
@@ -78,7 +80,7 @@ async function backUpWithRestic(lab: RemoteLab, s3: LabS3, bytes: number) {
   return backUpTwice(lab, s3, bytes, () => lab.measureOverSsh(2, `${restic} backup --host bench /volume`))
 }
 
-async function backUpTwice(lab: RemoteLab, s3: LabS3, bytes: number, backUp: () => Promise<Usage>) {
+async function backUpTwice<T>(lab: RemoteLab, s3: LabS3, bytes: number, backUp: () => Promise<T>) {
   const bucketBytes = async (): Promise<number> =>
     ((await s3.client.listObjects()) ?? []).reduce((sum, { Size: size }) => sum + Number(size), 0)
   const first = await backUp()

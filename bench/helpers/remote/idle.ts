@@ -2,18 +2,16 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import type { ElectronApplication, Page } from '@playwright/test'
-import { DesktopApp } from '../../../e2e/electron/desktopApp.ts'
-import { startDesktopSession } from '../../../e2e/electron/session.ts'
 import { shellLine } from '../../../src/shared/text/shellQuote.ts'
 import { eventually } from '../../../src/testing/lab/eventually.ts'
 import { computeStats } from '../stats.ts'
+import { type DesktopWindow, withWindow } from './desktopWindow.ts'
 import { type RemoteApp, withApp } from './remoteApp.ts'
 import { IMAGE, PREFIX, type RemoteLab } from './remoteLab.ts'
 import { formatSeconds, type Row } from './rows.ts'
 
 const SERVICES = 30
-const SETTLE_MS = 15_000
+const SETTLE_MS = 20_000
 /** The pauses before changes. They differ, so that the changes fall on different phases of a poll. */
 const CHANGE_PAUSES_MS = [5000, 5700, 6400]
 
@@ -27,35 +25,26 @@ export async function measureIdle(
   report: (row: Row) => void,
 ): Promise<void> {
   await createServices(lab)
-  const session = await startDesktopSession()
-  try {
-    await withApp(lab, async (host) => {
-      const alertFile = await addAlertChannel(host)
-      await host.stop()
-      const desktop = new DesktopApp(session, { folders: host.folders })
-      try {
-        const page = await desktop.open(`/c/${host.connectionId}/overview`)
-        const app = await desktop.launch()
-        await page.getByRole('main').getByText('node3').first().waitFor()
-        report(await measureTraffic(lab, 'visible', seconds, 15))
-        await setMinimized(app, true)
-        report(await measureTraffic(lab, 'minimized', seconds, 5))
-        report(await measureAlert(lab, alertFile))
-        await setMinimized(app, false)
-        await desktop.open(`/c/${host.connectionId}/services`)
-        await waitForReplicas(page, 0, '1/1')
-        report(
-          await measureChange(page, 'A task killed on a worker', 0, '0/1', (index) => killTask(lab, index)),
-        )
-        const scale = (index: number) => lab.shell(1, `docker service scale --detach ${serviceName(index)}=2`)
-        report(await measureChange(page, '`docker service scale`', CHANGE_PAUSES_MS.length, '/2', scale))
-      } finally {
-        await desktop.stop()
-      }
+  await withApp(lab, async (host) => {
+    const alertFile = await addAlertChannel(host)
+    await host.stop()
+    await withWindow(host.folders, async (window) => {
+      await window.open(`/c/${host.connectionId}/overview`)
+      await window.waitFor(`!document.hidden && document.querySelector('main').innerText.includes('node3')`)
+      report(await measureTraffic(lab, 'visible', seconds, 15))
+      await window.setMinimized(true)
+      report(await measureTraffic(lab, 'minimized', seconds, 5))
+      report(await measureAlert(lab, alertFile))
+      await window.setMinimized(false)
+      await window.open(`/c/${host.connectionId}/services`)
+      await waitForReplicas(window, 0, '1/1')
+      report(
+        await measureChange(window, 'A task killed on a worker', 0, '0/1', (index) => killTask(lab, index)),
+      )
+      const scale = (index: number) => lab.shell(1, `docker service scale --detach ${serviceName(index)}=2`)
+      report(await measureChange(window, '`docker service scale`', CHANGE_PAUSES_MS.length, '/2', scale))
     })
-  } finally {
-    await session.close()
-  }
+  })
 }
 
 /** The long restart delay keeps a killed task down, so that a slow poll cannot miss it. */
@@ -103,17 +92,6 @@ async function measureTraffic(
   }
 }
 
-async function setMinimized(app: ElectronApplication, isMinimized: boolean): Promise<void> {
-  await eventually(async () => {
-    const actual = await app.evaluate(({ BrowserWindow }, wanted) => {
-      const [window] = BrowserWindow.getAllWindows()
-      if (window?.isMinimized() !== wanted) window?.[wanted ? 'minimize' : 'restore']()
-      return window?.isMinimized()
-    }, isMinimized)
-    if (actual !== isMinimized) throw new Error('The window manager did not minimize or restore the window.')
-  }, 10_000)
-}
-
 const killTask = (lab: RemoteLab, index: number): Promise<string> =>
   lab.shell(nodeOf(index), `docker kill $(docker ps -q -f name=${serviceName(index)})`)
 
@@ -132,7 +110,7 @@ async function measureAlert(lab: RemoteLab, file: string): Promise<Row> {
 
 /** Changes one service for each sample. The delay starts when the Docker command returns. */
 async function measureChange(
-  page: Page,
+  window: DesktopWindow,
   name: string,
   firstIndex: number,
   replicas: string,
@@ -143,7 +121,7 @@ async function measureChange(
     await pause(pauseMs)
     await change(firstIndex + offset)
     const start = performance.now()
-    await waitForReplicas(page, firstIndex + offset, replicas)
+    await waitForReplicas(window, firstIndex + offset, replicas)
     delays.push((performance.now() - start) / 1000)
   }
   const slowest = Math.max(...delays)
@@ -154,10 +132,7 @@ async function measureChange(
   }
 }
 
-/** Polls in the page, because a locator would wait up to 500 ms between attempts. */
-const waitForReplicas = (page: Page, index: number, replicas: string): Promise<unknown> =>
-  page.waitForFunction(
-    (selector) => document.querySelector(selector) !== null,
-    `[aria-label^="Scale ${serviceName(index)},"][aria-label$="${replicas} running"]`,
-    { polling: 20, timeout: 60_000 },
+const waitForReplicas = (window: DesktopWindow, index: number, replicas: string): Promise<void> =>
+  window.waitFor(
+    `document.querySelector('[aria-label^="Scale ${serviceName(index)},"][aria-label$="${replicas} running"]') !== null`,
   )

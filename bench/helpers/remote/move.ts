@@ -36,6 +36,6 @@ async function move(lab: RemoteLab, bytes: number) {
     )
     const echo = await measureEcho('during the move', () => moving)
     await lab.requireSameFiles([2, PREFIX], [3, PREFIX])
-    return { usage: await moving, echo, peakMemoryBytes: app.peakMemoryBytes() }
+    return { usage: await moving, echo, peakMemoryBytes: app.takePeakMemory() }
   })
 }

@@ -19,8 +19,8 @@ export interface RemoteApp {
   run(input: ActionInput): Promise<ReadonlyMap<string, number>>
   /** Restores the newest backup of a volume into a new volume. */
   restore(name: string, into: { readonly volume: string; readonly node: string }): Promise<unknown>
-  /** The largest resident set of the process so far. */
-  peakMemoryBytes(): number
+  /** Returns the largest resident set since the last call, or since the start. */
+  takePeakMemory(): number
   /** Stops the process, but keeps its folders. */
   stop(): Promise<unknown>
 }
@@ -66,8 +66,12 @@ export async function withApp<T>(lab: RemoteLab, work: (app: RemoteApp) => Promi
           into: { kind: 'newVolume', ...into },
         })
       },
-      peakMemoryBytes: () =>
-        1024 * Number(/^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${host.pid}/status`, 'utf8'))?.[1]),
+      takePeakMemory() {
+        const kibibytes = /^VmHWM:\s+(\d+)/m.exec(readFileSync(`/proc/${host.pid}/status`, 'utf8'))?.[1]
+        // Writing 5 resets VmHWM.
+        writeFileSync(`/proc/${host.pid}/clear_refs`, '5')
+        return 1024 * Number(kibibytes)
+      },
       stop: () => host.stop(),
     })
   } finally {
