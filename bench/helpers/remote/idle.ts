@@ -11,7 +11,8 @@ import { IMAGE, PREFIX, type RemoteLab } from './remoteLab.ts'
 import { formatSeconds, type Row } from './rows.ts'
 
 const SERVICES = 30
-const SETTLE_MS = 20_000
+/** A hidden page keeps its streams open for 20 s. */
+const SETTLE_MS = 30_000
 /** The pauses before changes. They differ, so that the changes fall on different phases of a poll. */
 const CHANGE_PAUSES_MS = [5000, 5700, 6400]
 
