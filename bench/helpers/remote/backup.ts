@@ -82,7 +82,7 @@ async function backUpWithRestic(lab: RemoteLab, s3: LabS3, bytes: number) {
 
 async function backUpTwice<T>(lab: RemoteLab, s3: LabS3, bytes: number, backUp: () => Promise<T>) {
   const bucketBytes = async (): Promise<number> =>
-    ((await s3.client.listObjects()) ?? []).reduce((sum, { Size: size }) => sum + Number(size), 0)
+    ((await s3.client.listObjects()) ?? []).reduce((sum, { Size: size }) => sum + size, 0)
   const first = await backUp()
   await lab.shell(
     2,
