@@ -255,7 +255,7 @@ export async function listImageDigests(
   signal: AbortSignal,
   repository?: string,
 ): Promise<string[]> {
-  const query = repository === undefined ? {} : { filters: JSON.stringify({ reference: [repository] }) }
+  const query = { filters: JSON.stringify(repository === undefined ? {} : { reference: [repository] }) }
   const request = { method: 'GET', path: '/images/json', query, about: 'the images' } as const
   return z
     .array(imageSchema)
