@@ -27,6 +27,7 @@ class FlowWindow {
   bytes: number
   readonly #path: Path
   #baseMs: number
+  #previousIdeal = 0
   #congestedSince: number | null = null
 
   constructor(bytes: number, path: Path) {
@@ -50,8 +51,10 @@ class FlowWindow {
     else if (now - (this.#congestedSince ?? now) >= CONGESTED_AFTER_ROUND_TRIPS * targetMs) {
       // If even the smallest window does not help, other traffic or a new route causes the delay.
       if (this.bytes === MIN_WINDOW_BYTES) this.#baseMs = roundTripMs
-      this.bytes = Math.max(ideal, MIN_WINDOW_BYTES)
+      // One sample can be far too low, for example while TCP resends a lost packet.
+      this.bytes = Math.max(ideal, Math.min(this.#previousIdeal, this.bytes), MIN_WINDOW_BYTES)
     }
+    this.#previousIdeal = ideal
   }
 }
 

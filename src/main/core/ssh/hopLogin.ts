@@ -17,8 +17,6 @@ import { logInWithSystemSsh, readHostKeyWithSystemSsh, type SystemLogin } from '
 
 export interface HopStream {
   readonly duplex: Duplex
-  /** Whether the server is far enough away for compression to be worthwhile. */
-  readonly compress?: boolean
   /** Returns the ProxyCommand's error if the command has exited. */
   readonly failure?: () => Promise<AppError | null>
 }
@@ -112,9 +110,9 @@ async function logInWithFallbacks(context: Context): Promise<LoginResult> {
     const remaining = isRefused ? await login.login.getSystemSshFallback() : null
     const { hostKey } = context
     if (remaining === null || hostKey === null) throw error
-    const stream = await context.connect()
+    const { duplex } = await context.connect()
     try {
-      return await trySystemSsh(context, { ...login, ...remaining, hostKey }, stream)
+      return await trySystemSsh(context, { ...login, ...remaining, hostKey }, duplex)
     } catch (reason) {
       if (!(reason instanceof AppError) || attempt.signal.aborted) throw reason
       return trySsh2(context, await prepareHop(context, reason))
@@ -126,8 +124,8 @@ const allowSlowLogin = ({ attempt, route }: Context): void =>
   attempt.allowSlowServer(`Waiting for a slow login to ${hopName(route.hop)}`)
 
 const trySsh2 = (context: Context, login: HopLogin): Promise<LoginResult> =>
-  tryKeyTypes(context, login, async ({ duplex: stream, compress }, algorithms) => {
-    const client = await logIn({ ...login, compress }, stream, algorithms, context.attempt.signal, (key) => {
+  tryKeyTypes(context, login, async (stream, algorithms) => {
+    const client = await logIn(login, stream, algorithms, context.attempt.signal, (key) => {
       context.hostKey = key
       allowSlowLogin(context)
     })
@@ -135,15 +133,11 @@ const trySsh2 = (context: Context, login: HopLogin): Promise<LoginResult> =>
     return { client: wrapSsh2Client(client), stream, hostKey: context.hostKey }
   })
 
-async function trySystemSsh(
-  context: Context,
-  login: SystemLogin,
-  { duplex: stream, compress }: HopStream,
-): Promise<LoginResult> {
+async function trySystemSsh(context: Context, login: SystemLogin, stream: Duplex): Promise<LoginResult> {
   const { agentWait, attempt, deps } = context
   allowSlowLogin(context)
   try {
-    const pending = logInWithSystemSsh({ ...login, compress }, stream, deps, attempt.signal)
+    const pending = logInWithSystemSsh(login, stream, deps, attempt.signal)
     const client = await agentWait.during(pending, 'the server, your SSH agent or your security key')
     return { client, stream, hostKey: login.hostKey }
   } catch (error) {
@@ -158,8 +152,8 @@ async function trySystemAlgorithms(context: Context, login: HopLogin): Promise<L
   const hostKey =
     shared.systemSshHostKey && checkHostKey(login, shared.systemSshHostKey) === null
       ? shared.systemSshHostKey
-      : await tryKeyTypes(context, login, async ({ duplex }, algorithms) => {
-          const key = await readHostKeyWithSystemSsh(login, duplex, algorithms, deps, attempt.signal)
+      : await tryKeyTypes(context, login, async (stream, algorithms) => {
+          const key = await readHostKeyWithSystemSsh(login, stream, algorithms, deps, attempt.signal)
           shared.systemSshHostKey = key
           const error = checkHostKey(login, key)
           if (error) throw error
@@ -175,9 +169,9 @@ async function trySystemAlgorithms(context: Context, login: HopLogin): Promise<L
     allowsPrompts: true,
     ...getSystemCredentials(context),
   }
-  const stream = await context.connect()
+  const { duplex } = await context.connect()
   try {
-    return await trySystemSsh(context, systemLogin, stream)
+    return await trySystemSsh(context, systemLogin, duplex)
   } catch (error) {
     shared.systemSshHostKey = null // The key may have changed.
     throw error
@@ -204,7 +198,7 @@ function getSystemCredentials({ route: { hop, settings }, secret, deps }: Contex
 async function tryKeyTypes<T>(
   { connect }: Context,
   { record }: HopLogin,
-  handshake: (stream: HopStream, algorithms: readonly ServerHostKeyAlgorithm[]) => Promise<T>,
+  handshake: (stream: Duplex, algorithms: readonly ServerHostKeyAlgorithm[]) => Promise<T>,
 ): Promise<T> {
   const rejectedKeyTypes = new Set<string>()
   let firstError: AppError | null = null
@@ -213,7 +207,7 @@ async function tryKeyTypes<T>(
     if (firstError && algorithms.length === 0) throw firstError
     const stream = await connect()
     try {
-      return await handshake(stream, algorithms)
+      return await handshake(stream.duplex, algorithms)
     } catch (error) {
       if (error instanceof KeyTypeMismatchError) {
         firstError ??= error.hostKeyError

@@ -8,7 +8,6 @@ import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { Semaphore } from '../jobs/semaphore.ts'
 import { resolveSshRoute, type RouteHop } from './sshRoute.ts'
 import { hopName, hostAndPort } from '../dockerEndpoints/endpoint.ts'
-import { MIN_ROUND_TRIP_TO_COMPRESS_MS } from './compressDownloads.ts'
 import type { HopClient } from './hopClient.ts'
 import { logInToHop, readHopHostKeys, type HopStream } from './hopLogin.ts'
 import { getHostKeyError } from './hostKeys.ts'
@@ -144,14 +143,8 @@ async function openStream(
   deps: TransportDeps,
   attempt: Attempt,
 ): Promise<HopStream> {
-  // Opening a tunnel or a TCP connection takes one round trip.
-  const startedAt = performance.now()
-  const toStream = (duplex: Duplex): HopStream => ({
-    duplex,
-    compress: performance.now() - startedAt >= MIN_ROUND_TRIP_TO_COMPRESS_MS,
-  })
-  if (jump) return toStream(await forward(jump.client, hop, attempt.signal))
-  if (hop.proxyCommand === null) return toStream(await openTcp(hop.host, hop.port, attempt, deps.platform))
+  if (jump) return { duplex: await forward(jump.client, hop, attempt.signal) }
+  if (hop.proxyCommand === null) return { duplex: await openTcp(hop.host, hop.port, attempt, deps.platform) }
   const target = { ...hop, user: hop.hop.user, name: hop.hop.host }
   const { channel, failure } = openProxy(hop.proxyCommand, target, deps)
   return { duplex: channel, failure }

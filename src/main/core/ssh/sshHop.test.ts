@@ -1,4 +1,4 @@
-// Tests the SSH banner timeout with an in-memory socket and fake timers.
+// Tests the SSH login with an in-memory socket and fake timers.
 import { Duplex } from 'node:stream'
 import { setImmediate as nextTick } from 'node:timers/promises'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
@@ -41,4 +41,22 @@ it.each([
   await vi.advanceTimersByTimeAsync(8000)
   attempt.abort(new AppError('timeout', 'The attempt timed out.'))
   expect(await failure).toMatchObject({ code })
+})
+
+it('sends the writes of one tick together', async () => {
+  const batches: number[] = []
+  const socket = new Duplex({
+    read: () => {},
+    writev: (chunks, done) => {
+      batches.push(chunks.length)
+      done()
+    },
+  })
+  const attempt = new AbortController()
+  const failure = logIn(hop, socket, ['ssh-ed25519'], attempt.signal, () => {}).catch(() => {})
+  for (const part of ['length', 'payload', 'tag']) socket.write(part)
+  await nextTick()
+  expect(batches[0]).toBeGreaterThanOrEqual(3)
+  attempt.abort()
+  await failure
 })

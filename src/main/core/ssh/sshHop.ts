@@ -12,8 +12,8 @@ import {
   matchesPin,
   type HostKeyRecord,
 } from './hostKeys.ts'
+import { batchWrites } from './batchWrites.ts'
 import { cacheKeyObjects } from './cacheKeyObjects.ts'
-import { compressDownloads } from './compressDownloads.ts'
 import type { Login } from './sshAuth.ts'
 
 export interface HopLogin {
@@ -27,7 +27,6 @@ export interface HopLogin {
   readonly index: number
   readonly record: HostKeyRecord
   readonly login: Login
-  readonly compress?: boolean
 }
 
 /** After this time, the login fails if the server has sent data but no valid SSH banner. */
@@ -68,6 +67,7 @@ export function logIn(
   let hostKeyError: AppError | KeyTypeMismatchError | null = null
   let authenticating = false
   const { firstLine, hasGreeted } = captureGreeting(sock)
+  batchWrites(sock)
   return new Promise<Client>((resolve, reject) => {
     let settled = false
     const fail = (error: unknown): void => {
@@ -148,7 +148,6 @@ export function logIn(
           else offer(method)
         },
       })
-      if (hop.compress) compressDownloads(client)
     } catch (error) {
       fail(error)
     }

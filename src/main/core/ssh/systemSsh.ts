@@ -87,7 +87,6 @@ export interface SystemLogin {
   readonly password?: string | null
   /** Unlocks key files. It is never sent to the server. */
   readonly passphrase?: string | null
-  readonly compress?: boolean
 }
 
 /** Returns a local server that relays its first connection to `stream`. */
@@ -291,7 +290,6 @@ const masterOptions = ({ user, settings, ...login }: SystemLogin, knownHosts: st
     `BatchMode=${canAnswerPrompts(login) ? 'no' : 'yes'}`,
     `PreferredAuthentications=${login.methods ?? (login.allowsPrompts ? 'publickey,keyboard-interactive' : 'publickey')}`,
     'NumberOfPasswordPrompts=1',
-    `Compression=${login.compress ? 'yes' : 'no'}`,
     'StrictHostKeyChecking=yes',
     `HostKeyAlias=${target}`,
     fileOption('UserKnownHostsFile', knownHosts),

@@ -402,8 +402,8 @@ describe('with the container events of the nodes', () => {
     collect()
     await follow(3)
     const { all, services } = await countRequests(60_000)
-    expect(services).toBeLessThanOrEqual(4)
-    expect(all).toBeLessThanOrEqual(28)
+    expect(services).toBeLessThanOrEqual(1)
+    expect(all).toBeLessThanOrEqual(14)
     expect(countRunning()).toBeGreaterThan(0)
     killTasks()
     await sleep(2000)
@@ -413,7 +413,7 @@ describe('with the container events of the nodes', () => {
   it('polls less while no page is visible, and still reports a dead task for alerts', async () => {
     await follow(3)
     await sleep(30_000)
-    expect((await countRequests(60_000)).all).toBeLessThanOrEqual(9)
+    expect((await countRequests(60_000)).all).toBeLessThanOrEqual(2)
     expect(clusterHealth(feed.state).overall).toBe('healthy')
     const before = fake.requests.length
     killTasks()

@@ -43,8 +43,8 @@ const POLLING_INTERVALS: PollIntervals = {
  * With container events, the service list is only a fallback. Nodes are still polled, because Docker emits no
  * event if a manager becomes unreachable.
  */
-const WATCHED_EVENT_INTERVALS: PollIntervals = { ...POLLING_INTERVALS, servicesMs: 15_000 }
-const UNWATCHED_EVENT_INTERVALS: PollIntervals = { servicesMs: 60_000, nodesMs: 15_000, restMs: 60_000 }
+const WATCHED_EVENT_INTERVALS: PollIntervals = { servicesMs: 60_000, nodesMs: 10_000, restMs: 30_000 }
+const UNWATCHED_EVENT_INTERVALS: PollIntervals = { servicesMs: 300_000, nodesMs: 30_000, restMs: 120_000 }
 
 export interface SyncClusterStateDeps {
   readonly scheduler: TaskPollScheduler

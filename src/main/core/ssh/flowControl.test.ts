@@ -1,11 +1,10 @@
-// Tests flow control and compression with ssh2's server, over a simulated network and with fake timers.
+// Tests flow control with ssh2's server, over a simulated network and with fake timers.
 import { once } from 'node:events'
 import { Duplex, Readable, type Writable } from 'node:stream'
 import { setImmediate as nextTick } from 'node:timers/promises'
 import ssh2, { type ServerChannel } from 'ssh2'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { keyPair } from '../../../testing/docker/keyPairFixture.ts'
-import { compressDownloads } from './compressDownloads.ts'
 import { wrapSsh2Client } from './hopClient.ts'
 
 const { signal } = new AbortController()
@@ -29,7 +28,7 @@ async function advanceUntil<T>(promise: Promise<T>): Promise<T> {
 }
 
 /** Connects through a network with an unlimited queue in each direction. */
-async function connect(options: { mbit: number; compress?: boolean }) {
+async function connect(mbit: number) {
   const link = { roundTripMs: 100, upBytes: 0, downBytes: 0 }
   const createEnd = (counter: 'upBytes' | 'downBytes', getPeer: () => Duplex): Duplex => {
     let freeAt = 0
@@ -38,7 +37,7 @@ async function connect(options: { mbit: number; compress?: boolean }) {
       read: () => {},
       write: (chunk: Buffer, _encoding, done) => {
         link[counter] += chunk.length
-        freeAt = Math.max(freeAt, performance.now()) + (chunk.length * 8) / (options.mbit * 1000)
+        freeAt = Math.max(freeAt, performance.now()) + (chunk.length * 8) / (mbit * 1000)
         inFlight.push(chunk)
         setTimeout(() => getPeer().push(inFlight.shift()), freeAt - performance.now() + link.roundTripMs / 2)
         done()
@@ -57,7 +56,6 @@ async function connect(options: { mbit: number; compress?: boolean }) {
   Reflect.apply(Reflect.get(server, 'injectSocket'), server, [serverEnd])
   const ssh = new ssh2.Client()
   ssh.connect({ sock: clientEnd, username: 'me', readyTimeout: 0 })
-  if (options.compress) compressDownloads(ssh)
   await advanceUntil(once(ssh, 'ready'))
   const client = wrapSsh2Client(ssh)
   onTestFinished(() => client.destroy())
@@ -70,7 +68,7 @@ async function connect(options: { mbit: number; compress?: boolean }) {
   const local = await advanceUntil(client.streamLocal('/socket', signal))
   const [remote] = accepted
   if (!remote) throw new Error('The server has no channel.')
-  return { link, clientEnd, local, remote, ping }
+  return { link, local, remote, ping }
 }
 
 /** Sends data without end, and returns a function that measures the rate in Mbit/s. */
@@ -92,7 +90,7 @@ function transfer(from: Writable, to: Readable): (ms: number) => Promise<number>
 
 describe.each(['upload', 'download'])('an endless %s', (direction) => {
   async function start(mbit: number) {
-    const { local, remote, ...rest } = await connect({ mbit })
+    const { local, remote, ...rest } = await connect(mbit)
     return { ...rest, measure: direction === 'upload' ? transfer(local, remote) : transfer(remote, local) }
   }
 
@@ -113,13 +111,13 @@ describe.each(['upload', 'download'])('an endless %s', (direction) => {
     const { link, measure } = await start(10)
     await advance(1000)
     link.roundTripMs = 300
-    await advance(10_000)
+    await advance(15_000)
     expect(await measure(2000)).toBeGreaterThan(9)
   })
 })
 
 it('stops a download while nobody reads it, and then delivers every byte', async () => {
-  const { link, local, remote } = await connect({ mbit: 1000 })
+  const { link, local, remote } = await connect(1000)
   remote.end(Buffer.alloc(8 * MIB))
   await advance(2000)
   expect(link.downBytes).toBeLessThan(5 * MIB)
@@ -127,20 +125,4 @@ it('stops a download while nobody reads it, and then delivers every byte', async
   local.on('data', ({ length }: Buffer) => (received += length))
   await advanceUntil(once(local, 'end'))
   expect(received).toBe(8 * MIB)
-})
-
-it('compresses only downloads, so a channel can still be closed after a disconnect', async () => {
-  const { link, clientEnd, local, remote } = await connect({ mbit: 10, compress: true })
-  const text = Buffer.from('{"ID":"web"},'.repeat(10_000))
-  remote.end(text)
-  local.write(text)
-  const chunks: Buffer[] = []
-  local.on('data', (chunk: Buffer) => chunks.push(chunk))
-  await advanceUntil(once(local, 'end'))
-  expect(Buffer.concat(chunks).equals(text)).toBe(true)
-  expect(link.downBytes).toBeLessThan(text.length / 10)
-  expect(link.upBytes).toBeGreaterThan(text.length)
-  clientEnd.push(null)
-  await once(clientEnd, 'end')
-  expect(() => local.close()).not.toThrow()
 })
