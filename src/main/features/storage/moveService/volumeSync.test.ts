@@ -101,7 +101,7 @@ describe.skipIf(process.platform !== 'linux')('copying a volume in passes', { ti
     expect(Number.parseInt(sh('target', 'du -k sparse'), 10) * 1024).toBeLessThan(3 * BLOCK_BYTES)
   })
 
-  test('verifies many files in one pass, although several workers print their checksums', async () => {
+  test('verifies files that are split among several checksum workers', async () => {
     const { sh, sync } = createFolders()
     sh('source', 'seq 3000 | split -l 1 -a 40')
     await sync.runPass({ isLive: false, signal })
