@@ -43,13 +43,13 @@ function open(files: (input: { path: string }) => unknown = ({ path }) => folder
 
 it('opens the newest usable backup, and moves between folders with the keyboard', async () => {
   const { inputsOf } = open()
-  ;(await findRow(/two␊lines/)).focus()
+  ;(await findRow(/two\\nlines/)).focus()
   expect(screen.getByText(/^Only the first 10,000 items/)).toBeVisible()
   expect(await accessibilityFindings()).toEqual([])
   await userEvent.keyboard('{Enter}')
   await screen.findByText('Empty folder')
   await userEvent.keyboard('{Backspace}')
-  await waitFor(async () => expect(await findRow(/two␊lines/)).toHaveFocus())
+  await waitFor(async () => expect(await findRow(/two\\nlines/)).toHaveFocus())
   expect(inputsOf('backups.files')).toMatchObject([{ copy: 'new', path: '/' }, { path: '/two\nlines' }])
 })
 

@@ -47,11 +47,9 @@ interface Row extends BackupFile {
 const CACHE_TIME_MS = 60_000
 const idOf = ({ id }: Row): string => id
 const nameOf = ({ name }: Row): string => toLabel(name)
-/** Shows control characters, such as a line break, as their Unicode symbols. */
+/** Escapes control characters, such as a line break. */
 const toLabel = (name: string): string =>
-  name.replaceAll(/(?=\p{ASCII})\p{Cc}/gu, (character) =>
-    String.fromCodePoint(0x2400 + Math.min(character.codePointAt(0) ?? 0, 0x21)),
-  )
+  name.replaceAll(/\p{Cc}/gu, (character) => JSON.stringify(character).slice(1, -1))
 
 export function BrowseBackupDialog({ connectionId, backups, onClose }: BrowseBackupProps) {
   const client = useClient()

@@ -109,8 +109,9 @@ interface IncrementalProps extends FieldsProps {
 }
 
 export function IncrementalField({ form, incremental }: IncrementalProps) {
-  if (form.values.kind !== 's3') return null
-  const isLocal = isLoopbackUrl(form.values.url)
+  const { kind, url, encrypts, passphrase } = form.values
+  if (kind !== 's3') return null
+  const isLocal = isLoopbackUrl(url)
   return (
     <Checkbox
       label={isLocal ? 'Incremental backups' : 'Incremental backups (recommended)'}
@@ -120,8 +121,11 @@ export function IncrementalField({ form, incremental }: IncrementalProps) {
           {isLocal && ' Nodes cannot reach this computer at a localhost address.'}
         </>
       }
-      {...form.checkbox('incremental')}
       checked={incremental}
+      onChange={(event) =>
+        // Clearing the checkbox must not discard a passphrase that the user has entered.
+        form.set({ incremental: event.currentTarget.checked, encrypts: encrypts || passphrase !== '' })
+      }
     />
   )
 }
