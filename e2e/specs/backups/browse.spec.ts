@@ -3,6 +3,7 @@ import { hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { canStartLabS3, startLabS3, type LabS3 } from '../../../src/testing/backups/labS3.ts'
 import { expect, test as base } from '../../fixtures/cluster.ts'
+import { trustHosts } from '../../fixtures/connect.ts'
 import { waitUntilRunning } from '../../fixtures/docker.ts'
 import { ActionDialog } from '../../pages/actionDialog.ts'
 
@@ -24,8 +25,9 @@ const slow = { timeout: 300_000 }
 test(
   'downloads a deleted file from an incremental backup',
   { tag: '@lab' },
-  async ({ cluster, docker, lab, s3 }) => {
+  async ({ cluster, docker, lab, s3, swarmdeck }) => {
     test.setTimeout(720_000)
+    trustHosts(swarmdeck, lab, 'node2', 'node3')
     const options = ['--mount', 'source=uploads,target=/data', '--constraint', 'node.hostname==node1']
     await docker.run('files', 'registry.lab:5000/web:1.0', ...options)
     await waitUntilRunning(docker, 'files')
@@ -47,7 +49,7 @@ test(
     await expect(dialog.root.getByRole('checkbox', { name: /^Incremental backups/ })).toBeChecked()
     for (const label of ['Passphrase', 'Repeat the passphrase'])
       await dialog.root.getByLabel(label, { exact: true }).fill('correct horse battery staple')
-      await dialog.button('Start backups').click()
+    await dialog.button('Start backups').click()
     await expect(screen.region('Backup status')).toContainText(/Backed up .*Restore tested/, slow)
     await inVolume('rm -r photos')
 
@@ -55,11 +57,11 @@ test(
     await page.getByRole('menuitem', { name: 'Browse files…' }).click()
     const files = screen.table('Files in the backup')
     await expect(files.row('photos')).toBeVisible(slow)
-      await files.row('photos').click()
+    await files.row('photos').click()
     await expect(files.row('2026')).toBeFocused(slow)
     await page.keyboard.press('Enter')
     await expect(files.row('my cat.jpg')).toContainText('5 MiB', slow)
-      const [download] = await Promise.all([
+    const [download] = await Promise.all([
       page.waitForEvent('download', slow),
       dialog.button('Download my cat.jpg').click(),
     ])
@@ -67,5 +69,5 @@ test(
     expect(checksum).toContain(hash('sha256', readFileSync(await download.path())))
     await dialog.button('All files').click()
     await expect(files.row('notes.txt')).toBeVisible()
-    },
+  },
 )
