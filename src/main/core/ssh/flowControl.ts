@@ -6,6 +6,7 @@ import { getObjectField } from './ssh2Internals.ts'
 const MAX_WINDOW_BYTES = 2 * 1024 * 1024
 const MIN_WINDOW_BYTES = 48 * 1024
 const INITIAL_UPLOAD_WINDOW_BYTES = 256 * 1024
+const INITIAL_DOWNLOAD_WINDOW_BYTES = 1024 * 1024
 /** A fixed addition favors small windows, so that transfers on one path converge to equal shares. */
 const HEADROOM_BYTES = 8 * 1024
 /** A transfer may delay other traffic by this time or by this share of the round trip, whichever is longer. */
@@ -136,7 +137,7 @@ export class FlowControl {
     const incoming = getObjectField(channel, 'incoming')
     const outgoing = getObjectField(channel, 'outgoing')
     if (typeof adjustWindow !== 'function' || incoming === null || outgoing === null) return
-    const window = new FlowWindow(MAX_WINDOW_BYTES, this.#path)
+    const window = new FlowWindow(INITIAL_DOWNLOAD_WINDOW_BYTES, this.#path)
     const bytes = { received: 0, pinged: 0, allowed: Number(Reflect.get(incoming, 'window')) }
     Reflect.set(incoming, 'window', Infinity)
     const fullStreams = new Set<object>()
