@@ -8,21 +8,42 @@ import { TAIL_BYTES } from '../databaseDumpScripts.ts'
 import { dumpDatabase } from '../dumpDatabase.ts'
 import { isEmptyDump, MAX_INSPECTED_BYTES } from '../emptyBackupCheck.ts'
 import type { TransferProgress } from '../transferProgress.ts'
-import { BACKUP_COMMAND, discardSnapshot, parseSummary, type SnapshotWriter } from './createSnapshot.ts'
+import {
+  BACKUP_COMMAND,
+  discardSnapshot,
+  parseSummary,
+  type BackupSummary,
+  type SnapshotWriter,
+} from './createSnapshot.ts'
 import { contentPath, type Snapshot } from './repository.ts'
 import { encodeScript, LOADER } from './resticContainer.ts'
 import { EXIT_UNREADABLE_FILES } from './resticErrors.ts'
 
 const PROGRESS_INTERVAL_MS = 5000
+const INTERRUPT_TIMEOUT_MS = 10_000
 
 /** Prints restic's summary, and then the end of the dump in Base64. A small dump is printed whole. */
 const writeScript = (path: string): string => `cd /dev/shm && mkfifo copy || exit
 tail -c ${MAX_INSPECTED_BYTES + 1} <copy >end &
-tee copy | ${BACKUP_COMMAND} --quiet --stdin --stdin-filename ${path}
+tee copy | ${BACKUP_COMMAND} --quiet --stdin --stdin-filename ${path} >summary
 status=$?
+cat summary
 wait
 if [ $(wc -c <end) -le ${MAX_INSPECTED_BYTES} ]; then cat end; else tail -c ${TAIL_BYTES} end; fi | base64
 exit $status`
+
+/** If the pipe is closed early, restic saves the start of the dump as a snapshot. Returns that snapshot's summary. */
+async function interruptRestic({
+  container,
+  repository,
+}: SnapshotWriter): Promise<BackupSummary | undefined> {
+  const script =
+    'killall -INT restic; while pidof restic >/dev/null; do sleep 0.1; done; cat /dev/shm/summary'
+  let summary: BackupSummary | undefined
+  const onLine = (line: string): void => void (summary ??= parseSummary(line))
+  await container.run(repository, script, AbortSignal.timeout(INTERRUPT_TIMEOUT_MS), onLine).catch(() => {})
+  return summary
+}
 
 export async function snapshotDump(
   { container, repository }: SnapshotWriter,
@@ -67,7 +88,7 @@ export async function snapshotDump(
       isEmpty: bytes <= MAX_INSPECTED_BYTES && isEmptyDump(database.kind, readEnd()),
     }
   } catch (error) {
-    await discardSnapshot(repository, readSummary())
+    await discardSnapshot(repository, readSummary() ?? (await interruptRestic({ container, repository })))
     throw error
   } finally {
     await transfer.close()
