@@ -177,7 +177,9 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
     const operation = await lab.until(running, ({ state }) => state !== 'running')
     expect(operation.state, formatOperation(operation)).toBe('converged')
     expect(remaining).toHaveLength(countBefore)
-    expect(await storage.listFiles('shop_db')).toHaveLength(countBefore + 2)
+    expect(await storage.listBackups('shop_db')).toHaveLength(1)
+    // On a node that is cut off, restic saves the start of the dump. That snapshot gets no manifest.
+    if (!isIncremental) expect(await storage.listFiles('shop_db')).toHaveLength(countBefore + 2)
   }, 300_000)
 
   it.skipIf(isIncremental)(
@@ -212,7 +214,11 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
   async function survivesLostNode(place: string): Promise<void> {
     // The node that was disconnected in an earlier test may still be restarting its tasks.
     let before: ReturnType<typeof content> | null = null
-    await eventually(() => void (before = content()))
+    await eventually(() => {
+      const replicas = dockerOn(1, 'stack', 'services', '--format', '{{.Replicas}}', stack)
+      expect(replicas).toBe('1/1\n1/1\n1/1\n1/1')
+      before = content()
+    })
     const { app, connectionId, context } = lab
     const schedule = { schedule: 'every 1 min', timeZone: 'UTC' }
     const { next: _, ...times } = await app.handlers.automation.readSchedule(schedule, context)
@@ -225,8 +231,13 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
         const copy = all.find((each) => each.destination === place)
         return copy === undefined ? [] : [{ name, node, copy }]
       })
-    await eventually(async () => expect(await saved()).toHaveLength(4), 300_000)
-    const lost = (await saved()).find(({ name }) => name === 'shop_db')?.node ?? ''
+    let lost = ''
+    await eventually(async () => {
+      const rows = await saved()
+      lost = rows.find(({ name }) => name === 'shop_db')?.node ?? ''
+      expect(rows).toHaveLength(4)
+      expect(lost, JSON.stringify(rows)).not.toBe('')
+    }, 300_000)
     const node = lost === 'node2' ? 'node3' : 'node2'
     labScript('kill', lost)
     try {
@@ -304,9 +315,10 @@ describe.skipIf(!hasLab)('the backup of a volume, on the lab', { tags: 'core' },
       labScript('exec', 'node2', 'sh', '-c', `echo ${text} >/var/lib/docker/volumes/notes/_data/note`)
     write('first')
     const sources = [{ kind: 'volume', volume: 'notes', node: 'node2' }] as const
+    const read = isIncremental ? 'exec_start' : 'archive-path'
     const expectedEvents = {
-      pause: ['pause', 'archive-path', 'unpause'],
-      stop: ['die', 'archive-path', 'start'],
+      pause: ['pause', read, 'unpause'],
+      stop: ['die', read, 'start'],
     }
     const now = (): string => String(Date.now() / 1000)
     for (const meanwhile of ['pause', 'stop'] as const) {
@@ -330,7 +342,10 @@ describe.skipIf(!hasLab)('the backup of a volume, on the lab', { tags: 'core' },
         ...filters,
         '--format={{.Action}} {{.Actor.Attributes.name}}',
       )
-      expect(events.match(/^(?:archive-path|\S+(?= notes\.))/gm)).toEqual(expectedEvents[meanwhile])
+      const order: string[] = events.match(/^(?:archive-path|exec_start|\S+(?= notes\.))/gm) ?? []
+      // restic prepares its repository before the writers are held.
+      const start = isIncremental ? order.findIndex((event) => event !== read) : 0
+      expect(order.slice(start)).toEqual(expectedEvents[meanwhile])
       await eventually(() => expect(dockerOn(2, 'ps', '--format', '{{.Status}}')).toMatch(/^Up [^(]*$/))
     }
     write('second')
