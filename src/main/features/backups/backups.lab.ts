@@ -343,9 +343,11 @@ describe.skipIf(!hasLab)('the backup of a volume, on the lab', { tags: 'core' },
         '--format={{.Action}} {{.Actor.Attributes.name}}',
       )
       const order: string[] = events.match(/^(?:archive-path|exec_start|\S+(?= notes\.))/gm) ?? []
-      // restic prepares its repository before the writers are held.
-      const start = isIncremental ? order.findIndex((event) => event !== read) : 0
-      expect(order.slice(start)).toEqual(expectedEvents[meanwhile])
+      // restic runs several commands, and may prepare its repository before the writers are held.
+      const steps = order.filter(
+        (event, index) => event !== 'exec_start' || (order[index - 1] ?? event) !== event,
+      )
+      expect(steps).toEqual(expectedEvents[meanwhile])
       await eventually(() => expect(dockerOn(2, 'ps', '--format', '{{.Status}}')).toMatch(/^Up [^(]*$/))
     }
     write('second')
