@@ -8,7 +8,7 @@ import { keychain } from '../../../testing/appFixture.ts'
 import { backupAt } from '../../../testing/backups/backupFixture.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import { bodiesByPath, fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { rawService } from '../../../testing/engine/swarmObjects.ts'
+import { rawNode, rawService } from '../../../testing/engine/swarmObjects.ts'
 import { sampleNode, sampleService, sampleState, sampleTask } from '../../../testing/state/samples.ts'
 import { openMemoryDatabase } from '../../core/store/database.ts'
 import { Secrets } from '../../core/store/secrets.ts'
@@ -54,20 +54,38 @@ interface Scenario {
   readonly services: Service[]
   readonly backups: StoredBackup[]
   readonly nodes?: SwarmNode[]
+  /** The lost node's state in Docker, if it differs from the cluster state. */
+  readonly currentState?: SwarmNode['state']
   readonly tasks?: Task[]
   /** The file system type of each path that exists on the replacement. */
   readonly paths?: Readonly<Record<string, string>>
   readonly to?: string
 }
 
-async function plan({ services, backups, nodes = [...live, lost], tasks = [], paths = {}, to }: Scenario) {
+async function plan({
+  services,
+  backups,
+  nodes = [...live, lost],
+  tasks = [],
+  paths = {},
+  to,
+  currentState,
+}: Scenario) {
+  const changedNodes = currentState
+    ? [{ ...rawNode('lost'), ID: 'lost', Status: { State: currentState } }]
+    : []
   const specs = services.map(({ id, name, constraints }) => {
     const raw = rawService(name, 1)
     const TaskTemplate = { ContainerSpec: { Image: 'web:1' }, Placement: { Constraints: constraints } }
     return [`/services/${id}`, { ...raw, Spec: { ...raw.Spec, TaskTemplate } }] as const
   })
   const { engine, close } = await fakeEngine(
-    bodiesByPath({ ...Object.fromEntries(specs), '/containers/json': [], '/volumes': { Volumes: [] } }),
+    bodiesByPath({
+      ...Object.fromEntries(specs),
+      '/nodes': changedNodes,
+      '/containers/json': [],
+      '/volumes': { Volumes: [] },
+    }),
   )
   onTestFinished(close)
   const inspect = (script: string): string[] => [
@@ -97,6 +115,14 @@ async function plan({ services, backups, nodes = [...live, lost], tasks = [], pa
     text: consequences.map(({ text, detail }) => `${text} ${detail}`).join('\n'),
   }
 }
+
+test('asks Docker whether the node is down, because the cluster state can be behind', async () => {
+  const scenario = { services: [service('web', ['uploads'], [PINNED])], backups: [backup('uploads')] }
+  const { steps } = await plan(scenario)
+  const nodes = [...live, { ...lost, state: 'ready' as const }]
+  expect((await plan({ ...scenario, nodes, currentState: 'down' })).steps).toEqual(steps)
+  await expect(plan({ ...scenario, currentState: 'ready' })).rejects.toThrow('lost is still running')
+})
 
 test('restores the newest usable backup from the lost node', () => {
   const backups = [

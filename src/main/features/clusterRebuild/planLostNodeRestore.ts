@@ -33,6 +33,7 @@ import type { RebuildAction, RebuildContext, RebuildTools } from './rebuildTools
 import { restoreImageStep } from './restoreImages.ts'
 import { describeRestores, listBackups, restoreVolumeStep } from './restoreVolumes.ts'
 import { checkServiceStep } from './verifyRestoredServices.ts'
+import { listNodes } from '../../core/state/read/nodes.ts'
 
 interface Replacement {
   readonly impact: LostNodeImpact
@@ -48,8 +49,14 @@ export async function readLostNodeSource(
   chosen: RebuildAction['backups'],
   context: RebuildContext,
 ): Promise<RebuildSource> {
-  const { tools, signal } = context
-  const state = await tools.clusterState(signal)
+  const { engine, tools, signal } = context
+  // The cluster state can be a moment behind, and the node may have just gone down or come back.
+  const [snapshot, nodes] = await Promise.all([tools.clusterState(signal), listNodes(engine, signal)])
+  const states = new Map(nodes.map((node) => [node.id, node.state]))
+  const current = [...snapshot.nodes].map(
+    ([id, node]) => [id, { ...node, state: states.get(id) ?? node.state }] as const,
+  )
+  const state = { ...snapshot, nodes: new Map(current) }
   const destinations = tools.destinationNames()
   const listings = await Promise.allSettled(destinations.map((name) => listBackups(name, context)))
   const backups = listings
