@@ -34,13 +34,14 @@ import type { BackupTools } from './backupTools.ts'
 import { inspectHostPaths } from '../../core/hosts/inspectHostPaths.ts'
 import type { DataInstance } from './hostPathData.ts'
 import { snapshotFiles, withSnapshotWriter } from './restic/createSnapshot.ts'
-import type { Snapshot } from './restic/repository.ts'
+import type { Repository, Snapshot } from './restic/repository.ts'
 
 export interface BackupContext {
   readonly action: BackupAction
   readonly tools: BackupTools
   readonly steps: StepTools
   readonly isIncremental: boolean
+  readonly checkedRepository?: Repository | undefined
   /**
    * Called before the backup pauses containers on a node, and again after it unpauses them. `ids` lists
    * every container that may currently be paused.
@@ -96,9 +97,16 @@ export async function backUpVolume(
     ),
     request,
   )
-  // Pull restic's image and reach the storage while the services still run.
-  for (const on of context.isIncremental ? item.readers.slice(0, 1) : [])
-    await withSnapshotWriter(writerOptions(on, item, context, progress), signal, async () => {})
+  // Pull restic's image and check the repository while the services still run.
+  const [reader] = item.readers
+  const checkedRepository =
+    context.isIncremental && reader !== undefined
+      ? await withSnapshotWriter(
+          writerOptions(reader, item, context, progress),
+          signal,
+          async ({ repository }) => repository,
+        )
+      : undefined
   let backup: StoredBackup | undefined
   try {
     for (const service of stoppedServices) {
@@ -108,7 +116,7 @@ export async function backUpVolume(
     }
     await waitUntilStopped(item.uses, stoppedServices, context, signal)
     progress.setStatus(null)
-    backup = await readFromAnyNode(item, context, progress, signal)
+    backup = await readFromAnyNode(item, { ...context, checkedRepository }, progress, signal)
     return backup
   } finally {
     progress.setStatus('Restarting the stopped services')
@@ -305,13 +313,14 @@ const describeBackup = (
 const writerOptions = (
   on: DataInstance,
   item: VolumeItem,
-  { action, tools }: BackupContext,
+  { action, tools, checkedRepository }: BackupContext,
   { setStatus }: TransferProgress,
 ) => ({
   tools,
   node: { id: on.nodeId, hostname: on.hostname },
   destination: action.destination,
   backup: describeBackup(on, item, tools),
+  checked: checkedRepository,
   setStatus,
 })
 

@@ -178,8 +178,7 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
     expect(operation.state, formatOperation(operation)).toBe('converged')
     expect(remaining).toHaveLength(countBefore)
     expect(await storage.listBackups('shop_db')).toHaveLength(1)
-    // On a node that is cut off, restic saves the start of the dump. That snapshot gets no manifest.
-    if (!isIncremental) expect(await storage.listFiles('shop_db')).toHaveLength(countBefore + 2)
+    expect(await storage.listFiles('shop_db')).toHaveLength(countBefore + 2)
   }, 300_000)
 
   it.skipIf(isIncremental)(

@@ -18,10 +18,9 @@ interface WriterOptions extends Omit<ResticOptions, 'tools'> {
   readonly destination: string
   readonly backup: NewBackup
   readonly setStatus: TransferProgress['setStatus']
+  /** The repository, if it has just been checked. */
+  readonly checked?: Repository | undefined
 }
-
-/** With the same host and path, restic skips the files that have not changed since the last snapshot. */
-export const BACKUP_COMMAND = 'restic backup --json --host swarmdeck --retry-lock 1m'
 
 const DISCARD_TIMEOUT_MS = 10_000
 /** What a tar archive adds on average. */
@@ -30,11 +29,13 @@ const TAR_BYTES_PER_FOLDER = 512
 
 /** Starts restic on the node, and calls `work` once the repository of the backup's data is ready. */
 export async function withSnapshotWriter<T>(
-  { destination, backup, setStatus, ...options }: WriterOptions,
+  { destination, backup, setStatus, checked, ...options }: WriterOptions,
   signal: AbortSignal,
   work: (writer: SnapshotWriter) => Promise<T>,
 ): Promise<T> {
   const { tools, node } = options
+  if (checked !== undefined)
+    return withRestic(options, signal, (container) => work({ container, repository: checked }))
   const open = (path: string): Promise<Repository> => tools.copies.openRepository(destination, path, signal)
   const opening = tools.copies.chooseRepository(destination, backup, signal).then(open)
   opening.catch(() => {})
@@ -58,47 +59,41 @@ const summaryRecord = z.object({
   dirs_changed: count,
   dirs_unmodified: count,
 })
-export type BackupSummary = z.infer<typeof summaryRecord>
 
-export const parseSummary = (line: string): BackupSummary | undefined =>
-  summaryRecord.safeParse(tryParseJson(line)).data
-
-/** restic saves a snapshot even of incomplete data. If this fails, a later backup removes the snapshot. */
-export async function discardSnapshot({ storage, path }: Repository, summary?: BackupSummary): Promise<void> {
-  if (summary === undefined) return
-  const signal = AbortSignal.timeout(DISCARD_TIMEOUT_MS)
-  await storage.remove([snapshotPath(path, summary.snapshot_id)], signal).catch(() => {})
-}
-
-/** Returns a function that reads the byte count from each of restic's status lines. */
-export function trackProgress(progress: Pick<TransferProgress, 'add'>): (line: string) => void {
-  let reported = 0
-  return (line) => {
-    const bytes = statusRecord.safeParse(tryParseJson(line)).data?.bytes_done ?? reported
-    progress.add(bytes - reported)
-    reported = bytes
-  }
+/** Runs `restic backup` with the quoted arguments `args`, and returns its summary. */
+export async function saveSnapshot(
+  { container, repository }: SnapshotWriter,
+  args: string,
+  signal: AbortSignal,
+  onBytes: (bytes: number) => void = () => {},
+): Promise<z.infer<typeof summaryRecord>> {
+  // - restic detects changes by their time, which a write to a memory-mapped page updates only after a flush.
+  // - With the same host and path, restic skips the files that have not changed since the last snapshot.
+  const script = `sync -f ${contentPath('volume')} 2>/dev/null
+restic backup --json --host swarmdeck --retry-lock 1m ${args}`
+  let summary: z.infer<typeof summaryRecord> | undefined
+  let reportedBytes = 0
+  const result = await container.run(repository, script, signal, (line) => {
+    const record = tryParseJson(line)
+    const bytes = statusRecord.safeParse(record).data?.bytes_done ?? reportedBytes
+    onBytes(bytes - reportedBytes)
+    reportedBytes = bytes
+    summary ??= summaryRecord.safeParse(record).data
+  })
+  if (result.code === 0 && summary !== undefined) return summary
+  // restic saves a snapshot even if it could not read some files. If this removal fails, a later backup repeats it.
+  const incomplete = summary === undefined ? [] : [snapshotPath(repository.path, summary.snapshot_id)]
+  await repository.storage.remove(incomplete, AbortSignal.timeout(DISCARD_TIMEOUT_MS)).catch(() => {})
+  throw container.toError(repository, result)
 }
 
 /** Backs up the folder or file that the container mounts at `/volume`. */
 export async function snapshotFiles(
-  { container, repository }: SnapshotWriter,
+  writer: SnapshotWriter,
   progress: TransferProgress,
   signal: AbortSignal,
 ): Promise<Snapshot> {
-  const path = contentPath('volume')
-  // restic detects changes by their time, which a write to a memory-mapped page updates only after a flush.
-  const script = `sync -f ${path} 2>/dev/null; ${BACKUP_COMMAND} ${path}`
-  const track = trackProgress(progress)
-  let summary: BackupSummary | undefined
-  const result = await container.run(repository, script, signal, (line) => {
-    track(line)
-    summary ??= parseSummary(line)
-  })
-  if (result.code !== 0 || summary === undefined) {
-    await discardSnapshot(repository, summary)
-    throw container.toError(repository, result)
-  }
+  const summary = await saveSnapshot(writer, contentPath('volume'), signal, progress.add)
   const files = summary.total_files_processed
   const folders = summary.dirs_new + summary.dirs_changed + summary.dirs_unmodified
   return {

@@ -40,7 +40,7 @@ while [ $idle -lt ${IDLE_TIMEOUT_SECONDS} ]; do
 done`
 
 /** Runs the script in the first line of stdin. The rest of stdin is the script's input. */
-export const LOADER = ['sh', '-c', 'read -r script && eval "$(echo "$script" | base64 -d)"']
+const LOADER = ['sh', '-c', 'read -r script && eval "$(echo "$script" | base64 -d)"']
 
 /** restic retries requests itself, and reports each retry. */
 const PREAMBLE = `: >/dev/shm/used
@@ -48,7 +48,7 @@ export LC_ALL=C RESTIC_PROGRESS_FPS=1
 restic() { command restic -o s3.bucket-lookup=path -o s3.retries=1 "$@"; }`
 
 /** Returns the first line of stdin for `LOADER`. */
-export async function encodeScript(repository: Repository, script: string): Promise<Buffer> {
+async function encodeScript(repository: Repository, script: string): Promise<Buffer> {
   const variables = Object.entries(await repository.env).map(
     ([name, value]) => `${name}=${shellQuote(value)}`,
   )
@@ -164,14 +164,6 @@ export class ResticContainer {
       rest = lines.pop() ?? ''
       for (const each of lines) onLine(each)
     }
-  }
-
-  /** Makes `close` interrupt restic if a script that the caller has started does not finish. */
-  async track<T>(script: Promise<T>): Promise<T> {
-    this.#unfinishedScripts += 1
-    const result = await script
-    this.#unfinishedScripts -= 1
-    return result
   }
 
   toError({ destination }: Repository, failure: ResticFailure): AppError {

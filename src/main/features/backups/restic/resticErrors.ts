@@ -13,9 +13,9 @@ interface Subject {
   readonly node: string
 }
 
-export const EXIT_UNREADABLE_FILES = 3
+const EXIT_UNREADABLE_FILES = 3
 export const EXIT_NO_REPOSITORY = 10
-export const EXIT_LOCKED = 11
+const EXIT_LOCKED = 11
 const EXIT_NO_KEY = 12
 const EXIT_KILLED = 137
 
