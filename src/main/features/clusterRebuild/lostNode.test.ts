@@ -107,7 +107,12 @@ async function plan({
     rebuildJournal: () => createRebuildJournal({ database, secrets }, 'c1'),
   })
   const source = await readLostNodeSource('lost', {}, { engine, tools, signal: new AbortController().signal })
-  const mapping = applyChoices(proposeMapping(source.nodes, nodes, {}), to ? { lost: to } : {}, nodes)
+  const { currentNodes = [] } = source
+  const mapping = applyChoices(
+    proposeMapping(source.nodes, currentNodes, {}),
+    to ? { lost: to } : {},
+    currentNodes,
+  )
   const { steps, consequences, ...rest } = await source.plan(mapping, {})
   return {
     ...rest,

@@ -75,6 +75,7 @@ export async function readLostNodeSource(
         data: data.map(({ source, choice }) => choice?.backup.name ?? source),
       },
     ],
+    currentNodes: [...state.nodes.values()],
     missingSecrets: [],
     choices: data.flatMap(({ choice }) => choice ?? []),
     plan: async ([pair], options) => {
