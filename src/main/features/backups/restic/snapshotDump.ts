@@ -48,9 +48,9 @@ export async function snapshotDump(
     const finished = new AbortController()
     let output = ''
     const onOutput = (text: string): void => void (output += text)
-    const piping = transfer
-      .pipe({ container: id, command, env }, write, { signal: dumpSignal, onBytes: progress.add, onOutput })
-      .finally(() => transfer.close())
+    const pipeOptions = { signal: dumpSignal, onBytes: progress.add, onOutput }
+    // A pipe on one node has no login, so the transfer needs no `close`.
+    const piping = transfer.pipe({ container: id, command, env }, write, pipeOptions)
     piping.finally(() => finished.abort()).catch(() => {})
     while (!finished.signal.aborted) {
       const before = progress.bytes
