@@ -149,15 +149,21 @@ export class SshSession {
     return response
   }
 
-  /** Returns quickly if an earlier ping is already overdue. */
+  /** Returns quickly if an earlier ping is already overdue, and nothing has arrived since. */
   async isResponding(): Promise<boolean> {
     const response = this.ping(true)
-    const progress = this.#pendingPing?.progress
+    const progressAtPing = this.#pendingPing?.progress
+    const progressAtCall = this.pollProgress()
+    const calledAt = performance.now()
     let timer: NodeJS.Timeout | undefined
     const isResponding = await new Promise<boolean>((resolve) => {
       void response.then(() => resolve(true))
       const check = (): void => {
-        if (this.#pingAgeMs > PING_TIMEOUT_MS) resolve(this.pollProgress() !== progress)
+        if (this.#pingAgeMs <= PING_TIMEOUT_MS) return
+        // Data that arrived before this call proves nothing, because the connection may have dropped since.
+        const progress = this.pollProgress()
+        if (progress !== progressAtCall) resolve(true)
+        else if (progress === progressAtPing || performance.now() - calledAt > PING_TIMEOUT_MS) resolve(false)
       }
       // setImmediate lets a busy event loop read pending data first.
       timer = setInterval(() => setImmediate(check), POLL_INTERVAL_MS)
