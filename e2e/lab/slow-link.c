@@ -63,7 +63,7 @@ static void receive(struct direction *from) {
   if (errno != EAGAIN) err(1, "read");
 }
 
-// Returns the time until the next frame is due, or -1 if there is none. Rounding up batches the wakeups.
+// Returns the time until the next frame is due, or -1 if the queue is empty. Rounding up batches the wakeups.
 static int deliver(struct direction *from, int tap) {
   double now = now_ms();
   while (from->first && from->first->due_ms <= now) {

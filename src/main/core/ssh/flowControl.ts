@@ -50,7 +50,7 @@ class FlowWindow {
     if (this.#path.minRoundTripMs < MAX_LOCAL_ROUND_TRIP_MS) this.bytes = MAX_WINDOW_BYTES
     else if (ideal >= this.bytes) this.bytes = Math.min(ideal, MAX_WINDOW_BYTES)
     else if (now - (this.#congestedSince ?? now) >= CONGESTED_AFTER_ROUND_TRIPS * targetMs) {
-      // If even the smallest window does not help, other traffic or a new route causes the delay.
+      // A delay that remains at the smallest window comes from other traffic or a new route, so it is the new baseline.
       if (this.bytes === MIN_WINDOW_BYTES) this.#baseMs = roundTripMs
       // One sample can be far too low, for example while TCP resends a lost packet.
       this.bytes = Math.max(ideal, Math.min(this.#previousIdeal, this.bytes), MIN_WINDOW_BYTES)

@@ -23,7 +23,6 @@ export interface RestoredFiles {
 /** The lock keeps a prune from moving the data during the read, which would look like damage. */
 const READ_OPTIONS = '--retry-lock 10m'
 
-/** Runs a script that reads the backup, and throws if it fails. */
 async function runReader(
   options: ReadOptions,
   script: string,
