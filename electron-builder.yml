@@ -5,12 +5,12 @@ productName: Swarmdeck
 copyright: Copyright © Swarmdeck contributors
 directories: { output: dist, buildResources: build }
 
-# The bundles contain every dependency, so no node_modules are packaged. The browser host ships only in the npm package.
+# The bundles contain every dependency, so no node_modules are packaged. The browser host is included, because the app
+# uploads it to an always-on host.
 files:
   - out/**
   - '!out/.sources'
   - '!out/**/*.map'
-  - '!out/main/{cli,headless}.js'
   - package.json
   - LICENSE
 # Do not set electronLanguages: Chromium takes the format of time fields (12 or 24 hours) from its locale files.

@@ -9,6 +9,7 @@ import { resolve } from 'node:path'
 import react from '@vitejs/plugin-react'
 import { defineConfig } from 'electron-vite'
 import type { Plugin } from 'vite'
+import { fingerprint } from './scripts/ensureBuilt.ts'
 import { manualPlugin } from './scripts/renderManual.ts'
 
 const fromRoot = (path: string) => resolve(import.meta.dirname, path)
@@ -54,6 +55,14 @@ const windowIcon: Plugin = {
   },
 }
 
+/** Emits the ID by which the desktop app tells whether its always-on host runs the same build. */
+const buildId: Plugin = {
+  name: 'build-id',
+  generateBundle() {
+    this.emitFile({ type: 'asset', fileName: 'build-id', source: fingerprint(fromRoot('.')).slice(0, 16) })
+  },
+}
+
 /** The renderer's Vite configuration. `npm run dev` uses it too. */
 export const renderer = {
   root: 'src/renderer',
@@ -81,7 +90,7 @@ export const threads = {
 
 export default defineConfig({
   main: {
-    plugins: [withoutUnusedDockerodeModules],
+    plugins: [withoutUnusedDockerodeModules, buildId],
     build: {
       minify: true,
       sourcemap: true,

@@ -76,19 +76,21 @@ export const engineJobs = (run: TestRun, engine: Engine): TestJob[] => [
 
 export const packageJob = (run: TestRun): TestJob => ({
   name: 'package',
-  estimatedSeconds: 200,
+  estimatedSeconds: 500,
   run: async () => {
-    await Promise.all([run.build(), run.specHosts()])
-    return await withDisplay(() => runScript('testPackage'))
+    await Promise.all([run.build(), run.specHosts(), run.makeBases(['sid', 'server'])])
+    const env = await run.allowOwnLabs()
+    return await withDisplay(() => runScript('testPackage', env))
   },
 })
 
 /** Takes three worker slots, because the VM uses a whole core at a high priority. */
 export const vmJob: TestJob = { name: 'vm', estimatedSeconds: 2400, slots: 3, run: () => runScript('testVm') }
 
-async function runScript(script: string): Promise<Outcome> {
+async function runScript(script: string, env: LabEnvironment = {}): Promise<Outcome> {
   const { code, output, stdout } = await runProgram(process.execPath, ['scripts/run.mjs', script], {
     cwd: root,
+    env: { ...process.env, ...env },
   })
   return { counts: applyExitCode(code, parseSummary(stdout)), output }
 }

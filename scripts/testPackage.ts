@@ -12,6 +12,7 @@ import { type Browser, chromium, expect, type Page } from '@playwright/test'
 import type { ElectronRuntime } from '../e2e/electron/runtime.ts'
 import { type DesktopSession, electronFlags, startDesktopSession } from '../e2e/electron/session.ts'
 import { createTempFolders, readLogFile, stop } from '../e2e/fixtures/browserHost.ts'
+import { canStartLab } from '../e2e/lab/freshLab.ts'
 import { version } from '../src/main/core/version.ts'
 import { type Client, contract } from '../src/shared/contract/index.ts'
 import { createClient } from '../src/shared/rpc/client.ts'
@@ -22,11 +23,15 @@ import { root } from './nodeVersion.mjs'
 import { run, stopAll } from './processes.ts'
 import { formatSummary } from './testReports.ts'
 import { appChecks, fileChecks, type RunningApp, WAIT_TIMEOUT_MS } from './testPackageChecks.ts'
+import { checkAlwaysOnHost, type HostTestApp } from './testPackageHost.ts'
 
 const STEP_TIMEOUT_MS = 2 * WAIT_TIMEOUT_MS
+const HOST_TIMEOUT_MS = 15 * 60_000
 
 /** These flags stop the app from using the real keychain. */
 const keychainFlags = ['--use-mock-keychain', '--password-store=basic']
+
+const appFlags = [...electronFlags, ...keychainFlags, '--remote-debugging-port=0']
 
 const { values: options } = parseArgs({ options: { executable: { type: 'string' } } })
 if (options.executable !== undefined && !existsSync(options.executable)) {
@@ -66,6 +71,7 @@ async function testPackage(): Promise<void> {
     session.giveToUser(dirname(folders.home))
     await test('--version prints the version', () => checkVersion(session, executable))
     await testRunningApp(session, executable)
+    await testAlwaysOnHost(session, executable)
   } finally {
     await session.close()
   }
@@ -114,11 +120,9 @@ async function checkVersion(session: DesktopSession, executable: string): Promis
 }
 
 async function testRunningApp(session: DesktopSession, executable: string): Promise<void> {
-  const child = session.spawn(
-    executable,
-    [...electronFlags, ...keychainFlags, '--remote-debugging-port=0', '--data', folders.data, '--demo'],
-    { home: folders.home },
-  )
+  const child = session.spawn(executable, [...appFlags, '--data', folders.data, '--demo'], {
+    home: folders.home,
+  })
   let output = ''
   for (const stream of [child.stdout, child.stderr])
     stream.on('data', (chunk: Buffer) => (output += chunk.toString()))
@@ -132,21 +136,46 @@ async function testRunningApp(session: DesktopSession, executable: string): Prom
   if (counts.failed > 0) process.stdout.write(`\nThe app's output and log:\n${output}${readLogFile(folders)}`)
 }
 
+async function testAlwaysOnHost(session: DesktopSession, executable: string): Promise<void> {
+  const name = 'the installed always-on host backs up and alerts after a reboot'
+  if (!canStartLab) {
+    counts.skipped += 1
+    return void process.stdout.write(`skip ${name} (needs a lab: npm run test:all -- package)\n`)
+  }
+  const withWindow: HostTestApp['withWindow'] = async (env, use) => {
+    const data = join(folders.home, 'host-test')
+    const child = session.spawn(executable, [...appFlags, '--data', data], { home: folders.home, env })
+    child.stdout.resume()
+    try {
+      return await use((await connectToWindow(child, /"title": ".*Swarmdeck/)).page)
+    } finally {
+      await stop(child)
+    }
+  }
+  const giveToUser = (path: string) => session.giveToUser(path)
+  await test(name, () => checkAlwaysOnHost({ withWindow, connectClient, giveToUser }), HOST_TIMEOUT_MS)
+}
+
 async function connectToApp(child: ChildProcessWithoutNullStreams): Promise<RunningApp> {
+  const { browser, page } = await connectToWindow(child, /"title": ".*\(demo\)/)
+  await page.getByRole('main').getByText('demo-node1').first().waitFor()
+  const client = await connectClient(page)
+  const { id: connectionId } = await client.connections.openDemo(undefined)
+  return { browser, client, connectionId, folders }
+}
+
+async function connectToWindow(child: ChildProcessWithoutNullStreams, title: RegExp) {
   const origin = `http://${await waitForDebugger(child)}`
   // Playwright can hang if it attaches while the window is being created. Wait for the page title first, which
   // shows that the page has loaded.
   await expect
     .poll(async () => await (await fetch(`${origin}/json/list`)).text(), { timeout: WAIT_TIMEOUT_MS })
-    .toMatch(/"title": ".*\(demo\)/)
+    .toMatch(title)
   const browser = await chromium.connectOverCDP(origin, { noDefaults: true, timeout: WAIT_TIMEOUT_MS })
   const page = browser.contexts()[0]?.pages()[0]
   assert.ok(page, 'The app has no window.')
   page.setDefaultTimeout(WAIT_TIMEOUT_MS)
-  await page.getByRole('main').getByText('demo-node1').first().waitFor()
-  const client = await connectClient(page)
-  const { id: connectionId } = await client.connections.openDemo(undefined)
-  return { browser, client, connectionId, folders }
+  return { browser, page }
 }
 
 /** Resolves to the `host:port` of the app's DevTools server. */
@@ -197,9 +226,13 @@ async function quitApp(child: ChildProcessWithoutNullStreams, browser: Browser):
 }
 
 /** Runs one check and prints whether it passed. Resolves to the result of `step`, or to undefined on failure. */
-async function test<T>(name: string, step: () => T | Promise<T>): Promise<T | undefined> {
-  const timedOut = once(AbortSignal.timeout(STEP_TIMEOUT_MS), 'abort').then(() => {
-    throw new Error(`Timed out after ${STEP_TIMEOUT_MS / 1000} s.`)
+async function test<T>(
+  name: string,
+  step: () => T | Promise<T>,
+  timeoutMs = STEP_TIMEOUT_MS,
+): Promise<T | undefined> {
+  const timedOut = once(AbortSignal.timeout(timeoutMs), 'abort').then(() => {
+    throw new Error(`Timed out after ${timeoutMs / 1000} s.`)
   })
   timedOut.catch(() => {})
   try {

@@ -16,7 +16,7 @@ test('the window can switch to the always-on host', { tag: '@lab' }, async ({ ma
   const button = (name: string) => page.getByRole('button', { name, exact: true })
   const bar = page.getByRole('region', { name: 'Swarmdeck instance' })
 
-  await button('Choose…').click()
+  await button('Use an existing host…').click()
   await expect(bar).toBeHidden()
   const login = { host: machines.address('node2'), user: 'admin', keyPath: machines.key }
   await new AddressDialog(page.getByRole('dialog')).ssh(login)

@@ -27,6 +27,8 @@ it('runs Swarmdeck from its install location, as an account with Docker access',
     Type=exec
     User=swarmdeck
     SupplementaryGroups=docker
+    # glibc otherwise keeps freed memory in a separate pool for each thread.
+    Environment=MALLOC_ARENA_MAX=1
     # For HTTPS_PROXY and other variables. The file is optional.
     EnvironmentFile=-/etc/default/swarmdeck
     StateDirectory=swarmdeck

@@ -9,6 +9,15 @@ import { SHUTDOWN_TIMEOUT_MS } from '../main/core/deps.ts'
 import { buildPortForwardCommand } from '../main/core/platform/openInBrowser.ts'
 import { shellLine } from '../shared/text/shellQuote.ts'
 import { waitUntil } from '../main/core/jobs/waitUntil.ts'
+import {
+  DEFAULT_SERVICE_PORT,
+  DEFAULT_SERVICE_USER,
+  INSTALL_DIR,
+  SERVE_OPTIONS,
+  STATE_DIR,
+  UNIT_FILE,
+  UPDATE_DIR,
+} from '../main/core/platform/servicePaths.ts'
 
 export const usage = `Usage: swarmdeck service install [options]   install and start Swarmdeck as a systemd service
        swarmdeck service status              show whether it is running, and since when
@@ -18,11 +27,7 @@ export const usage = `Usage: swarmdeck service install [options]   install and s
   --dry-run     only print what it would do
   --help        show this help`
 
-const unitFile = '/etc/systemd/system/swarmdeck.service'
-/** Swarmdeck is copied here if the service cannot read it at its current location, such as a home folder. */
-const installDir = '/usr/local/lib/swarmdeck'
-const stateDir = '/var/lib/swarmdeck'
-const tokenFile = join(stateDir, 'token')
+const tokenFile = join(STATE_DIR, 'token')
 const READY_TIMEOUT_MS = 30_000
 
 export type Step = readonly [string, ...string[]] | { readonly file: string; readonly text: string }
@@ -46,7 +51,7 @@ export function installSteps({ port, user }: { port: number; user: string }, hos
   const isCopied = ![node, script].every((path) => /^[\w@+:,./-]+$/.test(path) && host.isWorldReadable(path))
   const hasDockerGroup = host.hasGroup('docker')
   const [nodePath, scriptPath] = isCopied
-    ? [join(installDir, 'node'), join(installDir, 'out/main/cli.js')]
+    ? [join(INSTALL_DIR, 'node'), join(INSTALL_DIR, 'out/main/cli.js')]
     : [node, script]
   return [
     ...(host.hasAccount(user)
@@ -57,7 +62,7 @@ export function installSteps({ port, user }: { port: number; user: string }, hos
             '--system',
             '--user-group',
             '--home-dir',
-            stateDir,
+            STATE_DIR,
             '--shell',
             '/bin/sh',
             // Membership in this group grants access to the local Docker Engine.
@@ -67,7 +72,7 @@ export function installSteps({ port, user }: { port: number; user: string }, hos
         ] as const)),
     ...(isCopied
       ? ([
-          ['mkdir', '-p', installDir],
+          ['mkdir', '-p', INSTALL_DIR],
           // Do not copy Node.js or the script if it is already in the install folder. The `rm` before the
           // copy would delete the source.
           ...(node === nodePath
@@ -79,14 +84,14 @@ export function installSteps({ port, user }: { port: number; user: string }, hos
           ...(script === scriptPath
             ? []
             : ([
-                ['rm', '-rf', join(installDir, 'out')],
-                ['cp', '-RL', outDir, join(installDir, 'out')],
-                ['cp', '-L', join(outDir, '../package.json'), installDir],
+                ['rm', '-rf', join(INSTALL_DIR, 'out')],
+                ['cp', '-RL', outDir, join(INSTALL_DIR, 'out')],
+                ['cp', '-L', join(outDir, '../package.json'), INSTALL_DIR],
               ] as const)),
-          ['chmod', '-R', 'go+rX', installDir],
+          ['chmod', '-R', 'go+rX', INSTALL_DIR],
         ] as const)
       : []),
-    { file: unitFile, text: renderUnit({ port, user, hasDockerGroup, command: [nodePath, scriptPath] }) },
+    { file: UNIT_FILE, text: renderUnit({ port, user, hasDockerGroup, command: [nodePath, scriptPath] }) },
     ['systemctl', 'daemon-reload'],
     ['systemctl', 'enable', 'swarmdeck.service'],
     ['systemctl', 'restart', 'swarmdeck.service'],
@@ -108,7 +113,7 @@ const createKeyCommand =
 
 export const uninstallSteps = (): Step[] => [
   ['systemctl', 'disable', '--now', 'swarmdeck.service'],
-  ['rm', '-rf', unitFile, installDir],
+  ['rm', '-rf', UNIT_FILE, INSTALL_DIR, UPDATE_DIR],
   ['systemctl', 'daemon-reload'],
 ]
 
@@ -132,11 +137,13 @@ After=network-online.target docker.service
 # Its folder exists once systemctl returns.
 Type=exec
 User=${user}${hasDockerGroup ? '\nSupplementaryGroups=docker' : ''}
+# glibc otherwise keeps freed memory in a separate pool for each thread.
+Environment=MALLOC_ARENA_MAX=1
 # For HTTPS_PROXY and other variables. The file is optional.
 EnvironmentFile=-/etc/default/swarmdeck
 StateDirectory=swarmdeck
 StateDirectoryMode=0700
-ExecStart=${command.join(' ')} serve --port ${port} --data %S/swarmdeck/data --key-file %S/swarmdeck/key --token-file %S/swarmdeck/token
+ExecStart=${command.join(' ')} serve --port ${port} ${SERVE_OPTIONS}
 Restart=always
 RestartSec=5
 # Swarmdeck needs its SSH child processes to restart services that a running backup has stopped.
@@ -186,14 +193,14 @@ export async function runServiceCommand(args: readonly string[], script: string)
     console.error(`swarmdeck: this command needs root. Run:\n  ${line}`)
     return 1
   }
-  if (verb === 'uninstall' && !existsSync(unitFile)) {
+  if (verb === 'uninstall' && !existsSync(UNIT_FILE)) {
     console.log('Swarmdeck is not installed as a service on this computer.')
     return 0
   }
   for (const step of steps) if (!runStep(step)) return 1
   if (verb === 'uninstall') {
     console.log(
-      `The Swarmdeck service was removed. Its data is still in ${stateDir}. To delete the data:\n  sudo rm -r ${stateDir}`,
+      `The Swarmdeck service was removed. Its data is still in ${STATE_DIR}. To delete the data:\n  sudo rm -r ${STATE_DIR}`,
     )
     return 0
   }
@@ -205,8 +212,8 @@ function readOptions(args: readonly string[]) {
     args: [...args],
     allowPositionals: true,
     options: {
-      port: { type: 'string', default: '7780' },
-      user: { type: 'string', default: 'swarmdeck' },
+      port: { type: 'string', default: String(DEFAULT_SERVICE_PORT) },
+      user: { type: 'string', default: DEFAULT_SERVICE_USER },
       'dry-run': { type: 'boolean', default: false },
       help: { type: 'boolean', short: 'h', default: false },
     },

@@ -19,7 +19,7 @@ import { lateBinding } from './core/lateBinding.ts'
 import { createLease, type Lease } from './core/store/crossProcessLease.ts'
 import { createActivityFeature } from './features/activity/index.ts'
 import { createAlertsFeature } from './features/alerts/index.ts'
-import { createAlwaysOnFeature } from './features/alwaysOnHost/index.ts'
+import { createAlwaysOnFeature, type TransferSource } from './features/alwaysOnHost/index.ts'
 import {
   copyImage,
   createAppsFeature,
@@ -61,6 +61,8 @@ export interface App {
   readonly receiveWebhook: ReceiveWebhook
   /** Counts the drafts that quitting would lose, because no keychain is available. */
   countUnsavedDrafts(): Promise<number>
+  /** Gives an uninstall access to the rules and secrets, when this app has opened an always-on host's data. */
+  transferSource(): TransferSource
   status(): AppStatus
   /**
    * Subscribes to status changes and returns an unsubscribe function. A change to `runningWork` is reported
@@ -235,6 +237,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     journal: operations.journal,
     rules: ruleTransfer(store.database),
     run,
+    createApp,
   })
   lateBindings.alwaysOn.set(alwaysOn)
 
@@ -320,6 +323,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     people: people.people,
     receiveWebhook: apps.receiveWebhook,
     countUnsavedDrafts: drafts.countUnsaved,
+    transferSource: alwaysOn.transferSource,
     status,
     onStatusChange,
     resume: () => core.wake.resume(),

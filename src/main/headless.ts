@@ -24,6 +24,8 @@ import { loadAssets } from './server/assets.ts'
 import { isLoopback } from './server/originChecks.ts'
 import { startWebHost } from './server/webServer.ts'
 import { generateToken, tokenPattern } from './features/accessTokens/index.ts'
+import { readBuild } from './core/platform/build.ts'
+import { BUILD_DIR_PREFIX } from './core/platform/servicePaths.ts'
 
 async function main(): Promise<void> {
   const options = readOptionsOrPrintUsage()
@@ -42,10 +44,13 @@ async function main(): Promise<void> {
   const proxyWarning = fetchThroughProxy(env)
   if (proxyWarning !== null) console.error(`swarmdeck: ${proxyWarning}`)
   const user = osUser(env)
-  const assets = loadAssets(resolve(import.meta.dirname, '../renderer'))
+  const outDir = resolve(import.meta.dirname, '..')
+  // A build that the desktop app installed is never replaced in place, so its pages need not stay in memory.
+  const assets = loadAssets(resolve(outDir, 'renderer'), { lazy: outDir.startsWith(BUILD_DIR_PREFIX) })
   const app = await createApp({
     host: 'browser',
     version,
+    build: readBuild(outDir),
     dataDir,
     worksInBackground: true,
     siteChecks: {},

@@ -89,7 +89,7 @@ export const hints = {
   'host.commandFailed': 'Check the command output, fix the problem on the host, then try again.',
   'host.noShell': 'Connect to the host over SSH. Commands cannot be run through a TLS or demo connection.',
   'host.otherVersion':
-    'Install the same Swarmdeck version on this computer and the host. After updating the host, run this command there: sudo swarmdeck service install',
+    'Update the older Swarmdeck. To update the host, open Settings ▸ Always-on host on this computer.',
   'port.closed':
     'Check that the process in the container listens on all addresses, and that the node’s sshd_config allows TCP forwarding.',
   'terminal.notFound': 'Open a new terminal.',

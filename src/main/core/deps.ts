@@ -1,4 +1,5 @@
 // The app's platform-specific dependencies. The desktop app and the browser host each provide their own.
+import type { Build } from './platform/build.ts'
 
 /** Encrypts secrets so that only this OS account can decrypt them. `persistent` is false if encryption is unavailable. */
 export interface SecretStore {
@@ -32,6 +33,8 @@ export const SHUTDOWN_TIMEOUT_MS = 60_000
 export interface AppDeps {
   readonly host: 'desktop' | 'browser'
   readonly version: string
+  /** Absent if Swarmdeck runs from its sources. */
+  readonly build?: Build | undefined
   /**
    * The folder that the app writes its files to. Outside it, the app changes only known_hosts, at the user's
    * request.

@@ -28,7 +28,7 @@ export interface DesktopApplication extends App {
 }
 
 export async function openApplication(
-  deps: Required<Pick<AppDeps, 'dataDir' | 'log' | 'confirm'>>,
+  deps: Required<Pick<AppDeps, 'dataDir' | 'log' | 'confirm'>> & Pick<AppDeps, 'build'>,
 ): Promise<DesktopApplication> {
   const { platform, env } = process
   const [secrets, shellEnv] = await Promise.all([

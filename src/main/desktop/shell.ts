@@ -15,6 +15,7 @@ import { desktopOptions, type DesktopOptions } from './options.ts'
 import { configureSession, waitForPageScript } from './sessionSecurity.ts'
 import { StatusTray } from './tray.ts'
 import { Windows } from './windows.ts'
+import { readBuild } from '../core/platform/build.ts'
 
 /** How long to wait for the system tray, which can start later than Swarmdeck at login. */
 const TRAY_WAIT_SECONDS = 10
@@ -51,7 +52,7 @@ export async function startShell({ options, dataDir, outDir }: ShellOptions): Pr
     // backend load in parallel.
     if (!isHidden) await waitForPageScript(PAGE_HEAD_START_MS)
     const { openApplication } = await import('./application.ts')
-    const opened = await openApplication({ dataDir, log, confirm })
+    const opened = await openApplication({ dataDir, log, confirm, build: readBuild(outDir) })
     if (options.demo) await opened.client.connections.openDemo(undefined)
     return opened
   })()

@@ -6,12 +6,16 @@ import {
   transferredRevision,
   heartbeat,
   heartbeatInput,
+  hostTaskResult,
+  installPlan,
+  installTarget,
   movedRule,
   relayMessage,
 } from '../state/alwaysOn.ts'
 import { endpoint } from '../model/connection.ts'
 import { registrySecret, registryServer } from '../model/registry.ts'
 import { command, query, stream } from './defineMethod.ts'
+import { operationStep } from '../state/operation.ts'
 
 const admin = { role: 'admin', clusters: 'all' } as const
 
@@ -28,6 +32,29 @@ export const alwaysOnContract = {
   attach: command(z.object({ endpoint }), alwaysOnHost, admin),
   /** Disconnects from the always-on host without stopping it. */
   detach: command(z.void(), z.void(), admin),
+  /** Lists the nodes that could become the always-on host, starting with the connected managers. */
+  servers: query(
+    z.void(),
+    z.array(
+      z.object({ connectionId: z.string(), cluster: z.string(), nodeId: z.string(), hostname: z.string() }),
+    ),
+    admin,
+  ),
+  /** Checks a server without changing it. Throws if it is unsupported or lacks disk space. */
+  planInstall: query(z.object({ target: installTarget }), installPlan, admin),
+  /**
+   * Installs this build as a service, and saves the server as the always-on host. It moves no rules. Like `update` and
+   * `uninstall`, it continues if the caller goes away, and can be run again after an interruption.
+   */
+  install: command(z.object({ target: installTarget }), hostTaskResult, admin),
+  /** Replaces the host's build with this one. If it does not start, restores the previous build and data, and throws. */
+  update: command(z.void(), hostTaskResult, admin),
+  /** Brings the host's rules back, revokes its SSH key and removes the service. */
+  uninstall: command(z.void(), hostTaskResult, admin),
+  /** The steps of the running install, update or uninstall, or of the last one. */
+  progress: stream('latest', z.void(), z.array(operationStep), admin),
+  /** Stops the running install, update or uninstall at the next safe point. */
+  stop: command(z.void(), z.void(), admin),
   /**
    * Opens an RPC transport through which the UI calls the always-on host. The stream ends when the connection
    * closes.

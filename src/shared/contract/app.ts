@@ -9,6 +9,8 @@ export const appContract = {
     z.void(),
     z.object({
       version: z.string(),
+      /** Identifies the sources that this Swarmdeck was built from. */
+      build: z.string().optional(),
       /** When this process started. */
       since: z.iso.datetime(),
       host: z.enum(['desktop', 'browser']),

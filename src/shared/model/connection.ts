@@ -57,7 +57,7 @@ const oneLine = /^[^\r\n]*$/
 const multilineMessage = 'The sudo password cannot contain line breaks.'
 
 /** Needed only if it differs from the login password. */
-const sudoPassword = z.string().regex(oneLine, multilineMessage).nullish()
+export const sudoPassword = z.string().regex(oneLine, multilineMessage).nullish()
 
 /** Rejects a sudo password that contains a line break, because sudo would read only its first line. */
 export function rejectMultilineSudoPassword(

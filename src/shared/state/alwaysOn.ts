@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
 import { automationRule, automationRun } from './automation.ts'
-import { endpoint } from '../model/connection.ts'
+import { endpoint, sudoPassword } from '../model/connection.ts'
 import { stackRevision } from '../model/stack.ts'
 
 export const alwaysOnHost = z.object({
@@ -13,7 +13,11 @@ export const alwaysOnHost = z.object({
   /** The connection settings, with passwords and passphrases removed. */
   endpoint,
   /** Null if the host is not responding. `error` has the reason. */
-  running: z.object({ version: z.string(), since: z.iso.datetime() }).nullable(),
+  running: z
+    .object({ version: z.string(), build: z.string().optional(), since: z.iso.datetime() })
+    .nullable(),
+  /** Whether the host runs another build than this computer, and not a newer version. */
+  isOutdated: z.boolean(),
   error: appErrorData.nullable(),
 })
 export type AlwaysOnHost = z.infer<typeof alwaysOnHost>
@@ -67,10 +71,44 @@ export const alwaysOnMove = z.object({
   passwords: z.boolean(),
   /** The SSH accounts, such as `root@10.20.0.11`, that will receive the always-on host's public key. */
   logins: z.array(z.string()),
+  /** The accounts of SSH backup destinations that will receive the key. */
+  destinationLogins: z.array(z.string()),
   /** Why the cluster cannot be moved, or null if it can. */
   obstacle: z.string().nullable(),
 })
 export type AlwaysOnMove = z.infer<typeof alwaysOnMove>
+
+/** The server to install the always-on host on. */
+export const installTarget = z.discriminatedUnion('kind', [
+  z.object({
+    kind: z.literal('node'),
+    connectionId: z.string().min(1),
+    nodeId: z.string().min(1),
+    sudoPassword,
+  }),
+  z.object({ kind: z.literal('ssh'), endpoint }),
+])
+export type InstallTarget = z.infer<typeof installTarget>
+
+export const installPlan = z.object({
+  /** The server's hostname. */
+  name: z.string(),
+  /** The name of the saved cluster that the server is a node of, if any. */
+  nodeOf: z.string().nullable(),
+  /** Whether the server has the data of an earlier installation, which the new one takes over. */
+  hasData: z.boolean(),
+  nodeVersion: z.string(),
+  installDir: z.string(),
+  stateDir: z.string(),
+  user: z.string(),
+  port: z.number(),
+  moves: z.array(alwaysOnMove),
+})
+export type InstallPlan = z.infer<typeof installPlan>
+
+/** The result of an install, an update or an uninstall. `isComplete` is false if the user stopped it. */
+export const hostTaskResult = z.object({ isComplete: z.boolean(), detail: z.string() })
+export type HostTaskResult = z.infer<typeof hostTaskResult>
 
 /**
  * An automation rule that is being moved to the always-on host. The run history is included, so that the host

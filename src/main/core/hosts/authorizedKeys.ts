@@ -37,3 +37,10 @@ remove_keys() (
 export const ADD_KEY_SCRIPT = `${AUTHORIZED_KEYS_FUNCTIONS}
 read -r type key comment
 add_key "$key" "$type $key \${comment:-added-by-swarmdeck}"`
+
+/** Removes every line with a key. Its input is like that of `ADD_KEY_SCRIPT`. A slash would end sed's pattern. */
+export const REMOVE_KEY_SCRIPT = `${AUTHORIZED_KEYS_FUNCTIONS}
+read -r type key comment
+case $key in *[!A-Za-z0-9+/=]*) exit 1 ;; esac
+[ \${#key} -ge 68 ] || exit 1
+[ ! -d ~/.ssh ] || remove_keys "$(printf %s "$key" | tr / .)"`

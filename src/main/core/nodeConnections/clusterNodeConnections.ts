@@ -7,12 +7,11 @@ import { isInconclusiveAuthFailure } from '../docker/backoff.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
-import type { EndpointSecrets } from '../store/endpointSecrets.ts'
+import { type EndpointSecrets, hopsOf, splitEndpoint } from '../store/endpointSecrets.ts'
 import { hostAddress } from '../hosts/address.ts'
 import type { Host, OpenHost } from '../hosts/host.ts'
 import { Semaphore } from '../jobs/semaphore.ts'
 import { readMembership, type SwarmMembership } from '../docker/swarmMembership.ts'
-import { hopsOf, splitEndpoint } from '../store/endpointSecrets.ts'
 import type { Secrets } from '../store/secrets.ts'
 import { inspectNode } from './inspectNode.ts'
 import { KnownNodes } from './knownNodes.ts'
@@ -143,6 +142,15 @@ export class ClusterNodeConnections {
     return this.#getNodeConnection(nodeId).host(signal)
   }
 
+  /** Connects to a node, and returns the endpoint and secrets that worked. */
+  async route(node: string, signal: AbortSignal): Promise<RouteCandidate> {
+    await this.host(node, signal)
+    const { nodeId, hostname } = this.#knownNodes.get(node)
+    const route = this.#nodes.get(nodeId)?.candidate
+    if (!route) throw new AppError('link.lost', `The connection to ${hostname} was closed.`)
+    return route
+  }
+
   async hostUnlessRefused(node: string, signal: AbortSignal): Promise<Host> {
     const state = this.#nodes.get(this.#knownNodes.get(node).nodeId)?.state
     if (state?.state === 'failed' && areCredentialsRejected(state)) throw AppError.fromData(state.error)
@@ -234,9 +242,7 @@ export class ClusterNodeConnections {
   async #findNewRoute({ nodeId, hostname }: NodeConnectionRow, signal: AbortSignal): Promise<RouteCandidate> {
     const host = await this.hostUnlessRefused(nodeId, signal)
     assertActiveManager(hostname, await readMembership(await host.engine(signal), signal))
-    const way = this.#nodes.get(nodeId)?.candidate
-    if (!way) throw new AppError('link.lost', `The connection to ${hostname} was closed.`)
-    return way
+    return this.route(nodeId, signal)
   }
 
   /**

@@ -12,6 +12,7 @@ import { ClusterNodeConnections } from './clusterNodeConnections.ts'
 import type { KnownNode, NodeConnections, NodesSnapshot, FallbackManager } from './nodeConnections.ts'
 import type { CurrentRoute } from './nodeRoutes.ts'
 import { createNodeConnectionTable, type NodeConnectionTable } from './nodeConnectionTable.ts'
+import type { RouteCandidate } from './routeCandidates.ts'
 
 export interface LinkedClusters {
   all(): ReadonlyArray<{ readonly id: string }>
@@ -46,6 +47,10 @@ export class AllNodeConnections implements NodeConnections {
 
   async host(connectionId: string, nodeId: string, signal: AbortSignal): Promise<Host> {
     return this.#getLinks(connectionId).host(nodeId, signal)
+  }
+
+  async route(connectionId: string, nodeId: string, signal: AbortSignal): Promise<RouteCandidate> {
+    return this.#getLinks(connectionId).route(nodeId, signal)
   }
 
   async hostUnlessRefused(connectionId: string, nodeId: string, signal: AbortSignal): Promise<Host> {

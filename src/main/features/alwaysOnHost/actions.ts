@@ -21,9 +21,12 @@ const move = defineAction<'alwaysOn.move', AlwaysOnTools>({
 export class Moves {
   readonly #connection: HostConnection
   readonly #deps: () => MoveDeps
+  readonly #assertIdle: () => void
   #isRunning = false
 
-  constructor(hostConnection: HostConnection, getDeps: () => MoveDeps) {
+  /** @param assertIdle throws if a move, an install, an update or an uninstall is running */
+  constructor(hostConnection: HostConnection, getDeps: () => MoveDeps, assertIdle: () => void) {
+    this.#assertIdle = assertIdle
     this.#connection = hostConnection
     this.#deps = getDeps
   }
@@ -53,10 +56,7 @@ export class Moves {
         }
       },
       start: async (action, signal) => {
-        if (this.#isRunning)
-          throw new AppError('engine.conflict', 'Rules are already being moved to the always-on host.', {
-            hint: 'Wait until that move has finished.',
-          })
+        this.#assertIdle()
         this.#isRunning = true
         return this.#accept(id, action, signal).catch((error: unknown) => {
           this.#isRunning = false

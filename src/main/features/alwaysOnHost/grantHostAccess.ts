@@ -1,26 +1,18 @@
-// Gives the always-on host access to a cluster and its backup destinations. This module converts endpoints,
-// copies trusted SSH host keys, and authorizes the SSH key of the always-on host.
+// Gives the always-on host access to a cluster and its backup destinations. This module converts endpoints
+// and copies trusted SSH host keys.
 import { z } from 'zod'
 import { resolveSshRoute, type RouteHop } from '../../core/ssh/sshRoute.ts'
 import { parseHostKey, readHostKeyRecord } from '../../core/ssh/hostKeys.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { BackupLocation } from '../../../shared/model/backupDestination.ts'
-import type { Connection, SshAuth, SshEndpoint } from '../../../shared/model/connection.ts'
-import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import { ADD_KEY_SCRIPT } from '../../core/hosts/authorizedKeys.ts'
-import type { Host } from '../../core/hosts/host.ts'
-import type { Core } from '../../core/core.ts'
+import type { SshEndpoint } from '../../../shared/model/connection.ts'
+import type { Client } from '../../../shared/contract/index.ts'
+import { authorizeOnDestination, usesKeyAuth, type AccessDeps } from './authorizeHost.ts'
 import type { EndpointSecrets } from '../../core/store/endpointSecrets.ts'
 import { owners } from '../../core/store/secrets.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
 import type { RemoteHost } from './remoteHost.ts'
 import type { DestinationMatch } from './matchDestinations.ts'
-import type { StackDeps } from './moveStacks.ts'
-
-export type AccessDeps = Pick<Core, 'transportDeps' | 'openHost' | 'nodeConnections'> &
-  Pick<StackDeps, 'store' | 'clusters'>
-
-const SYNC_TIMEOUT_MS = 15_000
 
 /**
  * Converts a backup location so that it no longer depends on this computer's SSH aliases and private keys.
@@ -35,20 +27,28 @@ export async function toRemoteLocation(
   return { ...location, endpoint: toRemoteEndpoint(location.endpoint, route, secrets) }
 }
 
-/**
- * Saves a backup destination on the always-on host. The host tests it before saving, so an SSH destination
- * must already accept the host's login.
- */
+/** Lists an app's backup destinations, each with its location as another computer would see it. */
+export const resolveDestinations = async (client: Client, deps: AccessDeps) =>
+  Promise.all(
+    (await client.backups.destinations({})).map(async (destination) => ({
+      destination,
+      resolved: await toRemoteLocation(destination.place, { hops: [] }, deps).catch(() => destination.place),
+    })),
+  )
+
+/** Saves a backup destination on the always-on host, which tests it first. */
 export async function addDestination(
   { destination: { name, place: location, encrypted, incremental }, remoteName }: DestinationMatch,
   remote: RemoteHost,
   deps: AccessDeps,
+  signal: AbortSignal,
 ): Promise<void> {
   const { secrets } = deps.store
   const owner = owners.destination(name)
   const passphrase = secrets.get(owners.destinationPassphrase(name)) ?? undefined
   if (encrypted && passphrase === undefined)
     throw new AppError('input.invalid', 'The backup destination’s passphrase is not stored on this computer.')
+  await authorizeOnDestination({ name, place: location }, remote, deps, signal)
   const draft = { name: remoteName, place: location, passphrase, incremental, isNew: true }
   const overrides =
     location.kind === 'ssh'
@@ -60,9 +60,6 @@ export async function addDestination(
     deps,
   )
 }
-
-export const usesKeyAuth = ({ kind }: SshAuth): boolean =>
-  kind === 'auto' || kind === 'agent' || kind === 'key'
 
 /**
  * Converts an endpoint for use on the always-on host. SSH aliases are resolved. This computer's private keys
@@ -161,57 +158,4 @@ export async function trustNodes(
       error: String(error),
     })
   }
-}
-
-/** Authorizes the always-on host's SSH key on every SSH hop and node. Returns a message for each failure. */
-export async function authorizeAlwaysOnKey(
-  { id, endpoint }: Connection,
-  route: readonly RouteHop[],
-  secrets: EndpointSecrets,
-  { key, name }: RemoteHost,
-  { clusters, openHost, nodeConnections }: AccessDeps,
-  signal: AbortSignal,
-): Promise<string[]> {
-  if (key === null || endpoint.kind !== 'ssh') return []
-  const authorize = async (host: Host): Promise<void> => {
-    await (await host.shell(signal)).runOrThrow(ADD_KEY_SCRIPT, { signal, input: key })
-  }
-  const routeTargets = route.flatMap(({ hop, index }, at) => {
-    if (!usesKeyAuth(hop.auth)) return []
-    // Leave out jump hosts that come from the SSH config, because Swarmdeck adds them again when it connects.
-    const previousHops = route.slice(0, at).filter((each) => each.index <= endpoint.jump.length)
-    const jump = index > endpoint.jump.length ? [] : previousHops.map((each) => each.hop)
-    const hopSecrets = [index, ...previousHops.map((each) => each.index)].map(
-      (each) => secrets.hops[each] ?? null,
-    )
-    const connectAndAuthorize = async (): Promise<void> => {
-      const host = openHost({ ...endpoint, ...hop, jump }, { hops: hopSecrets })
-      try {
-        await authorize(host)
-      } finally {
-        await host.close()
-      }
-    }
-    return [{ where: hop.host, reach: connectAndAuthorize }]
-  })
-  const syncSignal = AbortSignal.any([signal, AbortSignal.timeout(SYNC_TIMEOUT_MS)])
-  const state = await clusters
-    .get(id)
-    .feed.synced(syncSignal)
-    .catch(() => null)
-  const nodeTargets = [...(state?.nodes.values() ?? [])].map((node) => ({
-    where: node.hostname,
-    reach: async () => authorize(await nodeConnections.host(id, node.id, signal)),
-  }))
-  const problems = await Promise.all(
-    [...routeTargets, ...nodeTargets].map(({ where, reach: connectAndAuthorize }) =>
-      connectAndAuthorize().then(
-        () => [],
-        (error: unknown) => [`${name}’s SSH key was not added to ${where}: ${errorMessage(error)}`],
-      ),
-    ),
-  )
-  const syncProblems =
-    state === null ? [`The nodes are unreachable, so ${name}’s SSH key has not been added to them`] : []
-  return [...problems.flat(), ...syncProblems]
 }

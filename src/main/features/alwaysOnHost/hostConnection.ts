@@ -8,7 +8,7 @@ import type { Host } from '../../core/hosts/host.ts'
 import type { Core } from '../../core/core.ts'
 import { createShutdownError } from '../../core/jobs/runningWork.ts'
 import { withStoreErrors } from '../../core/store/database.ts'
-import { splitEndpoint, type EndpointSecrets } from '../../core/store/endpointSecrets.ts'
+import { type EndpointSecrets } from '../../core/store/endpointSecrets.ts'
 import { owners } from '../../core/store/secrets.ts'
 import { connectRemoteHost, withDeadline, type RemoteHost } from './remoteHost.ts'
 
@@ -26,8 +26,8 @@ const CONNECT_TIMEOUT_MS = 30_000
 const STATUS_TIMEOUT_MS = 8_000
 
 export async function readStatus(remote: RemoteHost): Promise<NonNullable<AlwaysOnHost['running']>> {
-  const { version, since } = await withDeadline(remote, STATUS_TIMEOUT_MS).client.app.info()
-  return { version, since }
+  const { version, build, since } = await withDeadline(remote, STATUS_TIMEOUT_MS).client.app.info()
+  return { version, build, since }
 }
 
 export class HostConnection {
@@ -109,10 +109,12 @@ export class HostConnection {
     }
   }
 
-  /** Connects to a server and saves it as the always-on host. Nothing is saved if the connection fails. */
-  async attach(input: Endpoint): Promise<AlwaysOnHost> {
+  /**
+   * Connects to a server and saves it as the always-on host. Nothing is saved if the connection fails.
+   * @param endpoint without secrets
+   */
+  async attach(endpoint: Endpoint, { hops, sudo }: EndpointSecrets): Promise<void> {
     const { database, secrets } = this.#core.store
-    const { endpoint, hops, sudo } = splitEndpoint(input)
     const savedSecrets = secrets.forEndpoint(owners.alwaysOn, endpoint)
     const isSame = JSON.stringify(this.chosen()?.endpoint) === JSON.stringify(endpoint)
     const credentials = {
@@ -130,7 +132,6 @@ export class HostConnection {
     )
     secrets.forgetAll(owners.alwaysOn)
     await secrets.saveAll(owners.alwaysOn, credentials)
-    return { name, address: next.host.address, endpoint, running: await readStatus(next.remote), error: null }
   }
 
   async detach(): Promise<void> {
@@ -145,6 +146,7 @@ export class HostConnection {
     return this.close()
   }
 
+  /** The next use connects again. */
   async close(): Promise<void> {
     const previousConnection = this.#connected
     this.#connected = null

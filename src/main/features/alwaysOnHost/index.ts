@@ -1,5 +1,5 @@
 // Manages the always-on host, a server that runs Swarmdeck's rules while this computer is off. This feature
-// also moves clusters to that server and sends heartbeat pings.
+// installs it, moves clusters to it and sends heartbeat pings.
 import { hostname } from 'node:os'
 import type { Client, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -18,12 +18,20 @@ import { Handovers, type HandoverDeps } from './ruleHandover.ts'
 import { Heartbeats } from './heartbeat.ts'
 import { HostConnection, readStatus } from './hostConnection.ts'
 import type { MoveDeps } from './moveCluster.ts'
-import { planMove } from './movePlan.ts'
+import { planMoves } from './movePlan.ts'
 import { RpcRelay } from './rpcRelay.ts'
 import { clusterImportHandlers } from './clusterImportHandlers.ts'
 import { DowntimeWatch, HostWatch } from './outageWatchers.ts'
 import type { AlwaysOnTools } from './tools.ts'
+import type { AlwaysOnHost } from '../../../shared/state/alwaysOn.ts'
+import { isNewerVersion } from '../../core/images/newestVersion.ts'
+import { splitEndpoint } from '../../core/store/endpointSecrets.ts'
+import { HostTasks } from './install/hostTasks.ts'
+import { installHandlers } from './install/installHandlers.ts'
+import type { TransferSource } from './install/returnRules.ts'
+import type { CreateApp } from './install/scratchApp.ts'
 
+export type { TransferSource }
 export type { RuleTransfer } from './ruleHandover.ts'
 
 const POLL_INTERVAL_MS = 5_000
@@ -37,11 +45,21 @@ interface AlwaysOnFeatureDeps
   readonly localClient: () => Client
   readonly adoptCredentials: Registries['adopt']
   readonly run: RunAction
+  readonly createApp: CreateApp
 }
 
 export function createAlwaysOnFeature(
   core: Core,
-  { localClient, stacks, savedCredentials, adoptCredentials, journal, rules, run }: AlwaysOnFeatureDeps,
+  {
+    localClient,
+    stacks,
+    savedCredentials,
+    adoptCredentials,
+    journal,
+    rules,
+    run,
+    createApp,
+  }: AlwaysOnFeatureDeps,
 ) {
   const { deps, store, openHost, wake, work } = core
   // systemd sets SYSTEMD_EXEC_PID to the id of a service's main process.
@@ -60,8 +78,33 @@ export function createAlwaysOnFeature(
     heartbeat,
     handovers,
   })
-  const moves = new Moves(hostConnection, getMoveDeps)
+  const tasks = new HostTasks(core)
+  const moves = new Moves(hostConnection, getMoveDeps, assertIdle)
+  const isBusy = (): boolean => moves.isRunning || tasks.isRunning
   const resumedAt = new Map<string, number>()
+
+  function assertIdle(): void {
+    if (!isBusy()) return
+    const message = moves.isRunning
+      ? 'Rules are already being moved to the always-on host.'
+      : 'The always-on host is being installed, updated or uninstalled.'
+    throw new AppError('engine.conflict', message, { hint: 'Wait until that has finished.' })
+  }
+
+  async function describeHost(): Promise<AlwaysOnHost> {
+    const { name, endpoint } = hostConnection.require()
+    const host = { name, endpoint, address: openHost(endpoint, { hops: [] }).address }
+    try {
+      const running = await hostConnection.use(readStatus)
+      const isOutdated =
+        deps.build !== undefined &&
+        running.build !== deps.build.id &&
+        !isNewerVersion(running.version, deps.version)
+      return { ...host, running, isOutdated, error: null }
+    } catch (error) {
+      return { ...host, running: null, isOutdated: false, error: asAppError(error, name).toData() }
+    }
+  }
 
   const openTransportTo = async (name: string) => {
     // The UI requires the always-on host to run the same Swarmdeck version.
@@ -76,21 +119,13 @@ export function createAlwaysOnFeature(
 
   const handlers: Handlers['alwaysOn'] = {
     ...clusterImportHandlers({ ...core, stacks, adoptCredentials, rules, heartbeat, localClient }),
-    get: async () => {
-      const configured = hostConnection.chosen()
-      if (configured === null) return null
-      const { name, endpoint } = configured
-      const address = openHost(endpoint, { hops: [] }).address
-      try {
-        return { name, address, endpoint, running: await hostConnection.use(readStatus), error: null }
-      } catch (error) {
-        return { name, address, endpoint, running: null, error: asAppError(error, name).toData() }
-      }
-    },
-    attach: async ({ endpoint }) => {
-      const attached = await hostConnection.attach(endpoint)
+    ...installHandlers(core, { hostConnection, tasks, getMoveDeps, createApp, assertIdle }),
+    get: async () => (hostConnection.chosen() === null ? null : describeHost()),
+    attach: async (input) => {
+      const { endpoint, ...secrets } = splitEndpoint(input.endpoint)
+      await hostConnection.attach(endpoint, secrets)
       hostWatch.reset()
-      return attached
+      return describeHost()
     },
     detach: async () => {
       await hostConnection.detach()
@@ -102,20 +137,16 @@ export function createAlwaysOnFeature(
     plan: (_, { signal }) =>
       hostConnection.use(async (host) => {
         const remote = withDeadline(await hostConnection.requireSameVersion(host), PLAN_TIMEOUT_MS, signal)
-        const remoteConnections = await remote.client.connections.list()
-        const all = (await localClient().connections.list()).filter(({ demo }) => !demo)
-        return Promise.all(
-          all.map(async (each) => (await planMove(each, remote, remoteConnections, getMoveDeps())).plan),
-        )
+        return planMoves(remote, getMoveDeps())
       }),
   }
 
   /** Checks the always-on host. If it responds, resumes one interrupted cluster move. */
   async function watchHost(now: number): Promise<void> {
     // Do not check the host during a cluster move, because a timeout would close the connection that the move
-    // is using.
-    if (moves.isRunning || !(await hostWatch.checkIfDue(now)) || moves.isRunning || work.signal.aborted)
-      return
+    // is using. During an update or an uninstall, the host is expected to be down.
+    if (tasks.isRunning) hostWatch.reset()
+    if (isBusy() || !(await hostWatch.checkIfDue(now)) || isBusy() || work.signal.aborted) return
     const resumable = handovers.review(hostWatch.status()?.error?.message ?? null)
     if (resumable.length === 0) resumedAt.clear()
     const next = resumable.find((id) => Math.abs(now - (resumedAt.get(id) ?? 0)) >= RESUME_RETRY_DELAY_MS)
@@ -162,6 +193,7 @@ export function createAlwaysOnFeature(
       alwaysOn: moves.tools(tools.connection),
     })),
     background,
+    transferSource: (): TransferSource => ({ ...getMoveDeps(), heartbeat, rules }),
     failures: (connectionId: string) => handovers.failures(connectionId),
     selfChecks: (): SelfChecks => ({
       host: hostWatch.check(),

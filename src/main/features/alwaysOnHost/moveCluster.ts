@@ -11,13 +11,7 @@ import { isInterruption, withDeadline, type RemoteHost } from './remoteHost.ts'
 import type { Handovers } from './ruleHandover.ts'
 import { moveAlerts } from './moveAlerts.ts'
 import { moveStacks, checkRepositoryAccess } from './moveStacks.ts'
-import {
-  addDestination,
-  toRemoteEndpoint,
-  authorizeAlwaysOnKey,
-  withHostKeyTrust,
-  trustNodes,
-} from './grantHostAccess.ts'
+import { addDestination, toRemoteEndpoint, withHostKeyTrust, trustNodes } from './grantHostAccess.ts'
 import {
   stacksDeployedBy,
   findMissingDestinations,
@@ -25,6 +19,7 @@ import {
   destinationsUsedBy,
   type PlanDeps,
 } from './movePlan.ts'
+import { authorizeOnCluster } from './authorizeHost.ts'
 
 export interface MoveDeps extends PlanDeps {
   readonly handovers: Handovers
@@ -111,9 +106,7 @@ export async function prepareMove(
     const secrets = store.secrets.forEndpoint(connection.id, endpoint)
     const createTimeoutSignal = () => AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
     const problems =
-      movePlan.plan.logins.length > 0
-        ? await authorizeAlwaysOnKey(connection, movePlan.route, secrets, remote, deps, createTimeoutSignal())
-        : []
+      movePlan.plan.logins.length > 0 ? await authorizeOnCluster(connection, remote, deps, signal) : []
     const draft = { name, readOnly, endpoint: toRemoteEndpoint(endpoint, movePlan.route, secrets) }
     try {
       await verify(draft)
@@ -129,10 +122,10 @@ export async function prepareMove(
     return problems
   }
 
-  async function copyDestinations(remote: RemoteHost): Promise<string[]> {
+  async function copyDestinations(remote: RemoteHost, signal: AbortSignal): Promise<string[]> {
     const problems: string[] = []
     for (const match of findMissingDestinations(rulesToMove, movePlan.destinations))
-      await addDestination(match, remote, deps).catch((error: unknown) => {
+      await addDestination(match, remote, deps, signal).catch((error: unknown) => {
         if (isInterruption(error)) throw error
         keepRulesLocal((rule) => destinationsUsedBy(rule, [match]).length > 0)
         problems.push(

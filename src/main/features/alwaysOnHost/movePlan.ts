@@ -9,7 +9,8 @@ import { readRules } from './ruleHandover.ts'
 import { matchDestinations, type DestinationMatch } from './matchDestinations.ts'
 import { planAlerts, type AlertDeps, type AlertPlan } from './moveAlerts.ts'
 import { planStacks, findBranchTrackingProblem, type PlannedStacks, type StackDeps } from './moveStacks.ts'
-import { usesKeyAuth, toRemoteLocation, type AccessDeps } from './grantHostAccess.ts'
+import { usesKeyAuth, type AccessDeps } from './authorizeHost.ts'
+import { resolveDestinations } from './grantHostAccess.ts'
 
 export type PlanDeps = StackDeps & AlertDeps & AccessDeps
 
@@ -46,6 +47,13 @@ interface MovePlan {
   readonly remoteConnection: Connection | undefined
 }
 
+/** Plans the move of every cluster except the demo. */
+export async function planMoves(remote: RemoteHost, deps: PlanDeps): Promise<AlwaysOnMove[]> {
+  const remoteConnections = await remote.client.connections.list()
+  const all = (await deps.localClient.connections.list()).filter(({ demo }) => !demo)
+  return Promise.all(all.map(async (each) => (await planMove(each, remote, remoteConnections, deps)).plan))
+}
+
 export async function planMove(
   connection: Connection,
   remote: RemoteHost,
@@ -65,12 +73,7 @@ export async function planMove(
         [each.swarmId, connection.swarmId].includes(undefined),
     )
   const { rules: all, followsLabels } = await readRules(localClient, id)
-  const localDestinations = await Promise.all(
-    (await localClient.backups.destinations({})).map(async (destination) => ({
-      destination,
-      resolved: await toRemoteLocation(destination.place, { hops: [] }, deps).catch(() => destination.place),
-    })),
-  )
+  const localDestinations = await resolveDestinations(localClient, deps)
   const destinations = matchDestinations(localDestinations, await remote.client.backups.destinations({}))
   const remoteRules =
     existingConnection === undefined ? [] : (await readRules(remote.client, existingConnection.id)).rules
@@ -114,6 +117,7 @@ export async function planMove(
       ? `${remote.name} has no SSH key. Reinstall the Swarmdeck service on that host`
       : null
   }
+  const missingDestinations = findMissingDestinations(rules, destinations)
   const plan = {
     connectionId: id,
     name,
@@ -126,7 +130,12 @@ export async function planMove(
     stacks: [...stacks.outdatedOnHost.keys()],
     gitLogins: [...stacks.gitLogins],
     registryLogins: [...stacks.registryLogins],
-    destinations: findMissingDestinations(rules, destinations).map((each) => each.remoteName),
+    destinations: missingDestinations.map((each) => each.remoteName),
+    destinationLogins: missingDestinations.flatMap(({ destination: { place } }) =>
+      place.kind === 'ssh' && place.endpoint.kind === 'ssh' && usesKeyAuth(place.endpoint.auth)
+        ? `${place.endpoint.user}@${place.endpoint.host}`
+        : [],
+    ),
     ...alerts.summary,
     passwords: route.some(({ hop }) => hop.auth.kind === 'password') || Boolean(secrets.sudo),
     logins: keyAuthHops.map(({ hop }) => `${hop.user}@${hop.host}`),

@@ -12,6 +12,12 @@ import type { RpcTransport } from '../../../shared/rpc/transport.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { listenOnPreferredPort } from '../portForwarding/index.ts'
 import { createSocketTransport } from '../../core/platform/socketTransport.ts'
+import {
+  DEFAULT_SERVICE_PORT,
+  RETIRED_DATA_DIR,
+  STATE_DIR,
+  UNIT_FILE,
+} from '../../core/platform/servicePaths.ts'
 
 export interface RemoteHost {
   /** The server's hostname. */
@@ -81,8 +87,9 @@ export function withDeadline(remote: RemoteHost, timeoutMs: number, signal?: Abo
  * is expected to use the same paths.
  */
 const READ_INSTALLATION_SCRIPT = `
-set -- /var/lib/swarmdeck /etc/systemd/system/swarmdeck.service
+set -- ${STATE_DIR} ${UNIT_FILE}
 [ -s "$1/token" ] || exit 0
+[ -e "$2" ] || [ ! -d ${RETIRED_DATA_DIR} ] || { echo "uninstalling yes"; exit 0; }
 account=$(sed -n 's/^User=//p' "$2")
 home=$(getent passwd "$account" | cut -d: -f6)
 echo "account $account"
@@ -91,7 +98,6 @@ echo "port $(sed -n 's/^ExecStart=.* --port \\([0-9]*\\).*/\\1/p' "$2")"
 echo "name $(uname -n)"
 sed 's/^/key /' "$home/.ssh/id_ed25519.pub" 2>/dev/null || true
 `
-const DEFAULT_PORT = 7780
 /** An unresponsive host is detected within two intervals. */
 const PING_INTERVAL_MS = 15_000
 const CONNECT_TIMEOUT_MS = 20_000
@@ -105,11 +111,15 @@ export async function connectRemoteHost(host: Host, signal: AbortSignal): Promis
   const readField = (name: string): string =>
     new RegExp(`^${name} (.+)$`, 'm').exec(output)?.[1]?.trim() ?? ''
   const token = readField('token')
+  if (readField('uninstalling') !== '')
+    throw new AppError('host.commandFailed', `The uninstall on ${host.address} is not finished.`, {
+      hint: 'Open Settings ▸ Always-on host, and run Uninstall again.',
+    })
   if (token === '')
     throw new AppError('host.commandFailed', `Swarmdeck is not installed as a service on ${host.address}.`, {
-      hint: 'On that server, run: sudo swarmdeck service install',
+      hint: 'Install it in Settings ▸ Always-on host.',
     })
-  const port = Number(readField('port')) || DEFAULT_PORT
+  const port = Number(readField('port')) || DEFAULT_SERVICE_PORT
   const connect = async (connectSignal: AbortSignal) => {
     if (host.connect === undefined)
       throw new AppError(

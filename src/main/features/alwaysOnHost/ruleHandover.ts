@@ -79,6 +79,8 @@ export interface HandoverDeps {
   readonly rules: RuleTransfer
   readonly link: Pick<HostConnection, 'use' | 'chosen'>
   readonly heartbeat: Pick<Heartbeats, 'url' | 'remove'>
+  /** Where the rules come from, for messages. Default: this computer. */
+  readonly sourceName?: string
 }
 
 /** This timeout is short, because Swarmdeck cannot quit while a rule transfer is in progress. */
@@ -169,17 +171,28 @@ export class Handovers {
       // Abandon the transfer if both conditions hold:
       // - The user no longer uses this host.
       // - The user has re-enabled or deleted every local rule that the transfer disabled.
-      if (!isCurrentHost && state.rules.every(({ id, wasOn }) => !wasOn || rules.find(id)?.on !== false)) {
-        if (state.followsLabels) rules.followLabels(connectionId, true)
-        journal.setRecovery(operationId, null)
-        journal.forget(operationId)
-      } else {
+      if (!isCurrentHost && state.rules.every(({ id, wasOn }) => !wasOn || rules.find(id)?.on !== false))
+        this.#abandon(handover)
+      else {
         const reason =
           isCurrentHost && error !== null ? error : `${state.host} is no longer the always-on host.`
         if (reason !== state.error) journal.setRecovery(operationId, { ...state, error: reason })
       }
       return []
     })
+  }
+
+  /** Turns the rules of unfinished transfers on again. Call this only if the host can no longer run rules. */
+  abandonAll(): void {
+    for (const handover of this.#listUnfinished()) this.#abandon(handover)
+  }
+
+  #abandon({ operationId, connectionId, state }: Handover): void {
+    const { journal, rules } = this.#deps
+    for (const { id, wasOn } of state.rules) if (wasOn) rules.setEnabled(id, true)
+    if (state.followsLabels) rules.followLabels(connectionId, true)
+    journal.setRecovery(operationId, null)
+    journal.forget(operationId)
   }
 
   /**
@@ -242,7 +255,7 @@ export class Handovers {
 
   /** Transfers the rules. Idempotent, so it can be retried after an interruption. */
   async #transfer({ connectionId, state }: Handover, { client, name: host }: RemoteHost): Promise<Result> {
-    const { rules, heartbeat } = this.#deps
+    const { rules, heartbeat, sourceName = 'this computer' } = this.#deps
     const { remoteId } = state
     const rejections = new Map<string, string>()
     const attempt = (key: string, request: Promise<unknown>): Promise<unknown> =>
@@ -285,7 +298,7 @@ export class Handovers {
     const problems: string[] = []
     const reportNotMoved = (what: string, key: string): void =>
       void problems.push(
-        `${what} stays on this computer. ${rejections.get(key) ?? `${host} did not confirm the transfer.`}`,
+        `${what} stays on ${sourceName}. ${rejections.get(key) ?? `${host} did not confirm the transfer.`}`,
       )
     let moved = 0
     for (const { id, wasOn, twinId } of state.rules) {

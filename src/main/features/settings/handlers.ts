@@ -25,6 +25,7 @@ export function appHandlers(
       const deletedSecretOwners = [...new Set(secrets.unsaved.map(getOwnerName))]
       return {
         version: deps.version,
+        ...(deps.build && { build: deps.build.id }),
         since,
         host: deps.host,
         platform: deps.platform,

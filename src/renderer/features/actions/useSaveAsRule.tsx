@@ -9,6 +9,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/keepStreamOpen.ts'
 import { withoutPreconditions } from './withoutPreconditions.ts'
 import { useTrigger, type TriggerState } from '../ruleTriggers/useTrigger.ts'
+import { useHostOffer } from '../../api/hostOffer.ts'
 
 /**
  * The rule editor provides this callback when it opens an action dialog. The dialog then passes the edited
@@ -33,12 +34,14 @@ export interface SaveAsRule {
 
 export function useSaveAsRule(connectionId: string, onSaved: () => void): SaveAsRule {
   const client = useClient()
+  const hostOffer = useHostOffer()
   const trigger = useTrigger()
   const apply = useContext(ApplyToRuleContext)
   const ruleName = useContext(RuleNameContext)
   const add = useMutation({
     mutationFn: (draft: Parameters<typeof client.automation.add>[0]) => client.automation.add(draft),
-    onSuccess: ({ name }) => {
+    onSuccess: ({ name, when }) => {
+      if (when.kind === 'schedule') hostOffer.make(connectionId)
       onSaved()
       notifications.show({
         title: `Created the rule “${name}”`,

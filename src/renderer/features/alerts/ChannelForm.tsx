@@ -15,6 +15,7 @@ import { validate } from '../../ui/form/validation.ts'
 import { useSecretStorageNote } from '../connections/secretStorageNote.ts'
 import { useRuleChange } from './useAlerts.ts'
 import classes from './Alerts.module.css'
+import { useHostOffer } from '../../api/hostOffer.ts'
 
 export interface ChannelFormProps {
   /** Null when adding a channel. */
@@ -29,6 +30,7 @@ const getCurrentPageUrl = (): string =>
 
 export function ChannelForm({ channel, rules, onClose }: ChannelFormProps) {
   const client = useClient()
+  const hostOffer = useHostOffer()
   const secretStorageNote = useSecretStorageNote()
   const isNew = channel === null
   const subscribedRuleIds = rules
@@ -53,6 +55,7 @@ export function ChannelForm({ channel, rules, onClose }: ChannelFormProps) {
   })
   const save = useRuleChange(async (to: ChannelDraft) => {
     await (isNew ? client.alerts.addChannel(to) : client.alerts.changeChannel({ id: channel.id, to }))
+    if (isNew && to.kind === 'webhook') hostOffer.make()
   }, onClose)
   const isWebhook = form.values.kind === 'webhook'
   return (

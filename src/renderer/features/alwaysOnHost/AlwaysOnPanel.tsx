@@ -1,5 +1,5 @@
-// Shows the status of the always-on host, a Swarmdeck instance that runs on a server. The user can switch to
-// that instance or move clusters to it.
+// Shows the status of the always-on host, a Swarmdeck instance that runs on a server. The user can install,
+// update and uninstall that instance, switch to it, and move clusters to it.
 import { Button } from '@mantine/core'
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
@@ -7,7 +7,6 @@ import type { AlwaysOnHost } from '../../../shared/state/alwaysOn.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/keepStreamOpen.ts'
 import { alwaysOnQuery, keys } from '../../api/queries.ts'
-import { CommandLine } from '../../ui/CommandLine.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { DescriptionList } from '../../ui/DescriptionList.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
@@ -17,6 +16,8 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusLabel } from '../../ui/StatusLabel.tsx'
 import { notifyError } from '../../ui/notifyError.ts'
 import { AttachHostDialog } from './AttachHostDialog.tsx'
+import { openUninstallDialog, openUpdateDialog } from './HostTaskDialogs.tsx'
+import { openInstallDialog } from './InstallHostDialog.tsx'
 import { MoveClustersDialog } from './MoveClustersDialog.tsx'
 import { useSwitchHost } from './useSwitchHost.ts'
 import classes from './AlwaysOn.module.css'
@@ -28,9 +29,9 @@ export function AlwaysOnPanel() {
     <Panel
       title="Always-on host"
       action={
-        host.isSuccess && (
+        host.data && (
           <Button size="xs" variant="default" onClick={() => setChoosing(true)}>
-            {host.data === null ? 'Choose…' : 'Change…'}
+            Change…
           </Button>
         )
       }
@@ -40,15 +41,15 @@ export function AlwaysOnPanel() {
       {host.data === null && (
         <div className={classes.content}>
           <p>
-            Rules, alerts and backups run only while Swarmdeck is running. To keep them running when this
-            computer is off, use a Linux server. First install the <code>swarmdeck</code> npm package on that
-            server. The package is separate from the desktop app (see the{' '}
-            <a href="/manual/install.html#the-npm-command" target="_blank" rel="noreferrer">
-              manual
-            </a>
-            ). Then set up Swarmdeck as a service:
+            Rules, alerts and backups run only while Swarmdeck is open. A Linux server can run them when this
+            computer is off.
           </p>
-          <CommandLine commands="sudo swarmdeck service install" label="Command" />
+          <div className={classes.buttons}>
+            <Button onClick={() => openInstallDialog()}>Install on a server…</Button>
+            <Button variant="subtle" color="gray" onClick={() => setChoosing(true)}>
+              Use an existing host…
+            </Button>
+          </div>
         </div>
       )}
       {host.data && <HostDetails host={host.data} />}
@@ -57,7 +58,11 @@ export function AlwaysOnPanel() {
   )
 }
 
-function HostDetails({ host: { name, address, running, error } }: { readonly host: AlwaysOnHost }) {
+function HostDetails({
+  host: { name, address, running, isOutdated, error },
+}: {
+  readonly host: AlwaysOnHost
+}) {
   const client = useClient()
   const cache = useQueryClient()
   const switchHost = useSwitchHost()
@@ -85,20 +90,40 @@ function HostDetails({ host: { name, address, running, error } }: { readonly hos
                 <StatusLabel status="bad">Unreachable</StatusLabel>
               ) : (
                 <StatusLabel status="ok">
-                  Running for <RelativeTime at={running.since} />
+                  Running, started <RelativeTime at={running.since} suffix="ago" />
                 </StatusLabel>
               ),
           },
-          ...(running === null ? [] : [{ label: 'Version', value: `Swarmdeck ${running.version}` }]),
+          ...(running === null
+            ? []
+            : [
+                {
+                  label: 'Version',
+                  value: `Swarmdeck ${running.version}${isOutdated ? ', not the same build as this computer' : ''}`,
+                },
+              ]),
         ]}
       />
       {error !== null && <ErrorNotice error={error} />}
       <div className={classes.buttons}>
-        <Button disabled={running === null} onClick={() => switchHost(name)}>
+        {isOutdated && <Button onClick={() => openUpdateDialog(name, 'Update')}>Update host…</Button>}
+        {error?.code === 'port.closed' && (
+          <Button variant="default" onClick={() => openUpdateDialog(name, 'Reinstall')}>
+            Reinstall…
+          </Button>
+        )}
+        <Button
+          variant={isOutdated ? 'default' : 'filled'}
+          disabled={running === null}
+          onClick={() => switchHost(name)}
+        >
           Switch to {name}
         </Button>
         <Button variant="default" disabled={running === null} onClick={move}>
           Move clusters and rules to host…
+        </Button>
+        <Button variant="subtle" color="gray" onClick={() => openUninstallDialog(name)}>
+          Uninstall…
         </Button>
         <Button variant="subtle" color="gray" loading={detach.isPending} onClick={() => detach.mutate()}>
           Forget host

@@ -1,11 +1,13 @@
 // Shows whether the window is connected to the local Swarmdeck or to the always-on host, with a button to
-// switch. Hidden if no always-on host is configured.
-import { Button } from '@mantine/core'
+// switch. Without an always-on host, the bar is hidden, except for the one-time offer to install one.
+import { Button, CloseButton } from '@mantine/core'
 import { IconDeviceLaptop, IconServer } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { backgroundQuery } from '../../api/queries.ts'
 import { useActiveHost } from '../../api/activeHost.ts'
+import { useHostOffer } from '../../api/hostOffer.ts'
+import { openInstallDialog } from './InstallHostDialog.tsx'
 import { useCanAttachHost } from './useCanAttachHost.ts'
 import { useSwitchHost } from './useSwitchHost.ts'
 import classes from './AlwaysOn.module.css'
@@ -18,7 +20,27 @@ export function HostSwitcherBar() {
 function LocalInstanceBar() {
   const client = useClient()
   const host = useQuery(backgroundQuery(client)).data?.alwaysOn
-  return useCanAttachHost() && host ? <InstanceBar host={host.name} isShown={false} /> : null
+  if (!useCanAttachHost()) return null
+  return host ? <InstanceBar host={host.name} isShown={false} /> : <OfferBar />
+}
+
+function OfferBar() {
+  const { connectionId, dismiss } = useHostOffer()
+  if (connectionId === null) return null
+  const install = () => {
+    dismiss()
+    openInstallDialog(connectionId)
+  }
+  return (
+    <section className={classes.bar} data-host aria-label="Always-on host offer">
+      <IconServer size={16} stroke={1.6} aria-hidden />
+      <p role="status">Schedules and alerts stop while this computer is off or asleep.</p>
+      <Button size="xs" variant="default" onClick={install}>
+        Install on a server…
+      </Button>
+      <CloseButton className={classes.dismiss} size="sm" aria-label="Dismiss" onClick={dismiss} />
+    </section>
+  )
 }
 
 function InstanceBar({ host, isShown }: { readonly host: string; readonly isShown: boolean }) {

@@ -26,6 +26,7 @@ const plan: AlwaysOnMove = {
   heartbeat: 'moves',
   passwords: false,
   logins: [],
+  destinationLogins: [],
   obstacle: null,
 }
 const control = { close: vi.fn(), setTitle: vi.fn(), setLocked: vi.fn() }
@@ -34,7 +35,7 @@ it.each([true, false])('warns before a move unless somebody is notified: %s', as
   renderCluster(<MoveClustersDialog host="server" control={control} />, {
     answers: { 'alwaysOn.plan': () => [{ ...plan, notifies }] },
   })
-  expect(await screen.findByRole('region', { name: 'Notifications' })).toHaveTextContent('Pager script')
+  await screen.findByText(/Pager script/)
   expect(screen.queryAllByRole('alert')).toHaveLength(notifies ? 0 : 1)
 })
 

@@ -37,6 +37,7 @@ import {
 import { useTriggerKinds, TriggerFields } from '../ruleTriggers/TriggerFields.tsx'
 import classes from './Automation.module.css'
 import dialog from '../../ui/DialogForm.module.css'
+import { useHostOffer } from '../../api/hostOffer.ts'
 
 /** A saved rule, or the initial values of a new rule. */
 export type EditedRule = Pick<AutomationDraft, 'name' | 'actions'> &
@@ -115,6 +116,7 @@ interface RuleEditorProps {
 
 export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
   const client = useClient()
+  const hostOffer = useHostOffer()
   const connectionId = cluster.connection.id
   const [initialSteps] = useState<readonly RuleStep[]>(() => toSteps(rule.actions))
   const triggerState = useTrigger(rule.when)
@@ -152,6 +154,7 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
       const draft = { name, when, overlap: chosenOverlap, actions }
       if (rule.id === undefined) {
         await client.automation.add({ ...draft, connectionId, on: true })
+        if (when.kind === 'schedule') hostOffer.make(connectionId)
         return
       }
       // Send only the changed fields, to avoid overwriting concurrent edits.

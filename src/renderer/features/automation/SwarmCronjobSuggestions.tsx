@@ -17,6 +17,7 @@ import { useStacksBlock } from '../../api/useStackScope.ts'
 import { localTimeZone } from '../ruleTriggers/useTrigger.ts'
 import { describeTrigger } from '../ruleTriggers/ruleLabels.ts'
 import classes from './Automation.module.css'
+import { useHostOffer } from '../../api/hostOffer.ts'
 
 /**
  * Returns a cache key that changes when the suggested rules must be fetched again. It is empty if no
@@ -82,6 +83,7 @@ interface ProposalFormProps {
 
 function ProposalForm({ connectionId, proposed: { proposals, warning }, onClose }: ProposalFormProps) {
   const client = useClient()
+  const hostOffer = useHostOffer()
   const [selected, setSelected] = useState(() =>
     proposals.flatMap(({ service, rule }) => (rule === null ? [] : service)),
   )
@@ -94,6 +96,7 @@ function ProposalForm({ connectionId, proposed: { proposals, warning }, onClose 
         if (rule !== null) await client.automation.add({ ...rule, connectionId, on: true })
         setCreated((before) => [...before, service])
       }
+      hostOffer.make(connectionId)
     },
     onSuccess: onClose,
   })

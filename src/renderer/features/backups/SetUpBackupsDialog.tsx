@@ -44,6 +44,7 @@ import { findIncludedFolders } from './hostFolders.ts'
 import { destinationsQuery, useBackups, useDemoDisabledReason, useIsAdmin, useRules } from './useBackups.ts'
 import { useBackupSize } from './useBackupSize.ts'
 import classes from './Backups.module.css'
+import { useHostOffer } from '../../api/hostOffer.ts'
 
 export const openSetUpBackups = (connectionId: string): void =>
   openDialog(
@@ -103,6 +104,7 @@ interface FormProps extends SetUpBackupsProps {
 
 function SetUpBackupsForm({ connectionId, destinations, rules, onClose }: FormProps) {
   const client = useClient()
+  const hostOffer = useHostOffer()
   const queryClient = useQueryClient()
   const { reading } = useBackups(connectionId)
   const isAdmin = useIsAdmin(connectionId)
@@ -196,6 +198,7 @@ function SetUpBackupsForm({ connectionId, destinations, rules, onClose }: FormPr
       const actions = [buildAction(target.name, target.encrypted)]
       rule = await client.automation.add({ connectionId, name: 'Back up all data', on: true, when, actions })
       setCreatedRules([...createdRules, rule])
+      hostOffer.make(connectionId)
     } else if (!rule.on) await client.automation.change({ id: rule.id, to: { on: true } })
     await client.automation.run({ id: rule.id })
     onClose()

@@ -12,7 +12,11 @@ const states: Readonly<Record<OperationStep['state'], LabeledStatus>> = {
   skipped: { status: 'idle', word: 'Skipped' },
 }
 
-export function OperationSteps({ operation: { title, steps } }: { readonly operation: Operation }) {
+export function OperationSteps({
+  operation: { title, steps },
+}: {
+  readonly operation: Pick<Operation, 'title' | 'steps'>
+}) {
   if (steps.length === 0) return null
   return (
     <ol className={classes.steps} aria-label={`Steps of ${title}`}>

@@ -59,7 +59,11 @@ export const settingsPanels: readonly PagePanel[] = [
     keywords: 'desktop autostart startup boot tray',
     isDesktopOnly: true,
   },
-  { label: 'Always-on host', keywords: 'move rules server remote attach', isDesktopOnly: true },
+  {
+    label: 'Always-on host',
+    keywords: 'install update uninstall move rules server remote attach',
+    isDesktopOnly: true,
+  },
   { label: 'Heartbeat', keywords: 'healthchecks dead man switch watchdog' },
   { label: 'People and tokens', keywords: 'users accounts roles permissions access rest api key team' },
   { label: 'Registries', keywords: 'registry login log in credentials docker hub ghcr private' },

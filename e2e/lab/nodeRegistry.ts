@@ -1,0 +1,40 @@
+// An npm registry on loopback. It serves the Node.js package from node_modules, which an install uploads to the server.
+import { once } from 'node:events'
+import { createReadStream, statSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { pipeline, Readable } from 'node:stream'
+import { createGzip } from 'node:zlib'
+import { pack } from 'tar-stream'
+import { NODE_VERSION } from '../../src/main/features/alwaysOnHost/install/nodeRuntime.ts'
+
+const packageName = `node-linux-${process.arch}`
+const executable = join(import.meta.dirname, '../../node_modules', packageName, 'bin/node')
+
+export async function startNodeRegistry() {
+  const registry = {
+    /** If set, this text is served as the executable. */
+    replacement: null as string | null,
+    url: '',
+    close: () => void server.close().closeAllConnections(),
+  }
+  const server = createServer(({ url }, response) => {
+    if (url !== `/${packageName}/-/${packageName}-${NODE_VERSION}.tgz`)
+      return void response.writeHead(404).end()
+    const { replacement } = registry
+    const archive = pack()
+    archive.entry({ name: 'package/LICENSE' }, 'MIT')
+    const size = replacement?.length ?? statSync(executable).size
+    const entry = archive.entry({ name: 'package/bin/node', size }, () => archive.finalize())
+    pipeline(
+      replacement === null ? createReadStream(executable) : Readable.from([replacement]),
+      entry,
+      () => {},
+    )
+    pipeline(archive, createGzip({ level: 0 }), response, () => {})
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  registry.url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  return registry
+}

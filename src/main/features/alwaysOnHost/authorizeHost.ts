@@ -1,0 +1,140 @@
+// Adds the always-on host's SSH key to the servers that it must log in to, and removes it again.
+import type { BackupDestination } from '../../../shared/model/backupDestination.ts'
+import type { Connection, Endpoint, SshAuth } from '../../../shared/model/connection.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import type { Core } from '../../core/core.ts'
+import { ADD_KEY_SCRIPT, REMOVE_KEY_SCRIPT } from '../../core/hosts/authorizedKeys.ts'
+import type { Host } from '../../core/hosts/host.ts'
+import { resolveSshRoute } from '../../core/ssh/sshRoute.ts'
+import { owners } from '../../core/store/secrets.ts'
+import type { RemoteHost } from './remoteHost.ts'
+
+export type AccessDeps = Pick<Core, 'transportDeps' | 'openHost' | 'nodeConnections' | 'store' | 'clusters'>
+type KeyOwner = Pick<RemoteHost, 'key' | 'name'>
+type Destination = Pick<BackupDestination, 'name' | 'place'>
+
+/** An account whose authorized keys are edited. */
+interface Login {
+  readonly where: string
+  use(task: (host: Host) => Promise<unknown>, signal: AbortSignal): Promise<unknown>
+}
+
+const SYNC_TIMEOUT_MS = 15_000
+const EDIT_TIMEOUT_MS = 60_000
+
+export const usesKeyAuth = ({ kind }: SshAuth): boolean =>
+  kind === 'auto' || kind === 'agent' || kind === 'key'
+
+/** Authorizes the key on every SSH hop and node. Returns a message for each failure. */
+export async function authorizeOnCluster(
+  connection: Connection,
+  { key, name }: KeyOwner,
+  deps: AccessDeps,
+  signal: AbortSignal,
+): Promise<string[]> {
+  if (key === null) return []
+  const failures = await editKeys(
+    await listClusterLogins(connection, deps, signal),
+    ADD_KEY_SCRIPT,
+    key,
+    signal,
+  )
+  return failures.map((failure) => `${name}’s SSH key was not added to ${failure}`)
+}
+
+/** Ignores failures, because a server that offers only SFTP may accept the key already. */
+export async function authorizeOnDestination(
+  destination: Destination,
+  { key }: KeyOwner,
+  deps: AccessDeps,
+  signal: AbortSignal,
+): Promise<void> {
+  if (key !== null)
+    await editKeys(await listDestinationLogins(destination, deps), ADD_KEY_SCRIPT, key, signal)
+}
+
+/** Returns a message for each failure. */
+export async function revokeKey(
+  key: string,
+  from: { readonly clusters: readonly Connection[]; readonly destinations: readonly Destination[] },
+  deps: AccessDeps,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const logins = await Promise.all([
+    ...from.clusters.map((connection) => listClusterLogins(connection, deps, signal)),
+    ...from.destinations.map((destination) => listDestinationLogins(destination, deps)),
+  ])
+  const failures = await editKeys(logins.flat(), REMOVE_KEY_SCRIPT, key, signal)
+  return failures.map((failure) => `The key was not removed from ${failure}`)
+}
+
+/** Returns `SERVER: REASON` for each failure. */
+async function editKeys(
+  logins: readonly Login[],
+  script: string,
+  key: string,
+  stop: AbortSignal,
+): Promise<string[]> {
+  const signal = AbortSignal.any([stop, AbortSignal.timeout(EDIT_TIMEOUT_MS)])
+  const edit = async (host: Host) => (await host.shell(signal)).runOrThrow(script, { signal, input: key })
+  const failures = await Promise.all(
+    logins.map((login) =>
+      login.use(edit, signal).then(
+        () => [],
+        (error: unknown) => [`${login.where}: ${errorMessage(error)}`],
+      ),
+    ),
+  )
+  return failures.flat()
+}
+
+async function listClusterLogins(
+  { id, name, endpoint }: Connection,
+  deps: AccessDeps,
+  signal: AbortSignal,
+): Promise<Login[]> {
+  if (endpoint.kind !== 'ssh') return []
+  const syncSignal = AbortSignal.any([signal, AbortSignal.timeout(SYNC_TIMEOUT_MS)])
+  const readNodes = async () => (await deps.clusters.get(id).feed.synced(syncSignal)).nodes.values()
+  const nodes = await readNodes().then(
+    (all) =>
+      [...all].map((node): Login => ({
+        where: node.hostname,
+        use: async (task, limit) => task(await deps.nodeConnections.host(id, node.id, limit)),
+      })),
+    (): Login[] => [
+      { where: `the nodes of ${name}`, use: () => Promise.reject(new Error('The cluster is unreachable.')) },
+    ],
+  )
+  return [...(await listRouteLogins(id, endpoint, deps)), ...nodes]
+}
+
+const listDestinationLogins = async ({ name, place }: Destination, deps: AccessDeps): Promise<Login[]> =>
+  place.kind === 'ssh' ? listRouteLogins(owners.destination(name), place.endpoint, deps) : []
+
+/** Lists the hops that use a key: the target and its jump hosts. */
+async function listRouteLogins(
+  owner: string,
+  endpoint: Endpoint,
+  { store, openHost, transportDeps }: AccessDeps,
+): Promise<Login[]> {
+  if (endpoint.kind !== 'ssh') return []
+  const route = await resolveSshRoute(endpoint, transportDeps)
+  const secrets = store.secrets.forEndpoint(owner, endpoint)
+  return route.flatMap(({ hop, index }, at) => {
+    if (!usesKeyAuth(hop.auth)) return []
+    // Leave out jump hosts that come from the SSH config, because Swarmdeck adds them again when it connects.
+    const previousHops = route.slice(0, at).filter((each) => each.index <= endpoint.jump.length)
+    const jump = index > endpoint.jump.length ? [] : previousHops.map((each) => each.hop)
+    const hops = [index, ...previousHops.map((each) => each.index)].map((each) => secrets.hops[each] ?? null)
+    const use: Login['use'] = async (task) => {
+      const host = openHost({ ...endpoint, ...hop, jump }, { hops })
+      try {
+        await task(host)
+      } finally {
+        await host.close()
+      }
+    }
+    return [{ where: hop.host, use }]
+  })
+}

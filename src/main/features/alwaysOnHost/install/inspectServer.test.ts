@@ -1,0 +1,59 @@
+// install.lab.ts runs the inspection on a supported server. These tests cover the servers that the lab lacks.
+import { createHash } from 'node:crypto'
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import nodePackages from '../../../../../scripts/node/package.json' with { type: 'json' }
+import { root } from '../../../../../scripts/nodeVersion.mjs'
+import { ScriptLines } from '../../../core/hosts/scriptOutputLines.ts'
+import { SERVE_OPTIONS } from '../../../core/platform/servicePaths.ts'
+import { planInstallation } from './inspectServer.ts'
+import { NODE_CHECKSUMS, NODE_VERSION } from './nodeRuntime.ts'
+
+const disk = (freeKiB: number, mount = '/') => `/dev/sda1 9000000 100 ${freeKiB} 50% ${mount}`
+const supported = {
+  system: 'Linux',
+  machine: 'aarch64',
+  systemd: 'yes',
+  glibc: '2.28',
+  installDisk: disk(260_000),
+  dataDisk: disk(260_000),
+}
+const plan = (changes: Record<string, string>) => {
+  const text = Object.entries({ ...supported, ...changes }).map((line) => line.join(' '))
+  return planInstallation({ name: 'server', lines: new ScriptLines(text.join('\n')) })
+}
+
+it.each([
+  [{ machine: 'armv7l' }, 'it runs Linux on armv7l'],
+  [{ system: 'Darwin' }, 'it runs Darwin'],
+  [{ systemd: '' }, 'does not use systemd'],
+  [{ glibc: '2.9' }, 'glibc 2.28'],
+  [{ glibc: '' }, 'glibc 2.28'],
+  [{ missing: 'gzip' }, 'lacks gzip'],
+  [{ readOnly: '/usr/local/lib' }, '/usr/local/lib is read-only'],
+  [{ dataKiB: '50000' }, 'but needs 312 MB'],
+  [{ dataDisk: disk(1000, '/my disk') }, 'only 1 MB free on /my disk, but needs 100 MB'],
+  [{ user: 'ops', command: '/usr/bin/node /opt/cli.js serve --port 80 --data /srv' }, 'custom unit'],
+  [{ dataElsewhere: 'yes' }, 'custom unit or data folder'],
+])('refuses a server with %o', (changes, message) => {
+  expect(() => plan(changes)).toThrow(message)
+})
+
+it('keeps the port and account of an existing service', () => {
+  const command = `/usr/bin/node /opt/out/main/cli.js serve --port 7781 ${SERVE_OPTIONS}`
+  expect(plan({ command, user: 'ops', listening: (7781).toString(16) })).toEqual({
+    architecture: 'arm64',
+    hasNode: false,
+    port: 7781,
+    user: 'ops',
+  })
+})
+
+it('pins the Node.js that the tests run on', () => {
+  expect(new Set(Object.values(nodePackages.optionalDependencies))).toEqual(new Set([NODE_VERSION]))
+  for (const [architecture, checksum] of Object.entries(NODE_CHECKSUMS)) {
+    const file = join(root, 'node_modules', `node-linux-${architecture}`, 'bin', 'node')
+    if (existsSync(file)) expect(createHash('sha256').update(readFileSync(file)).digest('hex')).toBe(checksum)
+  }
+})
