@@ -142,12 +142,12 @@ async function testAlwaysOnHost(session: DesktopSession, executable: string): Pr
     counts.skipped += 1
     return void process.stdout.write(`skip ${name} (needs a lab: npm run test:all -- package)\n`)
   }
-  const withWindow: HostTestApp['withWindow'] = async (env, use) => {
+  const withWindow: HostTestApp['withWindow'] = async (env, task) => {
     const data = join(folders.home, 'host-test')
     const child = session.spawn(executable, [...appFlags, '--data', data], { home: folders.home, env })
     child.stdout.resume()
     try {
-      return await use((await connectToWindow(child, /"title": ".*Swarmdeck/)).page)
+      return await task((await connectToWindow(child, /"title": ".*Swarmdeck/)).page)
     } finally {
       await stop(child)
     }

@@ -11,8 +11,8 @@ import { countClicks } from '../e2e/pages/countClicks.ts'
 import type { Client } from '../src/shared/contract/index.ts'
 
 export interface HostTestApp {
-  /** Starts the app on the same data folder each time, and quits it after `use`. */
-  withWindow<T>(env: Record<string, string>, use: (page: Page) => Promise<T>): Promise<T>
+  /** Starts the app on the same data folder each time, and quits it after `task`. */
+  withWindow<T>(env: Record<string, string>, task: (page: Page) => Promise<T>): Promise<T>
   connectClient(page: Page): Promise<Client>
   giveToUser(path: string): void
 }

@@ -2,7 +2,6 @@
 import { once } from 'node:events'
 import { createReadStream, statSync } from 'node:fs'
 import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { pipeline, Readable } from 'node:stream'
 import { createGzip } from 'node:zlib'
@@ -17,11 +16,13 @@ export async function startNodeRegistry() {
     /** If set, this text is served as the executable. */
     replacement: null as string | null,
     url: '',
-    close: () => void server.close().closeAllConnections(),
+    close: () => server.close().closeAllConnections(),
   }
   const server = createServer(({ url }, response) => {
-    if (url !== `/${packageName}/-/${packageName}-${NODE_VERSION}.tgz`)
-      return void response.writeHead(404).end()
+    if (url !== `/${packageName}/-/${packageName}-${NODE_VERSION}.tgz`) {
+      response.writeHead(404).end()
+      return
+    }
     const { replacement } = registry
     const archive = pack()
     archive.entry({ name: 'package/LICENSE' }, 'MIT')
@@ -35,6 +36,7 @@ export async function startNodeRegistry() {
     pipeline(archive, createGzip({ level: 0 }), response, () => {})
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
-  registry.url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  const address = server.address()
+  registry.url = `http://127.0.0.1:${typeof address === 'object' ? address?.port : ''}`
   return registry
 }

@@ -8,6 +8,7 @@ import { canStartLab, freshLab, type FreshLab } from '../../../../../e2e/lab/fre
 import { startNodeRegistry } from '../../../../../e2e/lab/nodeRegistry.ts'
 import { ensureBuilt } from '../../../../../scripts/ensureBuilt.ts'
 import { root } from '../../../../../scripts/nodeVersion.mjs'
+// oxlint-disable-next-line no-restricted-imports -- the test reaches the host in the same way as the window
 import { createRelayedTransport } from '../../../../renderer/api/relayedTransport.ts'
 import { contract, type Client } from '../../../../shared/contract/index.ts'
 import { endpoint } from '../../../../shared/model/connection.ts'

@@ -61,9 +61,11 @@ export async function uploadNode(
       const archive = extract()
       pipeline(Readable.from(body), createGunzip(), archive, () => {})
       for await (const entry of archive) {
-        const { name: path, size = 0 } = entry.header
-        if (path === 'package/bin/node' && size <= MAX_NODE_BYTES)
-          return yield* withPercentage(Readable.from(entry), size)
+        const { name: path, size } = entry.header
+        if (path === 'package/bin/node' && size <= MAX_NODE_BYTES) {
+          yield* withPercentage(Readable.from(entry), size)
+          return
+        }
         entry.resume()
       }
       throw new Error('the package has no executable')
