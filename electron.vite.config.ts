@@ -85,7 +85,7 @@ export const renderer = {
 export const threads = {
   historyWorker: fromRoot('src/main/features/metrics/history/worker.ts'),
   loadWorker: fromRoot('src/main/core/compose/loadWorker.ts'),
-  ageWorker: fromRoot('src/main/features/backups/ageWorker.ts'),
+  ageWorker: fromRoot('src/main/features/backups/encryption/ageWorker.ts'),
 }
 
 export default defineConfig({

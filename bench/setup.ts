@@ -11,7 +11,7 @@ import { installMissing } from '../scripts/debianPackages.ts'
 import { whyNoLab } from '../scripts/labControl.ts'
 import type { App } from '../src/main/app.ts'
 import { testApp } from '../src/testing/appFixture.ts'
-import type { Setup } from '../src/shared/model/setup.ts'
+import type { Setup } from '../src/shared/model/setup/setup.ts'
 import { computeStats, formatMs, formatTable } from './helpers/stats.ts'
 
 const execute = promisify(execFile)

@@ -12,7 +12,7 @@ const partsByPrefix: ReadonlyArray<readonly [prefix: string, part: string]> = [
   ['setup/failures', 'failures'],
   ['setup/serverLoss', 'failures'],
   ['apps/traefik', 'traefik'],
-  ['apps/siteChecks/', 'traefik'],
+  ['siteChecks/', 'traefik'],
   ['cluster/raftState/', 'failures'],
   ['cluster/recovery/', 'failures'],
   ['nodeConnections/', 'nodes'],

@@ -8,10 +8,10 @@ import type {
   BuildLine,
   RepositoryCommit,
   RepositoryRefs,
-} from '../shared/model/app.ts'
+} from '../shared/model/apps/app.ts'
 import type { Handlers } from '../shared/contract/index.ts'
 import { AppError } from '../shared/errors.ts'
-import type { Service } from '../shared/model/service.ts'
+import type { Service } from '../shared/model/swarm/service.ts'
 
 /** Lists an app's commits, newest first. If auto-deploy is off, the list starts with two undeployed commits. */
 function commitsOf({ versions, autoDeploy }: App): RepositoryCommit[] {

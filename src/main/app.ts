@@ -2,7 +2,7 @@
 // browser host both use this backend.
 import { contract, type Handlers } from '../shared/contract/index.ts'
 import { NO_CLUSTER } from '../shared/state/alert.ts'
-import type { Volume } from '../shared/model/volume.ts'
+import type { Volume } from '../shared/model/data/volume.ts'
 import { localClient } from '../shared/rpc/localClient.ts'
 import { pause } from '../shared/util/pause.ts'
 import type { RunAction } from './core/actions/acceptedAction.ts'
@@ -48,6 +48,7 @@ import { createSecretsFeature } from './features/secrets/index.ts'
 import { createServicesFeature } from './features/services/index.ts'
 import { createSettingsFeature } from './features/settings/index.ts'
 import { createSetupFeature } from './features/setup/index.ts'
+import { createSiteChecksFeature } from './features/siteChecks/index.ts'
 import { createStacksFeature } from './features/stacks/index.ts'
 import { createStandaloneFeature } from './features/composeProjects/index.ts'
 import { createMoveFeature, createStorageFeature } from './features/storage/index.ts'
@@ -150,7 +151,9 @@ export async function createApp(deps: AppDeps): Promise<App> {
     git: stacks.git,
     tools: previewTools,
   })
+  const siteChecks = createSiteChecksFeature(core, previewTools)
   const apps = createAppsFeature(core, {
+    checkApp: siteChecks.checkApp,
     git: stacks.git,
     logins: registries.logins,
     stacks: stacks.stacks,
@@ -251,6 +254,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     backups,
     stacks,
     images,
+    siteChecks,
     apps,
     operations,
     alerts,

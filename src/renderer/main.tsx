@@ -9,8 +9,8 @@ import { createLiveApi, type LiveApi } from './api/liveApi.ts'
 import { protectSharedSettings } from './api/protectSharedSettings.ts'
 import { connectToActiveHost, ActiveHostContext } from './api/activeHost.ts'
 import { createRouter, preloadPages } from './routes.tsx'
-import { returnFocusAfterBusy } from './ui/restoreButtonFocus.ts'
-import { handleNewWindowClicks } from './ui/newWindowClicks.ts'
+import { returnFocusAfterBusy } from './ui/dialog/restoreButtonFocus.ts'
+import { handleNewWindowClicks } from './ui/navigation/newWindowClicks.ts'
 
 // If the user pastes a URL with a new access token, only the URL fragment changes, and the router would treat
 // it as a route. Reload the page so that the app reads the new token.

@@ -1,7 +1,7 @@
 // Confirms a plan, applies it, and reports the result.
 import { AppError } from '../../shared/errors.ts'
 import type { Operation, OperationStep } from '../../shared/state/operation.ts'
-import type { StackPlan } from '../../shared/model/stack.ts'
+import type { StackPlan } from '../../shared/model/swarm/stack.ts'
 import { readFailedTasks } from './failedTasks.ts'
 import { hasChanges } from './formatPlan.ts'
 import type { Report } from './report.ts'

@@ -1,5 +1,5 @@
 // Finds the tasks that made a deploy fail, with their last log lines.
-import type { StackPlan } from '../../shared/model/stack.ts'
+import type { StackPlan } from '../../shared/model/swarm/stack.ts'
 import { errorMessage } from '../../shared/util/errorMessage.ts'
 import type { FailedTask, Report } from './report.ts'
 import type { Session } from './session.ts'

@@ -1,5 +1,5 @@
 // Formats a plan as a diff. The planner has already masked the secret values.
-import type { PlanField, PlanFinding, PlanItem, StackPlan } from '../../shared/model/stack.ts'
+import type { PlanField, PlanFinding, PlanItem, StackPlan } from '../../shared/model/swarm/stack.ts'
 import { capitalize } from '../../shared/text/strings.ts'
 import type { Line } from './terminal.ts'
 

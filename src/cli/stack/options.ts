@@ -3,7 +3,7 @@ import { parseArgs } from 'node:util'
 import type { z } from 'zod'
 import { AppError } from '../../shared/errors.ts'
 import { fingerprint } from '../../shared/model/connection.ts'
-import { resolveImage, stackName } from '../../shared/model/stack.ts'
+import { resolveImage, stackName } from '../../shared/model/swarm/stack.ts'
 import { parseDuration } from '../../shared/text/units.ts'
 import { describeUnknown, type StackVerb } from '../arguments.ts'
 

@@ -1,5 +1,5 @@
 // Simulates a task's lifecycle with Docker's states, messages, errors and typical durations.
-import { RUN_ONCE_LABEL } from '../../shared/model/service.ts'
+import { RUN_ONCE_LABEL } from '../../shared/model/swarm/service.ts'
 import type { DemoService, DemoTask, TaskState } from '../swarmObjectSchemas.ts'
 import { isPastRunning } from '../swarmObjectSchemas.ts'
 import type { Cluster } from './cluster.ts'

@@ -1,10 +1,14 @@
 // GET /metrics: health, statistics and resource usage of the saved connections, in Prometheus text format 0.0.4.
 import type { Client } from '../../shared/contract/index.ts'
 import type { ClusterHealth, ClusterStatistics } from '../../shared/state/cluster.ts'
-import { countDirections, CONFIRM_AFTER_TESTS, type NetworkTest } from '../../shared/model/networkTest.ts'
-import { availability, nodeState, type SwarmNode } from '../../shared/model/node.ts'
-import type { MountedShare } from '../../shared/model/networkShare.ts'
-import type { MonitoredSite } from '../../shared/model/site.ts'
+import {
+  countDirections,
+  CONFIRM_AFTER_TESTS,
+  type NetworkTest,
+} from '../../shared/model/setup/networkTest.ts'
+import { availability, nodeState, type SwarmNode } from '../../shared/model/swarm/node.ts'
+import type { MountedShare } from '../../shared/model/data/networkShare.ts'
+import type { MonitoredSite } from '../../shared/model/apps/site.ts'
 import { runInSlices, type SliceableWork } from '../core/jobs/runInSlices.ts'
 import { selectClusters } from '../features/metrics/index.ts'
 import {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import type { ClusterChange } from '../../shared/state/cluster.ts'
-import type { Task } from '../../shared/model/task.ts'
+import type { Task } from '../../shared/model/swarm/task.ts'
 import { allTasks, applyClusterChanges, emptySnapshot } from './applyClusterChanges.ts'
 import { change, node, service, task } from '../../testing/renderer/apiFixtures.ts'
 

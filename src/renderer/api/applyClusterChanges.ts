@@ -4,10 +4,10 @@ import { byName } from '../../shared/text/naturalSort.ts'
 import type { AppErrorData } from '../../shared/errors.ts'
 import type { ClusterChange, ClusterHealth, ClusterInfo } from '../../shared/state/cluster.ts'
 import type { LinkState } from '../../shared/model/connection.ts'
-import type { Network } from '../../shared/model/network.ts'
-import type { SwarmNode } from '../../shared/model/node.ts'
-import type { Service } from '../../shared/model/service.ts'
-import type { Task } from '../../shared/model/task.ts'
+import type { Network } from '../../shared/model/swarm/network.ts'
+import type { SwarmNode } from '../../shared/model/swarm/node.ts'
+import type { Service } from '../../shared/model/swarm/service.ts'
+import type { Task } from '../../shared/model/swarm/task.ts'
 
 /** A cluster's objects, as lists for tables and as maps for lookups. */
 export interface ClusterObjects {

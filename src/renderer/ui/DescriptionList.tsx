@@ -1,4 +1,4 @@
-import type { Fact } from './SummaryBar.tsx'
+import type { Fact } from './page/SummaryBar.tsx'
 import classes from './DescriptionList.module.css'
 
 export interface DescriptionListProps {

@@ -1,8 +1,8 @@
 // Shows a raw Docker object as scrollable JSON with a copy button.
 import type { AppErrorData } from '../../shared/errors.ts'
 import { CopyButton } from './CopyButton.tsx'
-import { LoadingRows } from './LoadingRows.tsx'
-import { LoadError } from './Page.tsx'
+import { LoadingRows } from './page/LoadingRows.tsx'
+import { LoadError } from './page/Page.tsx'
 import classes from './RawJsonView.module.css'
 
 export interface RawObjectProps {

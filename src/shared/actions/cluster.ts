@@ -1,7 +1,7 @@
 // Actions that create, join, leave and manage a swarm. Join tokens and unlock keys are always masked.
 import { z } from 'zod'
-import { availability } from '../model/node.ts'
-import { liveSwarmSettings, swarmSettings, type SwarmSettings } from '../model/swarm.ts'
+import { availability } from '../model/swarm/node.ts'
+import { liveSwarmSettings, swarmSettings, type SwarmSettings } from '../model/swarm/swarm.ts'
 import { csvFlag, shellLine } from '../text/shellQuote.ts'
 import { formatDuration } from '../text/units.ts'
 import { type ActionLabels, describeAction, labelsFor } from './describeAction.ts'

@@ -1,8 +1,8 @@
 // The static definition of an action kind: its schema, its labels and the equivalent docker commands.
 import { z } from 'zod'
 import type { Role, SourceReference } from '../access/access.ts'
-import type { SwarmNode } from '../model/node.ts'
-import type { Service } from '../model/service.ts'
+import type { SwarmNode } from '../model/swarm/node.ts'
+import type { Service } from '../model/swarm/service.ts'
 import type { StackResources } from '../access/stackScope.ts'
 
 /** The kind of object that an action targets. It determines which page to link to. */

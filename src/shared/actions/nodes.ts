@@ -1,9 +1,9 @@
 // Actions on nodes and on the distribution of tasks across them.
 import { z } from 'zod'
 import { labelChanges } from '../swarm/labelChanges.ts'
-import { availability, type SwarmNode } from '../model/node.ts'
+import { availability, type SwarmNode } from '../model/swarm/node.ts'
 import { labels } from '../services/serviceSpec.ts'
-import { defaultVerifyImage } from '../model/setupChoices.ts'
+import { defaultVerifyImage } from '../model/setup/setupChoices.ts'
 import { shellLine } from '../text/shellQuote.ts'
 import { acceptDataLoss, describeAction, labelsFor } from './describeAction.ts'
 import { reference } from '../model/reference.ts'

@@ -1,6 +1,6 @@
 // Actions on app previews. A preview is itself an app, so `app.remove` removes it.
 import { z } from 'zod'
-import { previewSettings } from '../model/appPreview.ts'
+import { previewSettings } from '../model/apps/appPreview.ts'
 import { appName, maskValues } from './apps.ts'
 import { describeAction, labelsFor } from './describeAction.ts'
 

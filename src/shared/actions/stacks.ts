@@ -2,10 +2,10 @@
 // plan shows more exact commands, because it has access to the stack files.
 import { z } from 'zod'
 import { toSources } from '../access/access.ts'
-import { gitLocation, stackName } from '../model/stack.ts'
+import { gitLocation, stackName } from '../model/swarm/stack.ts'
 import { shellLine } from '../text/shellQuote.ts'
 import { toStackResources } from '../access/stackScope.ts'
-import { isStackStopped, isStopped } from '../model/stoppedService.ts'
+import { isStackStopped, isStopped } from '../model/swarm/stoppedService.ts'
 import { acceptDataLoss, describeAction, labelsFor, acceptOutage } from './describeAction.ts'
 
 const onStack = labelsFor('stack')

@@ -1,6 +1,6 @@
 // Actions on volumes. Passwords in driver options are masked wherever they are shown or logged.
 import { z } from 'zod'
-import { hasMovableData } from '../model/service.ts'
+import { hasMovableData } from '../model/swarm/service.ts'
 import { containerPath, labels } from '../services/serviceSpec.ts'
 import { csvFlag, shellLine } from '../text/shellQuote.ts'
 import { maskOptions } from '../storage/volumeOptions.ts'

@@ -1,7 +1,7 @@
 // The docker commands for swarm actions must be exact and must never contain a token or key.
 import { describe, expect, test } from 'vitest'
 import { commandLine, action, type ActionInput } from './index.ts'
-import type { SwarmSettings } from '../model/swarm.ts'
+import type { SwarmSettings } from '../model/swarm/swarm.ts'
 import { joinCommand } from './cluster.ts'
 
 const lines = (input: ActionInput): string[] => commandLine(action.parse(input))

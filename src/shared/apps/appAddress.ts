@@ -1,6 +1,6 @@
 // Converts between an app's address and the Traefik labels on its service.
 import { z } from 'zod'
-import { domainName } from '../model/proxy.ts'
+import { domainName } from '../model/apps/proxy.ts'
 
 const headerValue = z
   .string()

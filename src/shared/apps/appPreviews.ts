@@ -3,8 +3,13 @@
 import { z } from 'zod'
 import { getDatabaseResources } from '../databases/databaseStateLabels.ts'
 import { parseJsonLabel } from '../swarm/jsonLabel.ts'
-import { previewMark, previewSettings, type PreviewMark, type PreviewSettings } from '../model/appPreview.ts'
-import type { Service } from '../model/service.ts'
+import {
+  previewMark,
+  previewSettings,
+  type PreviewMark,
+  type PreviewSettings,
+} from '../model/apps/appPreview.ts'
+import type { Service } from '../model/swarm/service.ts'
 
 type Labels = Readonly<Record<string, string>>
 

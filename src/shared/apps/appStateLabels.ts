@@ -11,9 +11,9 @@ import {
   type AppCommits,
   type AppVersion,
   type RepositoryCommit,
-} from '../model/app.ts'
-import type { SwarmNode } from '../model/node.ts'
-import type { Service } from '../model/service.ts'
+} from '../model/apps/app.ts'
+import type { SwarmNode } from '../model/swarm/node.ts'
+import type { Service } from '../model/swarm/service.ts'
 import { publishedPortUrl } from '../network/publishedPortUrl.ts'
 import { isDatabasePort } from '../databases/databasePorts.ts'
 import { labelKeyOf } from '../swarm/constraintMatch.ts'

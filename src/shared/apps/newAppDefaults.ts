@@ -1,6 +1,6 @@
-import type { AppData } from '../model/app.ts'
-import type { SwarmNode } from '../model/node.ts'
-import type { Service } from '../model/service.ts'
+import type { AppData } from '../model/apps/app.ts'
+import type { SwarmNode } from '../model/swarm/node.ts'
+import type { Service } from '../model/swarm/service.ts'
 import { isTraefik, readProxySettings } from '../network/proxyService.ts'
 
 const MAX_DEFAULT_REPLICAS = 3

@@ -1,5 +1,5 @@
 // Finds the build secrets, build arguments and stages in a Dockerfile.
-import type { AppType } from '../model/app.ts'
+import type { AppType } from '../model/apps/app.ts'
 
 /** Returns the IDs used in `RUN --mount=type=secret`. */
 export const findBuildSecrets = (text: string): string[] => [

@@ -1,6 +1,6 @@
 // The swarm's built-in registry. Every node reaches it on its loopback address, which Docker trusts without a
 // certificate.
-import type { Service } from '../model/service.ts'
+import type { Service } from '../model/swarm/service.ts'
 
 export const registryStack = 'swarm-registry'
 /** Runs on a single node and stores the images. */

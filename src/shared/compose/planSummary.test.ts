@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { PlanFinding, PlanItem } from '../model/stack.ts'
+import type { PlanFinding, PlanItem } from '../model/swarm/stack.ts'
 import { sortWorstFirst, summarizePlan } from './planSummary.ts'
 
 const item = (changes: Partial<PlanItem>): PlanItem => ({

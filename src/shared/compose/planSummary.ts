@@ -1,5 +1,5 @@
 // Ranks a plan's problems and sums up its outcome in one sentence.
-import type { PlanFinding, PlanItem, StackPlan } from '../model/stack.ts'
+import type { PlanFinding, PlanItem, StackPlan } from '../model/swarm/stack.ts'
 
 /** These findings are only warnings, because the user may be about to push the image or add a node. */
 export const preventsStart = ({ code }: Pick<PlanFinding, 'code'>): boolean =>

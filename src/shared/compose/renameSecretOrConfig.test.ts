@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { StackSource } from '../model/stack.ts'
+import type { StackSource } from '../model/swarm/stack.ts'
 import { renameSecretOrConfig } from './renameSecretOrConfig.ts'
 
 const sourceOf = (text: string): StackSource => ({

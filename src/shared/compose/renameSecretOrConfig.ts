@@ -1,6 +1,6 @@
 // Sets a new `name` for a secret or config in a stack's files, so that it is recreated with its new content.
 import { isMap, parseDocument } from 'yaml'
-import type { NewObjectName, StackSource } from '../model/stack.ts'
+import type { NewObjectName, StackSource } from '../model/swarm/stack.ts'
 import { setYamlValue } from './setYamlValue.ts'
 
 /**

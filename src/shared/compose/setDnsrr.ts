@@ -1,6 +1,6 @@
 // Sets `deploy.endpoint_mode: dnsrr` for services in a stack's files.
 import { isMap, parseDocument } from 'yaml'
-import type { StackSource } from '../model/stack.ts'
+import type { StackSource } from '../model/swarm/stack.ts'
 import { setYamlValue } from './setYamlValue.ts'
 
 /**

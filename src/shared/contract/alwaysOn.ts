@@ -13,7 +13,7 @@ import {
   relayMessage,
 } from '../state/alwaysOn.ts'
 import { endpoint } from '../model/connection.ts'
-import { registrySecret, registryServer } from '../model/registry.ts'
+import { registrySecret, registryServer } from '../model/containers/registry.ts'
 import { command, query, stream } from './defineMethod.ts'
 import { operationStep } from '../state/operation.ts'
 

@@ -12,8 +12,8 @@ import {
   repositoryCommit,
   repositoryRefs,
   siteCheck,
-} from '../model/app.ts'
-import { domainName } from '../model/proxy.ts'
+} from '../model/apps/app.ts'
+import { domainName } from '../model/apps/proxy.ts'
 import { onConnection } from './cluster.ts'
 import { command, query } from './defineMethod.ts'
 

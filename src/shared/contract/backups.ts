@@ -2,10 +2,10 @@
 // backup, use an action.
 import { z } from 'zod'
 import { backUpData } from '../actions/backups.ts'
-import { absolutePath } from '../model/containerFile.ts'
-import { downloadItem } from '../model/download.ts'
+import { absolutePath } from '../model/containers/containerFile.ts'
+import { downloadItem } from '../model/containers/download.ts'
 import { reference } from '../model/reference.ts'
-import { backupDestination, destinationDraft, destinationName } from '../model/backupDestination.ts'
+import { backupDestination, destinationDraft, destinationName } from '../model/data/backupDestination.ts'
 import { backupFolder } from '../storage/backupFiles.ts'
 import { backupOverview, destinationState, hostPathSize, newestBackup } from '../storage/backupOverview.ts'
 import { definitionSummary } from '../storage/clusterDefinitionManifest.ts'

@@ -1,7 +1,7 @@
 // Build contexts can be large, so they stay in the main process until an image.build action uses them.
 import { z } from 'zod'
 import { toSources } from '../access/access.ts'
-import { stackFile } from '../model/stack.ts'
+import { stackFile } from '../model/swarm/stack.ts'
 import { command } from './defineMethod.ts'
 
 /** Where a build's files come from. */

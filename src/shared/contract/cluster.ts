@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { clusterChange, clusterHealth, clusterInfo, clusterStatistics, swarmEvent } from '../state/cluster.ts'
 import { singlePoint } from '../state/nodeFailure.ts'
-import { network } from '../model/network.ts'
+import { network } from '../model/swarm/network.ts'
 import { query, stream } from './defineMethod.ts'
 import { scopedByHandler, stackIndependent } from './stackAccessRules.ts'
 

@@ -1,7 +1,7 @@
 // Forwards container ports to this computer.
 import { z } from 'zod'
 import { canSeeCluster } from '../access/access.ts'
-import { portForward } from '../model/portForward.ts'
+import { portForward } from '../model/containers/portForward.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './defineMethod.ts'
 import { scopedById, scopedByField } from './stackAccessRules.ts'

@@ -1,6 +1,6 @@
 // Images on all reachable nodes. They are changed through actions.
 import { z } from 'zod'
-import { imageInventory, newerTag } from '../model/image.ts'
+import { imageInventory, newerTag } from '../model/containers/image.ts'
 import { onConnection } from './cluster.ts'
 import { stream } from './defineMethod.ts'
 

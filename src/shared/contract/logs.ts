@@ -1,6 +1,6 @@
 // Logs of one or more services or tasks.
 import { z } from 'zod'
-import { logItem } from '../model/logLine.ts'
+import { logItem } from '../model/containers/logLine.ts'
 import { onConnection } from './cluster.ts'
 import { stream } from './defineMethod.ts'
 import { toStackResources, type StackResources } from '../access/stackScope.ts'

@@ -1,7 +1,7 @@
 // Reads the details of one network. The list of all networks comes from the live cluster state, and networks
 // are changed through actions.
 import { z } from 'zod'
-import { network as networkSchema, networkDetails } from '../model/network.ts'
+import { network as networkSchema, networkDetails } from '../model/swarm/network.ts'
 import { onConnection } from './cluster.ts'
 import { query } from './defineMethod.ts'
 import { scopedByField } from './stackAccessRules.ts'

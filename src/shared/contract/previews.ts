@@ -1,7 +1,7 @@
 // App previews, and the webhook that reports new commits. Previews are changed through actions.
 import { z } from 'zod'
-import { previewReport, previewShares, pullRequest } from '../model/appPreview.ts'
-import { publicAddress, webhook } from '../model/webhook.ts'
+import { previewReport, previewShares, pullRequest } from '../model/apps/appPreview.ts'
+import { publicAddress, webhook } from '../model/apps/webhook.ts'
 import { onConnection } from './cluster.ts'
 import { command, query } from './defineMethod.ts'
 

@@ -1,6 +1,6 @@
 // Registry credentials from two sources: Swarmdeck's own store and the local Docker CLI.
 import { z } from 'zod'
-import { registryLogin, registryServer } from '../model/registry.ts'
+import { registryLogin, registryServer } from '../model/containers/registry.ts'
 import { command, query } from './defineMethod.ts'
 
 const secret = z.string().min(1, 'Enter the password or token.').max(16_384)

@@ -1,6 +1,6 @@
 // Read access to secrets. They are changed through actions. Docker never returns their values.
 import { z } from 'zod'
-import { swarmObject } from '../model/secretOrConfig.ts'
+import { swarmObject } from '../model/swarm/secretOrConfig.ts'
 import { onConnection } from './cluster.ts'
 import { query, stream } from './defineMethod.ts'
 import { scopedByField, filterObjects, filterObjectUsers } from './stackAccessRules.ts'

@@ -1,7 +1,7 @@
 // Read access to services and their tasks.
 import { z } from 'zod'
-import { service } from '../model/service.ts'
-import { task } from '../model/task.ts'
+import { service } from '../model/swarm/service.ts'
+import { task } from '../model/swarm/task.ts'
 import { onConnection } from './cluster.ts'
 import { query, stream } from './defineMethod.ts'
 import { scopedByField, filterByStack } from './stackAccessRules.ts'

@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { rejectMultilineSudoPassword, SUDO_HOP } from '../model/connection.ts'
 import { operation } from '../state/operation.ts'
-import { setup, setupChoices, setupSummary } from '../model/setup.ts'
+import { setup, setupChoices, setupSummary } from '../model/setup/setup.ts'
 import { command, query, stream } from './defineMethod.ts'
 import { stackIndependent } from './stackAccessRules.ts'
 

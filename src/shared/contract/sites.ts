@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { monitoredSite, siteSettings } from '../model/site.ts'
+import { monitoredSite, siteSettings } from '../model/apps/site.ts'
 import { onConnection } from './cluster.ts'
 import { command, query } from './defineMethod.ts'
 import { filterByStack } from './stackAccessRules.ts'

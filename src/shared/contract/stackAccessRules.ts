@@ -1,5 +1,5 @@
 // Common access rules for stack-scoped tokens (`Rules.stacks`).
-import type { SwarmObject } from '../model/secretOrConfig.ts'
+import type { SwarmObject } from '../model/swarm/secretOrConfig.ts'
 import {
   isInStackScope,
   canUseResource,

@@ -1,10 +1,10 @@
 // The API for live stacks and their files, plans and revisions. A stack is the set of services that share a
 // com.docker.stack.namespace label.
 import { z } from 'zod'
-import { serviceEdit } from '../model/serviceEdit.ts'
+import { serviceEdit } from '../model/swarm/serviceEdit.ts'
 import { toSources } from '../access/access.ts'
-import { repositoryCommit } from '../model/app.ts'
-import { service, serviceHealth } from '../model/service.ts'
+import { repositoryCommit } from '../model/apps/app.ts'
+import { service, serviceHealth } from '../model/swarm/service.ts'
 import {
   adaptation,
   adaptChoices,
@@ -21,7 +21,7 @@ import {
   stackRevision,
   stackSource,
   type StackSource,
-} from '../model/stack.ts'
+} from '../model/swarm/stack.ts'
 import { onConnection } from './cluster.ts'
 import { command, query } from './defineMethod.ts'
 import { scopedByField, stackIndependent, filterByStack } from './stackAccessRules.ts'

@@ -1,6 +1,6 @@
 // Compose projects on a Docker host that is not in a swarm. The compose.up and compose.down actions change them.
 import { z } from 'zod'
-import { stackName, stackSource } from '../model/stack.ts'
+import { stackName, stackSource } from '../model/swarm/stack.ts'
 import { onConnection } from './cluster.ts'
 import { command, query } from './defineMethod.ts'
 

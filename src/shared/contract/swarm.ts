@@ -9,7 +9,7 @@ import {
   nodeCertificate,
   recovery,
   swarmDetails,
-} from '../model/swarm.ts'
+} from '../model/swarm/swarm.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './defineMethod.ts'
 

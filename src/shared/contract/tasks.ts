@@ -1,8 +1,8 @@
 // Access to a task's container through the node that runs it.
 import { z } from 'zod'
-import { absolutePath as path, containerFolder, MAX_UPLOAD_FILES } from '../model/containerFile.ts'
-import { downloadItem } from '../model/download.ts'
-import { containerProcess } from '../model/process.ts'
+import { absolutePath as path, containerFolder, MAX_UPLOAD_FILES } from '../model/containers/containerFile.ts'
+import { downloadItem } from '../model/containers/download.ts'
+import { containerProcess } from '../model/containers/process.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './defineMethod.ts'
 import { scopedByField, stackIndependent } from './stackAccessRules.ts'

@@ -1,7 +1,13 @@
 // Stack templates, both built in and from added catalogs.
 import { z } from 'zod'
-import { stackName, stackSource } from '../model/stack.ts'
-import { catalog, catalogSource, stackFirstVisit, templateAnswers, templateEntry } from '../model/template.ts'
+import { stackName, stackSource } from '../model/swarm/stack.ts'
+import {
+  catalog,
+  catalogSource,
+  stackFirstVisit,
+  templateAnswers,
+  templateEntry,
+} from '../model/apps/template.ts'
 import { onConnection } from './cluster.ts'
 import { command, query } from './defineMethod.ts'
 import { scopedByField, stackIndependent } from './stackAccessRules.ts'

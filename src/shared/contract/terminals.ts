@@ -8,7 +8,7 @@ import {
   terminalTarget,
   type Terminal,
   type TerminalTarget,
-} from '../model/terminal.ts'
+} from '../model/containers/terminal.ts'
 import { onConnection } from './cluster.ts'
 import { command, stream, type Needs } from './defineMethod.ts'
 import { scopedById } from './stackAccessRules.ts'

@@ -8,8 +8,8 @@ import {
   sharePassword,
   shareProfile,
   shareTest,
-} from '../model/networkShare.ts'
-import { failedMount, volumeInventory, type VolumeInventory } from '../model/volume.ts'
+} from '../model/data/networkShare.ts'
+import { failedMount, volumeInventory, type VolumeInventory } from '../model/data/volume.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './defineMethod.ts'
 import { scopedByField } from './stackAccessRules.ts'

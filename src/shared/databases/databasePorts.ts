@@ -1,6 +1,6 @@
 // Recognizes database and cache services. The ports of such a service should stay private, and its replicas
 // do not share data.
-import type { Service } from '../model/service.ts'
+import type { Service } from '../model/swarm/service.ts'
 import { databaseKindOf } from './databaseStorage.ts'
 
 type ImageAndLabels = Pick<Service, 'image' | 'labels'>

@@ -3,8 +3,8 @@ import { z } from 'zod'
 import { meetsConstraints } from '../swarm/constraintMatch.ts'
 import { databaseEngine, engines, databaseUser, type DatabaseEngine } from './databaseEngines.ts'
 import { parseJsonLabel } from '../swarm/jsonLabel.ts'
-import type { SwarmNode } from '../model/node.ts'
-import type { Service } from '../model/service.ts'
+import type { SwarmNode } from '../model/swarm/node.ts'
+import type { Service } from '../model/swarm/service.ts'
 
 type Labels = Readonly<Record<string, string>>
 

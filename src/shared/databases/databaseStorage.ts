@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { optionValue, serverArgs, variableValue } from './databaseCommand.ts'
 import { versionOf } from './databaseEngines.ts'
-import { databaseKind, type DatabaseKind, type DatabaseStorage } from '../model/databaseStorage.ts'
+import { databaseKind, type DatabaseKind, type DatabaseStorage } from '../model/data/databaseStorage.ts'
 import { cleanPath, cleanSource, isWithin } from '../storage/hostPaths.ts'
 
 /**

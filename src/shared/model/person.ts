@@ -1,7 +1,7 @@
 // A user or script that has its own token for the browser host.
 import { z } from 'zod'
 import { role } from '../access/access.ts'
-import { stackName } from './stack.ts'
+import { stackName } from './swarm/stack.ts'
 
 export const personDraft = z.object({
   name: z

@@ -1,7 +1,7 @@
 // Builds the service definition for Traefik, the reverse proxy in front of apps.
 import { pinnedImage, pinnedVersion } from '../imageTags.ts'
 import { parseJsonLabel } from '../swarm/jsonLabel.ts'
-import { proxySettings, type ProxySettings } from '../model/proxy.ts'
+import { proxySettings, type ProxySettings } from '../model/apps/proxy.ts'
 import { serviceDraft, type ServiceDraft } from '../services/serviceSpec.ts'
 
 export const proxyVersion = `Traefik ${pinnedVersion('traefik')}`

@@ -1,6 +1,6 @@
 // Builds the browser URL for a published port.
-import type { SwarmNode } from '../model/node.ts'
-import type { PublishedPort } from '../model/service.ts'
+import type { SwarmNode } from '../model/swarm/node.ts'
+import type { PublishedPort } from '../model/swarm/service.ts'
 
 export interface PortAddress {
   readonly url: string

@@ -1,9 +1,9 @@
 // Finds the Traefik mistakes that service specs show. A check stays silent if its answer depends on
 // configuration that Swarmdeck cannot read.
 import { isTraefik } from './proxyService.ts'
-import type { Network } from '../model/network.ts'
-import type { Service, TraefikSettings } from '../model/service.ts'
-import type { ServiceEdit } from '../model/serviceEdit.ts'
+import type { Network } from '../model/swarm/network.ts'
+import type { Service, TraefikSettings } from '../model/swarm/service.ts'
+import type { ServiceEdit } from '../model/swarm/serviceEdit.ts'
 import { findRouteConflicts, type LoadedService } from './routeConflicts.ts'
 import {
   linkRouters,

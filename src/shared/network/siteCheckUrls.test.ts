@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { proxyLabels } from './proxyService.ts'
-import { proxySettings } from '../model/proxy.ts'
+import { proxySettings } from '../model/apps/proxy.ts'
 import { findSiteTargets } from './siteCheckUrls.ts'
 
 const ROUTER = 'traefik.http.routers.web'

@@ -1,6 +1,6 @@
 // Finds the URLs of a service in its labels. Anyone who can deploy can set labels, so the URLs are untrusted.
 import { readProxySettings } from './proxyService.ts'
-import type { Service } from '../model/service.ts'
+import type { Service } from '../model/swarm/service.ts'
 import { findRoutePort, type ProxyPorts } from './traefikRouterPort.ts'
 import { findRuleAddresses, MAX_RULE_LENGTH } from './traefikRule.ts'
 

@@ -1,5 +1,5 @@
 // Finds the scheme and the published port at which Traefik serves a router.
-import type { Service } from '../model/service.ts'
+import type { Service } from '../model/swarm/service.ts'
 
 export type ProxyPorts = Partial<Pick<Service, 'ports' | 'entryPoints'>>
 

@@ -1,7 +1,7 @@
 // Reads the facts that the route checks need from a service spec.
 import { isTraefik } from './proxyService.ts'
 import { getConfigPaths, parseTraefikArgs, parseTraefikEnv } from './traefikOptions.ts'
-import type { Service, TraefikSettings } from '../model/service.ts'
+import type { Service, TraefikSettings } from '../model/swarm/service.ts'
 import { getPath, listOf, recordOf, textOf, type Json } from '../util/json.ts'
 import { parseBoolean } from './traefikDefinitions.ts'
 

@@ -1,7 +1,7 @@
 // Finds the services that cannot reach each other when packets between two nodes are dropped.
-import type { BrokenRoute } from '../model/networkTest.ts'
-import type { Service } from '../model/service.ts'
-import type { Task } from '../model/task.ts'
+import type { BrokenRoute } from '../model/setup/networkTest.ts'
+import type { Service } from '../model/swarm/service.ts'
+import type { Task } from '../model/swarm/task.ts'
 
 export interface UnreachableServices {
   /** The name of the source service. */

@@ -1,6 +1,6 @@
 // Rates how severe a service's problem is. Lists, health checks, alerts, badges and the REST API all use this
 // function, so that they agree.
-import { isJob, type Service } from '../model/service.ts'
+import { isJob, type Service } from '../model/swarm/service.ts'
 
 /** Returns null if the service is healthy or is going through an expected change, such as an update. */
 export function serviceSeverity({

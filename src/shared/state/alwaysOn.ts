@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
 import { automationRule, automationRun } from './automation.ts'
 import { endpoint, sudoPassword } from '../model/connection.ts'
-import { stackRevision } from '../model/stack.ts'
+import { stackRevision } from '../model/swarm/stack.ts'
 
 export const alwaysOnHost = z.object({
   /** The hostname. */

@@ -2,12 +2,12 @@
 import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
 import { action } from '../actions/index.ts'
-import { siteCause } from '../model/app.ts'
+import { siteCause } from '../model/apps/app.ts'
 import { linkState } from '../model/connection.ts'
-import { network } from '../model/network.ts'
-import { swarmNode } from '../model/node.ts'
-import { service } from '../model/service.ts'
-import { task, taskPhase } from '../model/task.ts'
+import { network } from '../model/swarm/network.ts'
+import { swarmNode } from '../model/swarm/node.ts'
+import { service } from '../model/swarm/service.ts'
+import { task, taskPhase } from '../model/swarm/task.ts'
 
 /** From GET /info and GET /swarm of the connected manager. */
 export const clusterInfo = z.object({

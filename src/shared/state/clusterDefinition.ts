@@ -5,7 +5,7 @@ import { z } from 'zod'
 import { transferredRevision } from './alwaysOn.ts'
 import { dataKind } from '../storage/backup.ts'
 import { definitionGap } from '../storage/clusterDefinitionManifest.ts'
-import { registrySecret } from '../model/registry.ts'
+import { registrySecret } from '../model/containers/registry.ts'
 
 const strings = z.record(z.string(), z.string())
 

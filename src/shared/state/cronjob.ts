@@ -1,7 +1,7 @@
 // Automation rules that Swarmdeck suggests for services that have swarm-cronjob labels.
 import { z } from 'zod'
 import { automationDraft } from './automation.ts'
-import type { Service } from '../model/service.ts'
+import type { Service } from '../model/swarm/service.ts'
 
 export const cronjobProposal = z.object({
   service: z.string(),

@@ -4,10 +4,10 @@ import { byName } from '../text/naturalSort.ts'
 import { labelKeyOf, meetsConstraints } from '../swarm/constraintMatch.ts'
 import { findPinnedNodeReference, nodeBoundSources } from '../swarm/lostNode.ts'
 import type { ActionInput } from '../actions/index.ts'
-import type { SwarmNode } from '../model/node.ts'
-import { writtenLocalData, type Service } from '../model/service.ts'
+import type { SwarmNode } from '../model/swarm/node.ts'
+import { writtenLocalData, type Service } from '../model/swarm/service.ts'
 import type { ServiceChange } from '../services/serviceChange.ts'
-import type { Task } from '../model/task.ts'
+import type { Task } from '../model/swarm/task.ts'
 import {
   emptyLoad,
   loadsOf,

@@ -3,8 +3,8 @@ import { z } from 'zod'
 import { targetKind } from '../actions/describeAction.ts'
 import { action } from '../actions/index.ts'
 import { appErrorData } from '../errors.ts'
-import { risks } from '../model/dataRisk.ts'
-import { planField } from '../model/stack.ts'
+import { risks } from '../model/data/dataRisk.ts'
+import { planField } from '../model/swarm/stack.ts'
 
 /** One line in a preview: something that will change or stay the same. */
 export const consequence = z.object({

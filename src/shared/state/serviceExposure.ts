@@ -3,7 +3,7 @@
 import { isTraefik } from '../network/proxyService.ts'
 import { DATABASE_PORT_FIX, DATABASE_PORT_RISK, isDatabasePort } from '../databases/databasePorts.ts'
 import type { ExposureFinding } from './exposure.ts'
-import type { Service } from '../model/service.ts'
+import type { Service } from '../model/swarm/service.ts'
 import { parseBoolean } from '../network/traefikDefinitions.ts'
 import { readTraefikOptions } from '../network/traefikSettings.ts'
 import { getPath, listOf, recordOf, textOf, type Json } from '../util/json.ts'

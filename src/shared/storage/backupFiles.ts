@@ -1,6 +1,6 @@
 // The files in an incremental backup.
 import { z } from 'zod'
-import { containerFile } from '../model/containerFile.ts'
+import { containerFile } from '../model/containers/containerFile.ts'
 
 export const MAX_LISTED_FILES = 10_000
 

@@ -2,8 +2,8 @@
 import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
 import { backupManifest, clusterData, fileProblem, unsupportedMount } from './backup.ts'
-import { backupDestination } from '../model/backupDestination.ts'
-import { nodeReadStatus } from '../model/volume.ts'
+import { backupDestination } from '../model/data/backupDestination.ts'
+import { nodeReadStatus } from '../model/data/volume.ts'
 
 /** Actions identify a backup by `path`, the path of its manifest at the destination. */
 export const backupSummary = backupManifest

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { share } from '../model/networkShare.ts'
+import { share } from '../model/data/networkShare.ts'
 import { parseShareAddress } from './parseShareAddress.ts'
 
 const nfs = { kind: 'nfs', server: 'nas.test', path: '/srv/nfs' }

@@ -1,5 +1,5 @@
 // Parses the address of a network share, in any of the formats that NAS manuals use.
-import { cifsVersions, nfsVersions, type ShareInput } from '../model/networkShare.ts'
+import { cifsVersions, nfsVersions, type ShareInput } from '../model/data/networkShare.ts'
 
 /** Contains only the fields that the text specifies. */
 export type ParsedShare = ShareInput & { readonly password?: string }

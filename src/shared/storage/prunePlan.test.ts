@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { planSpace, spaceCommands, type PruneOptions } from './prunePlan.ts'
-import type { StoppedContainer, NodeImage, NodeSpace } from '../model/image.ts'
+import type { StoppedContainer, NodeImage, NodeSpace } from '../model/containers/image.ts'
 
 const now = Date.parse('2026-06-10T12:00:00.000Z')
 const ago = (hours: number): string => new Date(now - hours * 3_600_000).toISOString()

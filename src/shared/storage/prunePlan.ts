@@ -1,6 +1,12 @@
 // Decides what a prune removes from each node, and why. The dialog and the backend use the same plan.
 import { assertNever } from '../errors.ts'
-import type { StoppedContainer, NodeImageUse, ImageInventory, NodeImage, NodeSpace } from '../model/image.ts'
+import type {
+  StoppedContainer,
+  NodeImageUse,
+  ImageInventory,
+  NodeImage,
+  NodeSpace,
+} from '../model/containers/image.ts'
 import { shellLine } from '../text/shellQuote.ts'
 
 export interface PruneOptions {

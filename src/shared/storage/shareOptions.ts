@@ -1,6 +1,6 @@
 // Converts between network shares and the options of Docker's local volume driver.
 import { assertNever } from '../errors.ts'
-import { share as shareSchema, type Share } from '../model/networkShare.ts'
+import { share as shareSchema, type Share } from '../model/data/networkShare.ts'
 import { parseShareAddress } from './parseShareAddress.ts'
 import { maskOptions, passwordOption } from './volumeOptions.ts'
 

@@ -1,5 +1,5 @@
 // Evaluates placement constraints the same way as SwarmKit's constraint package.
-import type { SwarmNode } from '../model/node.ts'
+import type { SwarmNode } from '../model/swarm/node.ts'
 
 type NodeFacts = Pick<
   SwarmNode,

@@ -1,6 +1,6 @@
 // Finds the services that depend on the data of a node that is down or was removed.
-import type { SwarmNode } from '../model/node.ts'
-import { localData, type Service, type ServiceData } from '../model/service.ts'
+import type { SwarmNode } from '../model/swarm/node.ts'
+import { localData, type Service, type ServiceData } from '../model/swarm/service.ts'
 import { meetsConstraints } from './constraintMatch.ts'
 
 /** The volumes and host paths that a service needs on its node, including read-only ones. */

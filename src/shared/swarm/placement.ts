@@ -7,9 +7,9 @@ import {
   meetsConstraints,
   architectureAliases,
 } from './constraintMatch.ts'
-import type { SwarmNode } from '../model/node.ts'
-import type { PublishedPort, Service } from '../model/service.ts'
-import type { Task } from '../model/task.ts'
+import type { SwarmNode } from '../model/swarm/node.ts'
+import type { PublishedPort, Service } from '../model/swarm/service.ts'
+import type { Task } from '../model/swarm/task.ts'
 import { formatPreciseBytes } from '../text/units.ts'
 
 /** The resources reserved by the tasks on one node. */

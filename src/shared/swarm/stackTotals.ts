@@ -1,7 +1,7 @@
 // Summarizes a stack for both the UI and the REST API.
-import type { Network } from '../model/network.ts'
-import { isJob, type Service, type ServiceHealth } from '../model/service.ts'
-import { isStackStopped } from '../model/stoppedService.ts'
+import type { Network } from '../model/swarm/network.ts'
+import { isJob, type Service, type ServiceHealth } from '../model/swarm/service.ts'
+import { isStackStopped } from '../model/swarm/stoppedService.ts'
 
 /** A stack's health is the health of its least healthy service, according to this order. */
 const worstFirst: readonly ServiceHealth[] = [

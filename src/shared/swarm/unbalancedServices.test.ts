@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import type { SwarmNode } from '../model/node.ts'
-import type { Service } from '../model/service.ts'
+import type { SwarmNode } from '../model/swarm/node.ts'
+import type { Service } from '../model/swarm/service.ts'
 import { sampleNode, sampleService, sampleTask } from '../../testing/shared/samples.ts'
-import type { Task } from '../model/task.ts'
+import type { Task } from '../model/swarm/task.ts'
 import { unevenServices } from './unbalancedServices.ts'
 
 const node = (hostname: string, overrides: Partial<SwarmNode> = {}): SwarmNode =>

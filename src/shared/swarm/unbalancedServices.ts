@@ -1,8 +1,8 @@
 // Finds services whose tasks are unevenly spread across eligible nodes, for example after a node comes back.
 import { eligibleNodes } from './constraintMatch.ts'
-import type { SwarmNode } from '../model/node.ts'
-import type { Service } from '../model/service.ts'
-import type { Task } from '../model/task.ts'
+import type { SwarmNode } from '../model/swarm/node.ts'
+import type { Service } from '../model/swarm/service.ts'
+import type { Task } from '../model/swarm/task.ts'
 import { loadsOf, findPlacementFailure, type Load } from './placement.ts'
 
 export interface UnevenService {

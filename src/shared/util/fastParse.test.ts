@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest'
 import { z } from 'zod'
-import { service } from '../model/service.ts'
+import { service } from '../model/swarm/service.ts'
 import { sampleService } from '../../testing/shared/samples.ts'
 import { fastParse } from './fastParse.ts'
 

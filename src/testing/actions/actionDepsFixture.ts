@@ -1,7 +1,7 @@
 // Fake dependencies (tools) for actions. By default, they connect to nothing and store nothing.
-import { PendingPlans } from '../../main/features/stacks/pendingPlans.ts'
-import { buildVersion } from '../../main/features/apps/buildVersion.ts'
-import { stackFileTools } from '../../main/features/stacks/syncStackFile.ts'
+import { PendingPlans } from '../../main/features/stacks/plan/pendingPlans.ts'
+import { buildVersion } from '../../main/features/apps/build/buildVersion.ts'
+import { stackFileTools } from '../../main/features/stacks/fileSync/syncStackFile.ts'
 import type { AlwaysOnTools } from '../../main/features/alwaysOnHost/tools.ts'
 import type { AppTools } from '../../main/features/apps/appTools.ts'
 import type { BackupTools } from '../../main/features/backups/backupTools.ts'

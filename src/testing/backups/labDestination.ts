@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync
 import { tmpdir } from 'node:os'
 import { join, posix } from 'node:path'
 import { zstdDecompressSync } from 'node:zlib'
-import type { DestinationDraft } from '../../shared/model/backupDestination.ts'
+import type { DestinationDraft } from '../../shared/model/data/backupDestination.ts'
 import { backupManifest, type BackupManifest } from '../../shared/storage/backup.ts'
 import type { LabApp } from '../lab/labApp.ts'
 import { startLabS3 } from './labS3.ts'

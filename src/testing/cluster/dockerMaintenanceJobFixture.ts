@@ -9,13 +9,9 @@ import {
   guardScript,
   dockerRestartScript,
   type Job,
-} from '../../main/features/cluster/raftState/dockerRestartScript.ts'
-import { findEngine, processFunctions } from '../../main/features/cluster/raftState/inspectScript.ts'
-import {
-  parseJobStatus,
-  statusScript,
-  type JobStatus,
-} from '../../main/features/cluster/raftState/workDir.ts'
+} from '../../main/core/dockerRestart/dockerRestartScript.ts'
+import { findEngine, processFunctions } from '../../main/core/dockerRestart/inspectScript.ts'
+import { parseJobStatus, statusScript, type JobStatus } from '../../main/core/dockerRestart/workDir.ts'
 
 /** The installed shells, for `describe.each`. They differ in signal handling and job control. */
 export const shells = [['sh'], ['bash', '--posix'], ['busybox', 'sh']]

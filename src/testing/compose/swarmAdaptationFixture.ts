@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'vitest'
 import { parse } from 'yaml'
-import type { AdaptChoices, StackSource } from '../../shared/model/stack.ts'
+import type { AdaptChoices, StackSource } from '../../shared/model/swarm/stack.ts'
 import { loadStack } from '../../main/core/compose/loadStack.ts'
 import { adaptStack, type AdaptResult } from '../../main/core/compose/adaptToSwarm/adaptStack.ts'
 

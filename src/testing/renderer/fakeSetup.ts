@@ -3,7 +3,7 @@
 import { contract, type Client } from '../../shared/contract/index.ts'
 import type { AppError } from '../../shared/errors.ts'
 import type { Operation } from '../../shared/state/operation.ts'
-import type { Setup } from '../../shared/model/setup.ts'
+import type { Setup } from '../../shared/model/setup/setup.ts'
 import { buildTypedClient } from '../../shared/rpc/dispatch.ts'
 import { liveValue } from '../../renderer/api/liveValue.ts'
 

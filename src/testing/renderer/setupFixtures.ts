@@ -8,7 +8,7 @@ import type {
   Repair,
   Setup,
   SetupMachine,
-} from '../../shared/model/setup.ts'
+} from '../../shared/model/setup/setup.ts'
 import {
   sampleFacts as facts,
   sampleFinding as finding,

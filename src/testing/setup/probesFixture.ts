@@ -1,5 +1,5 @@
 // Fakes the server checks and connectivity tests of swarm setup.
-import type { Finding, MachineFacts, ReachPort, ReachProbe } from '../../shared/model/setup.ts'
+import type { Finding, MachineFacts, ReachPort, ReachProbe } from '../../shared/model/setup/setup.ts'
 import {
   sampleFacts,
   sampleFinding as finding,

@@ -1,5 +1,5 @@
 // Builders for setup check results. By default, every check passes.
-import type { Finding, MachineFacts, ReachPort, ReachProbe } from '../../shared/model/machineCheck.ts'
+import type { Finding, MachineFacts, ReachPort, ReachProbe } from '../../shared/model/setup/machineCheck.ts'
 
 const GIB = 2 ** 30
 

@@ -1,5 +1,5 @@
-import type { StackRevision } from '../../shared/model/stack.ts'
-import type { StoredRevision } from '../../main/features/stacks/revisionTable.ts'
+import type { StackRevision } from '../../shared/model/swarm/stack.ts'
+import type { StoredRevision } from '../../main/features/stacks/revisions/revisionTable.ts'
 
 export const revisionFixture = (
   number: number,

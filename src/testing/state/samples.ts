@@ -1,9 +1,9 @@
 // Model fixtures with defaults, so that a test specifies only the relevant fields.
-import type { Network } from '../../shared/model/network.ts'
-import type { SwarmNode } from '../../shared/model/node.ts'
+import type { Network } from '../../shared/model/swarm/network.ts'
+import type { SwarmNode } from '../../shared/model/swarm/node.ts'
 import * as base from '../shared/samples.ts'
-import type { Service } from '../../shared/model/service.ts'
-import type { Task } from '../../shared/model/task.ts'
+import type { Service } from '../../shared/model/swarm/service.ts'
+import type { Task } from '../../shared/model/swarm/task.ts'
 import {
   countStates,
   emptyClusterState,

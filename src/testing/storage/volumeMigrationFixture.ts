@@ -3,7 +3,7 @@
 import { expect } from 'vitest'
 import type { ActionInput } from '../../shared/actions/index.ts'
 import type { Operation } from '../../shared/state/operation.ts'
-import type { StackPlan } from '../../shared/model/stack.ts'
+import type { StackPlan } from '../../shared/model/swarm/stack.ts'
 import { contract } from '../../shared/contract/index.ts'
 import { localClient } from '../../shared/rpc/localClient.ts'
 import { formatOperation, type LabApp } from '../lab/labApp.ts'

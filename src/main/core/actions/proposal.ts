@@ -1,5 +1,5 @@
 // Describes what an action is about to do to services. The preflight checks it before anything changes.
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Json } from '../../../shared/util/json.ts'
 import type { ResolvedImage } from '../images/resolveImage.ts'
 

@@ -1,5 +1,5 @@
 // Reads the tasks that an operation is waiting for. Requests are filtered, because the full list can be huge.
-import type { Task } from '../../../shared/model/task.ts'
+import type { Task } from '../../../shared/model/swarm/task.ts'
 import type { Engine } from '../docker/engine.ts'
 import { requestJson } from '../docker/readRequests.ts'
 import { parseList } from '../docker/fieldSchemas.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import type { Task } from '../../../shared/model/task.ts'
-import type { UpdateState } from '../../../shared/model/service.ts'
+import type { Task } from '../../../shared/model/swarm/task.ts'
+import type { UpdateState } from '../../../shared/model/swarm/service.ts'
 import { taskPhaseOf } from '../state/taskPhase.ts'
 import { ServiceConvergence, type ServiceSnapshot } from './serviceConvergence.ts'
 

@@ -1,8 +1,8 @@
 // Explains why a service's tasks are not running. Each explanation is a short reason followed by Docker's
 // message.
-import type { SwarmNode } from '../../../shared/model/node.ts'
-import { isJob, type Service } from '../../../shared/model/service.ts'
-import type { Task } from '../../../shared/model/task.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import { isJob, type Service } from '../../../shared/model/swarm/service.ts'
+import type { Task } from '../../../shared/model/swarm/task.ts'
 import { describeTaskFailure } from '../state/health/taskFailure.ts'
 import { findUnresolvedFailures } from '../state/health/explainServiceState.ts'
 import { describeSchedulingError } from '../state/health/schedulingError.ts'

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test } from 'vitest'
-import type { Task } from '../../../shared/model/task.ts'
+import type { Task } from '../../../shared/model/swarm/task.ts'
 import { fakeEngine, type FakeEngine, type FakeResponse } from '../../../testing/engine/fakeEngine.ts'
 import { sampleService, sampleTask } from '../../../testing/state/samples.ts'
 import { JobRun, type JobSnapshot } from './watchJobRun.ts'

@@ -7,8 +7,8 @@ import {
   isUpdateInProgress,
   runsToCompletion,
   type Service,
-} from '../../../shared/model/service.ts'
-import type { Task } from '../../../shared/model/task.ts'
+} from '../../../shared/model/swarm/service.ts'
+import type { Task } from '../../../shared/model/swarm/task.ts'
 import type { Engine } from '../docker/engine.ts'
 import { normalizeService } from '../state/records/serviceRecord.ts'
 import type { TaskNames } from '../state/records/taskRecord.ts'

@@ -1,6 +1,6 @@
 // Builds the request bodies that `docker stack deploy` would send, without reading the cluster's state.
 import { AppError } from '../../../shared/errors.ts'
-import type { ComposeProblem } from '../../../shared/model/stack.ts'
+import type { ComposeProblem } from '../../../shared/model/swarm/stack.ts'
 import type { ComposeFile } from './composeFile.ts'
 import {
   type ConversionContext,

@@ -1,7 +1,7 @@
 // Malformed files must fail quickly with a position and a clear message, and never crash the loader.
 import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import type { StackSource } from '../../../shared/model/stack.ts'
+import type { StackSource } from '../../../shared/model/swarm/stack.ts'
 import { type LoadResult, loadStack } from './loadStack.ts'
 import { expectedErrors } from '../../../testing/compose/corpus/bad/expected.ts'
 import { corpusPath } from '../../../testing/compose/corpus/goldens.ts'

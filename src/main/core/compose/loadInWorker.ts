@@ -3,7 +3,7 @@
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { Worker } from 'node:worker_threads'
-import type { StackCheck, StackSource } from '../../../shared/model/stack.ts'
+import type { StackCheck, StackSource } from '../../../shared/model/swarm/stack.ts'
 import { Semaphore } from '../jobs/semaphore.ts'
 import { resolveWorkerFile } from '../platform/resolveWorkerFile.ts'
 import { loadStack, type LoadResult } from './loadStack.ts'

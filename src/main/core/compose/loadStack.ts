@@ -1,5 +1,10 @@
 // The entry point for loading: turns source files into one normalized stack file and a list of problems.
-import type { ComposeLocation, ComposeProblem, StackCheck, StackSource } from '../../../shared/model/stack.ts'
+import type {
+  ComposeLocation,
+  ComposeProblem,
+  StackCheck,
+  StackSource,
+} from '../../../shared/model/swarm/stack.ts'
 import type { ComposeFile } from './composeFile.ts'
 import { buildStackCheck } from './load/stackCheck.ts'
 import { loadFiles, type LoadedFiles } from './load/loadFiles.ts'

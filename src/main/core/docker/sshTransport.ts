@@ -2,7 +2,7 @@
 import type { Duplex } from 'node:stream'
 import { AppError } from '../../../shared/errors.ts'
 import type { SshEndpoint } from '../../../shared/model/connection.ts'
-import type { TerminalSize } from '../../../shared/model/terminal.ts'
+import type { TerminalSize } from '../../../shared/model/containers/terminal.ts'
 import type { Channel, TerminalChannel } from '../ssh/hopClient.ts'
 import type { Attempt, TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'

@@ -2,8 +2,8 @@
 // manager, because that server may not be part of a swarm.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import type { Availability } from '../../../shared/model/node.ts'
-import type { JoinRole } from '../../../shared/model/swarm.ts'
+import type { Availability } from '../../../shared/model/swarm/node.ts'
+import type { JoinRole } from '../../../shared/model/swarm/swarm.ts'
 import type { Engine } from './engine.ts'
 import { redactSwarmSecrets } from './redactSecrets.ts'
 import { rawRequest } from './engineRequest.ts'

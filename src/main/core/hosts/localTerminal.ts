@@ -1,5 +1,5 @@
 import { Duplex } from 'node:stream'
-import type { TerminalSize } from '../../../shared/model/terminal.ts'
+import type { TerminalSize } from '../../../shared/model/containers/terminal.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { startProcess } from '../platform/processes.ts'

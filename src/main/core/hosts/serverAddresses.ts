@@ -1,6 +1,6 @@
 // Reads only a server's network addresses, for forms that ask which address to advertise.
 import { AppError } from '../../../shared/errors.ts'
-import type { MachineFacts } from '../../../shared/model/setup.ts'
+import type { MachineFacts } from '../../../shared/model/setup/setup.ts'
 import type { Host } from './host.ts'
 import { ScriptLines } from './scriptOutputLines.ts'
 

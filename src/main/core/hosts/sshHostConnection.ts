@@ -1,7 +1,7 @@
 // Manages the scripts, terminals and Docker engine that share one open SSH connection.
 import type { Duplex } from 'node:stream'
 import type { SshEndpoint } from '../../../shared/model/connection.ts'
-import type { TerminalSize } from '../../../shared/model/terminal.ts'
+import type { TerminalSize } from '../../../shared/model/containers/terminal.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { runAttempt } from '../docker/connectionAttempt.ts'
 import { hopName } from '../dockerEndpoints/endpoint.ts'

@@ -1,4 +1,4 @@
-import type { TerminalSize } from '../../../shared/model/terminal.ts'
+import type { TerminalSize } from '../../../shared/model/containers/terminal.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import type { SshLink } from '../docker/sshTransport.ts'

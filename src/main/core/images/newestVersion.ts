@@ -1,5 +1,5 @@
 // Parses image tags as versions and finds newer tags of the same variant.
-import type { NewerTag } from '../../../shared/model/image.ts'
+import type { NewerTag } from '../../../shared/model/containers/image.ts'
 
 type UpgradeLevel = NonNullable<NewerTag['step']>
 

@@ -1,6 +1,6 @@
 // Parses `TIME DETAILS TEXT` frames into lines. Rejoins long lines that Docker split, and truncates them at 1
 // MiB.
-import type { LogLine } from '../../../shared/model/logLine.ts'
+import type { LogLine } from '../../../shared/model/containers/logLine.ts'
 import type { Frame } from './frameReader.ts'
 
 export type Line = Omit<LogLine, 'seq'>

@@ -1,9 +1,9 @@
 // Resolves a log target to its services, their tasks, and the nodes that run them.
 import type { LogQuery } from '../../../shared/contract/logs.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { Service } from '../../../shared/model/service.ts'
-import type { Task } from '../../../shared/model/task.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
+import type { Task } from '../../../shared/model/swarm/task.ts'
 import type { Engine } from '../docker/engine.ts'
 import { requestJson } from '../docker/readRequests.ts'
 import { listNodes } from '../state/read/nodes.ts'

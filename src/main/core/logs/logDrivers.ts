@@ -1,6 +1,6 @@
 // Detects log drivers whose logs Docker cannot read back, and suggests a fix.
 import { z } from 'zod'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { Engine } from '../docker/engine.ts'
 import { requestJson } from '../docker/readRequests.ts'

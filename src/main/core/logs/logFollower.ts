@@ -5,7 +5,7 @@
 // This module therefore also polls the tasks. If lines are missing, it reopens the stream or rereads the
 // task's log.
 import { AppError } from '../../../shared/errors.ts'
-import type { Task } from '../../../shared/model/task.ts'
+import type { Task } from '../../../shared/model/swarm/task.ts'
 import type { Engine } from '../docker/engine.ts'
 import { Semaphore } from '../jobs/semaphore.ts'
 import { hasEnded } from '../state/taskPhase.ts'

@@ -1,8 +1,8 @@
 // Searches log history with grep on each node, so that only matching lines are transferred.
 import type { LogSearchQuery } from '../../../shared/contract/logs.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { LogItem } from '../../../shared/model/logLine.ts'
-import type { Task } from '../../../shared/model/task.ts'
+import type { LogItem } from '../../../shared/model/containers/logLine.ts'
+import type { Task } from '../../../shared/model/swarm/task.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { renderTerminalLine } from '../../../shared/text/renderTerminalLine.ts'
 import type { Engine } from '../docker/engine.ts'

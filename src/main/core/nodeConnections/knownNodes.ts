@@ -1,7 +1,7 @@
 // Stores a cluster's last known nodes and how each was reached. The list follows the live cluster state.
 import { byName } from '../../../shared/text/naturalSort.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { NodeRoute } from '../../../shared/model/nodeConnection.ts'
 import type { NodeConnectionRow, NodeConnectionTable } from './nodeConnectionTable.ts'
 

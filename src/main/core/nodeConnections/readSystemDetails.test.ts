@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import type { NodeCertificate } from '../../../shared/model/swarm.ts'
+import type { NodeCertificate } from '../../../shared/model/swarm/swarm.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import {
   bodiesByPath,

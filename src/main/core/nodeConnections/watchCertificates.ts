@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
 import { byName } from '../../../shared/text/naturalSort.ts'
-import type { NodeCertificate } from '../../../shared/model/swarm.ts'
+import type { NodeCertificate } from '../../../shared/model/swarm/swarm.ts'
 import type { Engine } from '../docker/engine.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { Host } from '../hosts/host.ts'

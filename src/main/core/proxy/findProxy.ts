@@ -1,7 +1,7 @@
 // Finds the swarm's Traefik service and reads its configuration.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import type { Service } from '../../../shared/model/service.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
 import { isTraefik, readProxySettings } from '../../../shared/network/proxyService.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { ActionTools } from '../actions/actionTools.ts'

@@ -2,7 +2,7 @@
 // across reconnects and failovers, so clients stay subscribed.
 import type { Endpoint, LinkState } from '../../../shared/model/connection.ts'
 import { isOffline } from '../../../shared/state/connectionStatus.ts'
-import type { LostAddress } from '../../../shared/model/swarm.ts'
+import type { LostAddress } from '../../../shared/model/swarm/swarm.ts'
 import { EngineConnection } from '../docker/connection.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'

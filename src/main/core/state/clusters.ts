@@ -7,10 +7,10 @@ import type {
   ConnectionTest,
   Endpoint,
 } from '../../../shared/model/connection.ts'
-import type { BrokenRoute } from '../../../shared/model/networkTest.ts'
-import type { MountedShare } from '../../../shared/model/networkShare.ts'
-import type { MonitoredSite } from '../../../shared/model/site.ts'
-import type { LostAddress } from '../../../shared/model/swarm.ts'
+import type { BrokenRoute } from '../../../shared/model/setup/networkTest.ts'
+import type { MountedShare } from '../../../shared/model/data/networkShare.ts'
+import type { MonitoredSite } from '../../../shared/model/apps/site.ts'
+import type { LostAddress } from '../../../shared/model/swarm/swarm.ts'
 import type { Host } from '../hosts/host.ts'
 import { watchChanges } from '../jobs/watchChanges.ts'
 import { ConnectionList, type ConnectionPatch } from './connectionList.ts'

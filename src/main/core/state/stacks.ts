@@ -2,8 +2,8 @@
 import { byName } from '../../../shared/text/naturalSort.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { StackSummary } from '../../../shared/contract/stacks.ts'
-import type { Network } from '../../../shared/model/network.ts'
-import type { Service } from '../../../shared/model/service.ts'
+import type { Network } from '../../../shared/model/swarm/network.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
 import { stackTotals } from '../../../shared/swarm/stackTotals.ts'
 
 /** Sorted by name. */

@@ -1,5 +1,5 @@
 // Cluster totals, computed from the cluster state.
-import { isJob } from '../../../shared/model/service.ts'
+import { isJob } from '../../../shared/model/swarm/service.ts'
 import type { ClusterStatistics } from '../../../shared/state/cluster.ts'
 import type { ClusterState } from './clusterState.ts'
 import { memoize } from '../../../shared/util/memoize.ts'

@@ -1,7 +1,7 @@
 // Tests queries, live cluster state and logs on a real swarm over SSH. Compares the results with the Docker
 // CLI.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { LogItem } from '../../../shared/model/logLine.ts'
+import type { LogItem } from '../../../shared/model/containers/logLine.ts'
 import type { Engine } from '../docker/engine.ts'
 import { ClusterFeed } from './clusterFeed.ts'
 import { readPastEvents } from './read/events.ts'

@@ -2,7 +2,7 @@
 // it is also refreshed when a service changes.
 import { isDeepStrictEqual } from 'node:util'
 import type { SwarmEvent } from '../../../shared/state/cluster.ts'
-import type { ObjectKind, SwarmObject } from '../../../shared/model/secretOrConfig.ts'
+import type { ObjectKind, SwarmObject } from '../../../shared/model/swarm/secretOrConfig.ts'
 import type { Engine } from '../docker/engine.ts'
 import { WakeableTimer } from '../jobs/wakeableTimer.ts'
 import { listObjects } from './read/secretsAndConfigs.ts'

@@ -1,7 +1,7 @@
 // Decides which services, tasks, secrets, configs, networks and volumes a stack-scoped token can access.
 import type { ResourceKind } from '../../../shared/access/access.ts'
 import { AppError, assertNever } from '../../../shared/errors.ts'
-import type { Volume } from '../../../shared/model/volume.ts'
+import type { Volume } from '../../../shared/model/data/volume.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
 import {
   isInStackScope,

@@ -1,6 +1,6 @@
 // Describes what an update changed. The text is stored on disk, so values that may be secret are omitted.
-import type { PlanField } from '../../../shared/model/stack.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { PlanField } from '../../../shared/model/swarm/stack.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { recordOf } from '../../../shared/util/json.ts'
 import {
   canonicalizeSpec,

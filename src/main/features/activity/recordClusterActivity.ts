@@ -1,7 +1,7 @@
 // Records a cluster's activity while connected. After each reconnect, imports the events that Docker still
 // has.
 import type { SwarmEvent } from '../../../shared/state/cluster.ts'
-import type { Service } from '../../../shared/model/service.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
 import { getPath, recordOf, textOf } from '../../../shared/util/json.ts'
 import type { Log } from '../../core/deps.ts'
 import type { Engine } from '../../core/docker/engine.ts'

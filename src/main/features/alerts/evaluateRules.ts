@@ -2,7 +2,7 @@
 import type { AlertRule } from '../../../shared/state/alert.ts'
 import type { ClusterHealth } from '../../../shared/state/cluster.ts'
 import type { TaskMetrics } from '../../../shared/model/metrics.ts'
-import type { Service } from '../../../shared/model/service.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
 import { serviceSeverity } from '../../../shared/services/serviceSeverity.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'

@@ -2,7 +2,7 @@
 // unattended work, such as an automatic deploy, fails.
 import { newCommitOf } from '../../../shared/apps/appStateLabels.ts'
 import type { AlertRule } from '../../../shared/state/alert.ts'
-import type { App, AppCommits } from '../../../shared/model/app.ts'
+import type { App, AppCommits } from '../../../shared/model/apps/app.ts'
 import { auditEntryResources, type AuditEntry } from '../../../shared/model/audit.ts'
 import type { StackResources } from '../../../shared/access/stackScope.ts'
 

@@ -1,5 +1,5 @@
 // Adds the always-on host's SSH key to the servers that it must log in to, and removes it again.
-import type { BackupDestination } from '../../../shared/model/backupDestination.ts'
+import type { BackupDestination } from '../../../shared/model/data/backupDestination.ts'
 import type { Connection, Endpoint, SshAuth } from '../../../shared/model/connection.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { Core } from '../../core/core.ts'

@@ -2,7 +2,7 @@
 // location, because their names can differ or clash.
 import { stableStringify } from '../../../shared/util/json.ts'
 import { isLoopbackHost } from '../../../shared/util/loopback.ts'
-import type { BackupDestination, BackupLocation } from '../../../shared/model/backupDestination.ts'
+import type { BackupDestination, BackupLocation } from '../../../shared/model/data/backupDestination.ts'
 
 export interface DestinationMatch {
   readonly destination: BackupDestination

@@ -1,16 +1,16 @@
 import { defineAction } from '../../core/actions/defineAction.ts'
-import * as canary from './canary.ts'
+import * as canary from './canary/canary.ts'
 import { changeAppSettings, previewChange } from './changeAppSettings.ts'
-import { deployApp } from './deployApp.ts'
-import { previewDeploy } from './previewDeploy.ts'
+import { deployApp } from './deploy/deployApp.ts'
+import { previewDeploy } from './deploy/previewDeploy.ts'
 import { changePreviewSettings, previewChangePreviews } from './previewEnvironments/changePreviewSettings.ts'
 import { createPreview, previewCreatePreview } from './previewEnvironments/createPreview.ts'
 import { previewRemoval, removeApp } from './removeApp.ts'
-import { previewSwitch, switchAppVersion } from './switchAppVersion.ts'
-import { previewProxy, setUpProxy } from './setUpProxy.ts'
+import { previewSwitch, switchAppVersion } from './deploy/switchAppVersion.ts'
+import { previewProxy, setUpProxy } from './proxy/setUpProxy.ts'
 import type { AppTools } from './appTools.ts'
 import { setUpRegistry } from './registry/setUpRegistry.ts'
-import { proposeAppChange } from './predictAppSpec.ts'
+import { proposeAppChange } from './deploy/predictAppSpec.ts'
 
 const deploy = defineAction<'app.deploy', AppTools>({
   propose: proposeAppChange,

@@ -2,7 +2,7 @@
 // uses to reach the app.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import type { Network } from '../../../shared/model/network.ts'
+import type { Network } from '../../../shared/model/swarm/network.ts'
 import type { Consequence } from '../../../shared/state/operation.ts'
 import { consequence, formatList } from '../../core/actions/previewText.ts'
 import type { Engine } from '../../core/docker/engine.ts'

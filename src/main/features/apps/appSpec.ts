@@ -9,7 +9,7 @@ import {
   type AppRecord,
 } from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { AppVersion } from '../../../shared/model/app.ts'
+import type { AppVersion } from '../../../shared/model/apps/app.ts'
 import { serviceDraft } from '../../../shared/services/serviceSpec.ts'
 import { rawSpec, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { draftToSpec, summarizeSpec } from '../services/index.ts'
@@ -25,7 +25,7 @@ import {
   type Proxy,
   type Route,
 } from '../../core/proxy/traefikLabels.ts'
-import { localImageName } from './distributeImage.ts'
+import { localImageName } from './images/distributeImage.ts'
 
 export type DeployApp = ActionOf<'app.deploy'>
 

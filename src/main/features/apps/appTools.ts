@@ -1,9 +1,9 @@
-import type { AppSource, RepositoryCommit } from '../../../shared/model/app.ts'
+import type { AppSource, RepositoryCommit } from '../../../shared/model/apps/app.ts'
 import type { AppStore } from '../../core/store/appStore.ts'
 import type { BuildContext, ImageTools } from '../images/index.ts'
 import type { StackActionTools } from '../stacks/index.ts'
-import type { buildVersion } from './buildVersion.ts'
-import type { BuildSecrets } from './buildSecrets.ts'
+import type { buildVersion } from './build/buildVersion.ts'
+import type { BuildSecrets } from './build/buildSecrets.ts'
 import type { Repositories } from './previewEnvironments/repositories.ts'
 
 export interface AppTools extends ImageTools, StackActionTools {

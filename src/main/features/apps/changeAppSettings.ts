@@ -23,11 +23,11 @@ import {
 } from './appSpec.ts'
 import { describeNetworkChanges } from './appNetworks.ts'
 import { createSingleNodeWarning } from './appVolumes.ts'
-import { hasCanary, canaryConflictError } from './canary.ts'
-import { withoutWeight } from './canarySpec.ts'
-import { chooseBuildNode } from './chooseBuildNode.ts'
-import { toHtpasswdEntry, resolveAppResources } from './resolveAppResources.ts'
-import { certificateRetryLabel } from './certificateRetrier.ts'
+import { hasCanary, canaryConflictError } from './canary/canary.ts'
+import { withoutWeight } from './canary/canarySpec.ts'
+import { chooseBuildNode } from './build/chooseBuildNode.ts'
+import { toHtpasswdEntry, resolveAppResources } from './deploy/resolveAppResources.ts'
+import { certificateRetryLabel } from './proxy/certificateRetrier.ts'
 import type { AppTools } from './appTools.ts'
 
 export type ChangeApp = ActionOf<'app.settings'>

@@ -3,11 +3,11 @@ import { lookup } from 'node:dns/promises'
 import type { Handlers } from '../../../shared/contract/index.ts'
 import { appsOf } from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { App } from '../../../shared/model/app.ts'
-import type { Sites } from './siteChecks/index.ts'
-import { inspectSource, detectAppInContext } from './inspectSource.ts'
-import { countErrorLines } from './countErrorLines.ts'
-import type { CommitWatch } from './watchCommits.ts'
+import type { App } from '../../../shared/model/apps/app.ts'
+import type { CheckApp } from '../siteChecks/index.ts'
+import { inspectSource, detectAppInContext } from './build/inspectSource.ts'
+import { countErrorLines } from './canary/countErrorLines.ts'
+import type { CommitWatch } from './autoDeploy/watchCommits.ts'
 import type { BuildContext, ExpiringStore } from '../images/index.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import { listRefs } from '../../core/git/queryGit.ts'
@@ -18,7 +18,7 @@ import { owners, type Secrets } from '../../core/store/secrets.ts'
 
 export interface AppsDeps {
   readonly clusters: Clusters
-  readonly checkApp: Sites['checkApp']
+  readonly checkApp: CheckApp
   readonly contexts: ExpiringStore<BuildContext>
   readonly git: GitDeps
   readonly gitFor: (connectionId: string) => GitDeps

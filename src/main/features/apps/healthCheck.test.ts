@@ -3,7 +3,8 @@ import { readFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterEach, expect, it } from 'vitest'
-import { buildHealthCheck, parseListeners, getHealthTiming } from './healthCheck.ts'
+import { buildHealthCheck, getHealthTiming } from './healthCheck.ts'
+import { parseListeners } from '../../core/hosts/containerListeners.ts'
 
 const servers: Server[] = []
 afterEach(() => {

@@ -1,6 +1,6 @@
 // Generates health checks, so that Docker knows when a new task is ready. Most images do not define one. Slim
 // images have no HTTP client, so the default check uses a shell to look for the app's port in /proc/net/tcp.
-import { ignoresStartInterval, type SwarmNode } from '../../../shared/model/node.ts'
+import { ignoresStartInterval, type SwarmNode } from '../../../shared/model/swarm/node.ts'
 
 /** A health check in the format of the Docker Engine API. Durations are in nanoseconds. */
 export interface HealthCheck {
@@ -86,40 +86,4 @@ export function buildHealthCheck(
     return { Test: ['CMD-SHELL', isPath(check) ? httpCheckScript(port, check, host) : check], ...timing }
   const isGenerated = current?.Test.some((word) => word.includes(TCP_TABLE_PATH)) ?? true
   return isGenerated ? listening : (current ?? null)
-}
-
-export interface Listener {
-  readonly port: number
-  /** Bound to loopback, so only reachable from inside the container. */
-  readonly isLocal: boolean
-  /**
-   * The IPv4 address that the port is bound to. Undefined if the port is bound to all interfaces, to loopback
-   * or to an IPv6 address.
-   */
-  readonly address?: string
-}
-
-/** The kernel prints addresses in little-endian order. */
-const hexToIpv4 = (hex: string): string =>
-  (hex.match(/../g) ?? [])
-    .toReversed()
-    .map((byte) => Number.parseInt(byte, 16))
-    .join('.')
-
-/** @param table the contents of /proc/net/tcp and /proc/net/tcp6 */
-export function parseListeners(table: string): Listener[] {
-  const found = new Map<number, Listener>()
-  for (const line of table.split('\n')) {
-    const [, address = '', hex = ''] = /^\s*\d+: ([0-9A-F]+):([0-9A-F]{4}) \S+ 0A /.exec(line) ?? []
-    // Skip Docker's embedded DNS server.
-    if (address === '' || address === '0B00007F') continue
-    const port = Number.parseInt(hex, 16)
-    const isLocal = address.endsWith('7F') || address === `${'0'.repeat(24)}01000000`
-    const before = found.get(port)
-    const isOnAllInterfaces = /^0+$/.test(address)
-    const binding = isLocal || isOnAllInterfaces || address.length > 8 ? {} : { address: hexToIpv4(address) }
-    if (before === undefined || before.isLocal || isOnAllInterfaces)
-      found.set(port, { port, isLocal, ...binding })
-  }
-  return [...found.values()].sort((a, b) => a.port - b.port)
 }

@@ -1,12 +1,11 @@
-// Sets up the apps feature: builds from Git, preview environments, automatic deploys and website monitoring.
+// Sets up the apps feature: builds from Git, preview environments and automatic deploys.
 import { buildDemoVersion, demoApps, rejectRepositoryChange } from '../../../demo/apps.ts'
 import { isAutomatic, readPreviewSettings } from '../../../shared/apps/appPreviews.ts'
 import { appsOf, isApp, readCanaryRecord, readAppRecord } from '../../../shared/apps/appStateLabels.ts'
-import type { Caller, Handlers } from '../../../shared/contract/index.ts'
-import type { Service } from '../../../shared/model/service.ts'
+import type { Handlers } from '../../../shared/contract/index.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
 import { isInSwarmRegistry } from '../../../shared/apps/swarmRegistry.ts'
 import type { RunAction } from '../../core/actions/acceptedAction.ts'
-import type { GuardedDeploy } from '../../core/actions/siteCheckAfterDeploy.ts'
 import type { ActionTools, GetTools } from '../../core/actions/actionTools.ts'
 import type { BuildContext, ExpiringStore } from '../images/index.ts'
 import type { Core } from '../../core/core.ts'
@@ -17,20 +16,20 @@ import type { Lease } from '../../core/store/crossProcessLease.ts'
 import { bindTools } from '../../core/actions/defineAction.ts'
 import { lateBinding } from '../../core/lateBinding.ts'
 import type { StackActionTools } from '../stacks/index.ts'
-import { buildVersion } from './buildVersion.ts'
-import { createBuildSecretStore } from './buildSecrets.ts'
-import { createSites } from './siteChecks/index.ts'
-import { deployLatestCommit } from './deployLatestCommit.ts'
-import { countErrorLines } from './countErrorLines.ts'
+import { buildVersion } from './build/buildVersion.ts'
+import { createBuildSecretStore } from './build/buildSecrets.ts'
+import type { CheckApp } from '../siteChecks/index.ts'
+import { deployLatestCommit } from './autoDeploy/deployLatestCommit.ts'
+import { countErrorLines } from './canary/countErrorLines.ts'
 import { appsHandlers } from './handlers.ts'
-import { createLocalRepositories } from './localRepositories.ts'
+import { createLocalRepositories } from './autoDeploy/localRepositories.ts'
 import { createPreviews } from './previewEnvironments/index.ts'
 import { readRegistryAuth } from './registry/builtInRegistry.ts'
-import { saveDockerfile } from './saveDockerfile.ts'
-import { CertificateRetrier } from './certificateRetrier.ts'
-import { syncImages } from './syncImages.ts'
-import { forEachPeriodically, monitorCanaries } from './monitorCanaries.ts'
-import { CommitWatch, type CommitWatchDeps, type WatchedApp } from './watchCommits.ts'
+import { saveDockerfile } from './build/saveDockerfile.ts'
+import { CertificateRetrier } from './proxy/certificateRetrier.ts'
+import { syncImages } from './images/syncImages.ts'
+import { forEachPeriodically, monitorCanaries } from './canary/monitorCanaries.ts'
+import { CommitWatch, type CommitWatchDeps, type WatchedApp } from './autoDeploy/watchCommits.ts'
 import { createWebhooks } from './webhooks/index.ts'
 import type { AppTools } from './appTools.ts'
 import { appActions } from './actions.ts'
@@ -45,18 +44,18 @@ export {
   withEnv,
   withSecrets,
 } from './appSpec.ts'
-export { hasCanary, findService, canaryConflictError } from './canary.ts'
-export { createBuildSecretStore } from './buildSecrets.ts'
-export { copyImage, localImageName } from './distributeImage.ts'
+export { hasCanary, findService, canaryConflictError } from './canary/canary.ts'
+export { createBuildSecretStore } from './build/buildSecrets.ts'
+export { copyImage, localImageName } from './images/distributeImage.ts'
 export { buildHealthCheck, getHealthTiming } from './healthCheck.ts'
 export { detectImageCapabilities } from './healthCheckSupport.ts'
-export { readFailedTaskLog } from './logTail.ts'
-export { recordInterruptedBuilds } from './recordBuild.ts'
+export { readFailedTaskLog } from './deploy/logTail.ts'
+export { recordInterruptedBuilds } from './build/recordBuild.ts'
 export type { AppTools } from './appTools.ts'
-export { stoppable } from './deployApp.ts'
+export { stoppable } from './deploy/deployApp.ts'
 export { createRegistryCredentials } from './registry/registryStackFiles.ts'
-export { restoreAppImage } from './restoreAppImage.ts'
-export type { FollowedBranch } from './watchCommits.ts'
+export { restoreAppImage } from './images/restoreAppImage.ts'
+export type { FollowedBranch } from './autoDeploy/watchCommits.ts'
 export type { ReceiveWebhook } from './webhooks/index.ts'
 
 interface AppsFeatureDeps {
@@ -70,6 +69,7 @@ interface AppsFeatureDeps {
   /** Whether an operation on the named service is in progress. */
   readonly isChanging: (connectionId: string, name: string) => boolean
   readonly previewTools: GetTools
+  readonly checkApp: CheckApp
 }
 
 const BACKGROUND_TIMEOUT_MS = 60_000
@@ -84,7 +84,17 @@ const isUnattended = ({ labels }: Service): boolean =>
 
 export function createAppsFeature(
   core: Core,
-  { git, logins, stacks, contexts, run: runAction, followed, isChanging, previewTools }: AppsFeatureDeps,
+  {
+    git,
+    logins,
+    stacks,
+    contexts,
+    run: runAction,
+    followed,
+    isChanging,
+    previewTools,
+    checkApp,
+  }: AppsFeatureDeps,
 ) {
   const { deps, store, clusters, self } = core
   const { log } = deps
@@ -133,10 +143,9 @@ export function createAppsFeature(
     log,
   })
   lateWatch.set(watch)
-  const sites = createSites(core, previewTools)
   const realHandlers = appsHandlers({
     clusters,
-    checkApp: sites.checkApp,
+    checkApp,
     contexts,
     git,
     gitFor,
@@ -183,9 +192,7 @@ export function createAppsFeature(
     },
     extendTools,
     actions: bindTools(appActions, extendTools),
-    tools: ({ id, name }: ActionTools['connection'], caller: Caller) => ({
-      guardSites: (deploy: GuardedDeploy, signal: AbortSignal) =>
-        sites.guardSites({ id, name }, caller, deploy, signal),
+    tools: ({ id, name }: ActionTools['connection']) => ({
       logins: (image: string) =>
         isInSwarmRegistry(image)
           ? readRegistryAuth(previewTools({ id, name }), AbortSignal.timeout(2 * BACKGROUND_TIMEOUT_MS))
@@ -193,7 +200,6 @@ export function createAppsFeature(
     }),
     handlers: {
       previews: previews.handlers,
-      sites: sites.handlers,
       webhooks: webhooks.handlers,
       apps: {
         ...realHandlers,
@@ -208,8 +214,7 @@ export function createAppsFeature(
     background: (lease: Lease) => {
       const holdsLease = (): boolean => lease.held
       const certificates = new CertificateRetrier({
-        probe: (id, app, domain) =>
-          sites.checkApp(id, app, domain, AbortSignal.timeout(BACKGROUND_TIMEOUT_MS)),
+        probe: (id, app, domain) => checkApp(id, app, domain, AbortSignal.timeout(BACKGROUND_TIMEOUT_MS)),
         run,
       })
       const connectionsWithApps = () => {
@@ -218,7 +223,6 @@ export function createAppsFeature(
       }
       const stopFunctions = [
         watch.start(holdsLease),
-        sites.start(),
         forEachPeriodically({ holdsLease, log, intervalMs: 60_000, all: connectedApps }, (app) =>
           certificates.check(app),
         ),

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import type { StackBranchStatus } from '../stacks/branchChanges.ts'
+import type { StackBranchStatus } from '../stacks/autoDeploy/branchChanges.ts'
 import { testAutomation, testCaller } from '../../../testing/automation/automationFixture.ts'
 
 const MINUTE_MS = 60_000

@@ -1,9 +1,9 @@
 import { expect, it, vi } from 'vitest'
-import type { Service } from '../../../shared/model/service.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
 import * as raw from '../../core/state/read/rawService.ts'
 import { sampleService } from '../../../testing/state/samples.ts'
 import { engineAt } from '../../../testing/engine/fakeEngine.ts'
-import { findCronjobLabels } from '../stacks/planChecks.ts'
+import { findCronjobLabels } from '../stacks/plan/planChecks.ts'
 import { proposeCronjobRules, proposeRule } from './cronjobLabels.ts'
 
 const cronjob = (schedule: string, labels: Service['labels'] = {}, more: Partial<Service> = {}): Service =>

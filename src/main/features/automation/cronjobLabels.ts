@@ -7,7 +7,7 @@ import {
   type CronjobProposal,
   type CronjobProposals,
 } from '../../../shared/state/cronjob.ts'
-import { runsToCompletion, type Service } from '../../../shared/model/service.ts'
+import { runsToCompletion, type Service } from '../../../shared/model/swarm/service.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'

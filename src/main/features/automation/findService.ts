@@ -1,4 +1,4 @@
-import type { Service } from '../../../shared/model/service.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 
 /** Finds a service by its id or name. */

@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import type { Action } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
-import { isJob, runsToCompletion, type Service } from '../../../shared/model/service.ts'
+import { isJob, runsToCompletion, type Service } from '../../../shared/model/swarm/service.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { pluralize } from '../../core/actions/previewText.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'

@@ -1,11 +1,11 @@
 import { defineAction } from '../../core/actions/defineAction.ts'
-import { createBackups } from './createBackups.ts'
+import { createBackups } from './create/createBackups.ts'
 import { testDefinition } from './clusterDefinitions/testDefinition.ts'
-import { previewBackup } from './previewBackup.ts'
-import { previewRestore } from './previewRestore.ts'
-import { previewRemoval, removeBackups } from './removeBackups.ts'
-import { restoreBackup } from './restoreBackup.ts'
-import { previewTest, testBackup } from './testBackup.ts'
+import { previewBackup } from './create/previewBackup.ts'
+import { previewRestore } from './restore/previewRestore.ts'
+import { previewRemoval, removeBackups } from './maintenance/removeBackups.ts'
+import { restoreBackup } from './restore/restoreBackup.ts'
+import { previewTest, testBackup } from './maintenance/testBackup.ts'
 import type { BackupTools } from './backupTools.ts'
 
 const create = defineAction<'backup.create', BackupTools>({ preview: previewBackup, run: createBackups })

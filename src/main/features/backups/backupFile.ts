@@ -5,8 +5,8 @@ import type { BackupManifest, DataKind } from '../../../shared/storage/backup.ts
 import { withPeriodicGc } from '../../core/platform/garbageCollector.ts'
 import { compressStream, decompressStream, StreamMonitor } from '../../core/transfer/compression.ts'
 import type { StreamedData } from './backupTypes.ts'
-import { EmptinessCheck } from './emptyBackupCheck.ts'
-import { cryptStream } from './encryption.ts'
+import { EmptinessCheck } from './create/emptyBackupCheck.ts'
+import { cryptStream } from './encryption/encryption.ts'
 import { isWrongPassphrase } from './manifests.ts'
 import type { BackupStorage } from './storage/storage.ts'
 

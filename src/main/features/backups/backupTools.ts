@@ -2,7 +2,7 @@ import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { ScopedBackups } from './backupTypes.ts'
 import type { DefinitionStore } from './clusterDefinitions/definitionStore.ts'
 import type { Settings, SettingsRequest } from './clusterDefinitions/readSettings.ts'
-import type { RestorePlan } from './restorePlan.ts'
+import type { RestorePlan } from './restore/restorePlan.ts'
 
 export interface BackupTools extends ActionTools {
   readonly copies: ScopedBackups

@@ -1,7 +1,7 @@
 // Creates, tests and restores backups of real databases and volumes, including after a lost node or connection.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { action as actionSchema, type ActionInput } from '../../../shared/actions/index.ts'
-import type { DestinationDraft } from '../../../shared/model/backupDestination.ts'
+import type { DestinationDraft } from '../../../shared/model/data/backupDestination.ts'
 import type { BackupOverview } from '../../../shared/storage/backupOverview.ts'
 import { hasLab, labScript, sshTo, tryOn } from '../../../testing/lab/labMachines.ts'
 import {

@@ -5,7 +5,7 @@ import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 import { backupManifest, type BackupManifest, type RestoreTest } from '../../../shared/storage/backup.ts'
 import type { DefinitionManifest } from '../../../shared/storage/clusterDefinitionManifest.ts'
 import { isContentPath } from './clusterDefinitions/definitionPaths.ts'
-import { cryptStream } from './encryption.ts'
+import { cryptStream } from './encryption/encryption.ts'
 import type { BackupStorage, StoredFile } from './storage/storage.ts'
 import { namesOwnSnapshot, opensRepository, snapshotPath } from './restic/repository.ts'
 

@@ -12,10 +12,10 @@ import type {
   NewBackup,
   StoredBackup,
 } from './backupTypes.ts'
-import { belongsTo, dataIdOfBackup, type Swarm } from './backupIdentity.ts'
+import { belongsTo, dataIdOfBackup, type Swarm } from './inventory/backupIdentity.ts'
 import type { DefinitionStore } from './clusterDefinitions/definitionStore.ts'
 import { toFailedTest, folderOf, isEmptySummary } from './manifests.ts'
-import { findExpiredBackups } from './retention.ts'
+import { findExpiredBackups } from './maintenance/retention.ts'
 
 interface Deps {
   readonly store: BackupStore

@@ -1,27 +1,32 @@
 // Actions on the swarm itself. They cannot assume that the cluster state is available, because the node may
 // be locked, have no quorum or not be in a swarm.
-import { rotateUnlockKey, setAutolock } from './autolockAction.ts'
-import { backupPreview } from './backupPreview.ts'
-import { backUp } from './backupSwarm.ts'
+import { rotateUnlockKey, setAutolock } from './keys/autolockAction.ts'
+import { backupPreview } from './backups/backupPreview.ts'
+import { backUp } from './backups/backupSwarm.ts'
 import { defineSwarmAction } from './defineSwarmAction.ts'
-import { forceNew } from './forceNewCluster.ts'
-import { forceNewClusterPreview } from './forceNewClusterPreview.ts'
-import { createSwarm } from './initAction.ts'
-import { runJoin } from './joinAction.ts'
-import { autolockPreview, caPreview, tokenPreview, unlockKeyPreview } from './autolockAndRotationPreviews.ts'
-import { runLeave } from './leaveAction.ts'
-import { leavePreview } from './leavePreview.ts'
-import { initPreview, joinPreview } from './membershipPreview.ts'
-import { updateManagerAddress, renewPreview } from './updateManagerAddress.ts'
-import { restorePreview } from './restorePreview.ts'
-import { restore } from './restoreSwarm.ts'
-import { rotateCa } from './rotateCaAction.ts'
-import { rotateToken } from './rotateTokenAction.ts'
-import { changeSettings } from './settingsAction.ts'
-import { settingsPreview } from './settingsPreview.ts'
-import { startEngine, startEnginePreview } from './startEngine.ts'
-import { runUnlock } from './unlockAction.ts'
-import { unlockPreview } from './unlockPreview.ts'
+import { forceNew } from './recovery/forceNewCluster.ts'
+import { forceNewClusterPreview } from './recovery/forceNewClusterPreview.ts'
+import { createSwarm } from './membership/initAction.ts'
+import { runJoin } from './membership/joinAction.ts'
+import {
+  autolockPreview,
+  caPreview,
+  tokenPreview,
+  unlockKeyPreview,
+} from './keys/autolockAndRotationPreviews.ts'
+import { runLeave } from './membership/leaveAction.ts'
+import { leavePreview } from './membership/leavePreview.ts'
+import { initPreview, joinPreview } from './membership/membershipPreview.ts'
+import { updateManagerAddress, renewPreview } from './recovery/updateManagerAddress.ts'
+import { restorePreview } from './restore/restorePreview.ts'
+import { restore } from './restore/restoreSwarm.ts'
+import { rotateCa } from './keys/rotateCaAction.ts'
+import { rotateToken } from './keys/rotateTokenAction.ts'
+import { changeSettings } from './settings/settingsAction.ts'
+import { settingsPreview } from './settings/settingsPreview.ts'
+import { startEngine, startEnginePreview } from './engine/startEngine.ts'
+import { runUnlock } from './keys/unlockAction.ts'
+import { unlockPreview } from './keys/unlockPreview.ts'
 
 const init = defineSwarmAction<'swarm.init'>({
   preview: (action, { engine, signal }) => initPreview(engine, action, signal),

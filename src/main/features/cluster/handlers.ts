@@ -7,8 +7,8 @@ import { watchCertificates } from '../../core/nodeConnections/watchCertificates.
 import { assertAddressCurrent } from './recovery/staleAddress.ts'
 import { readRecovery } from './recovery/diagnoseQuorum.ts'
 import { readServerAddresses } from '../../core/hosts/serverAddresses.ts'
-import { backupHandlers, type BackupHandlerDeps } from './backupHandlers.ts'
-import { forgetKey, saveCurrentKey, readUnlockKey } from './unlockKey.ts'
+import { backupHandlers, type BackupHandlerDeps } from './backups/backupHandlers.ts'
+import { forgetKey, saveCurrentKey, readUnlockKey } from './keys/unlockKey.ts'
 import { joinTokenOf, readSwarmRole, readSwarmDetails } from './swarmDetails.ts'
 import type { ClusterTools } from './clusterTools.ts'
 

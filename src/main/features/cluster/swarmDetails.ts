@@ -1,7 +1,7 @@
 // Reads the swarm's settings, CA and join tokens, and the connected node's role.
 import { AppError } from '../../../shared/errors.ts'
 import type { ConnectionTest } from '../../../shared/model/connection.ts'
-import type { JoinRole, JoinToken, OldAddress, SwarmDetails } from '../../../shared/model/swarm.ts'
+import type { JoinRole, JoinToken, OldAddress, SwarmDetails } from '../../../shared/model/swarm/swarm.ts'
 import { joinCommand } from '../../../shared/actions/cluster.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { joinHostPort } from '../../core/docker/savedSwarmAddresses.ts'
@@ -12,7 +12,7 @@ import { getNode } from '../../core/state/read/nodes.ts'
 import { findStaleAddress } from '../nodes/index.ts'
 import { checkManager } from '../../core/state/records/clusterRecord.ts'
 import { normalizeSwarmDetails } from './swarmRecord.ts'
-import { readUnlockKey } from './unlockKey.ts'
+import { readUnlockKey } from './keys/unlockKey.ts'
 
 /**
  * Reads the node's role, even if the swarm has no quorum. A node that is joining or in an error state counts

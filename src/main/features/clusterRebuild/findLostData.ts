@@ -1,8 +1,8 @@
 // Finds the services that depend on a lost node, and the backups of their data.
 import { AppError } from '../../../shared/errors.ts'
 import { isUsable } from '../../../shared/storage/backup.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
-import { localData, type Service } from '../../../shared/model/service.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import { localData, type Service } from '../../../shared/model/swarm/service.ts'
 import { isHostPath, isWithin } from '../../../shared/storage/hostPaths.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import {

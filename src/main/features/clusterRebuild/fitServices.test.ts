@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { clusterDefinition } from '../../../shared/state/clusterDefinition.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
 import { errorResponse, fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { sampleNode, sampleState } from '../../../testing/state/samples.ts'

@@ -1,7 +1,7 @@
 // Finds the restored services that cannot start as they are, and applies the remedies that the user chose.
 import { isImageConstraint } from '../../../shared/apps/appStateLabels.ts'
 import type { ClusterDefinition } from '../../../shared/state/clusterDefinition.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { eligibleNodes, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import {
   addToLoad,

@@ -1,5 +1,5 @@
 // Finds out what a restore would find at a host path. Changes nothing, so previews can use it.
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { HostPathInfo } from '../../../shared/storage/classifyMount.ts'
 import { boundFolderOf, isHostPath } from '../../../shared/storage/hostPaths.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'

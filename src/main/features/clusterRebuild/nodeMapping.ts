@@ -2,7 +2,7 @@
 import { isImageConstraint, readAppRecord, toAppRecordLabel } from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ClusterDefinition } from '../../../shared/state/clusterDefinition.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { eligibleNodes, labelKeyOf, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { labelsOf } from '../apps/index.ts'

@@ -1,7 +1,7 @@
 // Makes sure that restored services find their host paths on every node on which they may run. Docker rejects a
 // task whose host path is missing.
-import type { DataRisk } from '../../../shared/model/dataRisk.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { DataRisk } from '../../../shared/model/data/dataRisk.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Consequence } from '../../../shared/state/operation.ts'
 import { isNetworkFileSystem, type HostPathInfo } from '../../../shared/storage/classifyMount.ts'
 import { isWithin } from '../../../shared/storage/hostPaths.ts'

@@ -1,7 +1,7 @@
 // Plans the restore of a lost node's data on the replacement node, and finds the services that cannot start there.
-import type { DataRisk } from '../../../shared/model/dataRisk.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
-import { localData, type Service } from '../../../shared/model/service.ts'
+import type { DataRisk } from '../../../shared/model/data/dataRisk.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import { localData, type Service } from '../../../shared/model/swarm/service.ts'
 import { classifyMount } from '../../../shared/storage/classifyMount.ts'
 import { isWithin } from '../../../shared/storage/hostPaths.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'

@@ -1,8 +1,8 @@
 // Assigns the data of a cluster backup to the new nodes, and checks what those nodes already have.
 import { AppError } from '../../../shared/errors.ts'
 import type { ClusterDefinition } from '../../../shared/state/clusterDefinition.ts'
-import type { DataRisk } from '../../../shared/model/dataRisk.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { DataRisk } from '../../../shared/model/data/dataRisk.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { isNetworkFileSystem } from '../../../shared/storage/classifyMount.ts'
 import { shareAddress } from '../../../shared/storage/shareOptions.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'

@@ -1,7 +1,7 @@
 // Defines the restore plan for a cluster, stack or node, with helpers that build its steps and preview.
 import type { RebuildProposal } from '../../../shared/contract/rebuild.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { DataRisk } from '../../../shared/model/dataRisk.ts'
+import type { DataRisk } from '../../../shared/model/data/dataRisk.ts'
 import type { ActionPreview, Consequence } from '../../../shared/state/operation.ts'
 import { consequence, formatList } from '../../core/actions/previewText.ts'
 import type { Step } from '../../core/actions/steps.ts'
@@ -10,7 +10,7 @@ import type { RawSpec } from '../../core/state/read/rawService.ts'
 import type { BackupChoice } from '../backups/index.ts'
 import { placementOf, type NodeMapping, type NodeToReplace } from './nodeMapping.ts'
 import type { RebuildAction } from './rebuildTools.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 
 export type RebuildOptions = Pick<RebuildAction, 'dropConstraints' | 'useCurrentImages'>
 

@@ -3,7 +3,7 @@
 import { BlockList, isIPv6 } from 'node:net'
 import { imageLabelPrefix } from '../../../shared/apps/appStateLabels.ts'
 import type { ClusterDefinition, SavedObject } from '../../../shared/state/clusterDefinition.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import { labelKeyOf, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { getPath, listOf, recordOf, textOf, withPath, type Json } from '../../../shared/util/json.ts'

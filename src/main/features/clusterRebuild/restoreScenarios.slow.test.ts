@@ -13,7 +13,7 @@ import { startFastClock } from '../../../testing/fastClock.ts'
 import { connectTestApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { STALL_TIMEOUT_MS } from '../../core/actions/timeouts.ts'
 import { startWebHost } from '../../server/webServer.ts'
-import { DEMO_PASSPHRASE } from '../backups/demoEncryption.ts'
+import { DEMO_PASSPHRASE } from '../backups/encryption/demoEncryption.ts'
 
 vi.setConfig({ testTimeout: 240_000 })
 const destination = 'disk'

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Consequence } from '../../../shared/state/operation.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { getPath } from '../../../shared/util/json.ts'

@@ -1,7 +1,7 @@
 // Verifies that restored services run, use their restored volumes and accept their new passwords.
 import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
-import { isUpdateInProgress, type Service } from '../../../shared/model/service.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import { isUpdateInProgress, type Service } from '../../../shared/model/swarm/service.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ProgressPoller } from '../../core/actions/progressPoller.ts'
 import { watch, type Step } from '../../core/actions/steps.ts'

@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs'
 import { join, dirname, normalize } from 'node:path/posix'
 import { AppError } from '../../../shared/errors.ts'
-import type { StackSource } from '../../../shared/model/stack.ts'
+import type { StackSource } from '../../../shared/model/swarm/stack.ts'
 import { loadFiles, variablesOf } from '../../core/compose/load/loadFiles.ts'
 import { parseMount } from '../../core/compose/load/mountSpec.ts'
 import { substitute } from '../../core/compose/load/substituteVariables.ts'

@@ -1,7 +1,7 @@
 // Passes saved registry credentials to one Compose run, in a temporary Docker config that is then deleted.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { normalizeRegistry } from '../../../shared/model/registry.ts'
+import { normalizeRegistry } from '../../../shared/model/containers/registry.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { checkCredentials } from '../registries/index.ts'
 import type { RegistryAuthConfig } from '../../core/images/credentials.ts'

@@ -16,7 +16,7 @@ import {
   type RetainedDatabase,
 } from '../../../shared/databases/databaseStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'

@@ -1,8 +1,8 @@
 // Finds the services that can write to a database, and makes sure that none is running during a dump.
 import { sharesNetwork } from '../../../shared/databases/databaseStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { isIdleRunOnce, type Service } from '../../../shared/model/service.ts'
-import type { Task } from '../../../shared/model/task.ts'
+import { isIdleRunOnce, type Service } from '../../../shared/model/swarm/service.ts'
+import type { Task } from '../../../shared/model/swarm/task.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { StepProgress } from '../../core/actions/steps.ts'

@@ -9,7 +9,7 @@ import {
   type DatabaseRecord,
   type StoredData,
 } from '../../../shared/databases/databaseStateLabels.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { serviceDraft, type ServiceDraft } from '../../../shared/services/serviceSpec.ts'
 import {
   buildHealthCheck,

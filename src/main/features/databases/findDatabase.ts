@@ -6,9 +6,9 @@ import {
   type StoredData,
 } from '../../../shared/databases/databaseStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { Service } from '../../../shared/model/service.ts'
-import type { Task } from '../../../shared/model/task.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
+import type { Task } from '../../../shared/model/swarm/task.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'

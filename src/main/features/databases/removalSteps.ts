@@ -1,7 +1,7 @@
 // Steps that remove a database's resources. A resource that no longer exists is not an error.
 import { passwordSecretName } from '../../../shared/databases/databaseStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { watchRemoval } from '../../core/actions/watchRemoval.ts'
 import { watch, type Step } from '../../core/actions/steps.ts'

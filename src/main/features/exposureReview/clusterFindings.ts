@@ -2,13 +2,13 @@
 // problem share one finding.
 import { isIP } from 'node:net'
 import type { ExposureFinding, ExposureReview } from '../../../shared/state/exposure.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { isPrivateAddress, isWithin } from '../../../shared/network/subnets.ts'
 import type { Exposure } from '../../../shared/state/serviceExposure.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { getNodeAddress } from '../../core/nodeConnections/knownNodes.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { listExtraAddresses } from '../nodes/index.ts'
+import { listExtraAddresses } from '../firewall/index.ts'
 import type { NodeResult } from './nodeChecks.ts'
 
 export type Finding = Omit<ExposureFinding, 'dismissed'> & Pick<Exposure, 'subjects'>

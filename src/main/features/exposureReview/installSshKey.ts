@@ -1,7 +1,7 @@
 // Adds the user's public key to nodes. It only appends to authorized_keys, so it cannot lock anyone out.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { consequence, formatList, pluralize } from '../../core/actions/previewText.ts'
 import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'

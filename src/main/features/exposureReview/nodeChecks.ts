@@ -11,10 +11,10 @@ import { ScriptLines } from '../../core/hosts/scriptOutputLines.ts'
 import { Semaphore } from '../../core/jobs/semaphore.ts'
 import {
   findExposedSwarmPorts,
+  type SwarmPortStatus,
   readAllowedPeers,
   type AllowedPeers,
-  type SwarmPortStatus,
-} from '../nodes/index.ts'
+} from '../firewall/index.ts'
 
 const NODE_TIMEOUT_MS = 30_000
 const MAX_CONCURRENT_NODES = 8

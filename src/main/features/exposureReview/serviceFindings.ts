@@ -1,6 +1,6 @@
 // Builds the security findings for running services. A finding about a published port includes an
 // action that unpublishes the port.
-import type { Service } from '../../../shared/model/service.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
 import { findServiceExposures, listExposedTargets } from '../../../shared/state/serviceExposure.ts'
 import { readPorts } from '../../../shared/services/serviceSettings.ts'
 import { getPath, recordOf } from '../../../shared/util/json.ts'

@@ -1,6 +1,6 @@
 // Merges the images of all nodes into one list, with the services and containers that use each image.
-import type { Image, NodeImageUse, NodeImage, NodeSpace } from '../../../shared/model/image.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { Image, NodeImageUse, NodeImage, NodeSpace } from '../../../shared/model/containers/image.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { hasEnded } from '../../core/state/taskPhase.ts'
 import { hasTag, ImageIndex } from './imageIndex.ts'
 import { toFamiliarImage } from '../../core/docker/imageReference.ts'

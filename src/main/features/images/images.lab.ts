@@ -1,7 +1,7 @@
 // Image pruning on a real swarm. Images that services or rollbacks need are kept, and one failing node does
 // not block the others.
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
-import type { ImageInventory } from '../../../shared/model/image.ts'
+import type { ImageInventory } from '../../../shared/model/containers/image.ts'
 import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
 import { dockerOn, labApp, type LabApp } from '../../../testing/lab/labApp.ts'
 

@@ -1,7 +1,7 @@
 // Checks registries for newer versions and builds of images, and caches each result for a day.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import { newerTag, type NewerTag } from '../../../shared/model/image.ts'
+import { newerTag, type NewerTag } from '../../../shared/model/containers/image.ts'
 import type { RegistryAuthConfig } from '../../core/images/credentials.ts'
 import { Semaphore } from '../../core/jobs/semaphore.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'

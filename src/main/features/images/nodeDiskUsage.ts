@@ -1,8 +1,8 @@
 // Reads a node's disk usage: images, stopped containers, build cache, local networks and volumes.
 import { z } from 'zod'
-import type { NodeSpace } from '../../../shared/model/image.ts'
+import type { NodeSpace } from '../../../shared/model/containers/image.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { Task } from '../../../shared/model/task.ts'
+import type { Task } from '../../../shared/model/swarm/task.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
 import { readDiskUsage, type DockerDiskUsage } from '../../core/docker/diskUsage.ts'
 import type { Engine } from '../../core/docker/engine.ts'

@@ -2,8 +2,8 @@
 // They are removed one by one, because `docker system prune` could delete an image that a service needs.
 import { AppError, assertNever } from '../../../shared/errors.ts'
 import type { SpaceItem, SpacePlan } from '../../../shared/storage/prunePlan.ts'
-import type { ImageInventory } from '../../../shared/model/image.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { ImageInventory } from '../../../shared/model/containers/image.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import type { FollowPlan } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'

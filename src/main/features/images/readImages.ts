@@ -1,7 +1,7 @@
 // Streams the images of all nodes, with an update after each node responds.
 import { z } from 'zod'
 import { readAppRecord } from '../../../shared/apps/appStateLabels.ts'
-import type { ImageInventory } from '../../../shared/model/image.ts'
+import type { ImageInventory } from '../../../shared/model/containers/image.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { parseRecord, text } from '../../core/docker/fieldSchemas.ts'

@@ -6,7 +6,7 @@ import {
   defaultPruneOptions,
   type SpacePlan,
 } from '../../../shared/storage/prunePlan.ts'
-import type { Image, ImageInventory } from '../../../shared/model/image.ts'
+import type { Image, ImageInventory } from '../../../shared/model/containers/image.ts'
 import type { Consequence } from '../../../shared/state/operation.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'

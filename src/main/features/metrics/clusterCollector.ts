@@ -1,6 +1,6 @@
 // Polls all nodes of a cluster for metrics in parallel, while a client is watching or history is being recorded.
 import type { ClusterMetrics, TaskMetrics, TaskScope } from '../../../shared/model/metrics.ts'
-import type { Task } from '../../../shared/model/task.ts'
+import type { Task } from '../../../shared/model/swarm/task.ts'
 import { watchChanges } from '../../core/jobs/watchChanges.ts'
 import { Semaphore } from '../../core/jobs/semaphore.ts'
 import { WakeableTimer } from '../../core/jobs/wakeableTimer.ts'

@@ -1,6 +1,6 @@
 // Checks each node's clock and certificate once an hour. If a node is not ready, checks whether SSH and Docker respond.
 import type { NodeMachine } from '../../../shared/model/nodeConnection.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { Semaphore } from '../../core/jobs/semaphore.ts'
 import { readSystemDetails } from '../../core/nodeConnections/readSystemDetails.ts'

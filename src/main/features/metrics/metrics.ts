@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { MetricsHistory, MetricsRange, MetricsSubject } from '../../../shared/model/metrics.ts'
-import type { Service } from '../../../shared/model/service.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
 import type { Activity } from '../activity/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { numberOrZero } from '../../core/docker/fieldSchemas.ts'

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { predefinedNetworks, type Network } from '../../../shared/model/network.ts'
+import { predefinedNetworks, type Network } from '../../../shared/model/swarm/network.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { validateSubnets } from '../../../shared/network/networkValidation.ts'
 import type { Engine } from '../../core/docker/engine.ts'

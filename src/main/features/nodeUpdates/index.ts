@@ -1,8 +1,8 @@
 // Operating system updates for nodes.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { NetworkState } from '../../../shared/model/networkTest.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { NetworkState } from '../../../shared/model/setup/networkTest.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { bindTools } from '../../core/actions/defineAction.ts'
 import type { Core } from '../../core/core.ts'
 import { isSimulated } from '../nodes/index.ts'

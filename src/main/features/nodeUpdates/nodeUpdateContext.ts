@@ -1,7 +1,7 @@
 // The state that is shared by all phases of a node update.
 import { AppError } from '../../../shared/errors.ts'
-import type { BrokenRoute } from '../../../shared/model/networkTest.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { BrokenRoute } from '../../../shared/model/setup/networkTest.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import { retryRequest, type StepProgress } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'

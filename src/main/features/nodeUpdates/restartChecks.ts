@@ -1,6 +1,6 @@
 // Checks the quorum before a node restarts, and the node's membership and network afterward.
 import { AppError } from '../../../shared/errors.ts'
-import type { BrokenRoute, NetworkTest } from '../../../shared/model/networkTest.ts'
+import type { BrokenRoute, NetworkTest } from '../../../shared/model/setup/networkTest.ts'
 import { runToEnd } from '../../core/actions/steps.ts'
 import type { SwarmMembership } from '../../core/docker/swarmMembership.ts'
 import { getNode, listNodes } from '../../core/state/read/nodes.ts'

@@ -1,6 +1,6 @@
 import { beforeAll, expect, test, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import type { BrokenRoute, NetworkState } from '../../../shared/model/networkTest.ts'
+import type { BrokenRoute, NetworkState } from '../../../shared/model/setup/networkTest.ts'
 import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
 import { rawNode, rawService, rawTask } from '../../../testing/engine/swarmObjects.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'

@@ -1,8 +1,8 @@
 // Decides the order in which nodes are updated, and whether a node can be taken out of service.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { availability, type Availability, type SwarmNode } from '../../../shared/model/node.ts'
-import { localData } from '../../../shared/model/service.ts'
+import { availability, type Availability, type SwarmNode } from '../../../shared/model/swarm/node.ts'
+import { localData } from '../../../shared/model/swarm/service.ts'
 import type { PendingUpdates } from '../../../shared/model/nodeUpdates.ts'
 import { hostPortsOf } from '../../../shared/swarm/placement.ts'
 import { byName } from '../../../shared/text/naturalSort.ts'

@@ -1,5 +1,5 @@
 import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { UNSUPPORTED_REASON, type NodeUpdates } from '../../../shared/model/nodeUpdates.ts'
 import type { Consequence } from '../../../shared/state/operation.ts'
 import { consequence, formatList, pluralize } from '../../core/actions/previewText.ts'

@@ -1,13 +1,13 @@
 // Promotes and demotes nodes. Swarmdeck only writes Spec.Role. Docker then adds the node to the Raft cluster,
 // or removes it, in the background.
 import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readMembership } from '../../core/docker/swarmMembership.ts'
 import { getNode, listNodes } from '../../core/state/read/nodes.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
-import { preparePromotion } from './network/firewall/preparePromotion.ts'
+import { preparePromotion } from './network/preparePromotion.ts'
 import { staleValueError } from '../services/index.ts'
 import { getDockerMessage } from '../../core/docker/engineRequest.ts'
 import { getNodeCommands } from './nodeCommands.ts'

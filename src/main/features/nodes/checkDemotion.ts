@@ -1,7 +1,7 @@
 // Before the leader is demoted, checks that the remaining managers can elect a new one. Each manager is
 // queried directly, because the leader cannot detect a manager that has lost its peer list.
 import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { isLeaderless } from '../../core/state/leaderElection.ts'
 import { getNode, listNodes } from '../../core/state/read/nodes.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Service } from '../../../shared/model/service.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
 import { runToCompletion } from '../../../testing/runToCompletion.ts'
 import { planDrain, type DrainContext } from './drainPlan.ts'
 import { drainPreview } from './drainPreview.ts'

@@ -1,8 +1,8 @@
 // Predicts where the tasks of a drained node go, and which services can be scaled up first.
 import { byName } from '../../../shared/text/naturalSort.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
-import { isJob, type Service } from '../../../shared/model/service.ts'
-import type { Task } from '../../../shared/model/task.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import { isJob, type Service } from '../../../shared/model/swarm/service.ts'
+import type { Task } from '../../../shared/model/swarm/task.ts'
 import {
   addToLoad,
   addTask,

@@ -1,6 +1,6 @@
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { liveTasks, staleValueError } from '../services/index.ts'
 import { getNodeReference } from './nodeCommands.ts'
 import { describeLastActiveNodes, describeManagerDrain } from './availabilityPreview.ts'

@@ -3,8 +3,8 @@ import type { Action } from '../../../shared/actions/index.ts'
 import { isImageConstraint } from '../../../shared/apps/appStateLabels.ts'
 import { constraintLabel, labelKeyOf, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import type { FailureCause } from '../../../shared/state/nodeFailure.ts'
-import { localData } from '../../../shared/model/service.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import { localData } from '../../../shared/model/swarm/service.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import {
   hostPortsOf,
   findPlacementFailure,

@@ -30,29 +30,8 @@ export {
   type OverlayProbeOptions,
   type OverlayProbeResult,
 } from './network/overlay/probeOverlay.ts'
-export {
-  describeFailures,
-  formatLine,
-  getKnownAddresses,
-  readAllowList,
-  RULES_TIMEOUT_MS,
-  runFirewallScript,
-  runOnNodes,
-  type GetNodeHost,
-} from './network/firewall/allowList.ts'
-export { applyPortRestriction } from './network/firewall/applyPortRestriction.ts'
-export { planPortRestriction } from './network/firewall/planPortRestriction.ts'
-export { findExposedSwarmPorts, type SwarmPortStatus } from './network/firewall/findExposedSwarmPorts.ts'
-export { listExtraAddresses, readAllowedPeers, type AllowedPeers } from './network/firewall/extraAddresses.ts'
-export { removeRulesAfterLeave, revokeServers } from './network/firewall/revokeServers.ts'
-export { applySwarmRules, toSwarmMember } from './network/firewall/applySwarmRules.ts'
-export { getServerFixId } from './network/firewall/firewallFixes.ts'
-export { preparePromotion } from './network/firewall/preparePromotion.ts'
-export {
-  allowListPath,
-  formatScriptCommand,
-  getRestrictCommands,
-} from './network/firewall/portRestrictionScript.ts'
+export { applyPortRestriction } from './portRestriction/applyPortRestriction.ts'
+export { preparePromotion } from './network/preparePromotion.ts'
 export { probeServers, type ProbeServer } from './network/probeServers.ts'
 export { findStaleAddress, findStaleAddresses, assertNoStaleAddress } from './staleManagerAddress.ts'
 export { isAvailableManager, forcible, quorumOf } from './quorum.ts'

@@ -1,6 +1,6 @@
 // The steps that remove a node from the swarm. Each step can safely run again after an interruption.
 import { AppError } from '../../../shared/errors.ts'
-import type { Availability, SwarmNode } from '../../../shared/model/node.ts'
+import type { Availability, SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { isInconclusiveAuthFailure } from '../../core/docker/backoff.ts'
 import { isTransientError } from '../../core/actions/pollProgress.ts'
 import { watchRoleChange } from '../../core/actions/watchRoleChange.ts'

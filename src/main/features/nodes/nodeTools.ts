@@ -1,5 +1,5 @@
-import type { Remedy } from '../../../shared/model/machineCheck.ts'
-import type { OverlayTest } from '../../../shared/model/networkTest.ts'
+import type { Remedy } from '../../../shared/model/setup/machineCheck.ts'
+import type { OverlayTest } from '../../../shared/model/setup/networkTest.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 
 export interface NodeTools extends ActionTools {

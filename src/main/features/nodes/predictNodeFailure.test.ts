@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { Service } from '../../../shared/model/service.ts'
-import type { Task } from '../../../shared/model/task.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
+import type { Task } from '../../../shared/model/swarm/task.ts'
 import { runToCompletion } from '../../../testing/runToCompletion.ts'
 import {
   requirementsOf,

@@ -1,7 +1,7 @@
 // Predicts what would happen if a node failed now. Reads only the cached cluster state and sends no requests.
 import type { FailureFinding, NodeFailure } from '../../../shared/state/nodeFailure.ts'
-import { localData } from '../../../shared/model/service.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import { localData } from '../../../shared/model/swarm/service.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { hostPortsOf } from '../../../shared/swarm/placement.ts'
 import { pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { SliceableWork } from '../../core/jobs/runInSlices.ts'

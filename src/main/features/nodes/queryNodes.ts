@@ -1,7 +1,7 @@
 // Runs the same query against Docker on every node, a few nodes at a time, and yields partial results.
 import { AppError, type AppErrorData } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { NodeReadStatus } from '../../../shared/model/volume.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import type { NodeReadStatus } from '../../../shared/model/data/volume.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { Engine } from '../../core/docker/engine.ts'

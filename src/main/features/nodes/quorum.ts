@@ -1,7 +1,7 @@
 // Computes the quorum before and after a demotion.
 import { AppError } from '../../../shared/errors.ts'
 import { majority } from '../../../shared/swarm/majority.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 
 export interface Quorum {

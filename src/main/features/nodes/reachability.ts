@@ -1,7 +1,7 @@
 // Checks whether Swarmdeck can connect directly to Docker on a node. Some requests, such as leaving the
 // swarm, cannot be sent through a manager.
 import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { readMembership } from '../../core/docker/swarmMembership.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { pause } from '../../../shared/util/pause.ts'

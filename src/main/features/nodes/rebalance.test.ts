@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from 'vitest'
-import type { Service } from '../../../shared/model/service.ts'
-import type { Task } from '../../../shared/model/task.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
+import type { Task } from '../../../shared/model/swarm/task.ts'
 import { loadsOf } from '../../../shared/swarm/placement.ts'
 import type { SpecSummary } from '../services/specSummary.ts'
 import {

@@ -1,6 +1,6 @@
 // Restarts services one at a time, so that the scheduler redistributes their tasks.
 import { AppError } from '../../../shared/errors.ts'
-import type { Service } from '../../../shared/model/service.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
 import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'

@@ -16,7 +16,7 @@ import { checkReachabilityForLeave } from './reachability.ts'
 import { removeCommands } from './nodeRemovalPreview.ts'
 import { planRemoval, type RemoveAction } from './nodeRemovalPlan.ts'
 import { waitUntilDownStep, demoteStep, drainStep, leaveStep, removeStep } from './nodeRemovalSteps.ts'
-import { mayHaveFirewallRules, removeRulesStep, revokeNodeStep } from './network/firewall/nodeRemovalSteps.ts'
+import { mayHaveFirewallRules, removeRulesStep, revokeNodeStep } from './portRestriction/nodeRemovalSteps.ts'
 
 /**
  * Prepares the steps of the removal. Nothing changes until the caller runs them. Errors from `planRemoval`

@@ -1,7 +1,7 @@
 // Finds the nodes whose failure alone would take down a service or break the quorum.
 import { byName } from '../../../shared/text/naturalSort.ts'
 import type { SinglePoint } from '../../../shared/state/nodeFailure.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { runInSlices, type SliceableWork } from '../../core/jobs/runInSlices.ts'
 import { memoize } from '../../../shared/util/memoize.ts'

@@ -2,8 +2,8 @@
 // address, Docker still tells new managers to connect to the old address. Adding a manager would then break
 // the quorum. This module detects the stale address before a manager is added.
 import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { OldAddress } from '../../../shared/model/swarm.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import type { OldAddress } from '../../../shared/model/swarm/swarm.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { hostOf, portOf, joinHostPort } from '../../core/docker/savedSwarmAddresses.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'

@@ -1,6 +1,6 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { labelChanges } from '../../../shared/swarm/labelChanges.ts'
-import { availability } from '../../../shared/model/node.ts'
+import { availability } from '../../../shared/model/swarm/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { staleValueError } from '../services/index.ts'

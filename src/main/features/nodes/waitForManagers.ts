@@ -1,6 +1,6 @@
 // Waits for new or restarted managers to catch up with the Raft log. Demoting the leader any earlier can
 // leave the swarm without a quorum.
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readManagerTime } from '../../core/state/read/readManagerClock.ts'
 import { retryDuringElection } from '../../core/state/leaderElection.ts'

@@ -4,13 +4,8 @@
 import { basename, dirname } from 'node:path/posix'
 import type { Operation } from '../../../shared/state/operation.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
-import {
-  parseOnlyManagerTitle,
-  isOutsideSwarmDetail,
-  parseReplacedFolder,
-  serviceCommand,
-  defaultService,
-} from '../cluster/index.ts'
+import { parseOnlyManagerTitle, isOutsideSwarmDetail, parseReplacedFolder } from '../cluster/index.ts'
+import { serviceCommand, defaultService } from '../../core/dockerRestart/dockerServiceCommands.ts'
 
 export interface RecoveryLeftovers {
   /** A short summary, without a final period. */

@@ -10,7 +10,7 @@ import { contract, type Client } from '../../../shared/contract/index.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
 import { testApp, type TestApp } from '../../../testing/appFixture.ts'
-import { shouldResumeDeploy } from '../apps/recordBuild.ts'
+import { shouldResumeDeploy } from '../apps/build/recordBuild.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { createAppStore } from '../../core/store/appStore.ts'
 

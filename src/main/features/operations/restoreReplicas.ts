@@ -4,7 +4,7 @@ import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { Log } from '../../core/deps.ts'
-import { isStopped } from '../../../shared/model/stoppedService.ts'
+import { isStopped } from '../../../shared/model/swarm/stoppedService.ts'
 import type { Operations } from './operations.ts'
 import type { AbandonedReplicaChange, ReplicaChangeStore } from './replicaChangeStore.ts'
 

@@ -1,7 +1,7 @@
 // Intercepts the requests with which one operation creates and updates services. It checks each write that
 // the action did not propose, and keeps services on the nodes that have their data.
 import { isDeepStrictEqual } from 'node:util'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { PinJournal } from '../../core/actions/actionTools.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import type { PreflightPass, Proposal } from '../../core/actions/proposal.ts'

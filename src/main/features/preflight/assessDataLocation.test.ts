@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { HostPathInfo } from '../../../shared/storage/classifyMount.ts'
 import type { DataMove } from '../../core/state/health/dataFacts.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'

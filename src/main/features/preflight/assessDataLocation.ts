@@ -1,8 +1,8 @@
 // Locates each service's data and checks whether a spec change would separate the service from its data.
 import { compileConstraint, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { stableStringify, type Json } from '../../../shared/util/json.ts'
-import type { DataRisk } from '../../../shared/model/dataRisk.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { DataRisk } from '../../../shared/model/data/dataRisk.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { classifyMount } from '../../../shared/storage/classifyMount.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { SpecChange } from '../../core/actions/proposal.ts'

@@ -1,6 +1,6 @@
 // Finds the services that a change to a node affects, and checks whether they would leave their data behind.
-import type { SwarmNode } from '../../../shared/model/node.ts'
-import { writtenLocalData, type Service } from '../../../shared/model/service.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import { writtenLocalData, type Service } from '../../../shared/model/swarm/service.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import type { Proposal } from '../../core/actions/proposal.ts'
 import { readMountedTasks, readServices, toSpecChange } from '../services/index.ts'

@@ -1,8 +1,8 @@
 // The input and output of a preflight check.
 import type { AppError, ErrorCode } from '../../../shared/errors.ts'
-import type { DataRisk } from '../../../shared/model/dataRisk.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { PlanFinding } from '../../../shared/model/stack.ts'
+import type { DataRisk } from '../../../shared/model/data/dataRisk.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import type { PlanFinding } from '../../../shared/model/swarm/stack.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { ProposedService } from '../../core/actions/proposal.ts'
 import type { ResolvedImage } from '../../core/images/resolveImage.ts'

@@ -1,5 +1,5 @@
 // Checks that the nodes can run a service's tasks as specified.
-import { ignoresStartInterval } from '../../../shared/model/node.ts'
+import { ignoresStartInterval } from '../../../shared/model/swarm/node.ts'
 import { findStartFirstObstacles } from '../../../shared/swarm/placement.ts'
 import { formatDuration } from '../../../shared/text/units.ts'
 import { getPath, numberOf } from '../../../shared/util/json.ts'

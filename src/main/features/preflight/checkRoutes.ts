@@ -1,6 +1,6 @@
 // Reports the Traefik mistakes that the proposed services would have.
-import type { Service } from '../../../shared/model/service.ts'
-import type { PlanFinding } from '../../../shared/model/stack.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
+import type { PlanFinding } from '../../../shared/model/swarm/stack.ts'
 import { findRouteProblems, type RouteProblem } from '../../../shared/network/routeProblems.ts'
 import { readDefinitions } from '../../../shared/network/traefikDefinitions.ts'
 import { stableStringify, type Json } from '../../../shared/util/json.ts'

@@ -1,7 +1,7 @@
 // Checks for changes that would start a stopped stack. A user may do that, but a rule may not.
 import { stackLabel, type StackResource } from '../../../shared/access/stackScope.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { findStoppedStacks, isCoveredByStop, isStopped } from '../../../shared/model/stoppedService.ts'
+import { findStoppedStacks, isCoveredByStop, isStopped } from '../../../shared/model/swarm/stoppedService.ts'
 import { getPath, textOf } from '../../../shared/util/json.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'

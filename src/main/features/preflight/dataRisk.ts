@@ -1,8 +1,8 @@
 // Decides whether a change would separate a service from its data. `assessDataLocation.ts` gathers the inputs.
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { stableStringify, type Json, recordOf } from '../../../shared/util/json.ts'
-import type { DataRisk } from '../../../shared/model/dataRisk.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { DataRisk } from '../../../shared/model/data/dataRisk.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { classifyMount } from '../../../shared/storage/classifyMount.ts'
 import { cleanPath } from '../../../shared/storage/hostPaths.ts'
 import { shareAddress } from '../../../shared/storage/shareOptions.ts'

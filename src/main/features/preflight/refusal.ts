@@ -1,7 +1,7 @@
 // Turns the preflight's problems into a refusal, or into the risks that a preview or plan lists.
 import { AppError } from '../../../shared/errors.ts'
-import type { DataRisk, Risks } from '../../../shared/model/dataRisk.ts'
-import { planFinding, type PlanFinding } from '../../../shared/model/stack.ts'
+import type { DataRisk, Risks } from '../../../shared/model/data/dataRisk.ts'
+import { planFinding, type PlanFinding } from '../../../shared/model/swarm/stack.ts'
 import type { Problem } from './check.ts'
 import { DATA_LOCATION_CODE } from './checkData.ts'
 

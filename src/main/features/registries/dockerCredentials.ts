@@ -2,7 +2,7 @@
 // DOCKER_AUTH_CONFIG, ~/.docker/config.json and credential helpers.
 import { join } from 'node:path'
 import { z } from 'zod'
-import { normalizeRegistry } from '../../../shared/model/registry.ts'
+import { normalizeRegistry } from '../../../shared/model/containers/registry.ts'
 import type { AppDeps } from '../../core/deps.ts'
 import { tryParseJson } from '../../core/platform/tryParseJson.ts'
 import { isProgramMissing, runProcess, type ProcessResult } from '../../core/platform/processes.ts'

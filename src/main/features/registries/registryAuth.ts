@@ -1,6 +1,6 @@
 // Finds the credentials for an image's registry and encodes them for Docker.
 import { z } from 'zod'
-import { normalizeRegistry } from '../../../shared/model/registry.ts'
+import { normalizeRegistry } from '../../../shared/model/containers/registry.ts'
 import type { AppDeps } from '../../core/deps.ts'
 import { tryParseJson } from '../../core/platform/tryParseJson.ts'
 import { createDockerCredentials, type DockerCredentials } from './dockerCredentials.ts'

@@ -1,6 +1,10 @@
 // Manages the registry credentials saved in Swarmdeck. Also lists the local Docker CLI's credentials.
 import { AppError } from '../../../shared/errors.ts'
-import { registrySecret, type RegistryLogin, type RegistrySecret } from '../../../shared/model/registry.ts'
+import {
+  registrySecret,
+  type RegistryLogin,
+  type RegistrySecret,
+} from '../../../shared/model/containers/registry.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
 import { toAuthAddress, type DockerCredentials, type CredentialLookup } from './dockerCredentials.ts'

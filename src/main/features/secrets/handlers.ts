@@ -1,7 +1,7 @@
 // Secrets and configs are not cached. Each request reads them from Docker. The `watch` handlers read them
 // again whenever Docker reports a change.
 import type { Handlers } from '../../../shared/contract/index.ts'
-import type { ObjectKind } from '../../../shared/model/secretOrConfig.ts'
+import type { ObjectKind } from '../../../shared/model/swarm/secretOrConfig.ts'
 import { getObject, listObjects, readConfig } from '../../core/state/read/secretsAndConfigs.ts'
 import { watchObjects } from '../../core/state/watchSecretsAndConfigs.ts'
 import type { ClusterReader } from '../../core/state/clusterReader.ts'

@@ -1,6 +1,6 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import type { ObjectKind, SwarmObject } from '../../../shared/model/secretOrConfig.ts'
+import type { ObjectKind, SwarmObject } from '../../../shared/model/swarm/secretOrConfig.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { listObjects } from '../../core/state/read/secretsAndConfigs.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'

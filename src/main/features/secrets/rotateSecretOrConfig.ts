@@ -3,7 +3,7 @@
 // To resume a stopped rotation, the user rotates again and selects the version that was already created.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import type { ObjectKind } from '../../../shared/model/secretOrConfig.ts'
+import type { ObjectKind } from '../../../shared/model/swarm/secretOrConfig.ts'
 import type { StepTools, AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { pluralize, formatList } from '../../core/actions/previewText.ts'

@@ -2,7 +2,7 @@
 import { byName } from '../../../shared/text/naturalSort.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import type { ObjectKind, ObjectUser, SwarmObject } from '../../../shared/model/secretOrConfig.ts'
+import type { ObjectKind, ObjectUser, SwarmObject } from '../../../shared/model/swarm/secretOrConfig.ts'
 import { byVersion, nextVersionName } from '../../../shared/swarm/secretAndConfigVersions.ts'
 import type { StackFileRotation } from '../../core/actions/actionTools.ts'
 import { stackLabel } from '../../core/docker/fieldSchemas.ts'

@@ -1,6 +1,6 @@
 import type { Consequence } from '../../../shared/state/operation.ts'
-import { isJob, type Service } from '../../../shared/model/service.ts'
-import { pathInContainer } from '../../../shared/model/secretOrConfig.ts'
+import { isJob, type Service } from '../../../shared/model/swarm/service.ts'
+import { pathInContainer } from '../../../shared/model/swarm/secretOrConfig.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import { causesDowntime, formatPace, type SpecSummary } from '../services/index.ts'
 import type { PreviewBody } from '../../core/actions/defineAction.ts'

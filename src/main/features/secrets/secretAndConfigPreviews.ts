@@ -1,6 +1,6 @@
 // Previews for creating, labeling and removing secrets and configs.
 import { labelChanges } from '../../../shared/swarm/labelChanges.ts'
-import type { ObjectKind, SwarmObject } from '../../../shared/model/secretOrConfig.ts'
+import type { ObjectKind, SwarmObject } from '../../../shared/model/swarm/secretOrConfig.ts'
 import {
   recreatedByStackWarning,
   consequence,

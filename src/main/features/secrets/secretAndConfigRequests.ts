@@ -1,7 +1,7 @@
 // Docker API calls that read, create and delete secrets and configs.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import type { ObjectKind } from '../../../shared/model/secretOrConfig.ts'
+import type { ObjectKind } from '../../../shared/model/swarm/secretOrConfig.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { parseRecord } from '../../core/docker/fieldSchemas.ts'
 import { inspectObject } from '../../core/state/read/secretsAndConfigs.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import type { ObjectUser, SwarmObject } from '../../../shared/model/secretOrConfig.ts'
+import type { ObjectUser, SwarmObject } from '../../../shared/model/swarm/secretOrConfig.ts'
 import { versionOf } from '../../../shared/swarm/secretAndConfigVersions.ts'
 import { summarizeSpec } from '../services/specSummary.ts'
 import { rawSpec } from '../../core/state/read/rawService.ts'

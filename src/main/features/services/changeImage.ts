@@ -1,6 +1,6 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Consequence } from '../../../shared/state/operation.ts'
-import { isJob } from '../../../shared/model/service.ts'
+import { isJob } from '../../../shared/model/swarm/service.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'

@@ -9,7 +9,7 @@ import { readDatabaseRecord } from '../../../shared/databases/databaseStateLabel
 import { databaseKindOf } from '../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
-import { runsToCompletion } from '../../../shared/model/service.ts'
+import { runsToCompletion } from '../../../shared/model/swarm/service.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import { imageOf, type RawSpec } from '../../core/state/read/rawService.ts'

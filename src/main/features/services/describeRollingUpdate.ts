@@ -1,5 +1,5 @@
 // Describes the effects of a rolling update for previews.
-import { isJob } from '../../../shared/model/service.ts'
+import { isJob } from '../../../shared/model/swarm/service.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/state/operation.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'

@@ -3,7 +3,7 @@ import type { Action, ActionOf } from '../../../shared/actions/index.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { stableStringify, withPath } from '../../../shared/util/json.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Consequence } from '../../../shared/state/operation.ts'
 import { serviceChange, type ServiceChange } from '../../../shared/services/serviceChange.ts'
 import {

@@ -1,7 +1,7 @@
 // Simulates SwarmKit's scheduler to estimate how many additional tasks of a service can be placed.
 import { eligibleNodes } from '../../../shared/swarm/constraintMatch.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { Task } from '../../../shared/model/task.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import type { Task } from '../../../shared/model/swarm/task.ts'
 import {
   addToLoad,
   emptyLoad,

@@ -1,7 +1,7 @@
 // Decides whether an automation rule may update a service's image. If in doubt, it blocks the update.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { runsToCompletion } from '../../../shared/model/service.ts'
+import { runsToCompletion } from '../../../shared/model/swarm/service.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { toFamiliarImage, parseImage } from '../../core/docker/imageReference.ts'

@@ -1,6 +1,6 @@
 // Finds services that no node can run because of constraints, platform, plugins or reservations.
-import type { PlanFinding } from '../../../shared/model/stack.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { PlanFinding } from '../../../shared/model/swarm/stack.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import {
   findPlacementFailure,
   type Placeable,

@@ -1,9 +1,9 @@
 // Finds port conflicts within a stack file, and between the file and other services. As in SwarmKit, two
 // services can publish the same port only if both use host mode.
-import type { PlanFinding } from '../../../shared/model/stack.ts'
+import type { PlanFinding } from '../../../shared/model/swarm/stack.ts'
 import type { Json } from '../../core/compose/buildDeployRequests.ts'
 import { getPath, listOf, numberOf, textOf } from '../../../shared/util/json.ts'
-import type { Service } from '../../../shared/model/service.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
 
 export interface PublishedPort {
   readonly service: string

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
-import { isStoppable } from '../backups/backUpVolume.ts'
+import { isStoppable } from '../backups/create/backUpVolume.ts'
 import { clientsToStop } from '../databases/databaseClients.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { sampleService } from '../../../testing/state/samples.ts'

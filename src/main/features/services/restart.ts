@@ -7,7 +7,7 @@ import {
   RUN_ONCE_LABEL,
   runsToCompletion,
   type Service,
-} from '../../../shared/model/service.ts'
+} from '../../../shared/model/swarm/service.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { consequence, pluralize } from '../../core/actions/previewText.ts'

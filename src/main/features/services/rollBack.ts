@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { ObjectKind } from '../../../shared/model/secretOrConfig.ts'
+import type { ObjectKind } from '../../../shared/model/swarm/secretOrConfig.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { StackFileRequest } from '../../core/actions/actionTools.ts'
 import type { Engine } from '../../core/docker/engine.ts'

@@ -1,6 +1,6 @@
 // Helpers for the mounts, replicas and nodes that determine where a service's data is.
 import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { readPorts } from '../../../shared/services/serviceSettings.ts'
 import { getPath, type Json } from '../../../shared/util/json.ts'
 import { formatList } from '../../core/actions/previewText.ts'

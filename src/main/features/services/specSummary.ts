@@ -1,7 +1,7 @@
 // Extracts the fields that previews need from a raw service spec. Missing fields get Docker's defaults.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import type { ServiceData, TaskNeeds } from '../../../shared/model/service.ts'
+import type { ServiceData, TaskNeeds } from '../../../shared/model/swarm/service.ts'
 import { getServiceData, mountsRecord } from '../../core/state/records/mountsRecord.ts'
 import { requirementsRecord } from '../../core/state/records/placementRequirementsRecord.ts'
 import { getPath } from '../../../shared/util/json.ts'

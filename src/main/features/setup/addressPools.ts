@@ -1,5 +1,5 @@
 // Finds an address pool for the swarm's networks that does not overlap the servers' own networks.
-import type { MachineFacts } from '../../../shared/model/setup.ts'
+import type { MachineFacts } from '../../../shared/model/setup/setup.ts'
 import { overlap, parseSubnet } from '../../../shared/network/subnets.ts'
 
 type UsedSubnets = NonNullable<MachineFacts['subnets']>

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { MachineFacts, MachinePlan, SetupChoices } from '../../../shared/model/setup.ts'
+import type { MachineFacts, MachinePlan, SetupChoices } from '../../../shared/model/setup/setup.ts'
 import { planSteps } from './plan.ts'
 import { finding, reachProbe, healthyFacts } from '../../../testing/setup/probesFixture.ts'
 import { buildRunSpec, type RunSpecInput } from './buildSwarmConfig.ts'

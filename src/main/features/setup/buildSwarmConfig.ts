@@ -1,6 +1,12 @@
 // Builds the configuration that a setup runs with: each server's role and address, and the swarm options.
 // Settings that the user did not choose get recommended values, based on the server check results.
-import type { MachineFacts, Finding, MachineCheck, MachinePlan, Setup } from '../../../shared/model/setup.ts'
+import type {
+  MachineFacts,
+  Finding,
+  MachineCheck,
+  MachinePlan,
+  Setup,
+} from '../../../shared/model/setup/setup.ts'
 import { planFirewall } from './firewallPlan.ts'
 import { findReducedMtu } from './overlayOptions.ts'
 import { hostOf, notReadyError, validateAssignments, assertReady, type ReadinessInput } from './readiness.ts'

@@ -2,7 +2,7 @@
 // only to connect to the servers.
 import { isDeepStrictEqual } from 'node:util'
 import { SUDO_HOP, type Endpoint, type SshAuth } from '../../../shared/model/connection.ts'
-import { machineEndpoint, type SetupChoices, type SetupMachine } from '../../../shared/model/setup.ts'
+import { machineEndpoint, type SetupChoices, type SetupMachine } from '../../../shared/model/setup/setup.ts'
 import type { EndpointSecrets } from '../../core/store/endpointSecrets.ts'
 import { hopsOf, splitEndpoint, findStaleSecretHops } from '../../core/store/endpointSecrets.ts'
 import { owners, type Secrets } from '../../core/store/secrets.ts'

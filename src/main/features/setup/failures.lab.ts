@@ -3,7 +3,7 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
-import { swarmOptions } from '../../../shared/model/setup.ts'
+import { swarmOptions } from '../../../shared/model/setup/setup.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import {
   failedSteps,

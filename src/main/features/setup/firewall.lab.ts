@@ -14,7 +14,7 @@ import {
   type SetupInstance,
 } from '../../../testing/lab/swarmSetupApp.ts'
 import { runSetup, undoSetup } from '../../../testing/setup/appFixture.ts'
-import { formatScriptCommand } from '../nodes/index.ts'
+import { formatScriptCommand } from '../firewall/portRestrictionScript.ts'
 
 const TIMEOUT_MS = 300_000
 const allPorts = ['2377/tcp', '7946/tcp', '7946/udp', '4789/udp']

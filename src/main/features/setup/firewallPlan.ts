@@ -1,6 +1,6 @@
 // Decides which servers get firewall rules for the swarm ports during a setup.
-import { restrictRemedyId } from '../../../shared/model/setup.ts'
-import { formatScriptCommand, getRestrictCommands, getServerFixId } from '../nodes/index.ts'
+import { restrictRemedyId } from '../../../shared/model/setup/setup.ts'
+import { formatScriptCommand, getRestrictCommands, getServerFixId } from '../firewall/index.ts'
 import type { ReadinessInput } from './readiness.ts'
 import type { RunSpec } from './setupDocument.ts'
 

@@ -1,5 +1,5 @@
 // Chooses the MTU for the setup's overlay networks, based on the MTU of the servers' network interfaces.
-import type { MachineCheck } from '../../../shared/model/setup.ts'
+import type { MachineCheck } from '../../../shared/model/setup/setup.ts'
 import { getInterfaceMtu } from './probe/findings/network.ts'
 import type { RunSpec } from './setupDocument.ts'
 

@@ -6,7 +6,7 @@ import {
   NETWORK_TEST_TITLE,
   type Repair,
   type SetupStep,
-} from '../../../shared/model/setup.ts'
+} from '../../../shared/model/setup/setup.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { joinHostPort } from '../../core/docker/savedSwarmAddresses.ts'
 import { allowCommand, restrictCommands } from './firewallPlan.ts'

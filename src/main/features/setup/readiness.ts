@@ -7,7 +7,7 @@ import type {
   Repair,
   SetupChoices,
   SetupMachine,
-} from '../../../shared/model/setup.ts'
+} from '../../../shared/model/setup/setup.ts'
 import { isRepaired } from './automaticFixes.ts'
 import type { RunSpec, MachineSpec } from './setupDocument.ts'
 

@@ -1,5 +1,5 @@
 // Runs the pre-setup checks on a setup's servers, and collects the results for building the setup plan.
-import type { Setup } from '../../../shared/model/setup.ts'
+import type { Setup } from '../../../shared/model/setup/setup.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { MachineChecker } from './check/machineChecker.ts'
 import { readExistingSwarm, type ExistingSwarm } from './check/existingSwarm.ts'

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { SshEndpoint } from '../../../shared/model/connection.ts'
-import { setup as setupSchema, setupChoices, type Setup } from '../../../shared/model/setup.ts'
+import { setup as setupSchema, setupChoices, type Setup } from '../../../shared/model/setup/setup.ts'
 import { owners } from '../../core/store/secrets.ts'
 import {
   caller,

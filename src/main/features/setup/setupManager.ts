@@ -1,7 +1,7 @@
 // Creates, lists, watches and deletes setups. A setup creates a swarm or adds servers to an existing swarm.
 import { AppError } from '../../../shared/errors.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
-import type { Setup, SetupSummary } from '../../../shared/model/setup.ts'
+import type { Setup, SetupSummary } from '../../../shared/model/setup/setup.ts'
 import { watchChanges } from '../../core/jobs/watchChanges.ts'
 import { createInstanceId } from '../../core/store/processInstance.ts'
 import { owners } from '../../core/store/secrets.ts'

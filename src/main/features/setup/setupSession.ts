@@ -5,7 +5,7 @@ import {
   type Setup,
   type SetupMachine,
   type SetupSummary,
-} from '../../../shared/model/setup.ts'
+} from '../../../shared/model/setup/setup.ts'
 import { hopsOf } from '../../core/store/endpointSecrets.ts'
 import { owners } from '../../core/store/secrets.ts'
 import { applyChoicesPatch, type ChoicesPatch } from './validateChoices.ts'

@@ -2,7 +2,7 @@
 // servers must be valid, and the name must be unused.
 import { AppError } from '../../../shared/errors.ts'
 import { connectionName, type Endpoint } from '../../../shared/model/connection.ts'
-import { machineEndpoint, type SetupChoices } from '../../../shared/model/setup.ts'
+import { machineEndpoint, type SetupChoices } from '../../../shared/model/setup/setup.ts'
 import { imageReference } from '../../../shared/services/serviceSpec.ts'
 import { hopsOf } from '../../core/store/endpointSecrets.ts'
 

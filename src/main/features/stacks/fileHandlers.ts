@@ -1,15 +1,15 @@
 // Imports stack files from a folder or from Git, and adapts them for Swarm.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
-import type { StackSource } from '../../../shared/model/stack.ts'
+import type { StackSource } from '../../../shared/model/swarm/stack.ts'
 import { adaptStack } from '../../core/compose/adaptToSwarm/adaptStack.ts'
 import type { GitDeps } from '../../core/git/runGit.ts'
 import { readRepository } from './files/readRepository.ts'
 import { readStackFolder } from './files/readStackFolder.ts'
-import type { RevisionStores } from './inheritedVariables.ts'
-import { withVisibleVariables } from './viewerSource.ts'
+import type { RevisionStores } from './revisions/inheritedVariables.ts'
+import { withVisibleVariables } from './revisions/viewerSource.ts'
 import type { ShareProfiles } from '../storage/index.ts'
-import { applyServiceEdit } from './applyServiceEdit.ts'
+import { applyServiceEdit } from './fileSync/applyServiceEdit.ts'
 
 export type StackFileHandlers = Pick<Handlers['stacks'], 'adapt' | 'editService' | 'readFolder' | 'readGit'>
 

@@ -1,14 +1,14 @@
 // Docker has no stack objects, so stacks are derived from services and networks.
 import type { Handlers } from '../../../shared/contract/index.ts'
-import type { Network } from '../../../shared/model/network.ts'
-import type { Service } from '../../../shared/model/service.ts'
+import type { Network } from '../../../shared/model/swarm/network.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
 import { exportLive } from '../../core/compose/export/readLiveStack.ts'
 import { listNetworks } from '../../core/state/read/networks.ts'
 import { servicesByName } from '../../core/state/read/services.ts'
 import { getStack, listStacks } from '../../core/state/stacks.ts'
 import type { ClusterReader } from '../../core/state/clusterReader.ts'
 import type { StackFileHandlers } from './fileHandlers.ts'
-import type { StackPlanHandlers } from './planHandlers.ts'
+import type { StackPlanHandlers } from './plan/planHandlers.ts'
 
 export function stacksHandlers(
   clusters: ClusterReader,

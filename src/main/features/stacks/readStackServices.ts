@@ -1,6 +1,6 @@
 import { stackLabel } from '../../../shared/access/stackScope.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { Service } from '../../../shared/model/service.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
 import { byName } from '../../../shared/text/naturalSort.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'

@@ -1,7 +1,7 @@
 // Plans, deploys and removes stacks on a real swarm, and verifies them with the Docker CLI.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import type { StackPlan, StackSourceInput } from '../../../shared/model/stack.ts'
+import type { StackPlan, StackSourceInput } from '../../../shared/model/swarm/stack.ts'
 import { hasLab, labScript } from '../../../testing/lab/labMachines.ts'
 import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'

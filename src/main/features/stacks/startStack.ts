@@ -1,8 +1,12 @@
 // Starts the services that `stack.stop` stopped. The preflight keeps each one on the nodes that have its data.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { runsToCompletion, STOPPED_LABEL, type Service } from '../../../shared/model/service.ts'
-import { getSavedReplicas, isStopped, STOPPED_CONSTRAINT } from '../../../shared/model/stoppedService.ts'
+import { runsToCompletion, STOPPED_LABEL, type Service } from '../../../shared/model/swarm/service.ts'
+import {
+  getSavedReplicas,
+  isStopped,
+  STOPPED_CONSTRAINT,
+} from '../../../shared/model/swarm/stoppedService.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
 import { consequence, pluralize } from '../../core/actions/previewText.ts'

@@ -3,8 +3,8 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { isInSwarmRegistry, registryStack } from '../../../shared/apps/swarmRegistry.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { isJob, runsToCompletion, STOPPED_LABEL, type Service } from '../../../shared/model/service.ts'
-import { isStopped, STOPPED_CONSTRAINT } from '../../../shared/model/stoppedService.ts'
+import { isJob, runsToCompletion, STOPPED_LABEL, type Service } from '../../../shared/model/swarm/service.ts'
+import { isStopped, STOPPED_CONSTRAINT } from '../../../shared/model/swarm/stoppedService.ts'
 import { isTraefik } from '../../../shared/network/proxyService.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
@@ -25,7 +25,7 @@ import {
 } from '../services/index.ts'
 import { constraintsOf, constraintsWithoutPin, withConstraints } from '../storage/index.ts'
 import { readStackServices, type StackService } from './readStackServices.ts'
-import { waitForTasksStep } from './stackRemovalSteps.ts'
+import { waitForTasksStep } from './removal/stackRemovalSteps.ts'
 
 /** Docker runs a job again after any update, and a finished task after scaling, so these stay untouched. */
 const isStoppable = (service: Service): boolean =>

@@ -1,7 +1,7 @@
 // Test-mounts a network share on one node using temporary containers. If the path is not found, checks whether
 // a subfolder is missing or the path is exported only over NFS 3.
 import { AppError } from '../../../shared/errors.ts'
-import type { ShareFix } from '../../../shared/model/networkShare.ts'
+import type { ShareFix } from '../../../shared/model/data/networkShare.ts'
 import { mountOption, shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { runToEnd } from '../../core/actions/steps.ts'

@@ -1,6 +1,6 @@
 // Creates a volume on a node and copies a stack's files into it before any service mounts it.
 import { Readable } from 'node:stream'
-import type { StackFile } from '../../../shared/model/stack.ts'
+import type { StackFile } from '../../../shared/model/swarm/stack.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import { removeContainer, createContainer } from '../../core/containers/createContainer.ts'

@@ -1,7 +1,7 @@
 // Request handlers for volumes and network shares. Each test of a share is recorded in the audit log.
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { Share, ShareTest } from '../../../shared/model/networkShare.ts'
+import type { Share, ShareTest } from '../../../shared/model/data/networkShare.ts'
 import { findHelperImage } from '../../core/images/helperImage.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'

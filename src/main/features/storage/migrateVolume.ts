@@ -4,7 +4,7 @@
 // 3. Switch the services to the new volume, one at a time.
 // 4. Optionally remove the old volume.
 import { AppError } from '../../../shared/errors.ts'
-import type { DataRisk } from '../../../shared/model/dataRisk.ts'
+import type { DataRisk } from '../../../shared/model/data/dataRisk.ts'
 import { lowerFirst } from '../../../shared/text/strings.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'

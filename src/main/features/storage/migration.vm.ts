@@ -1,7 +1,7 @@
 // Tests migrating a volume to NFS on a real kernel. It covers a missing target folder, a shared folder and
 // a later redeploy.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { share } from '../../../shared/model/networkShare.ts'
+import { share } from '../../../shared/model/data/networkShare.ts'
 import { shareOptions } from '../../../shared/storage/shareOptions.ts'
 import { formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import {

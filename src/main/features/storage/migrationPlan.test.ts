@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { sampleTask } from '../../../testing/shared/samples.ts'
-import { share, type ShareInput } from '../../../shared/model/networkShare.ts'
+import { share, type ShareInput } from '../../../shared/model/data/networkShare.ts'
 import { shareOptions } from '../../../shared/storage/shareOptions.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'

@@ -1,6 +1,6 @@
 // Lists an NFS server's exports by running showmount on a node that already has it installed.
 import { AppError } from '../../../shared/errors.ts'
-import type { ExportList } from '../../../shared/model/networkShare.ts'
+import type { ExportList } from '../../../shared/model/data/networkShare.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'

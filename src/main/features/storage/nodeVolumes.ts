@@ -1,6 +1,6 @@
 // Lists the volumes and containers on a node.
 import { z } from 'zod'
-import type { NodeVolume } from '../../../shared/model/volume.ts'
+import type { NodeVolume } from '../../../shared/model/data/volume.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import { maskOptions } from '../../../shared/storage/volumeOptions.ts'
 import type { Engine } from '../../core/docker/engine.ts'

@@ -1,5 +1,5 @@
 // Streams the volumes of all nodes, grouped by name, with an update after each node responds.
-import type { VolumeInventory } from '../../../shared/model/volume.ts'
+import type { VolumeInventory } from '../../../shared/model/data/volume.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'

@@ -1,6 +1,6 @@
 // Finds the volumes that service specs mount.
 import { z } from 'zod'
-import type { VolumeService } from '../../../shared/model/volume.ts'
+import type { VolumeService } from '../../../shared/model/data/volume.ts'
 import { maskOptions } from '../../../shared/storage/volumeOptions.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { collectFromServices } from '../../core/state/read/rawServices.ts'

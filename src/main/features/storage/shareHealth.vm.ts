@@ -2,7 +2,7 @@
 // name the file server.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { contract } from '../../../shared/contract/index.ts'
-import type { VolumeInventory } from '../../../shared/model/volume.ts'
+import type { VolumeInventory } from '../../../shared/model/data/volume.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
 import { scrape } from '../../server/prometheus.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { MountedShare } from '../../../shared/model/networkShare.ts'
+import type { MountedShare } from '../../../shared/model/data/networkShare.ts'
 import { evaluateRules } from '../alerts/evaluateRules.ts'
 import { defaultAlertRules } from '../alerts/defaultRules.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'

@@ -1,7 +1,7 @@
 // Checks mounted network shares in the background, so that a hung or full share is reported even if no
 // Swarmdeck page is open. Also reads the file system of each host path that a task writes to.
-import type { MountedShare } from '../../../shared/model/networkShare.ts'
-import { volumeNames } from '../../../shared/model/service.ts'
+import type { MountedShare } from '../../../shared/model/data/networkShare.ts'
+import { volumeNames } from '../../../shared/model/swarm/service.ts'
 import type { HostPathInfo } from '../../../shared/storage/classifyMount.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import type { Log } from '../../core/deps.ts'

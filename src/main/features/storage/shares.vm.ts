@@ -1,6 +1,10 @@
 // Mounts shares from real NFS and Samba servers on three nodes, and tests each cause of failure.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { share as shareSchema, type ShareInput, type ShareTest } from '../../../shared/model/networkShare.ts'
+import {
+  share as shareSchema,
+  type ShareInput,
+  type ShareTest,
+} from '../../../shared/model/data/networkShare.ts'
 import type { LabApp } from '../../../testing/lab/labApp.ts'
 import {
   addExport,

@@ -1,8 +1,8 @@
 // Volume actions on a real swarm, verified with the Docker CLI on each node.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
-import type { ShareTest } from '../../../shared/model/networkShare.ts'
-import type { Volume, VolumeInventory } from '../../../shared/model/volume.ts'
+import type { ShareTest } from '../../../shared/model/data/networkShare.ts'
+import type { Volume, VolumeInventory } from '../../../shared/model/data/volume.ts'
 import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
 import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'

@@ -1,7 +1,7 @@
 // Tests NFS volumes on a real kernel. It covers sharing a volume among nodes, migrating to a share and a
 // failed mount.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { share as shareSchema } from '../../../shared/model/networkShare.ts'
+import { share as shareSchema } from '../../../shared/model/data/networkShare.ts'
 import { shareOptions } from '../../../shared/storage/shareOptions.ts'
 import { formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'

@@ -2,8 +2,8 @@
 // be reached.
 import { allNodes } from '../../../shared/actions/images.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { VolumeService } from '../../../shared/model/volume.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import type { VolumeService } from '../../../shared/model/data/volume.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readServiceMounts } from './serviceMounts.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'

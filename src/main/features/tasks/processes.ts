@@ -1,7 +1,7 @@
 // Docker lists a container's processes with the host's `ps`. The BusyBox version supports only a few columns.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import type { ContainerProcess } from '../../../shared/model/process.ts'
+import type { ContainerProcess } from '../../../shared/model/containers/process.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
 import { parseRecord } from '../../core/docker/fieldSchemas.ts'
 import type { TaskContainer } from './taskContainer.ts'

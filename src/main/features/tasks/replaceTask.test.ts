@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Service } from '../../../shared/model/service.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
 import { rawSpec } from '../../core/state/read/rawService.ts'
 import type { ServiceContext } from '../services/servicePreviewContext.ts'
 import { byId, nodeOf, serviceOf, taskOf } from '../../../testing/services/swarmFixtures.ts'

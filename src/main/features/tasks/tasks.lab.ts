@@ -1,7 +1,7 @@
 // Tests listing processes, transferring files and replacing a task on a real worker.
 import { createHash, randomBytes } from 'node:crypto'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { Task } from '../../../shared/model/task.ts'
+import type { Task } from '../../../shared/model/swarm/task.ts'
 import { hasLab, labScript } from '../../../testing/lab/labMachines.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { dockerOn, labApp, type LabApp } from '../../../testing/lab/labApp.ts'

@@ -1,7 +1,7 @@
 // Runs against the demo engine. Its containers have no `stat`, so file access uses the archive API.
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import type { HandlerContext } from '../../../shared/contract/index.ts'
-import type { Task } from '../../../shared/model/task.ts'
+import type { Task } from '../../../shared/model/swarm/task.ts'
 import type { App } from '../../app.ts'
 import * as containerExec from '../../core/docker/containerExec.ts'
 import { testApp } from '../../../testing/appFixture.ts'

@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { StringDecoder } from 'node:string_decoder'
 import { AppError } from '../../../shared/errors.ts'
-import type { TerminalSize, TerminalState } from '../../../shared/model/terminal.ts'
+import type { TerminalSize, TerminalState } from '../../../shared/model/containers/terminal.ts'
 import { SHELL_HANDSHAKE_OSC } from '../../../shared/text/shellHandshake.ts'
 import { shellWords } from '../../../shared/text/shellWords.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'

@@ -2,7 +2,7 @@
 import type { Duplex } from 'node:stream'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import type { TerminalSize } from '../../../shared/model/terminal.ts'
+import type { TerminalSize } from '../../../shared/model/containers/terminal.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import type { Host } from '../../core/hosts/host.ts'

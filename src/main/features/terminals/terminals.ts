@@ -2,13 +2,13 @@
 import { randomUUID } from 'node:crypto'
 import { AppError, assertNever } from '../../../shared/errors.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
-import type { Task } from '../../../shared/model/task.ts'
+import type { Task } from '../../../shared/model/swarm/task.ts'
 import {
   isDebugTarget,
   type Terminal,
   type TerminalSize,
   type TerminalTarget,
-} from '../../../shared/model/terminal.ts'
+} from '../../../shared/model/containers/terminal.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import type { NodeConnections } from '../../core/nodeConnections/nodeConnections.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { sampleConnection, sampleOperation } from '../../../testing/shared/samples.ts'
-import type { SetupChoices } from '../../../shared/model/setup.ts'
+import type { SetupChoices } from '../../../shared/model/setup/setup.ts'
 import { emptyDocument } from '../../features/setup/setupDocument.ts'
 import type { WebHost } from '../webServer.ts'
 import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'

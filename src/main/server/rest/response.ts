@@ -3,7 +3,7 @@
 import type { ServerResponse } from 'node:http'
 import { setImmediate } from 'node:timers/promises'
 import type { AppError, ErrorCode } from '../../../shared/errors.ts'
-import type { DownloadItem } from '../../../shared/model/download.ts'
+import type { DownloadItem } from '../../../shared/model/containers/download.ts'
 import type { Json } from '../../../shared/util/json.ts'
 
 export type RestResponse =

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
 import { sampleConnection, sampleOperation } from '../../../testing/shared/samples.ts'
-import type { StackPlan } from '../../../shared/model/stack.ts'
+import type { StackPlan } from '../../../shared/model/swarm/stack.ts'
 import type { WebHost } from '../webServer.ts'
 import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
 

@@ -3,8 +3,8 @@ import { Button } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
 import type { ActionPreview } from '../../../shared/state/operation.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
-import { notifyError } from '../../ui/notifyError.ts'
+import { AttentionNotice } from '../../ui/notice/AttentionNotice.tsx'
+import { notifyError } from '../../ui/notice/notifyError.ts'
 
 interface UnattendedNoticeProps {
   readonly connectionId: string

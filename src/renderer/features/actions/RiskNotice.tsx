@@ -4,12 +4,12 @@ import { useMutation } from '@tanstack/react-query'
 import { useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { AppErrorData } from '../../../shared/errors.ts'
-import { risks as risksSchema, type DataRisk, type Risks } from '../../../shared/model/dataRisk.ts'
+import { risks as risksSchema, type DataRisk, type Risks } from '../../../shared/model/data/dataRisk.ts'
 import type { ServiceChange } from '../../../shared/services/serviceChange.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
-import { notifyError } from '../../ui/notifyError.ts'
-import { Details } from '../../ui/Details.tsx'
+import { AttentionNotice } from '../../ui/notice/AttentionNotice.tsx'
+import { notifyError } from '../../ui/notice/notifyError.ts'
+import { Details } from '../../ui/dialog/Details.tsx'
 
 type Risk = Omit<DataRisk, 'volumes'> & { readonly isOutage: boolean }
 

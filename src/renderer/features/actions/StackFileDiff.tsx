@@ -2,7 +2,7 @@
 import { Button } from '@mantine/core'
 import { lazy, Suspense, useState } from 'react'
 import type { ActionPreview } from '../../../shared/state/operation.ts'
-import { LoadingRows } from '../../ui/LoadingRows.tsx'
+import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
 import classes from './StackFileDiff.module.css'
 
 const ChangedLines = lazy(async () => ({

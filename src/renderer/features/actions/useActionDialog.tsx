@@ -3,7 +3,7 @@ import { createContext, createElement, useCallback, useContext, type ComponentTy
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { ClusterContext } from '../../api/clusterHooks.ts'
-import { openDialog } from '../../ui/openDialog.tsx'
+import { openDialog } from '../../ui/dialog/openDialog.tsx'
 import { provisionalTitle } from './actionLabels.ts'
 
 /**

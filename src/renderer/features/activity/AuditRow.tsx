@@ -2,8 +2,8 @@
 import type { ReactNode } from 'react'
 import type { AuditEntry } from '../../../shared/model/audit.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import type { LabeledStatus } from '../../ui/status.ts'
+import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
+import type { LabeledStatus } from '../../ui/status/status.ts'
 import classes from './Timeline.module.css'
 
 export interface AuditRowProps {

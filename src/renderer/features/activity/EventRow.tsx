@@ -6,7 +6,7 @@ import { address } from '../../api/pageUrls.ts'
 import { useClusterSelect } from '../../api/clusterHooks.ts'
 import { formatClock, shortId } from '../../ui/format.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
+import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import classes from './Timeline.module.css'
 
 const typePrefixes: Readonly<Partial<Record<SwarmEvent['type'], string>>> = {

@@ -7,7 +7,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
 import { keys } from '../../api/queries.ts'
 import { useLatestStreamItem, type LatestStreamItem } from '../../api/useLatestStreamItem.ts'
-import { notifyError } from '../../ui/notifyError.ts'
+import { notifyError } from '../../ui/notice/notifyError.ts'
 
 export function useAlerts(): LatestStreamItem<Alert[]> {
   const client = useClient()

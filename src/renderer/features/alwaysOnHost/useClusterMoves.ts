@@ -8,8 +8,8 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/keepStreamOpen.ts'
 import { keys } from '../../api/queries.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
-import { notifyError } from '../../ui/notifyError.ts'
-import type { DialogControl } from '../../ui/openDialog.tsx'
+import { notifyError } from '../../ui/notice/notifyError.ts'
+import type { DialogControl } from '../../ui/dialog/openDialog.tsx'
 import { HEARTBEAT_KEY } from './HeartbeatPanel.tsx'
 
 export type MoveOutcome = { readonly operationId: string } | { readonly error: AppErrorData }

@@ -8,8 +8,8 @@ import { firstOf } from '../../../shared/util/streams.ts'
 import { useApi } from '../../api/ApiProvider.tsx'
 import { errorData, keepStreamOpen } from '../../api/keepStreamOpen.ts'
 import { keys } from '../../api/queries.ts'
-import { notifyError } from '../../ui/notifyError.ts'
-import type { DialogControl } from '../../ui/openDialog.tsx'
+import { notifyError } from '../../ui/notice/notifyError.ts'
+import type { DialogControl } from '../../ui/dialog/openDialog.tsx'
 
 /** After a failure or a stop, the phase is `choosing` again, so that the user can repeat the task. */
 export function useHostTask(control: DialogControl) {

@@ -2,7 +2,7 @@
 import { shallowEqual } from '@mantine/hooks'
 import { linkStatus } from '../../../shared/state/connectionStatus.ts'
 import { useClusterSelect, useTransportStatus } from '../../api/clusterHooks.ts'
-import { StatusLabel } from '../../ui/StatusLabel.tsx'
+import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
 import { Countdown } from '../connections/Countdown.tsx'
 import { describeFailover } from '../connections/describeFailover.ts'
 import { formatLatency } from '../connections/latency.ts'

@@ -7,15 +7,15 @@ import { isOffline } from '../../../shared/state/connectionStatus.ts'
 import { useApi } from '../../api/ApiProvider.tsx'
 import { useTransportStatus, type ClusterSnapshot } from '../../api/clusterHooks.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'
-import { errorReport } from '../../ui/ErrorNotice.tsx'
+import { errorReport } from '../../ui/notice/ErrorNotice.tsx'
 import { formatExact } from '../../ui/format.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { ConnectButton } from '../connections/ConnectButton.tsx'
 import { Countdown } from '../connections/Countdown.tsx'
 import { ConnectionFixButtons } from '../connections/ConnectionFixButtons.tsx'
-import { notifyError } from '../../ui/notifyError.ts'
+import { notifyError } from '../../ui/notice/notifyError.ts'
 import { OtherManagersButton } from '../cluster/recovery/OtherManagers.tsx'
-import { Banner } from '../../ui/Banner.tsx'
+import { Banner } from '../../ui/notice/Banner.tsx'
 
 export function ConnectionBanner({ state }: { readonly state: ClusterSnapshot }) {
   const transport = useTransportStatus()

@@ -2,7 +2,7 @@
 import { Navigate } from 'react-router'
 import { address } from '../../api/pageUrls.ts'
 import { useConnections } from '../../api/clusterHooks.ts'
-import { LoadingRows } from '../../ui/LoadingRows.tsx'
+import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
 import classes from './Frame.module.css'
 
 export function DemoRedirect() {

@@ -6,7 +6,7 @@ import { NavLink } from 'react-router'
 import { clusterPages, getPageUrl, type ClusterPage } from '../../api/clusterPages.ts'
 import { useClusterSelect, useConnectionId, type ClusterSnapshot } from '../../api/clusterHooks.ts'
 import { formatCount } from '../../ui/format.ts'
-import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
+import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import {
   summarizeApps,
   summarizeNetworks,

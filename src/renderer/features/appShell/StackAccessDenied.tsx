@@ -3,7 +3,7 @@ import { Button } from '@mantine/core'
 import { Link } from 'react-router'
 import type { Connection } from '../../../shared/model/connection.ts'
 import { address } from '../../api/pageUrls.ts'
-import { EmptyState } from '../../ui/EmptyState.tsx'
+import { EmptyState } from '../../ui/page/EmptyState.tsx'
 import classes from './Frame.module.css'
 
 export function StackAccessDenied({ connection: { id, stacks = [] } }: { readonly connection: Connection }) {

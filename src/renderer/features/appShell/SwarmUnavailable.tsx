@@ -2,7 +2,7 @@
 import { Button } from '@mantine/core'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
-import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
 import typography from '../../ui/typography.module.css'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
 import { LockedPage } from '../cluster/recovery/LockedPage.tsx'

@@ -3,7 +3,7 @@ import { isApp } from '../../../shared/apps/appStateLabels.ts'
 import type { ClusterHealth } from '../../../shared/state/cluster.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
 import type { ClusterObjects } from '../../api/applyClusterChanges.ts'
-import { nodeStatus, serviceStatus, type Status, type LabeledStatus } from '../../ui/status.ts'
+import { nodeStatus, serviceStatus, type Status, type LabeledStatus } from '../../ui/status/status.ts'
 
 export interface SidebarSummary {
   readonly count: number

@@ -3,7 +3,7 @@
 import { useHotkeys } from '@mantine/hooks'
 import { useNavigate } from 'react-router'
 import { address } from '../../api/pageUrls.ts'
-import { openDialog } from '../../ui/openDialog.tsx'
+import { openDialog } from '../../ui/dialog/openDialog.tsx'
 import { ShortcutList } from './ShortcutList.tsx'
 
 /**

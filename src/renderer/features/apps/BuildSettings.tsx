@@ -1,14 +1,14 @@
 // Edits an app's build node, registry, Dockerfile stage and build secrets.
 import { Button, Input, Select, TextInput } from '@mantine/core'
 import { useState } from 'react'
-import type { App } from '../../../shared/model/app.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { App } from '../../../shared/model/apps/app.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { useCluster, useConnectionId } from '../../api/clusterHooks.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { plainText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
-import { KeyValueEditor, type KeyValue } from '../../ui/KeyValueEditor.tsx'
-import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
+import { KeyValueEditor, type KeyValue } from '../../ui/form/KeyValueEditor.tsx'
+import { openDialog, type DialogControl } from '../../ui/dialog/openDialog.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { SettingsForm, validateSettings } from './SettingsForm.tsx'
 

@@ -8,8 +8,8 @@ import {
   type AppSource,
   type AppType,
   type AppVersion,
-} from '../../../shared/model/app.ts'
-import type { Status, LabeledStatus } from '../../ui/status.ts'
+} from '../../../shared/model/apps/app.ts'
+import type { Status, LabeledStatus } from '../../ui/status/status.ts'
 
 /** Example: `github.com/example/shop · main · web`. */
 export const formatSource = ({ url, ref, path }: AppSource): string =>

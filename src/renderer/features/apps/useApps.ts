@@ -2,12 +2,12 @@
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { Client } from '../../../shared/contract/index.ts'
-import type { App, AppBuild, AppCommits } from '../../../shared/model/app.ts'
+import type { App, AppBuild, AppCommits } from '../../../shared/model/apps/app.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId, useOperations } from '../../api/clusterHooks.ts'
 import { appBuildsQuery, appCommitsQuery, keys } from '../../api/queries.ts'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
-import { notifyError } from '../../ui/notifyError.ts'
+import { notifyError } from '../../ui/notice/notifyError.ts'
 
 const none: readonly never[] = []
 

@@ -2,7 +2,7 @@
 // usual dialogs, and all other actions open the rule editor.
 import { useState } from 'react'
 import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
-import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
+import { openDialog, type DialogControl } from '../../ui/dialog/openDialog.tsx'
 import { ActionDialog } from '../actions/useActionDialog.tsx'
 import { BackUpDialog } from '../backups/BackUpDialog.tsx'
 import { ActionPicker } from './ActionPicker.tsx'

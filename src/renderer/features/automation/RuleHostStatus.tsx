@@ -6,7 +6,7 @@ import { address } from '../../api/pageUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { backgroundQuery } from '../../api/queries.ts'
 import { useBackgroundJobOwner } from '../../api/useBackgroundJobOwner.ts'
-import { StatusLabel } from '../../ui/StatusLabel.tsx'
+import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
 import { useCanAttachHost } from '../alwaysOnHost/useCanAttachHost.ts'
 import classes from './Automation.module.css'
 

@@ -3,7 +3,7 @@
 import { Button, Checkbox, Input, MultiSelect, Select, TextInput } from '@mantine/core'
 import { allNodes } from '../../../shared/actions/images.ts'
 import { getActionLabels, type Action } from '../../../shared/actions/index.ts'
-import { runsToCompletion } from '../../../shared/model/service.ts'
+import { runsToCompletion } from '../../../shared/model/swarm/service.ts'
 import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
 import type { FieldErrors } from '../../ui/form/validation.ts'
 import { formatList, formatPlural } from '../../ui/format.ts'

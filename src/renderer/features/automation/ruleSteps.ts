@@ -2,7 +2,7 @@
 // only in their service or node.
 import { allNodes } from '../../../shared/actions/images.ts'
 import type { Action } from '../../../shared/actions/index.ts'
-import type { Service } from '../../../shared/model/service.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
 import type { FieldErrors } from '../../ui/form/validation.ts'
 import { validateAction } from '../actions/validateAction.ts'
 

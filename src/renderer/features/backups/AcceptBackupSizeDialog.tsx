@@ -5,9 +5,9 @@ import type { Consequence } from '../../../shared/state/operation.ts'
 import type { DataWithBackups } from '../../../shared/storage/backupOverview.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/keepStreamOpen.ts'
-import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
+import { ConfirmForm } from '../../ui/dialog/ConfirmForm.tsx'
 import { formatBytes, formatExact } from '../../ui/format.ts'
-import { openDialog } from '../../ui/openDialog.tsx'
+import { openDialog } from '../../ui/dialog/openDialog.tsx'
 
 export const openAcceptSize = (connectionId: string, data: DataWithBackups, onAccepted: () => void): void =>
   openDialog(`Is the backup size of ${data.name} OK?`, ({ close }) => (

@@ -3,7 +3,7 @@ import { Button } from '@mantine/core'
 import { useState } from 'react'
 import type { UnsupportedMount } from '../../../shared/storage/backup.ts'
 import { formatPlural } from '../../ui/format.ts'
-import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
+import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import notice from '../nodeConnections/UnreachableNodesNotice.module.css'
 import classes from './Backups.module.css'
 

@@ -4,7 +4,7 @@ import { Dash } from '../../ui/Dash.tsx'
 import { formatBytes } from '../../ui/format.ts'
 import { ObjectName } from '../../ui/ObjectName.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusLabel } from '../../ui/StatusLabel.tsx'
+import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
 import type { Column } from '../../ui/table/column.ts'
 import typography from '../../ui/typography.module.css'
 import {

@@ -5,9 +5,9 @@ import type {
   BackupSummary,
   DestinationState,
 } from '../../../shared/storage/backupOverview.ts'
-import type { Volume } from '../../../shared/model/volume.ts'
+import type { Volume } from '../../../shared/model/data/volume.ts'
 import { isHostPath } from '../../../shared/storage/hostPaths.ts'
-import type { LabeledStatus } from '../../ui/status.ts'
+import type { LabeledStatus } from '../../ui/status/status.ts'
 
 const states: Readonly<Record<DataWithBackups['state'], LabeledStatus>> = {
   none: { status: 'bad', word: 'No backup' },

@@ -5,7 +5,7 @@ import {
   destinationDraft,
   INCREMENTAL_NEEDS_PASSPHRASE,
   type BackupLocation,
-} from '../../../shared/model/backupDestination.ts'
+} from '../../../shared/model/data/backupDestination.ts'
 import type { DestinationState } from '../../../shared/storage/backupOverview.ts'
 import { isLoopbackUrl } from '../../../shared/util/loopback.ts'
 import type { FieldErrors, Validated } from '../../ui/form/validation.ts'

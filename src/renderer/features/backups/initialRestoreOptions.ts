@@ -3,8 +3,8 @@ import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { isHostPath } from '../../../shared/storage/hostPaths.ts'
 import { isUsable } from '../../../shared/storage/backup.ts'
 import type { DataWithBackups, BackupSummary } from '../../../shared/storage/backupOverview.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { Service } from '../../../shared/model/service.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
 
 interface RestoreDefaults {
   readonly backup: BackupSummary | undefined

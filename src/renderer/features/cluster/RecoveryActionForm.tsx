@@ -5,7 +5,7 @@ import type { ReactNode } from 'react'
 import type { Operation } from '../../../shared/state/operation.ts'
 import { monoText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
-import type { DialogControl } from '../../ui/openDialog.tsx'
+import type { DialogControl } from '../../ui/dialog/openDialog.tsx'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
 

@@ -3,15 +3,15 @@
 import { ActionIcon, Textarea, TextInput, NumberInput, Select } from '@mantine/core'
 import { IconTrash } from '@tabler/icons-react'
 import { useState } from 'react'
-import type { SwarmSettings } from '../../../shared/model/swarm.ts'
+import type { SwarmSettings } from '../../../shared/model/swarm/swarm.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { AddButton } from '../../ui/AddButton.tsx'
 import { monoText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import type { FieldErrors } from '../../ui/form/validation.ts'
-import type { DialogControl } from '../../ui/openDialog.tsx'
+import type { DialogControl } from '../../ui/dialog/openDialog.tsx'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
-import { notifyError } from '../../ui/notifyError.ts'
+import { notifyError } from '../../ui/notice/notifyError.ts'
 import classes from './Cluster.module.css'
 import {
   emptyCa,

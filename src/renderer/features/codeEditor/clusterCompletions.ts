@@ -1,8 +1,8 @@
 // Autocomplete suggestions for the networks, secrets, configs, volumes, images and nodes in the cluster.
 import { snippet, type Completion } from '@codemirror/autocomplete'
 import { isMap, isScalar, parseDocument, type Pair } from 'yaml'
-import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { Share } from '../../../shared/model/networkShare.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import type { Share } from '../../../shared/model/data/networkShare.ts'
 import { shareOptions } from '../../../shared/storage/shareOptions.ts'
 
 export interface ClusterNames {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { StackSource } from '../../../shared/model/stack.ts'
+import type { StackSource } from '../../../shared/model/swarm/stack.ts'
 import { problem, source } from '../../../testing/renderer/stackFixtures.ts'
 import { findNextProblem, formatProblemCounts, sortProblems } from '../stacks/editor/problemOrder.ts'
 import { readFiles, sourceOfFiles } from '../stacks/editor/readFiles.ts'

@@ -1,6 +1,6 @@
 // Functions that edit a stack's files, merge order, variables and profiles. They never mutate the source.
 import { byName } from '../../../shared/text/naturalSort.ts'
-import type { StackFile, StackSource } from '../../../shared/model/stack.ts'
+import type { StackFile, StackSource } from '../../../shared/model/swarm/stack.ts'
 
 export const starterComposeFile = `services:
   web:

@@ -5,7 +5,7 @@ import { useLiveValue, useTransportStatus } from '../../api/clusterHooks.ts'
 import { liveValue } from '../../api/liveValue.ts'
 import { useActiveHost } from '../../api/activeHost.ts'
 import { Countdown } from './Countdown.tsx'
-import { Banner } from '../../ui/Banner.tsx'
+import { Banner } from '../../ui/notice/Banner.tsx'
 
 const noError = liveValue(null)
 

@@ -2,7 +2,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { keyFilesQuery } from '../../api/queries.ts'
-import { PathInput, type PathInputProps } from '../../ui/PathInput.tsx'
+import { PathInput, type PathInputProps } from '../../ui/form/PathInput.tsx'
 
 type KeyFileFieldProps = Pick<PathInputProps, 'value' | 'onChange' | 'error'> & {
   readonly autoFocus?: boolean

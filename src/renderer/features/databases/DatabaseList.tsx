@@ -11,15 +11,15 @@ import {
   variableNames,
   type AppDatabase,
 } from '../../../shared/databases/databaseStateLabels.ts'
-import type { Service } from '../../../shared/model/service.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useCluster, useConnectionId, useOperations, useTasksOfService } from '../../api/clusterHooks.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { DescriptionList } from '../../ui/DescriptionList.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { serviceStatus } from '../../ui/status.ts'
-import { StatusLabel } from '../../ui/StatusLabel.tsx'
+import { serviceStatus } from '../../ui/status/status.ts'
+import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
 import typography from '../../ui/typography.module.css'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'

@@ -8,10 +8,10 @@ import {
   sharesNetwork,
   type AppDatabase,
 } from '../../../shared/databases/databaseStateLabels.ts'
-import type { Service } from '../../../shared/model/service.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
 import { useCluster, useClusterStore } from '../../api/clusterHooks.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
-import { Panel } from '../../ui/Panel.tsx'
+import { Panel } from '../../ui/page/Panel.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { openAddDatabase } from './AddDatabaseDialog.tsx'
 import { openAttach } from './AttachDatabaseDialog.tsx'

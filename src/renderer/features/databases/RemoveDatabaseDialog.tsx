@@ -2,7 +2,7 @@
 import { Checkbox } from '@mantine/core'
 import { useMemo } from 'react'
 import { useFormState } from '../../ui/form/useFormState.ts'
-import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
+import { openDialog, type DialogControl } from '../../ui/dialog/openDialog.tsx'
 import { ActionForm } from '../actions/ActionForm.tsx'
 
 export const openRemoveDatabase = (connectionId: string, service: string): void =>

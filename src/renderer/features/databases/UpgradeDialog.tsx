@@ -5,7 +5,7 @@ import type { AppDatabase } from '../../../shared/databases/databaseStateLabels.
 import { withoutDigest } from '../../../shared/text/strings.ts'
 import { plainText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
-import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
+import { openDialog, type DialogControl } from '../../ui/dialog/openDialog.tsx'
 import { DatabaseActionForm } from './DatabaseActionForm.tsx'
 
 /** @param initialImage The image to prefill, if the user already entered one in another dialog. */

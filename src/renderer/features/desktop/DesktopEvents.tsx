@@ -11,10 +11,10 @@ import { keepStreamOpen } from '../../api/keepStreamOpen.ts'
 import { useActiveHost } from '../../api/activeHost.ts'
 import { useSwitchHost } from '../alwaysOnHost/useSwitchHost.ts'
 import { ConnectionDialogsContext } from '../connections/connectionDialogsContext.ts'
-import { notifyError } from '../../ui/notifyError.ts'
-import { openPalette } from '../../ui/openPalette.ts'
+import { notifyError } from '../../ui/notice/notifyError.ts'
+import { openPalette } from '../../ui/navigation/openPalette.ts'
 import { useStartSetup } from '../setup/useStartSetup.ts'
-import { openManual } from '../../ui/openManual.ts'
+import { openManual } from '../../ui/navigation/openManual.ts'
 
 type EventOf<Kind> = Extract<DesktopEvent, { kind: Kind }>
 

@@ -10,7 +10,7 @@ import { liveValue } from '../../api/liveValue.ts'
 import { ActiveHostContext } from '../../api/activeHost.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { renderCluster, type FakeHandlers } from '../../../testing/renderer/renderCluster.tsx'
-import { PathInput } from '../../ui/PathInput.tsx'
+import { PathInput } from '../../ui/form/PathInput.tsx'
 import { DesktopEvents } from './DesktopEvents.tsx'
 import { DesktopPanel, DesktopSupportButtons } from '../settings/DesktopSettings.tsx'
 

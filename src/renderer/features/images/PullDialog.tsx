@@ -1,6 +1,6 @@
 import { Checkbox, TextInput } from '@mantine/core'
 import { allNodes } from '../../../shared/actions/images.ts'
-import type { NodeReadStatus } from '../../../shared/model/volume.ts'
+import type { NodeReadStatus } from '../../../shared/model/data/volume.ts'
 import { plainText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'

@@ -2,7 +2,13 @@ import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import type { Image, ImageInventory, NewerTag, NodeImage, NodeSpace } from '../../../shared/model/image.ts'
+import type {
+  Image,
+  ImageInventory,
+  NewerTag,
+  NodeImage,
+  NodeSpace,
+} from '../../../shared/model/containers/image.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
 import { sampleOperation } from '../../../testing/shared/samples.ts'
 import { accessibilityFindings, renderCluster } from '../../../testing/renderer/renderCluster.tsx'

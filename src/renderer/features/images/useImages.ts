@@ -1,6 +1,6 @@
 import { useCallback, useEffect, useMemo, useState } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
-import type { ImageInventory, NewerTag } from '../../../shared/model/image.ts'
+import type { ImageInventory, NewerTag } from '../../../shared/model/containers/image.ts'
 import { useApi, useClient } from '../../api/ApiProvider.tsx'
 import { waitForTransport } from '../../api/keepStreamOpen.ts'
 import type { LiveValue } from '../../api/liveValue.ts'

@@ -1,5 +1,5 @@
 // A bounded buffer of the latest log lines in time order, with counts by task, service and level.
-import type { LogLine } from '../../../shared/model/logLine.ts'
+import type { LogLine } from '../../../shared/model/containers/logLine.ts'
 import { isTraceFrame, logLevel, type LogLevel } from '../../../shared/text/logLevel.ts'
 import { renderTerminalLine, type TerminalLine } from '../../../shared/text/renderTerminalLine.ts'
 

@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import type { LogItem } from '../../../shared/model/logLine.ts'
+import type { LogItem } from '../../../shared/model/containers/logLine.ts'
 import { liveValue } from '../../api/liveValue.ts'
 import type { TransportStatus } from '../../api/transportStatus.ts'
 import { LogSource } from './logSource.ts'

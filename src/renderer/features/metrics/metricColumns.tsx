@@ -1,9 +1,9 @@
 // Metric columns shared by all tables. The metrics used for sorting update at most every 10 s, so that rows
 // do not keep changing places.
 import type { ReactNode } from 'react'
-import type { Service } from '../../../shared/model/service.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { Task } from '../../../shared/model/task.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import type { Task } from '../../../shared/model/swarm/task.ts'
 import type { TaskScope } from '../../../shared/model/metrics.ts'
 import type { ThrottledMetrics } from '../../api/useMetrics.ts'
 import type { Column } from '../../ui/table/column.ts'

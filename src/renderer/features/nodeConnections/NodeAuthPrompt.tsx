@@ -4,7 +4,7 @@ import { useState } from 'react'
 import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { AuthPromptFields } from '../connections/AuthPromptFields.tsx'
-import { notifyError } from '../../ui/notifyError.ts'
+import { notifyError } from '../../ui/notice/notifyError.ts'
 import classes from './NodeAuthPrompt.module.css'
 
 export interface NodeAuthPromptProps {

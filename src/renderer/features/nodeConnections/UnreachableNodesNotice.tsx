@@ -2,10 +2,10 @@
 import { Button } from '@mantine/core'
 import { useState } from 'react'
 import { Link } from 'react-router'
-import type { NodeReadStatus } from '../../../shared/model/volume.ts'
+import type { NodeReadStatus } from '../../../shared/model/data/volume.ts'
 import { address } from '../../api/pageUrls.ts'
 import { formatPlural } from '../../ui/format.ts'
-import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
+import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import { ConnectNodesButton } from './ConnectNodesButton.tsx'
 import classes from './UnreachableNodesNotice.module.css'
 

@@ -6,7 +6,7 @@ import type {
   NodeRoute,
 } from '../../../shared/model/nodeConnection.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
-import type { LabeledStatus } from '../../ui/status.ts'
+import type { LabeledStatus } from '../../ui/status/status.ts'
 
 /** If no connection method is available for the node, the status is `None` instead of `Failed`. */
 export function linkStatus(state: NodeConnectionState): LabeledStatus {

@@ -1,7 +1,7 @@
 // Display text and action builders for nodes.
 import type { ActionInput } from '../../../shared/actions/index.ts'
-import type { Availability, SwarmNode } from '../../../shared/model/node.ts'
-import type { NodeReadStatus } from '../../../shared/model/volume.ts'
+import type { Availability, SwarmNode } from '../../../shared/model/swarm/node.ts'
+import type { NodeReadStatus } from '../../../shared/model/data/volume.ts'
 import { formatPlural } from '../../ui/format.ts'
 
 /**

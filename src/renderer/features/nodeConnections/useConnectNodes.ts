@@ -9,7 +9,7 @@ import { keys } from '../../api/queries.ts'
 import type { FieldErrors } from '../../ui/form/validation.ts'
 import type { HopForm } from '../connections/connectionForm.ts'
 import { needsUserInput } from '../connections/sshErrorDetails.ts'
-import { notifyError } from '../../ui/notifyError.ts'
+import { notifyError } from '../../ui/notice/notifyError.ts'
 import { useNodeConnections } from './useNodeConnections.ts'
 import {
   toConnectRow,

@@ -1,7 +1,7 @@
 // Subscribes to the status of a cluster's node connections.
 import { useCallback, useMemo } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useLatestStreamItem } from '../../api/useLatestStreamItem.ts'

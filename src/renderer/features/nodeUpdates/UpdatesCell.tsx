@@ -6,7 +6,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/clusterHooks.ts'
 import { nodeUpdatesQuery } from '../../api/queries.ts'
 import { Dash, UnknownValue } from '../../ui/Dash.tsx'
-import { StatusLabel } from '../../ui/StatusLabel.tsx'
+import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
 
 const MAX_LISTED_PACKAGES = 20
 

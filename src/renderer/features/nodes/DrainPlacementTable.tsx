@@ -2,9 +2,9 @@
 // listed first.
 import type { ServiceRelocation } from '../../../shared/state/operation.ts'
 import { formatCount, formatList } from '../../ui/format.ts'
-import { SimpleTable } from '../../ui/SimpleTable.tsx'
-import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import type { LabeledStatus } from '../../ui/status.ts'
+import { SimpleTable } from '../../ui/table/SimpleTable.tsx'
+import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
+import type { LabeledStatus } from '../../ui/status/status.ts'
 import classes from './DrainPlacementTable.module.css'
 
 const outcomes: Readonly<Record<ServiceRelocation['fate'], LabeledStatus>> = {

@@ -2,8 +2,8 @@
 // fixes.
 import type { ReactNode } from 'react'
 import type { FailureCause } from '../../../shared/state/nodeFailure.ts'
-import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import type { Status } from '../../ui/status.ts'
+import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
+import type { Status } from '../../ui/status/status.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import classes from './NodeFailure.module.css'
 

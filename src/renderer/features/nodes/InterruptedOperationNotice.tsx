@@ -1,9 +1,9 @@
 // Shown if Swarmdeck quit while draining or removing this node. Offers to resume or undo the operation.
 import { Button } from '@mantine/core'
 import type { Operation } from '../../../shared/state/operation.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { useOperations } from '../../api/clusterHooks.ts'
-import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
+import { AttentionNotice } from '../../ui/notice/AttentionNotice.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'

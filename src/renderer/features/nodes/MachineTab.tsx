@@ -1,10 +1,10 @@
 // The Machine tab. It shows the direct connection to a node and the system information that was read over
 // that connection.
-import type { SwarmNode } from '../../../shared/model/node.ts'
-import { EmptyState } from '../../ui/EmptyState.tsx'
-import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import { EmptyState } from '../../ui/page/EmptyState.tsx'
+import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
 import { DescriptionList } from '../../ui/DescriptionList.tsx'
-import { LoadingRows } from '../../ui/LoadingRows.tsx'
+import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
 import { pluginFacts } from './formatSystemInfo.ts'
 import { NodeDiskPanel } from './NodeDiskPanel.tsx'
 import { NodeConnectionPanel } from './NodeConnectionPanel.tsx'

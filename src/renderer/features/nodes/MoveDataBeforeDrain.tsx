@@ -2,10 +2,10 @@
 // progress of each move.
 import { Button, Group, Stack } from '@mantine/core'
 import type { Operation } from '../../../shared/state/operation.ts'
-import { hasMovableData, type Service } from '../../../shared/model/service.ts'
+import { hasMovableData, type Service } from '../../../shared/model/swarm/service.ts'
 import { nodeOf, useClusterSnapshots, useOperations } from '../../api/clusterHooks.ts'
-import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
-import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
+import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
+import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import { operationStatus } from '../operations/operationStatus.ts'
 
 interface Moves {

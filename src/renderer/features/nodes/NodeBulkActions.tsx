@@ -8,7 +8,7 @@ import {
   IconTrash,
 } from '@tabler/icons-react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
-import type { Availability, SwarmNode } from '../../../shared/model/node.ts'
+import type { Availability, SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { useClusterSelect } from '../../api/clusterHooks.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import {

@@ -3,7 +3,7 @@
 import { Modal, SegmentedControl } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import type { Connection, Endpoint, ConnectionDraft } from '../../../shared/model/connection.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnections } from '../../api/clusterHooks.ts'

@@ -1,8 +1,8 @@
 // Edits node labels. Engine labels are read-only, because they can be changed only on the node itself.
 import { Button } from '@mantine/core'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
-import { KeyValueEditor } from '../../ui/KeyValueEditor.tsx'
+import { KeyValueEditor } from '../../ui/form/KeyValueEditor.tsx'
 import typography from '../../ui/typography.module.css'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'

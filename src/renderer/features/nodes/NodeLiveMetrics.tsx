@@ -2,9 +2,9 @@
 // information (PSI).
 import type { NodeMetrics } from '../../../shared/model/metrics.ts'
 import { useMetrics } from '../../api/useMetrics.ts'
-import { SummaryBar } from '../../ui/SummaryBar.tsx'
+import { SummaryBar } from '../../ui/page/SummaryBar.tsx'
 import { formatBytes } from '../../ui/format.ts'
-import { getUsageLevel } from '../../ui/UsageBar.tsx'
+import { getUsageLevel } from '../../ui/status/UsageBar.tsx'
 import { formatPercent } from '../metrics/formatMetrics.ts'
 import classes from './NodeLiveMetrics.module.css'
 

@@ -1,7 +1,7 @@
 // Single-key shortcuts for a node's row and page. They are listed in appShell/shortcuts.ts.
 import { useCallback } from 'react'
 import { useNavigate } from 'react-router'
-import type { SwarmNode } from '../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useConnectionId } from '../../api/clusterHooks.ts'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'

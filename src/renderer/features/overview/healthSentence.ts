@@ -1,6 +1,6 @@
 // Builds the headline of the Overview page. It states the overall health and links to the affected objects.
 import type { ClusterHealth, HealthReason } from '../../../shared/state/cluster.ts'
-import type { Service } from '../../../shared/model/service.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
 import { address } from '../../api/pageUrls.ts'
 import { formatCount, formatPlural } from '../../ui/format.ts'
 

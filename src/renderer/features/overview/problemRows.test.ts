@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Service } from '../../../shared/model/service.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
 import type { HealthReason, SwarmEvent } from '../../../shared/state/cluster.ts'
 import type { ExposureFinding } from '../../../shared/state/exposure.ts'
 import type { FailureCause, SinglePoint } from '../../../shared/state/nodeFailure.ts'

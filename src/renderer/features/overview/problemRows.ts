@@ -4,7 +4,7 @@ import type { ExposureFinding } from '../../../shared/state/exposure.ts'
 import type { SinglePoint } from '../../../shared/state/nodeFailure.ts'
 import type { ClusterObjects } from '../../api/applyClusterChanges.ts'
 import { address } from '../../api/pageUrls.ts'
-import type { Status } from '../../ui/status.ts'
+import type { Status } from '../../ui/status/status.ts'
 import { isAdvice, reasonAddress, toneOf } from './healthSentence.ts'
 
 type Subject = NonNullable<HealthReason['link']>

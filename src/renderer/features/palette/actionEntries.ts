@@ -1,7 +1,7 @@
 // Builds the command palette entries for a query that contains a verb, such as `restart web`.
 import { offers, type ActionInput } from '../../../shared/actions/index.ts'
-import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { Service } from '../../../shared/model/service.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
 import { actionsGroup, type PaletteEffect, type PaletteClusterState, type AddEntry } from './entryTypes.ts'
 import { matchVerb, type VerbMatch } from './matchVerb.ts'
 import { findMatches } from './search.ts'

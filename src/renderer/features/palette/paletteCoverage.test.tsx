@@ -10,7 +10,7 @@ import { clusterRoutes } from '../../routes.tsx'
 import type { PaletteClusterState } from './entryTypes.ts'
 import { findPaletteEntries } from './paletteEntries.ts'
 import { sampleNetwork } from '../../../testing/shared/samples.ts'
-import { STOPPED_CONSTRAINT } from '../../../shared/model/stoppedService.ts'
+import { STOPPED_CONSTRAINT } from '../../../shared/model/swarm/stoppedService.ts'
 
 const database = databaseLabel({
   engine: 'postgres',

@@ -1,6 +1,6 @@
 // Converts services, nodes and stacks into items that the command palette can search.
-import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { Service } from '../../../shared/model/service.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
 import { Distance, type Searchable } from './search.ts'
 import { isApp } from '../../../shared/apps/appStateLabels.ts'
 import { readDatabaseRecord } from '../../../shared/databases/databaseStateLabels.ts'

@@ -1,7 +1,7 @@
 // Lists the palette entries that do not depend on the cluster state: clusters, pages and Swarmdeck commands.
 import type { Connection } from '../../../shared/model/connection.ts'
 import { address } from '../../api/pageUrls.ts'
-import { commandKey } from '../../ui/shortcuts.ts'
+import { commandKey } from '../../ui/navigation/shortcuts.ts'
 import { actionsGroup, type PaletteEffect, type PaletteEntry } from './entryTypes.ts'
 import { pageButtons } from './pageButtons.ts'
 import { clusterPanels, settingsPanels } from './pagePanels.ts'

@@ -1,5 +1,5 @@
 // Builds the command palette entries that open a terminal on a node or in a running task.
-import type { TerminalTarget } from '../../../shared/model/terminal.ts'
+import type { TerminalTarget } from '../../../shared/model/containers/terminal.ts'
 import { terminalsGroup, type PaletteEntry, type PaletteClusterState } from './entryTypes.ts'
 import { findMatches } from './search.ts'
 import { toSearchItem, toServiceItems, toNodeItems, isNameMatch } from './searchItems.ts'

@@ -1,7 +1,7 @@
 // Formats the triggers, run times and status of automation rules.
 import type { AlertRule } from '../../../shared/state/alert.ts'
 import type { AutomationRule, AutomationState, Schedule } from '../../../shared/state/automation.ts'
-import type { LabeledStatus } from '../../ui/status.ts'
+import type { LabeledStatus } from '../../ui/status/status.ts'
 
 const DAY_FORMAT = {
   weekday: 'short',

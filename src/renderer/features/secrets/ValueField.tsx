@@ -13,9 +13,9 @@ import {
   TextInput,
 } from '@mantine/core'
 import { useState } from 'react'
-import type { ObjectKind, SwarmObject } from '../../../shared/model/secretOrConfig.ts'
+import type { ObjectKind, SwarmObject } from '../../../shared/model/swarm/secretOrConfig.ts'
 import { formatBytes } from '../../ui/format.ts'
-import { StatusLabel } from '../../ui/StatusLabel.tsx'
+import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
 import {
   SIZE_LIMIT_KIB,
   readFileValue,

@@ -1,8 +1,8 @@
 // Opens the dialogs that create or rotate a secret or config.
 import { NumberInput } from '@mantine/core'
-import type { SwarmObject, ObjectKind } from '../../../shared/model/secretOrConfig.ts'
+import type { SwarmObject, ObjectKind } from '../../../shared/model/swarm/secretOrConfig.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
-import { type DialogControl, openDialog } from '../../ui/openDialog.tsx'
+import { type DialogControl, openDialog } from '../../ui/dialog/openDialog.tsx'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
 import { useDialogDraft } from '../drafts/useDialogDraft.tsx'

@@ -1,5 +1,5 @@
 import { IconFileText, IconKey } from '@tabler/icons-react'
-import type { SwarmObject } from '../../../shared/model/secretOrConfig.ts'
+import type { SwarmObject } from '../../../shared/model/swarm/secretOrConfig.ts'
 import { address } from '../../api/pageUrls.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { formatBytes } from '../../ui/format.ts'

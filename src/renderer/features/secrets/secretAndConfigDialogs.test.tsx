@@ -1,7 +1,7 @@
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
-import type { SwarmObject } from '../../../shared/model/secretOrConfig.ts'
+import type { SwarmObject } from '../../../shared/model/swarm/secretOrConfig.ts'
 import { versionOf } from '../../../shared/swarm/secretAndConfigVersions.ts'
 import {
   accessibilityFindings,

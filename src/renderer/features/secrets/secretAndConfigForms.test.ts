@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { SwarmObject } from '../../../shared/model/secretOrConfig.ts'
+import type { SwarmObject } from '../../../shared/model/swarm/secretOrConfig.ts'
 import { versionOf } from '../../../shared/swarm/secretAndConfigVersions.ts'
 import { configView } from './ConfigContent.tsx'
 import { objectRows, getRemoveDisabledReason, formatVersion } from './secretAndConfigRows.ts'

@@ -6,7 +6,7 @@ import type { PlacementTable } from '../../../shared/state/explainPlacement.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useCluster } from '../../api/clusterHooks.ts'
 import { formatPlural } from '../../ui/format.ts'
-import { SimpleTable, type SimpleColumn } from '../../ui/SimpleTable.tsx'
+import { SimpleTable, type SimpleColumn } from '../../ui/table/SimpleTable.tsx'
 import classes from './ServiceDiagnosis.module.css'
 
 /**

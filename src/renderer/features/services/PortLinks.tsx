@@ -1,7 +1,7 @@
 // Lists published ports. Ports that a browser can open are rendered as links to a node.
 import { Anchor } from '@mantine/core'
 import { Fragment } from 'react'
-import type { PublishedPort, Service } from '../../../shared/model/service.ts'
+import type { PublishedPort, Service } from '../../../shared/model/swarm/service.ts'
 import { publishedPortUrl } from '../../../shared/network/publishedPortUrl.ts'
 import { useCluster } from '../../api/clusterHooks.ts'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'

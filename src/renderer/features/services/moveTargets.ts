@@ -1,5 +1,5 @@
-import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { Task } from '../../../shared/model/task.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import type { Task } from '../../../shared/model/swarm/task.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 
 interface MoveContext {

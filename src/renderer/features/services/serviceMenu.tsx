@@ -1,5 +1,5 @@
-import type { Service } from '../../../shared/model/service.ts'
-import { ActionMenuItems } from '../../ui/ObjectActions.tsx'
+import type { Service } from '../../../shared/model/swarm/service.ts'
+import { ActionMenuItems } from '../../ui/page/ObjectActions.tsx'
 import type { RowMenu } from '../../ui/table/RowMenu.tsx'
 import { useServiceActions } from './useServiceActions.ts'
 

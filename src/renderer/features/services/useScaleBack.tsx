@@ -9,7 +9,7 @@ import { errorData } from '../../api/keepStreamOpen.ts'
 import { scheduleQuery } from '../../api/queries.ts'
 import { localTimeZone, SCHEDULE_DEBOUNCE_MS } from '../ruleTriggers/useTrigger.ts'
 import { formatRunTime } from '../ruleTriggers/ruleLabels.ts'
-import { notifyError } from '../../ui/notifyError.ts'
+import { notifyError } from '../../ui/notice/notifyError.ts'
 
 interface ScaleBack {
   readonly field: ReactNode

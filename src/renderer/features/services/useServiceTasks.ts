@@ -1,7 +1,7 @@
 // Subscribes to a service's tasks, including stopped ones.
 import { useEffect, useMemo, useState } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
-import type { Task } from '../../../shared/model/task.ts'
+import type { Task } from '../../../shared/model/swarm/task.ts'
 import { useApi } from '../../api/ApiProvider.tsx'
 import { useClusterSelect } from '../../api/clusterHooks.ts'
 import { keepStreamOpenWhileVisible } from '../../api/keepStreamOpen.ts'

@@ -1,8 +1,8 @@
 // A node rejects a task if one of the service's networks overlaps with a local network on that node.
 // Docker's error does not name either network, so this hook finds the local network.
 import { useQuery } from '@tanstack/react-query'
-import type { Service } from '../../../shared/model/service.ts'
-import type { Task } from '../../../shared/model/task.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
+import type { Task } from '../../../shared/model/swarm/task.ts'
 import { isPoolOverlapError, overlap } from '../../../shared/network/subnets.ts'
 import type { PlacementRemedy } from '../../../shared/state/explainPlacement.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'

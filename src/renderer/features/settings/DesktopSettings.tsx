@@ -4,11 +4,11 @@ import { queryOptions, useMutation, useQuery, useQueryClient } from '@tanstack/r
 import { notifications } from '@mantine/notifications'
 import type { DesktopClient } from '../../api/desktop.ts'
 import { errorData } from '../../api/keepStreamOpen.ts'
-import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
-import { LoadingRows } from '../../ui/LoadingRows.tsx'
-import { Panel } from '../../ui/Panel.tsx'
+import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
+import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
+import { Panel } from '../../ui/page/Panel.tsx'
 import typography from '../../ui/typography.module.css'
-import { notifyError } from '../../ui/notifyError.ts'
+import { notifyError } from '../../ui/notice/notifyError.ts'
 import classes from './SettingsPage.module.css'
 
 interface DesktopProps {

@@ -1,6 +1,6 @@
 import { screen, within } from '@testing-library/react'
 import { expect, it } from 'vitest'
-import type { RegistryLogin } from '../../../shared/model/registry.ts'
+import type { RegistryLogin } from '../../../shared/model/containers/registry.ts'
 import { accessibilityFindings, renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { RegistriesPanel } from './RegistriesPanel.tsx'
 

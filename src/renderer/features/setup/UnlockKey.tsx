@@ -9,10 +9,10 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/keepStreamOpen.ts'
 import { appInfoQuery, keys, swarmDetailsQuery } from '../../api/queries.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'
-import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
-import { LoadingRows } from '../../ui/LoadingRows.tsx'
+import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
+import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
 import { describeSecretStorage } from '../connections/secretStorageNote.ts'
-import { notifyError } from '../../ui/notifyError.ts'
+import { notifyError } from '../../ui/notice/notifyError.ts'
 import classes from './UnlockKey.module.css'
 
 export interface UnlockKeyProps {

@@ -5,7 +5,7 @@ import {
   type Setup,
   type SetupMachine,
   type SharedLogin,
-} from '../../../shared/model/setup.ts'
+} from '../../../shared/model/setup/setup.ts'
 
 /** The host as the user entered it. */
 export function machineHost({ way: route }: SetupMachine): string {

@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import type { Client } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { Setup } from '../../../shared/model/setup.ts'
+import type { Setup } from '../../../shared/model/setup/setup.ts'
 import { liveValue } from '../../api/liveValue.ts'
 import type { TransportStatus } from '../../api/transportStatus.ts'
 import { withChoices, draft, machine } from '../../../testing/renderer/setupFixtures.ts'

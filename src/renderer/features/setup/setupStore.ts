@@ -3,7 +3,7 @@
 import type { Client } from '../../../shared/contract/index.ts'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { Setup, SetupChoices } from '../../../shared/model/setup.ts'
+import type { Setup, SetupChoices } from '../../../shared/model/setup/setup.ts'
 import { errorData, keepStreamOpen } from '../../api/keepStreamOpen.ts'
 import { liveValue, type LiveValue } from '../../api/liveValue.ts'
 import type { TransportStatus } from '../../api/transportStatus.ts'

@@ -3,7 +3,7 @@ import { useCallback, useState } from 'react'
 import { useNavigate } from 'react-router'
 import { address } from '../../api/pageUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { notifyError } from '../../ui/notifyError.ts'
+import { notifyError } from '../../ui/notice/notifyError.ts'
 
 export interface StartSetup {
   /** Pass a connection ID to add servers to an existing swarm. Failures are shown as a notification. */

@@ -1,6 +1,6 @@
 import { useQuery } from '@tanstack/react-query'
-import type { Service } from '../../../shared/model/service.ts'
-import type { MonitoredSite } from '../../../shared/model/site.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
+import type { MonitoredSite } from '../../../shared/model/apps/site.ts'
 import { mayHaveSites } from '../../../shared/network/siteCheckUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/clusterHooks.ts'

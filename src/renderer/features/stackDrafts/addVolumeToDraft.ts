@@ -2,7 +2,7 @@
 import type { QueryClient } from '@tanstack/react-query'
 import type { Client } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { StackSource } from '../../../shared/model/stack.ts'
+import type { StackSource } from '../../../shared/model/swarm/stack.ts'
 import { passwordVariable, volumeEntry } from '../../../shared/storage/shareOptions.ts'
 import { escapePassword } from '../../../shared/storage/volumeOptions.ts'
 import { starterComposeFile, findSourceFile, sourceOf, withText } from '../codeEditor/sourceEdits.ts'

@@ -1,5 +1,5 @@
 // The draft of a stack's files. An existing stack has a draft only while its files have changes.
-import type { StackSource } from '../../../shared/model/stack.ts'
+import type { StackSource } from '../../../shared/model/swarm/stack.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
 import type { Draft, DraftKey } from '../../api/draftStore.ts'
 import { replaceDraft } from '../drafts/replaceDraft.tsx'

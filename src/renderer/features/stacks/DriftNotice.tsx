@@ -5,7 +5,7 @@ import { Link } from 'react-router'
 import { address } from '../../api/pageUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterSelect } from '../../api/clusterHooks.ts'
-import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
+import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import { nameInFile } from './plan/planLabels.ts'
 import classes from './StackPage.module.css'
 

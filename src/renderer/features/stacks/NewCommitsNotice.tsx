@@ -1,11 +1,11 @@
 // Lists the Git commits that were pushed since a stack was deployed. Links to a plan that deploys them.
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
-import { MAX_COMMITS } from '../../../shared/model/app.ts'
+import { MAX_COMMITS } from '../../../shared/model/apps/app.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterSelect, useOperations } from '../../api/clusterHooks.ts'
-import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
+import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import { formatSource } from '../apps/appDisplay.ts'
 import { useDraft } from '../drafts/useDraft.ts'
 import { stackDraftKey } from '../stackDrafts/stackDraft.ts'

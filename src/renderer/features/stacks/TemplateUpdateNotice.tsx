@@ -4,7 +4,7 @@ import { Link } from 'react-router'
 import { address } from '../../api/pageUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useOperations } from '../../api/clusterHooks.ts'
-import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
+import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import classes from './StackPage.module.css'
 
 export interface NewTemplateNoticeProps {

@@ -1,7 +1,7 @@
 // Groups services and networks into stacks by the label com.docker.stack.namespace.
 import { byName } from '../../../shared/text/naturalSort.ts'
-import type { Network } from '../../../shared/model/network.ts'
-import type { Service } from '../../../shared/model/service.ts'
+import type { Network } from '../../../shared/model/swarm/network.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
 import { stackTotals, type StackTotals } from '../../../shared/swarm/stackTotals.ts'
 
 export interface StackRow extends StackTotals {

@@ -1,5 +1,5 @@
 // The status of a stack is the worst status among its services.
-import { healthStatus, type LabeledStatus } from '../../ui/status.ts'
+import { healthStatus, type LabeledStatus } from '../../ui/status/status.ts'
 import type { StackRow } from './stackRows.ts'
 
 export const stackStatus = (stack: Pick<StackRow, 'health' | 'isDown'>): LabeledStatus =>

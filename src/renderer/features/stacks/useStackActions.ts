@@ -9,11 +9,11 @@ import {
   IconRestore,
   IconTrash,
 } from '@tabler/icons-react'
-import { isStackStopped, isStopped } from '../../../shared/model/stoppedService.ts'
+import { isStackStopped, isStopped } from '../../../shared/model/swarm/stoppedService.ts'
 import { useConnectionId } from '../../api/clusterHooks.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useStacksBlock } from '../../api/useStackScope.ts'
-import type { ObjectAction, ObjectActions } from '../../ui/ObjectActions.tsx'
+import type { ObjectAction, ObjectActions } from '../../ui/page/ObjectActions.tsx'
 import { useActionItem } from '../actions/useActionItem.ts'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { openRebuildDialog } from '../backups/clusterRebuild/openRebuildDialog.tsx'

@@ -1,10 +1,10 @@
 // Form fields for an NFS or CIFS share.
 import { Button, Checkbox, Input, PasswordInput, SegmentedControl, Select, TextInput } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
-import { cifsVersions, nfsVersions } from '../../../shared/model/networkShare.ts'
+import { cifsVersions, nfsVersions } from '../../../shared/model/data/networkShare.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/keepStreamOpen.ts'
-import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
+import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
 import { plainText } from '../../ui/form/inputProps.ts'
 import type { FieldErrors } from '../../ui/form/validation.ts'
 import typography from '../../ui/typography.module.css'

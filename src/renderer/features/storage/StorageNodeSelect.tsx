@@ -1,6 +1,6 @@
 // Selects the node that stores a stack's volumes, and shows each node's free disk space.
 import { Select } from '@mantine/core'
-import type { TemplateEntry } from '../../../shared/model/template.ts'
+import type { TemplateEntry } from '../../../shared/model/apps/template.ts'
 import { useCluster } from '../../api/clusterHooks.ts'
 import { formatBytes } from '../../ui/format.ts'
 import { findDataNodes } from './findDataNodes.ts'

@@ -1,13 +1,13 @@
 // Compares a volume's options across nodes, with one row per node and differences highlighted.
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
-import type { Volume } from '../../../shared/model/volume.ts'
+import type { Volume } from '../../../shared/model/data/volume.ts'
 import { address } from '../../api/pageUrls.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { formatBytes } from '../../ui/format.ts'
-import { Panel } from '../../ui/Panel.tsx'
+import { Panel } from '../../ui/page/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { SimpleTable, type SimpleColumn } from '../../ui/SimpleTable.tsx'
+import { SimpleTable, type SimpleColumn } from '../../ui/table/SimpleTable.tsx'
 import { formatDifferences, formatFreeSpace } from './volumeLabels.ts'
 import classes from './Storage.module.css'
 

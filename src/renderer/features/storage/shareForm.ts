@@ -1,5 +1,5 @@
 // State and validation for the form that describes an NFS or CIFS share.
-import { share as shareSchema, sharePassword, type Share } from '../../../shared/model/networkShare.ts'
+import { share as shareSchema, sharePassword, type Share } from '../../../shared/model/data/networkShare.ts'
 import { parseShareAddress } from '../../../shared/storage/parseShareAddress.ts'
 
 export interface ShareForm {

@@ -1,6 +1,6 @@
 import { useCallback } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
-import type { VolumeInventory } from '../../../shared/model/volume.ts'
+import type { VolumeInventory } from '../../../shared/model/data/volume.ts'
 import { useNodeScan, type NodeScan } from '../../api/useNodeScan.ts'
 
 /**

@@ -1,9 +1,9 @@
 // Status and labels for volumes.
-import { isNearlyFull } from '../../../shared/model/networkShare.ts'
-import type { NodeVolume, Volume } from '../../../shared/model/volume.ts'
+import { isNearlyFull } from '../../../shared/model/data/networkShare.ts'
+import type { NodeVolume, Volume } from '../../../shared/model/data/volume.ts'
 import { mountOption, shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
 import { formatBytes, formatList } from '../../ui/format.ts'
-import type { LabeledStatus } from '../../ui/status.ts'
+import type { LabeledStatus } from '../../ui/status/status.ts'
 import { capitalize } from '../../../shared/text/strings.ts'
 
 export function volumeStatus(volume: Volume): LabeledStatus {

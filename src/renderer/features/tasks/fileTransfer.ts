@@ -2,8 +2,8 @@
 import type { Client } from '../../../shared/contract/index.ts'
 import { UPLOAD_CHUNK_BYTES } from '../../../shared/contract/tasks.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { encodeBase64 } from '../../ui/saveFile.ts'
-import type { OnProgress } from '../../ui/showTransferProgress.tsx'
+import { encodeBase64 } from '../../ui/download/saveFile.ts'
+import type { OnProgress } from '../../ui/download/showTransferProgress.tsx'
 
 export interface TaskRef {
   readonly connectionId: string

@@ -1,7 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
-import type { ContainerProcess } from '../../../shared/model/process.ts'
+import type { ContainerProcess } from '../../../shared/model/containers/process.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/keepStreamOpen.ts'
 import { keys } from '../../api/queries.ts'

@@ -2,7 +2,7 @@
 import { ActionIcon, Button, Menu, Tooltip } from '@mantine/core'
 import { IconTerminal2 } from '@tabler/icons-react'
 import { byName } from '../../../shared/text/naturalSort.ts'
-import type { Task } from '../../../shared/model/task.ts'
+import type { Task } from '../../../shared/model/swarm/task.ts'
 import { useClusterSelect, useConnectionId, useTasksOfService } from '../../api/clusterHooks.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'

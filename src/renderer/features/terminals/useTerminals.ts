@@ -1,9 +1,9 @@
 import { useCallback, useEffect, useState } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
-import type { Terminal, TerminalTarget } from '../../../shared/model/terminal.ts'
+import type { Terminal, TerminalTarget } from '../../../shared/model/containers/terminal.ts'
 import { useApi, useClient } from '../../api/ApiProvider.tsx'
 import { keepStreamOpen } from '../../api/keepStreamOpen.ts'
-import { notifyError } from '../../ui/notifyError.ts'
+import { notifyError } from '../../ui/notice/notifyError.ts'
 import { dock, showTerminal } from './dockState.ts'
 import { startBufferingKeys, takeBufferedKeys } from './keyBuffer.ts'
 

@@ -1,12 +1,12 @@
 // Draws the node column of the topology map. Each node is a card with its tasks and resource usage. If the
 // cards do not fit, each node is a compact row.
-import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { Task } from '../../../shared/model/task.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import type { Task } from '../../../shared/model/swarm/task.ts'
 import { useMetrics } from '../../api/useMetrics.ts'
 import { formatBytes, formatCores, formatCount, formatPlural } from '../../ui/format.ts'
-import { getUsageLevel } from '../../ui/UsageBar.tsx'
-import { nodeStatus } from '../../ui/status.ts'
-import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
+import { getUsageLevel } from '../../ui/status/UsageBar.tsx'
+import { nodeStatus } from '../../ui/status/status.ts'
+import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import { formatNoTasks } from '../nodeConnections/nodeHelpers.ts'
 import { formatPercent, nodePercent } from '../metrics/formatMetrics.ts'
 import { useWarningThresholds } from '../metrics/useWarningThresholds.ts'

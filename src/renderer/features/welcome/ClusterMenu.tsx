@@ -14,7 +14,7 @@ import { allStacksRequiredMessage } from '../../../shared/access/stackScope.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useGlobalRoleBlock } from '../actions/useDisabledReason.ts'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
-import { notifyError } from '../../ui/notifyError.ts'
+import { notifyError } from '../../ui/notice/notifyError.ts'
 
 interface ClusterMenuProps {
   readonly connection: Connection

@@ -2,7 +2,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { auditQuery } from '../../api/queries.ts'
-import { Panel } from '../../ui/Panel.tsx'
+import { Panel } from '../../ui/page/Panel.tsx'
 import { AuditRow } from '../activity/AuditRow.tsx'
 import classes from '../activity/Timeline.module.css'
 

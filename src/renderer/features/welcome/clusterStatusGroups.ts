@@ -3,7 +3,7 @@ import { assertNever } from '../../../shared/errors.ts'
 import type { ConnectionSummary } from '../../../shared/state/cluster.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 import { formatPlural } from '../../ui/format.ts'
-import type { Status } from '../../ui/status.ts'
+import type { Status } from '../../ui/status/status.ts'
 import { getClusterStatus, formatStatusCounts } from '../../../shared/state/connectionStatus.ts'
 
 /** Most severe first. */

@@ -7,7 +7,7 @@ import { useMemo, useRef, useState, type KeyboardEvent, type PointerEvent, type 
 import { Link } from 'react-router'
 import { role } from '../../theme/colorRoles.ts'
 import { isUpperHalfFree, labelRows, mergeMarks, nearestIndex, spreadOut, type Gap } from './chartScale.ts'
-import { StatusGlyph } from '../StatusGlyph.tsx'
+import { StatusGlyph } from '../status/StatusGlyph.tsx'
 import { LinePlot, type LinePlotProps, type PlotLine } from './LinePlot.tsx'
 import classes from './TimeChart.module.css'
 

@@ -1,10 +1,10 @@
 // The layout of a dialog form that submits an API request: fields, the request error, and buttons.
 import { Button } from '@mantine/core'
 import type { ReactNode } from 'react'
-import { Details } from '../Details.tsx'
-import { ErrorNotice } from '../ErrorNotice.tsx'
+import { Details } from '../dialog/Details.tsx'
+import { ErrorNotice } from '../notice/ErrorNotice.tsx'
 import type { FormState, SubmitHandler } from './useFormState.ts'
-import classes from '../DialogForm.module.css'
+import classes from './DialogForm.module.css'
 
 interface DialogFormProps<Data> extends Omit<DialogFooterProps, 'isPending'> {
   readonly form: Pick<FormState<object, Data>, 'onSubmit' | 'failure' | 'isPending'>

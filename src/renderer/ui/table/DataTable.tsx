@@ -2,7 +2,7 @@
 // picker, bulk selection and keyboard navigation. Rows keep their order while the table is hovered or focused.
 import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, type ReactNode } from 'react'
 import { useNavigate } from 'react-router'
-import { LoadingRows } from '../LoadingRows.tsx'
+import { LoadingRows } from '../page/LoadingRows.tsx'
 import { useSize } from '../useSize.ts'
 import { BulkActionBar } from './BulkActionBar.tsx'
 import type { Column, Facet, RowReason, TableSort } from './column.ts'

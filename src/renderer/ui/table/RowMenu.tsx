@@ -13,8 +13,8 @@ import {
   type ReactNode,
 } from 'react'
 import { formatCount } from '../format.ts'
-import { openPageInNewWindow } from '../newWindowClicks.ts'
-import { ActionMenuItems } from '../ObjectActions.tsx'
+import { openPageInNewWindow } from '../navigation/newWindowClicks.ts'
+import { ActionMenuItems } from '../page/ObjectActions.tsx'
 import type { Column } from './column.ts'
 import { RowButton } from './RowButton.tsx'
 import classes from './DataTable.module.css'

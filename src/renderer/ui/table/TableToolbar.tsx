@@ -2,7 +2,7 @@
 import { Kbd, TextInput } from '@mantine/core'
 import { IconSearch } from '@tabler/icons-react'
 import { useContext, useEffect, useRef, type ReactNode, type RefObject } from 'react'
-import { FilterGroup, FacetMenu, MoreFacets, type FacetChoice, type FacetOption } from '../FilterGroup.tsx'
+import { FilterGroup, FacetMenu, MoreFacets, type FacetChoice, type FacetOption } from './FilterGroup.tsx'
 import type { Facet } from './column.ts'
 import { TableTitleSuffixContext } from './TableTitleSuffixContext.ts'
 import classes from './DataTable.module.css'

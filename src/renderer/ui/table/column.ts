@@ -1,6 +1,6 @@
 // Column and facet definitions for DataTable.
 import type { ReactNode } from 'react'
-import type { Status } from '../status.ts'
+import type { Status } from '../status/status.ts'
 
 /** An external store for values that a column sorts by but that are not in the row objects, such as metrics. */
 export interface SortSource {

@@ -1,6 +1,6 @@
 // Filters and sorts a table's rows. This runs on every keystroke, so it must be fast even with 10,000 rows.
 import { useEffect, useMemo, useSyncExternalStore } from 'react'
-import { sortedBy } from '../sortedBy.ts'
+import { sortedBy } from './sortedBy.ts'
 import type { Column, Facet, SortSource } from './column.ts'
 import type { TableState } from './useTableState.ts'
 

@@ -1,7 +1,7 @@
 // Loads a sample stack file and converts it to API requests, in the same format as the requests recorded from
 // the Docker CLI.
 import { readdirSync, readFileSync } from 'node:fs'
-import type { StackSource } from '../../../shared/model/stack.ts'
+import type { StackSource } from '../../../shared/model/swarm/stack.ts'
 import { withObjectIds } from '../../../main/core/compose/convert/secretsAndConfigs.ts'
 import { loadStack } from '../../../main/core/compose/loadStack.ts'
 import { type Json, stackRequests } from '../../../main/core/compose/buildDeployRequests.ts'

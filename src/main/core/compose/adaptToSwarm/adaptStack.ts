@@ -1,7 +1,12 @@
 // Converts single-host Compose files to stack files and lists each change. Has no side effects.
 import { isAlias, isMap, isNode, isScalar, visit, YAMLMap, type Pair } from 'yaml'
-import type { ShareProfile } from '../../../../shared/model/networkShare.ts'
-import type { AdaptChoices, Adaptation, ComposeProblem, StackSource } from '../../../../shared/model/stack.ts'
+import type { ShareProfile } from '../../../../shared/model/data/networkShare.ts'
+import type {
+  AdaptChoices,
+  Adaptation,
+  ComposeProblem,
+  StackSource,
+} from '../../../../shared/model/swarm/stack.ts'
 import { variablesOf } from '../load/loadFiles.ts'
 import { inlineExtends } from './extendsService.ts'
 import { serviceKeySupport, topLevelKeySupport } from './keySupport.ts'

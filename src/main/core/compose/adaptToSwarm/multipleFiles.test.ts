@@ -1,7 +1,7 @@
 // Tests adapting a service that is defined across several merged files.
 import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
-import type { StackSource } from '../../../../shared/model/stack.ts'
+import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import {
   adapt,
   idsOf,

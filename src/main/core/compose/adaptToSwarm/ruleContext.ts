@@ -1,13 +1,13 @@
 // The context passed to an adaptation rule: one service or top-level object in one file.
 import type { YAMLMap } from 'yaml'
-import type { ShareProfile } from '../../../../shared/model/networkShare.ts'
+import type { ShareProfile } from '../../../../shared/model/data/networkShare.ts'
 import type {
   AdaptChoices,
   Adaptation,
   ComposeProblem,
   StackFile,
   StackSource,
-} from '../../../../shared/model/stack.ts'
+} from '../../../../shared/model/swarm/stack.ts'
 import { substitute } from '../load/substituteVariables.ts'
 import type { Lookup } from '../load/variables.ts'
 import type { YamlFile } from './yamlFile.ts'

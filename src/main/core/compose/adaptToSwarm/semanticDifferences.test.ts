@@ -1,7 +1,7 @@
 // Covers settings that Compose and Swarm interpret differently: env files, variable defaults, scripts, tmpfs
 // and agents.
 import { describe, expect, it } from 'vitest'
-import type { AdaptChoices } from '../../../../shared/model/stack.ts'
+import type { AdaptChoices } from '../../../../shared/model/swarm/stack.ts'
 import { loadStack } from '../loadStack.ts'
 import { dataOf, sourceOf, textOf } from '../../../../testing/compose/swarmAdaptationFixture.ts'
 import { adaptStack, type AdaptResult } from './adaptStack.ts'

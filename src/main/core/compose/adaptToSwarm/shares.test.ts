@@ -4,8 +4,8 @@ import {
   share as shareSchema,
   type ShareInput,
   type ShareProfile,
-} from '../../../../shared/model/networkShare.ts'
-import type { AdaptChoices } from '../../../../shared/model/stack.ts'
+} from '../../../../shared/model/data/networkShare.ts'
+import type { AdaptChoices } from '../../../../shared/model/swarm/stack.ts'
 import { shareOptions } from '../../../../shared/storage/shareOptions.ts'
 import {
   withSupportFiles,

@@ -1,8 +1,8 @@
 // Builds the `driver_opts` of NFS and CIFS volumes, from a saved share or from an address that the user
 // entered.
 import type { YAMLMap } from 'yaml'
-import type { ShareProfile } from '../../../../shared/model/networkShare.ts'
-import type { Adaptation } from '../../../../shared/model/stack.ts'
+import type { ShareProfile } from '../../../../shared/model/data/networkShare.ts'
+import type { Adaptation } from '../../../../shared/model/swarm/stack.ts'
 import {
   toStackFileOptions,
   passwordPlaceholder,

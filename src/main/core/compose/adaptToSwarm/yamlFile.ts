@@ -16,7 +16,7 @@ import {
   type LineCounter,
   type Node,
 } from 'yaml'
-import type { ComposeLocation, StackFile } from '../../../../shared/model/stack.ts'
+import type { ComposeLocation, StackFile } from '../../../../shared/model/swarm/stack.ts'
 import { parseYamlDocument } from '../load/yamlDocument.ts'
 import { keyOf, plainScalar } from './yamlNodes.ts'
 

@@ -1,7 +1,7 @@
 // Exports stacks that the Docker CLI deployed to a real swarm, and checks that redeploying changes nothing.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { readdirSync, readFileSync } from 'node:fs'
-import type { StackSource } from '../../../../shared/model/stack.ts'
+import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import { dockerCli, labConnection, labShell, registry } from '../../../../testing/lab/labConnection.ts'

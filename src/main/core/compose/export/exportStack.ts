@@ -1,5 +1,5 @@
 // Converts deployed services, networks, secrets and configs to a stack file that reproduces them.
-import type { StackFile, StackSource } from '../../../../shared/model/stack.ts'
+import type { StackFile, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { namespaceLabel } from '../convert/conversionContext.ts'
 import { createExportContext, omitEmpty, type Tree } from './exportContext.ts'
 import type { LiveStack } from './deployedObjectSchemas.ts'

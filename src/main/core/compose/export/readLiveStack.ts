@@ -1,7 +1,7 @@
 // Reads a deployed stack or service from Docker and exports it as a stack file.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
-import type { StackSource } from '../../../../shared/model/stack.ts'
+import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { requestJson } from '../../docker/readRequests.ts'
 import { parseList, parseRecord, stackLabel, stackOf } from '../../docker/fieldSchemas.ts'

@@ -1,5 +1,5 @@
 // Decodes a file as UTF-8 and strips the byte order mark. Stack files may also be UTF-16.
-import type { StackFile } from '../../../../shared/model/stack.ts'
+import type { StackFile } from '../../../../shared/model/swarm/stack.ts'
 import { decodeUtf16 } from '../../../../shared/text/utf16.ts'
 import type { Problems } from './problems.ts'
 import { SourceText } from './yamlTree.ts'

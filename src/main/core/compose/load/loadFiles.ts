@@ -1,7 +1,7 @@
 // The first stage of loading: parses and interpolates Compose files of any version. `adaptStack` uses it too.
 // The result has each file in two forms: `rawTrees` keeps the `${NAME}` references, and `trees` has the
 // variables substituted.
-import type { StackSource } from '../../../../shared/model/stack.ts'
+import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { filterByProfile } from './filterByProfile.ts'
 import { decodeText } from './decodeText.ts'
 import { Files } from './stackFileLookup.ts'

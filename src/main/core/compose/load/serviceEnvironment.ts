@@ -1,6 +1,6 @@
 // Builds a service's environment from `env_file` and `environment`. If both set a variable, `environment`
 // wins. A variable that is listed without a value gets its value from the stack's variables.
-import type { ComposeLocation } from '../../../../shared/model/stack.ts'
+import type { ComposeLocation } from '../../../../shared/model/swarm/stack.ts'
 import type { NullableMapping } from '../composeFile.ts'
 import { decodeText } from './decodeText.ts'
 import type { Files } from './stackFileLookup.ts'

@@ -1,6 +1,6 @@
 // Summarizes a stack's files without contacting a cluster. The summary lists problems, object names,
 // variables, profiles and missing files.
-import type { StackCheck } from '../../../../shared/model/stack.ts'
+import type { StackCheck } from '../../../../shared/model/swarm/stack.ts'
 import type { ComposeFile } from '../composeFile.ts'
 import type { LoadedFiles } from './loadFiles.ts'
 import { textOf, textsOf } from './valueReader.ts'

@@ -1,6 +1,6 @@
 // The variables used for interpolation. Variables that are set on the stack override variables from `.env`.
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
-import type { ComposeLocation, StackCheck } from '../../../../shared/model/stack.ts'
+import type { ComposeLocation, StackCheck } from '../../../../shared/model/swarm/stack.ts'
 import { escapeDollars, parseEnvStatement, type EscapedLookup } from './parseEnvStatement.ts'
 import type { Problems } from './problems.ts'
 import type { SourceText } from './yamlTree.ts'

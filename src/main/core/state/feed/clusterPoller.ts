@@ -1,9 +1,9 @@
 // Keeps the cluster state up to date while connected. A Docker event triggers a poll of the affected object
 // types, and periodic polls detect changes for which Docker sends no event. Polls never overlap, and they run
 // less often if Docker responds slowly.
-import type { Network } from '../../../../shared/model/network.ts'
-import type { SwarmNode } from '../../../../shared/model/node.ts'
-import type { Service } from '../../../../shared/model/service.ts'
+import type { Network } from '../../../../shared/model/swarm/network.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import type { Service } from '../../../../shared/model/swarm/service.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { ResponseComparer } from '../../docker/responseComparer.ts'
 import { readClusterInfo } from '../read/clusterInfo.ts'

@@ -1,7 +1,7 @@
 // Reads the full cluster state. This also runs after each reconnect, because Docker cannot replay all missed
 // events. In a large swarm, loading all tasks takes seconds. The services are therefore published first, and
 // the tasks are loaded on demand.
-import type { Service } from '../../../../shared/model/service.ts'
+import type { Service } from '../../../../shared/model/swarm/service.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { runInSlices, type SliceableWork } from '../../jobs/runInSlices.ts'

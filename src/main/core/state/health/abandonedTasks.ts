@@ -1,6 +1,6 @@
 // Finds the replicas that Swarm has given up on, although their service should keep running.
-import { runsToCompletion, type Service } from '../../../../shared/model/service.ts'
-import type { Task } from '../../../../shared/model/task.ts'
+import { runsToCompletion, type Service } from '../../../../shared/model/swarm/service.ts'
+import type { Task } from '../../../../shared/model/swarm/task.ts'
 import { getSlotKey, newestPerSlot } from '../taskOrder.ts'
 import { hasEnded } from '../taskPhase.ts'
 

@@ -1,7 +1,7 @@
 // Summarizes a cluster for cards and badges: overall health, one line of text and a few counts.
 import type { ConnectionSummary } from '../../../../shared/state/cluster.ts'
 import type { LinkState } from '../../../../shared/model/connection.ts'
-import type { TaskPhase } from '../../../../shared/model/task.ts'
+import type { TaskPhase } from '../../../../shared/model/swarm/task.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { clusterHealth } from './health.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'

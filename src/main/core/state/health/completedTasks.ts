@@ -1,7 +1,7 @@
 // Finds the completed tasks of services that run once, such as migrations. Docker does not restart a completed
 // task, but still counts it as a missing replica.
-import { isJob, type Service } from '../../../../shared/model/service.ts'
-import type { Task } from '../../../../shared/model/task.ts'
+import { isJob, type Service } from '../../../../shared/model/swarm/service.ts'
+import type { Task } from '../../../../shared/model/swarm/task.ts'
 import { newestPerSlot } from '../taskOrder.ts'
 
 /**

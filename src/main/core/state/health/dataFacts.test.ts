@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import type { Service, ServiceData } from '../../../../shared/model/service.ts'
-import type { Task } from '../../../../shared/model/task.ts'
+import type { Service, ServiceData } from '../../../../shared/model/swarm/service.ts'
+import type { Task } from '../../../../shared/model/swarm/task.ts'
 import { sampleNode, sampleService, sampleState, sampleTask } from '../../../../testing/state/samples.ts'
 import { withDataFacts } from '../feed/feedSnapshot.ts'
 import { noDataFacts, type DataFacts, type DataMove } from './dataFacts.ts'

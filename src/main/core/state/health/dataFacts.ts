@@ -1,13 +1,13 @@
 // Combines a service's spec and tasks with what Docker does not know about its data: the file systems of its host
 // paths, and the moves and restores that Swarmdeck made.
-import type { SwarmNode } from '../../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import {
   localData,
   type Service,
   type ServiceData,
   type WithoutData,
-} from '../../../../shared/model/service.ts'
-import { mayStillRun, type Task } from '../../../../shared/model/task.ts'
+} from '../../../../shared/model/swarm/service.ts'
+import { mayStillRun, type Task } from '../../../../shared/model/swarm/task.ts'
 import { classifyMount, type HostPathInfo } from '../../../../shared/storage/classifyMount.ts'
 import { isHostPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'

@@ -1,7 +1,7 @@
 // Most of these tests cover situations in which Docker's replica counts are misleading.
 import { describe, expect, it } from 'vitest'
-import type { Service } from '../../../../shared/model/service.ts'
-import type { Task } from '../../../../shared/model/task.ts'
+import type { Service } from '../../../../shared/model/swarm/service.ts'
+import type { Task } from '../../../../shared/model/swarm/task.ts'
 import { evaluateService } from './evaluateService.ts'
 import { updateExits, noExits, type Exits } from './restarts.ts'
 import { sampleNode, sampleService, sampleTask } from '../../../../testing/state/samples.ts'

@@ -1,9 +1,9 @@
 // Evaluates a service's replica counts and health from its tasks, their nodes and the time. Docker's counts
 // are not enough: they include tasks on down nodes, and surplus tasks can hide missing replicas.
 import { eligibleNodes } from '../../../../shared/swarm/constraintMatch.ts'
-import type { SwarmNode } from '../../../../shared/model/node.ts'
-import { isJob, runsToCompletion, type Service } from '../../../../shared/model/service.ts'
-import { mayStillRun, type Task } from '../../../../shared/model/task.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import { isJob, runsToCompletion, type Service } from '../../../../shared/model/swarm/service.ts'
+import { mayStillRun, type Task } from '../../../../shared/model/swarm/task.ts'
 import { findAbandonedTasks } from './abandonedTasks.ts'
 import { findCompletedTasks } from './completedTasks.ts'
 import { findTasksWithoutData, withFileSystems, type DataContext } from './dataFacts.ts'
@@ -13,7 +13,7 @@ import { serviceHealthOf } from './serviceHealth.ts'
 import { findUnavailableNodes } from './unavailableNodes.ts'
 import { getSlotKey } from '../taskOrder.ts'
 import { hasEnded } from '../taskPhase.ts'
-import { isStopped } from '../../../../shared/model/stoppedService.ts'
+import { isStopped } from '../../../../shared/model/swarm/stoppedService.ts'
 
 export interface EvaluationContext extends DataContext {
   readonly exits: Exits

@@ -1,9 +1,9 @@
 // Uses a service's tasks to explain why the service is not in its desired state. Includes Docker's own
 // message.
 import { assertNever } from '../../../../shared/errors.ts'
-import type { SwarmNode } from '../../../../shared/model/node.ts'
-import type { Service } from '../../../../shared/model/service.ts'
-import type { Task } from '../../../../shared/model/task.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import type { Service } from '../../../../shared/model/swarm/service.ts'
+import type { Task } from '../../../../shared/model/swarm/task.ts'
 import { findAbandonedTasks } from './abandonedTasks.ts'
 import { formatExitCode, describeTaskFailure, isUnhealthy, remedyFor } from './taskFailure.ts'
 import { describeSchedulingError } from './schedulingError.ts'

@@ -2,8 +2,8 @@
 // it, its task is `complete` and has no error, like a finished migration. Only the container shows the cause.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
-import { hasJobLabel, isJob, type Service } from '../../../../shared/model/service.ts'
-import type { Task } from '../../../../shared/model/task.ts'
+import { hasJobLabel, isJob, type Service } from '../../../../shared/model/swarm/service.ts'
+import type { Task } from '../../../../shared/model/swarm/task.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { list, numberOrZero, text } from '../../docker/fieldSchemas.ts'
 import { requestJson } from '../../docker/readRequests.ts'

@@ -1,5 +1,5 @@
 // Explains why a mount failed. Docker appends the kernel's errno message to its own error message.
-import type { MountOutcome } from '../../../../shared/model/networkShare.ts'
+import type { MountOutcome } from '../../../../shared/model/data/networkShare.ts'
 import { maskMountError } from '../../../../shared/storage/volumeOptions.ts'
 
 export interface MountFailure {

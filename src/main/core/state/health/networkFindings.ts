@@ -1,7 +1,7 @@
 // Reports packet loss between nodes. Broken paths to or from the same node are grouped, so that one blocked
 // port is reported once instead of once per peer.
 import type { HealthReason } from '../../../../shared/state/cluster.ts'
-import { formatTraffic, type BrokenRoute } from '../../../../shared/model/networkTest.ts'
+import { formatTraffic, type BrokenRoute } from '../../../../shared/model/setup/networkTest.ts'
 import { findUnreachableServices } from '../../../../shared/network/unreachableServices.ts'
 import type { ClusterState } from '../clusterState.ts'
 

@@ -1,5 +1,5 @@
 // Reports nodes that are down, drained or paused, or that run different Docker versions.
-import type { SwarmNode } from '../../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { finding, type Finding } from './finding.ts'
 import type { ResourcePressure } from './resourcePressure.ts'

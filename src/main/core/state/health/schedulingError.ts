@@ -1,5 +1,5 @@
 // Explains "no suitable node (…)" errors. Each filter in SwarmKit's scheduler has its own message.
-import type { Service } from '../../../../shared/model/service.ts'
+import type { Service } from '../../../../shared/model/swarm/service.ts'
 
 interface RejectionReason {
   /** The number of nodes that the scheduler rejected for this reason. Null if Docker gives no count. */

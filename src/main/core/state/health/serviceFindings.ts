@@ -1,11 +1,11 @@
 // Reports services and jobs that are not running as requested, or whose data is at risk.
 import { hasKnownLayout } from '../../../../shared/databases/databaseStorage.ts'
-import { isJob, localData, type Service } from '../../../../shared/model/service.ts'
+import { isJob, localData, type Service } from '../../../../shared/model/swarm/service.ts'
 import { serviceSeverity } from '../../../../shared/services/serviceSeverity.ts'
 import { isHostPath } from '../../../../shared/storage/hostPaths.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'
 import type { ClusterState } from '../clusterState.ts'
-import { findStoppedStacks, isCoveredByStop } from '../../../../shared/model/stoppedService.ts'
+import { findStoppedStacks, isCoveredByStop } from '../../../../shared/model/swarm/stoppedService.ts'
 import { finding, type Finding } from './finding.ts'
 
 export const serviceFindings = memoize((services: ClusterState['services'], nodes: ClusterState['nodes']) => {

@@ -1,7 +1,7 @@
 // Reports problems with mounted network shares. Problems are grouped by file server, because the shares of
 // one server usually fail together.
 import type { HealthReason } from '../../../../shared/state/cluster.ts'
-import { isNearlyFull, usedPercent, type MountedShare } from '../../../../shared/model/networkShare.ts'
+import { isNearlyFull, usedPercent, type MountedShare } from '../../../../shared/model/data/networkShare.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import type { ClusterState } from '../clusterState.ts'
 

@@ -1,7 +1,7 @@
 // Checks the NFS and CIFS volumes that are mounted on one node. It uses shell commands instead of the Docker
 // API, because Docker cannot list volumes while a share is hanging.
 import { AppError } from '../../../../shared/errors.ts'
-import type { MountedShare } from '../../../../shared/model/networkShare.ts'
+import type { MountedShare } from '../../../../shared/model/data/networkShare.ts'
 import { mountOption } from '../../../../shared/storage/shareOptions.ts'
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 import type { Host, Shell } from '../../hosts/host.ts'

@@ -1,6 +1,6 @@
 // Translates the many different Docker errors for failed or rejected tasks into plain language.
-import type { PublishedPort } from '../../../../shared/model/service.ts'
-import type { Task } from '../../../../shared/model/task.ts'
+import type { PublishedPort } from '../../../../shared/model/swarm/service.ts'
+import type { Task } from '../../../../shared/model/swarm/task.ts'
 import { parseMountFailure, mountRemedy } from './mountFailure.ts'
 import { withoutDigest } from '../../../../shared/text/strings.ts'
 import { isPoolOverlapError } from '../../../../shared/network/subnets.ts'

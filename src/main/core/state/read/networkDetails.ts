@@ -1,7 +1,7 @@
 // Reads a network's details: its services from the manager, and its containers from each reachable node.
 import { byName } from '../../../../shared/text/naturalSort.ts'
 import { AppError } from '../../../../shared/errors.ts'
-import type { NetworkDetails } from '../../../../shared/model/network.ts'
+import type { NetworkDetails } from '../../../../shared/model/swarm/network.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import type { Engine } from '../../docker/engine.ts'
 import type { Host } from '../../hosts/host.ts'

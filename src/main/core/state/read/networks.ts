@@ -1,5 +1,5 @@
 import { byName } from '../../../../shared/text/naturalSort.ts'
-import type { Network } from '../../../../shared/model/network.ts'
+import type { Network } from '../../../../shared/model/swarm/network.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { requestJson } from '../../docker/readRequests.ts'
 import { parseList } from '../../docker/fieldSchemas.ts'

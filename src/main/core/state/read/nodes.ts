@@ -1,6 +1,6 @@
 import { byName } from '../../../../shared/text/naturalSort.ts'
 import { AppError } from '../../../../shared/errors.ts'
-import type { SwarmNode } from '../../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { requestItems, requestJson } from '../../docker/readRequests.ts'
 import type { ResponseComparer } from '../../docker/responseComparer.ts'

@@ -1,8 +1,8 @@
 // Reads services. Their replica counts and health are derived from their tasks.
 import { byName } from '../../../../shared/text/naturalSort.ts'
 import { AppError } from '../../../../shared/errors.ts'
-import type { Service } from '../../../../shared/model/service.ts'
-import type { Task } from '../../../../shared/model/task.ts'
+import type { Service } from '../../../../shared/model/swarm/service.ts'
+import type { Task } from '../../../../shared/model/swarm/task.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { requestJson } from '../../docker/readRequests.ts'

@@ -1,6 +1,6 @@
 // Converts a service's spec to and from the form that it has while its stack is stopped.
 import { z } from 'zod'
-import { getSavedReplicas, STOPPED_CONSTRAINT } from '../../../../shared/model/stoppedService.ts'
+import { getSavedReplicas, STOPPED_CONSTRAINT } from '../../../../shared/model/swarm/stoppedService.ts'
 import { parseJsonLabel } from '../../../../shared/swarm/jsonLabel.ts'
 import {
   getPath,
@@ -11,7 +11,7 @@ import {
   withPath,
   type Json,
 } from '../../../../shared/util/json.ts'
-import { STOPPED_LABEL } from '../../../../shared/model/service.ts'
+import { STOPPED_LABEL } from '../../../../shared/model/swarm/service.ts'
 
 /** Docker deletes the tasks of a stopped service, which are its only record of where the data is. */
 const LOCATION_LABEL = 'swarmdeck.stopped.data'

@@ -1,9 +1,9 @@
 // Reads the tasks of several services at once, for both background polling and individual requests.
 import { AppError } from '../../../../shared/errors.ts'
 import { recordOf, textOf } from '../../../../shared/util/json.ts'
-import type { SwarmNode } from '../../../../shared/model/node.ts'
-import type { Service } from '../../../../shared/model/service.ts'
-import type { Task } from '../../../../shared/model/task.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import type { Service } from '../../../../shared/model/swarm/service.ts'
+import type { Task } from '../../../../shared/model/swarm/task.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { requestItems } from '../../docker/readRequests.ts'
 import { normalizeTask } from '../records/taskRecord.ts'

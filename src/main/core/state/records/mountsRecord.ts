@@ -1,6 +1,6 @@
 // Parses a service's mounts and determines which of them store data on a node. Missing fields are tolerated.
 import { z } from 'zod'
-import type { ServiceData } from '../../../../shared/model/service.ts'
+import type { ServiceData } from '../../../../shared/model/swarm/service.ts'
 import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
 import {
   classifyMount,

@@ -1,6 +1,6 @@
 // Parses secrets and configs, and the references to them in service specs.
 import { z } from 'zod'
-import type { ObjectKind, ObjectUser, SwarmObject } from '../../../../shared/model/secretOrConfig.ts'
+import type { ObjectKind, ObjectUser, SwarmObject } from '../../../../shared/model/swarm/secretOrConfig.ts'
 import { versionOf } from '../../../../shared/swarm/secretAndConfigVersions.ts'
 import { labelMap, list, parseRecord, stackOf, text, numberOrZero } from '../../docker/fieldSchemas.ts'
 

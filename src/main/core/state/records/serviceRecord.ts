@@ -3,13 +3,13 @@
 import { z } from 'zod'
 import { isTraefik } from '../../../../shared/network/proxyService.ts'
 import { databaseKindOf, databaseStorage } from '../../../../shared/databases/databaseStorage.ts'
-import type { DatabaseStorage } from '../../../../shared/model/databaseStorage.ts'
+import type { DatabaseStorage } from '../../../../shared/model/data/databaseStorage.ts'
 import {
   type PublishedPort,
   type Service,
   type ServiceMode,
   updateState,
-} from '../../../../shared/model/service.ts'
+} from '../../../../shared/model/swarm/service.ts'
 import { serviceHealthOf } from '../health/serviceHealth.ts'
 import {
   labelMap,

@@ -1,7 +1,7 @@
 // Parses a task from GET /tasks. The response has only service and node ids, so the caller supplies the names.
 import { z } from 'zod'
-import type { ServiceMode } from '../../../../shared/model/service.ts'
-import { taskState, type Task } from '../../../../shared/model/task.ts'
+import type { ServiceMode } from '../../../../shared/model/swarm/service.ts'
+import { taskState, type Task } from '../../../../shared/model/swarm/task.ts'
 import { withoutMountPasswords } from '../health/mountFailure.ts'
 import { taskPhaseOf } from '../taskPhase.ts'
 import { oneOf, parseRecord, text, version } from '../../docker/fieldSchemas.ts'

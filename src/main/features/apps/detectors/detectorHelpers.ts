@@ -1,6 +1,6 @@
 // Types and Dockerfile helpers shared by the language detectors.
 import { AppError } from '../../../../shared/errors.ts'
-import type { AppPlan, AppOverrides } from '../../../../shared/model/app.ts'
+import type { AppPlan, AppOverrides } from '../../../../shared/model/apps/app.ts'
 
 export interface AppFolder {
   /** Relative paths of all files, separated by `/`. */

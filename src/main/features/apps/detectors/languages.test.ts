@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import type { AppOverrides } from '../../../../shared/model/app.ts'
-import { detectApp } from '../detectApp.ts'
+import type { AppOverrides } from '../../../../shared/model/apps/app.ts'
+import { detectApp } from '../build/detectApp.ts'
 
 type Files = Readonly<Record<string, string>>
 type Case = readonly [

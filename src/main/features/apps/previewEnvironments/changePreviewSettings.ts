@@ -2,7 +2,7 @@
 // automatically and what they inherit from the app.
 import type { ActionOf } from '../../../../shared/actions/index.ts'
 import { isAutomatic, previewSettingsLabel, previewsOf } from '../../../../shared/apps/appPreviews.ts'
-import { previewSettings } from '../../../../shared/model/appPreview.ts'
+import { previewSettings } from '../../../../shared/model/apps/appPreview.ts'
 import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { consequence, pluralize, formatList } from '../../../core/actions/previewText.ts'
@@ -11,7 +11,7 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import type { RawService, RawSpec } from '../../../core/state/read/rawService.ts'
 import { updateServiceSpec } from '../../services/index.ts'
 import { labelsOf } from '../appSpec.ts'
-import { resolveAppResources } from '../resolveAppResources.ts'
+import { resolveAppResources } from '../deploy/resolveAppResources.ts'
 import {
   environmentOf,
   inheritEnvironment,

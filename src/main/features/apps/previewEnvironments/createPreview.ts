@@ -1,5 +1,5 @@
 // Creates a preview: resolves its branch and environment, then deploys it like any other app.
-import { toBuildFields } from '../deployLatestCommit.ts'
+import { toBuildFields } from '../autoDeploy/deployLatestCommit.ts'
 import { deployApp as deployAppAction } from '../../../../shared/actions/apps.ts'
 import type { ActionOf } from '../../../../shared/actions/index.ts'
 import { readAppAddress } from '../../../../shared/apps/appAddress.ts'
@@ -14,7 +14,7 @@ import {
 import { readAppRecord } from '../../../../shared/apps/appStateLabels.ts'
 import { getDatabaseResources } from '../../../../shared/databases/databaseStateLabels.ts'
 import { AppError } from '../../../../shared/errors.ts'
-import type { PreviewMark } from '../../../../shared/model/appPreview.ts'
+import type { PreviewMark } from '../../../../shared/model/apps/appPreview.ts'
 import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
 import { consequence } from '../../../core/actions/previewText.ts'
 import type { PreviewBody } from '../../../core/actions/defineAction.ts'
@@ -22,8 +22,8 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import { readService } from '../../../core/state/read/rawService.ts'
 import { labelsOf } from '../appSpec.ts'
 import { noAddress } from '../../../core/proxy/traefikLabels.ts'
-import { deployApp } from '../deployApp.ts'
-import { resolveAppResources } from '../resolveAppResources.ts'
+import { deployApp } from '../deploy/deployApp.ts'
+import { resolveAppResources } from '../deploy/resolveAppResources.ts'
 import type { AppTools } from '../appTools.ts'
 import {
   environmentOf,

@@ -9,7 +9,7 @@ import {
   type PreviewNames,
 } from '../../../../shared/apps/appPreviews.ts'
 import { readAppRecord } from '../../../../shared/apps/appStateLabels.ts'
-import type { PreviewMark, PreviewSettings, PreviewShares } from '../../../../shared/model/appPreview.ts'
+import type { PreviewMark, PreviewSettings, PreviewShares } from '../../../../shared/model/apps/appPreview.ts'
 import type { Consequence } from '../../../../shared/state/operation.ts'
 import { volumesFor } from '../../../../shared/apps/newAppDefaults.ts'
 import { consequence, formatList } from '../../../core/actions/previewText.ts'

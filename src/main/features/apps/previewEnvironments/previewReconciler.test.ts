@@ -11,12 +11,12 @@ import {
   previewSettingsLabel,
 } from '../../../../shared/apps/appPreviews.ts'
 import { toAppRecordLabel } from '../../../../shared/apps/appStateLabels.ts'
-import type { AppBuild } from '../../../../shared/model/app.ts'
+import type { AppBuild } from '../../../../shared/model/apps/app.ts'
 import {
   previewSettings,
   type PreviewSettings,
   type PullRequest,
-} from '../../../../shared/model/appPreview.ts'
+} from '../../../../shared/model/apps/appPreview.ts'
 import { createRepositories } from './repositories.ts'
 import { PreviewReconciler } from './previewReconciler.ts'
 

@@ -12,15 +12,15 @@ import {
   readPreviewSettings,
 } from '../../../../shared/apps/appPreviews.ts'
 import { readAppRecord } from '../../../../shared/apps/appStateLabels.ts'
-import type { AppSource } from '../../../../shared/model/app.ts'
-import type { PreviewMark, PreviewReport, PullRequest } from '../../../../shared/model/appPreview.ts'
-import type { Service } from '../../../../shared/model/service.ts'
+import type { AppSource } from '../../../../shared/model/apps/app.ts'
+import type { PreviewMark, PreviewReport, PullRequest } from '../../../../shared/model/apps/appPreview.ts'
+import type { Service } from '../../../../shared/model/swarm/service.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { pluralize } from '../../../core/actions/previewText.ts'
 import type { Branches } from '../../../core/git/queryGit.ts'
 import type { AppStore } from '../../../core/store/appStore.ts'
-import { shouldResumeDeploy } from '../recordBuild.ts'
-import type { FollowedBranch } from '../watchCommits.ts'
+import { shouldResumeDeploy } from '../build/recordBuild.ts'
+import type { FollowedBranch } from '../autoDeploy/watchCommits.ts'
 import type { Repositories } from './repositories.ts'
 
 type LabeledService = Pick<Service, 'name' | 'labels'>

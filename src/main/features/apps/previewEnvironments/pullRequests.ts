@@ -2,7 +2,7 @@
 // open or come from a fork.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
-import type { PullRequest } from '../../../../shared/model/appPreview.ts'
+import type { PullRequest } from '../../../../shared/model/apps/appPreview.ts'
 import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
 import type { GitDeps } from '../../../core/git/runGit.ts'
 import { parseRepositoryUrl, redactUrl } from '../../../core/git/gitAddress.ts'

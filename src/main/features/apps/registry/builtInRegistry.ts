@@ -1,8 +1,8 @@
 // Selects the built-in registry for an app, reads its credentials and deletes old versions.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
-import type { SwarmNode } from '../../../../shared/model/node.ts'
-import type { Service } from '../../../../shared/model/service.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import type { Service } from '../../../../shared/model/swarm/service.ts'
 import {
   relayService,
   findRegistryStore,

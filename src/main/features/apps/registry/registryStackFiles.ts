@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { hash } from 'bcryptjs'
 import { pinnedImage } from '../../../../shared/imageTags.ts'
-import type { StackSource } from '../../../../shared/model/stack.ts'
+import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { REGISTRY_PORT } from '../../../../shared/apps/swarmRegistry.ts'
 
 export const storeImage = pinnedImage('registry')

@@ -1,6 +1,6 @@
 // Caches the folders of snapshots. Each start of restic takes about a second, so the subfolders of an opened folder
 // are listed in advance.
-import { joinPath } from '../../../../shared/model/containerFile.ts'
+import { joinPath } from '../../../../shared/model/containers/containerFile.ts'
 import type { ResticContainer } from '../restic/resticContainer.ts'
 import { listPaths, type Listing, type SnapshotRef } from './listPaths.ts'
 

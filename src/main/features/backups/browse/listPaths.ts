@@ -1,6 +1,6 @@
 // Lists folders of a snapshot with `restic ls`.
 import { z } from 'zod'
-import { folderOf } from '../../../../shared/model/containerFile.ts'
+import { folderOf } from '../../../../shared/model/containers/containerFile.ts'
 import { MAX_LISTED_FILES, type BackupFile } from '../../../../shared/storage/backupFiles.ts'
 import { shellLine } from '../../../../shared/text/shellQuote.ts'
 import { tryParseJson } from '../../../core/platform/tryParseJson.ts'

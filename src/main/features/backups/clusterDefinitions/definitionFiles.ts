@@ -7,7 +7,7 @@ import {
 } from '../../../../shared/storage/clusterDefinitionManifest.ts'
 import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
 import { compressStream, decompressStream } from '../../../core/transfer/compression.ts'
-import { cryptStream } from '../encryption.ts'
+import { cryptStream } from '../encryption/encryption.ts'
 import { isWrongPassphrase } from '../manifests.ts'
 import type { BackupStorage } from '../storage/storage.ts'
 import { isDefinitionPath } from './definitionPaths.ts'

@@ -1,7 +1,7 @@
 import type { RetentionPolicy } from '../../../../shared/storage/backup.ts'
-import { seriesIdOf } from '../backupIdentity.ts'
+import { seriesIdOf } from '../inventory/backupIdentity.ts'
 import type { StoredBackup } from '../backupTypes.ts'
-import { DAY_MS, findProtectedBackups } from '../retention.ts'
+import { DAY_MS, findProtectedBackups } from '../maintenance/retention.ts'
 import type { StoredDefinition } from './definitionStore.ts'
 
 const missingCountOf = ({ tested, missingCount }: StoredDefinition): number =>

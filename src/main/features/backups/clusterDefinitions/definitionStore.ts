@@ -13,11 +13,11 @@ import type { Log } from '../../../core/deps.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import { withPeriodicGc } from '../../../core/platform/garbageCollector.ts'
 import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
-import { seriesIdOf } from '../backupIdentity.ts'
+import { seriesIdOf } from '../inventory/backupIdentity.ts'
 import type { BackupRef, BackupStore } from '../backupTypes.ts'
 import { StreamMonitor } from '../../../core/transfer/compression.ts'
 import { folderOf, writeManifest } from '../manifests.ts'
-import { DAY_MS, findUndersizedBackups } from '../retention.ts'
+import { DAY_MS, findUndersizedBackups } from '../maintenance/retention.ts'
 import { PARTIAL_FILE_SUFFIX } from '../storage/storage.ts'
 import {
   damagedError,

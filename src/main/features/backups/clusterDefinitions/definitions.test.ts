@@ -13,7 +13,7 @@ import { connectTestApp, formatOperation, type LabApp } from '../../../../testin
 import * as containerExec from '../../../core/docker/containerExec.ts'
 import * as requests from '../../../core/docker/engineRequest.ts'
 import { createReplicaChangeStore } from '../../operations/replicaChangeStore.ts'
-import { DEMO_PASSPHRASE } from '../demoEncryption.ts'
+import { DEMO_PASSPHRASE } from '../encryption/demoEncryption.ts'
 import { isDataPath, isManifestPath } from '../manifests.ts'
 import { contentPath } from './definitionPaths.ts'
 import { findExpiredDefinitions } from './definitionRetention.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { inventory, service, volume } from '../../../../testing/backups/servicesAndVolumesFixture.ts'
-import { planBackup } from '../backupPlan.ts'
+import { planBackup } from '../create/backupPlan.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { findDataBackupsForDefinition } from './findDataBackupsForDefinition.ts'
 

@@ -1,13 +1,13 @@
 // Decides which data backups belong to a cluster definition.
 import { isUsable } from '../../../../shared/storage/backup.ts'
 import type { ClusterDefinition, SavedData } from '../../../../shared/state/clusterDefinition.ts'
-import type { SwarmNode } from '../../../../shared/model/node.ts'
-import type { Service } from '../../../../shared/model/service.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import type { Service } from '../../../../shared/model/swarm/service.ts'
 import { formatUtcTime } from '../../cluster/index.ts'
-import { dataIdOf, dataIdOfBackup } from '../backupIdentity.ts'
-import type { BackupPlan } from '../backupPlan.ts'
+import { dataIdOf, dataIdOfBackup } from '../inventory/backupIdentity.ts'
+import type { BackupPlan } from '../create/backupPlan.ts'
 import type { StoredBackup } from '../backupTypes.ts'
-import { describeMount } from '../findClusterData.ts'
+import { describeMount } from '../inventory/findClusterData.ts'
 import { missingGap, noteGap } from './missingDataWarnings.ts'
 
 interface LinkInput {

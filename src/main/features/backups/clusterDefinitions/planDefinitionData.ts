@@ -12,17 +12,17 @@ import type {
   SavedService,
   SavedVolume,
 } from '../../../../shared/state/clusterDefinition.ts'
-import type { DataRisk } from '../../../../shared/model/dataRisk.ts'
+import type { DataRisk } from '../../../../shared/model/data/dataRisk.ts'
 import { isNetworkFileSystem } from '../../../../shared/storage/classifyMount.ts'
 import { boundFolderOf, isHostPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { labelMap } from '../../../core/docker/fieldSchemas.ts'
 import { formatUtcTime } from '../../cluster/index.ts'
-import { dataIdOfBackup } from '../backupIdentity.ts'
+import { dataIdOfBackup } from '../inventory/backupIdentity.ts'
 import type { StoredBackup } from '../backupTypes.ts'
-import { chooseBackup, type BackupChoice } from '../chooseBackup.ts'
-import { isSizeDrop } from '../retention.ts'
+import { chooseBackup, type BackupChoice } from '../restore/chooseBackup.ts'
+import { isSizeDrop } from '../maintenance/retention.ts'
 import { createMountReader, type SavedMount } from './savedMounts.ts'
 
 export interface DataProblem extends DataRisk {

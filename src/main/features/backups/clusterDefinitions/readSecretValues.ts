@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SavedObject } from '../../../../shared/state/clusterDefinition.ts'
-import { pathInContainer } from '../../../../shared/model/secretOrConfig.ts'
+import { pathInContainer } from '../../../../shared/model/swarm/secretOrConfig.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
 import { execStream } from '../../../core/docker/containerExec.ts'

@@ -14,8 +14,8 @@ import { requestJson } from '../../../core/docker/readRequests.ts'
 import { readUnlistedNetworks } from '../../../core/state/read/unlistedNetworks.ts'
 import { collectFromServices } from '../../../core/state/read/rawServices.ts'
 import { inspectVolume, scratchLabel } from '../../storage/index.ts'
-import { readInventory } from '../readDataInventory.ts'
-import type { Inventory } from '../backupPlan.ts'
+import { readInventory } from '../inventory/readDataInventory.ts'
+import type { Inventory } from '../create/backupPlan.ts'
 import { readStoppedLocation } from '../../../core/state/read/stoppedSpec.ts'
 
 export interface SwarmSnapshot extends Pick<

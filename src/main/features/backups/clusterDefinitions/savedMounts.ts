@@ -11,7 +11,7 @@ import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
 import { recordOf, type Json } from '../../../../shared/util/json.ts'
 import { toMountFacts } from '../../../core/state/records/mountsRecord.ts'
 import { mountsOf } from '../../services/index.ts'
-import { backupLabel } from '../databaseImages.ts'
+import { backupLabel } from '../databases/databaseImages.ts'
 
 export interface SavedMount {
   /** A volume name or a host path. */

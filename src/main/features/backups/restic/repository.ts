@@ -1,9 +1,9 @@
 // Names restic repositories and derives their passwords. Each data ID has a repository of its own, so a lock or
 // damage affects only one volume or database.
 import { hash } from 'node:crypto'
-import type { BackupLocation } from '../../../../shared/model/backupDestination.ts'
+import type { BackupLocation } from '../../../../shared/model/data/backupDestination.ts'
 import type { BackupManifest, DataKind } from '../../../../shared/storage/backup.ts'
-import { deriveKey } from '../scryptKeys.ts'
+import { deriveKey } from '../encryption/scryptKeys.ts'
 import { REPOSITORIES_FOLDER, type BackupStorage } from '../storage/storage.ts'
 
 export interface Repository {

@@ -1,7 +1,7 @@
 // Runs restic on a node, in a temporary container. Each script arrives on stdin together with the keys, so neither
 // appears in a command line, in `docker inspect`, in Docker's events or on the node's disk.
 import { AppError } from '../../../../shared/errors.ts'
-import type { SwarmNode } from '../../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { createContainer, removeContainer } from '../../../core/containers/createContainer.ts'

@@ -7,8 +7,8 @@ import { Secrets } from '../../../core/store/secrets.ts'
 import { createBackupStore } from '../backupStore.ts'
 import type { BackupStore, IdentifiedBackup, StoredBackup } from '../backupTypes.ts'
 import { chunksToStream } from '../chunksToStream.ts'
-import { Destinations } from '../destinations.ts'
-import { createDestinationStore } from '../destinationStore.ts'
+import { Destinations } from '../storage/destinations.ts'
+import { createDestinationStore } from '../storage/destinationStore.ts'
 import type { BackupStorage } from '../storage/storage.ts'
 
 const { signal } = new AbortController()

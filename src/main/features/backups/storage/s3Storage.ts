@@ -4,7 +4,7 @@ import { S3mini, S3NetworkError, S3ServiceError } from 's3mini'
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import { pause } from '../../../../shared/util/pause.ts'
-import type { BackupLocation } from '../../../../shared/model/backupDestination.ts'
+import type { BackupLocation } from '../../../../shared/model/data/backupDestination.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import { REPOSITORIES_FOLDER, type BackupStorage, type StoredFile } from './storage.ts'
 

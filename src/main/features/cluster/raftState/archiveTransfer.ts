@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto'
 import { AppError } from '../../../../shared/errors.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import type { StepProgress } from '../../../core/actions/steps.ts'
-import { retryTransient } from './retryTransient.ts'
-import type { WorkDir } from './workDir.ts'
+import { retryTransient } from '../../../core/dockerRestart/retryTransient.ts'
+import type { WorkDir } from '../../../core/dockerRestart/workDir.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 
 const BLOCK_BYTES = 1024 * 1024

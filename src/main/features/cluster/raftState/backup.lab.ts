@@ -5,7 +5,7 @@ import { setTimeout } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
 import type { Operation } from '../../../../shared/state/operation.ts'
-import type { Backup } from '../../../../shared/model/swarm.ts'
+import type { Backup } from '../../../../shared/model/swarm/swarm.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import { formatOperation } from '../../../../testing/lab/labApp.ts'
 import {

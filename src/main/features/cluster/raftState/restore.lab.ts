@@ -2,7 +2,7 @@
 // that failed restores are reverted.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
-import type { Backup } from '../../../../shared/model/swarm.ts'
+import type { Backup } from '../../../../shared/model/swarm/swarm.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import { formatOperation } from '../../../../testing/lab/labApp.ts'
 import {

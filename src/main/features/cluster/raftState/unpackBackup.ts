@@ -2,14 +2,14 @@
 import { createGunzip } from 'node:zlib'
 import { pipeline } from 'node:stream/promises'
 import { AppError } from '../../../../shared/errors.ts'
-import { isExpired } from './inspectNode.ts'
+import { isExpired } from '../../../core/dockerRestart/inspectNode.ts'
 import {
   adaptAddresses,
   parseSavedAddresses,
   type SavedAddresses,
 } from '../../../core/docker/savedSwarmAddresses.ts'
 import { isKeyEncrypted, decryptNodeKey } from './decryptNodeKey.ts'
-import type { WorkDir } from './workDir.ts'
+import type { WorkDir } from '../../../core/dockerRestart/workDir.ts'
 
 /** Throws AppError `backup.damaged` if the data is not gzip. */
 export async function measureUnpackedBytes(

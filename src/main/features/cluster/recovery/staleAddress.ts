@@ -3,7 +3,7 @@
 // the host's interfaces.
 import { isIP } from 'node:net'
 import { AppError } from '../../../../shared/errors.ts'
-import type { LostAddress } from '../../../../shared/model/swarm.ts'
+import type { LostAddress } from '../../../../shared/model/swarm/swarm.ts'
 import { forceNewCommand } from '../../../../shared/actions/cluster.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'

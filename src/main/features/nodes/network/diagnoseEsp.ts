@@ -4,11 +4,13 @@
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import { diagnoseRoutes, type RouteDiagnosis } from './diagnoseRoutes.ts'
 import { explainBlockedRoutes, type RouteEndpoint } from './explainPacketLoss.ts'
-import type { GetNodeHost } from './firewall/allowList.ts'
-import { findBlockingLocations } from './firewall/findBlockingLocations.ts'
-import type { BlockedRoute } from './firewall/firewallFixes.ts'
-import { readRules } from './firewall/readRules.ts'
-import { espTraffic } from './firewall/swarmRules.ts'
+import {
+  type GetNodeHost,
+  findBlockingLocations,
+  type BlockedRoute,
+  readRules,
+  espTraffic,
+} from '../../firewall/index.ts'
 import type { NetworkRoute, ProbeResult } from './probeRoutes.ts'
 import { startProbers } from './startProbers.ts'
 

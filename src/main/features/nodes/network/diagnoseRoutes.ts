@@ -6,7 +6,7 @@ import {
   type RouteEndpoint,
   type FailedRoute,
 } from './explainPacketLoss.ts'
-import { readRules } from './firewall/readRules.ts'
+import { readRules } from '../../firewall/index.ts'
 import type { StartedProbers } from './startProbers.ts'
 import { probeRoutes, type ProbeResult, type NetworkRoute } from './probeRoutes.ts'
 

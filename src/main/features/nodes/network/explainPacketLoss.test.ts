@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { explainLosses, type FailedRoute } from './explainPacketLoss.ts'
-import { parseRules } from './firewall/readRules.ts'
+import { parseRules } from '../../firewall/readRules.ts'
 import { parsePortOwners } from './findProcessesOnPorts.ts'
 
 const node = (number: number) => ({ id: `n${number}`, name: `node${number}`, address: `10.0.0.${number}` })

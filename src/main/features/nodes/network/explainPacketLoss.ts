@@ -1,10 +1,15 @@
 // Explains why packets are lost on a route: which rule drops them and how to fix it, or what else to check.
-import type { Remedy } from '../../../../shared/model/machineCheck.ts'
-import { formatTraffic } from '../../../../shared/model/networkTest.ts'
-import { buildFirewallFixes, type BlockedRoute } from './firewall/firewallFixes.ts'
-import type { RuleLocation, FirewallRules } from './firewall/readRules.ts'
-import { findDropRule } from './firewall/findDropRule.ts'
-import { toTrafficLabel, type Traffic } from './firewall/swarmRules.ts'
+import type { Remedy } from '../../../../shared/model/setup/machineCheck.ts'
+import { formatTraffic } from '../../../../shared/model/setup/networkTest.ts'
+import {
+  buildFirewallFixes,
+  type BlockedRoute,
+  type RuleLocation,
+  type FirewallRules,
+  findDropRule,
+  toTrafficLabel,
+  type Traffic,
+} from '../../firewall/index.ts'
 
 export interface RouteEndpoint {
   readonly id: string

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import type { BrokenRoute, NetworkTest } from '../../../../shared/model/networkTest.ts'
+import type { BrokenRoute, NetworkTest } from '../../../../shared/model/setup/networkTest.ts'
 import { emptyClusterState, type ClusterState } from '../../../core/state/clusterState.ts'
 import { clusterHealth } from '../../../core/state/health/health.ts'
 import {

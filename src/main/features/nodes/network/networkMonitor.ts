@@ -4,15 +4,15 @@
 import { byName } from '../../../../shared/text/naturalSort.ts'
 import { isLive } from '../../../../shared/model/connection.ts'
 import { AppError } from '../../../../shared/errors.ts'
-import type { Remedy } from '../../../../shared/model/machineCheck.ts'
+import type { Remedy } from '../../../../shared/model/setup/machineCheck.ts'
 import {
   CONFIRM_AFTER_TESTS,
   type BrokenRoute,
   type NetworkState,
   type NetworkTest,
   type OverlayTest,
-} from '../../../../shared/model/networkTest.ts'
-import type { SwarmNode } from '../../../../shared/model/node.ts'
+} from '../../../../shared/model/setup/networkTest.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Log } from '../../../core/deps.ts'
 import { getNodeAddress } from '../../../core/nodeConnections/knownNodes.ts'
 import type { NodeConnections } from '../../../core/nodeConnections/nodeConnections.ts'

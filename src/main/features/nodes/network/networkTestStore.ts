@@ -12,7 +12,7 @@ import {
   type NetworkState,
   type NetworkTest,
   type OverlayTest,
-} from '../../../../shared/model/networkTest.ts'
+} from '../../../../shared/model/setup/networkTest.ts'
 import { withStoreErrors } from '../../../core/store/database.ts'
 
 export type StoredNetworkState = Omit<NetworkState, 'running' | 'earlier'> & { readonly changedAt: string }

@@ -1,7 +1,7 @@
 // Opens a swarm port in a node's firewall, using the commands that the latest network test suggested. Then
 // runs the network test again.
 import { AppError } from '../../../../shared/errors.ts'
-import type { Remedy } from '../../../../shared/model/machineCheck.ts'
+import type { Remedy } from '../../../../shared/model/setup/machineCheck.ts'
 import { consequence } from '../../../core/actions/previewText.ts'
 import { defineAction, type ActionContext } from '../../../core/actions/defineAction.ts'
 import { runSteps, type StepProgress, type Outcome, type Step } from '../../../core/actions/steps.ts'

@@ -2,7 +2,7 @@
 // counter in the receiver's kernel. Only one node sends to each receiver at a time, so the test knows whose
 // packets were counted. Unrelated traffic also increases the counter, so unclear results are retested with
 // more packets.
-import type { Traffic } from './firewall/swarmRules.ts'
+import type { Traffic } from '../../firewall/index.ts'
 import type { Prober } from './prober.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 

@@ -1,15 +1,13 @@
 // Tests connectivity between servers before they form or join a swarm. No listener is started; the receiver's
 // kernel counters show whether a packet or connection arrived.
-import type { ReachPort, ReachProbe, Remedy } from '../../../../shared/model/machineCheck.ts'
-import type { MachineFacts } from '../../../../shared/model/setup.ts'
+import type { ReachPort, ReachProbe, Remedy } from '../../../../shared/model/setup/machineCheck.ts'
+import type { MachineFacts } from '../../../../shared/model/setup/setup.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import type { PacketLossCause } from './explainPacketLoss.ts'
 import { diagnoseRoutes } from './diagnoseRoutes.ts'
-import { restrictionChain } from './firewall/portRestrictionScript.ts'
+import { restrictionChain, buildServerFix, swarmPorts } from '../../firewall/index.ts'
 import { startProbers } from './startProbers.ts'
 import { readPortOwners } from './findProcessesOnPorts.ts'
-import { buildServerFix } from './firewall/firewallFixes.ts'
-import { swarmPorts } from './firewall/swarmRules.ts'
 import type { ProbeResult, NetworkRoute } from './probeRoutes.ts'
 
 export interface ProbeServer {

@@ -1,5 +1,5 @@
 import { beforeAll, expect, test } from 'vitest'
-import type { NetworkTest } from '../../../../shared/model/networkTest.ts'
+import type { NetworkTest } from '../../../../shared/model/setup/networkTest.ts'
 import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 import type { Host, Shell } from '../../../core/hosts/host.ts'

@@ -1,16 +1,16 @@
 // Runs one network test: chooses the routes, probes them and explains the failures.
-import { reachPort, type ReachPort } from '../../../../shared/model/machineCheck.ts'
+import { reachPort, type ReachPort } from '../../../../shared/model/setup/machineCheck.ts'
 import {
   getRouteState,
   type BrokenRoute,
   type NetworkNode,
   type NetworkTest,
-} from '../../../../shared/model/networkTest.ts'
+} from '../../../../shared/model/setup/networkTest.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import type { PacketLossCause } from './explainPacketLoss.ts'
 import { diagnoseRoutes } from './diagnoseRoutes.ts'
 import { diagnoseEsp } from './diagnoseEsp.ts'
-import { espTraffic, swarmPorts, toTrafficLabel } from './firewall/swarmRules.ts'
+import { espTraffic, swarmPorts, toTrafficLabel } from '../../firewall/index.ts'
 import { startProbers } from './startProbers.ts'
 import type { Prober } from './prober.ts'
 import type { ProbeResult, NetworkRoute } from './probeRoutes.ts'

@@ -1,5 +1,5 @@
 // Reads the existing swarm and its nodes, so that new servers can be tested against them.
-import type { MachineCheck, MachineFacts } from '../../../../shared/model/setup.ts'
+import type { MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { getNodeAddress } from '../../../core/nodeConnections/knownNodes.ts'

@@ -1,6 +1,6 @@
 // Checks all servers in parallel, then runs the checks that compare servers. The results are not saved.
 import { AppError } from '../../../../shared/errors.ts'
-import type { Finding, MachineCheck, ReachProbe } from '../../../../shared/model/setup.ts'
+import type { Finding, MachineCheck, ReachProbe } from '../../../../shared/model/setup/setup.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import { Semaphore } from '../../../core/jobs/semaphore.ts'
 import { connectivityFindings } from '../connectivityFindings.ts'

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import type { MachineCheck, MachineFacts } from '../../../../shared/model/setup.ts'
-import { swarmOptions } from '../../../../shared/model/setup.ts'
+import type { MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
+import { swarmOptions } from '../../../../shared/model/setup/setup.ts'
 import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
 import { fakeProbes, healthyFacts } from '../../../../testing/setup/probesFixture.ts'
 import { MultiServerChecker } from './multiServerChecker.ts'

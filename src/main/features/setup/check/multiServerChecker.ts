@@ -1,7 +1,7 @@
 // Runs the checks that involve several servers: cloned servers, clock skew, swarm membership and
 // connectivity.
 import { AppError } from '../../../../shared/errors.ts'
-import type { Finding, MachineCheck, ReachProbe } from '../../../../shared/model/setup.ts'
+import type { Finding, MachineCheck, ReachProbe } from '../../../../shared/model/setup/setup.ts'
 import type { Log } from '../../../core/deps.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import type { Host } from '../../../core/hosts/host.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { Finding, MachineCheck, MachineFacts } from '../../../../shared/model/setup.ts'
+import type { Finding, MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
 import { compareMachines } from './compareServers.ts'
 import {
   respondingEngine,

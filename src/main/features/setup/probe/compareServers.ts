@@ -1,5 +1,5 @@
 // Finds problems by comparing servers with each other. The comparison is idempotent.
-import type { Finding, MachineCheck, MachineFacts } from '../../../../shared/model/setup.ts'
+import type { Finding, MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
 import { clockFinding, findReferenceClock } from './findings/clock.ts'
 import { formatSystem } from './findings/login.ts'
 import { formatDockerVersion } from './findings/docker.ts'

@@ -2,9 +2,9 @@
 // The probes must identify the firewall rule, and the suggested fix must open the port.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
-import type { ReachProbe, Remedy } from '../../../../shared/model/setup.ts'
+import type { ReachProbe, Remedy } from '../../../../shared/model/setup/setup.ts'
 import { LabProbes } from '../../../../testing/lab/labProbes.ts'
-import { revokeServers } from '../../nodes/index.ts'
+import { revokeServers } from '../../firewall/revokeServers.ts'
 
 const nodes = ['node1', 'node2', 'node3', 'node4', 'node5']
 const notOpen = (all: readonly ReachProbe[]): ReachProbe[] => all.filter(({ state }) => state !== 'open')

@@ -4,22 +4,22 @@ import { pluralize } from '../../../core/actions/previewText.ts'
 import { readServerAddresses } from '../../../core/hosts/serverAddresses.ts'
 import { readClusterInfo } from '../../../core/state/read/clusterInfo.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
+import { applyPortRestriction } from '../../nodes/index.ts'
 import {
-  applyPortRestriction,
   applySwarmRules,
+  toSwarmMember,
   describeFailures,
   formatLine,
   getKnownAddresses,
-  planPortRestriction,
   readAllowList,
-  removeRulesAfterLeave,
-  revokeServers,
   RULES_TIMEOUT_MS,
   runFirewallScript,
   runOnNodes,
-  toSwarmMember,
   type GetNodeHost,
-} from '../../nodes/index.ts'
+  planPortRestriction,
+  removeRulesAfterLeave,
+  revokeServers,
+} from '../../firewall/index.ts'
 import { memberId } from '../check/existingSwarm.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { selectManager } from './selectManager.ts'

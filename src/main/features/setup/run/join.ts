@@ -1,6 +1,6 @@
 // Joins a server as a manager or worker and waits until it is ready.
 import { AppError } from '../../../../shared/errors.ts'
-import type { SwarmNode } from '../../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import {
   joinSwarm,

@@ -1,5 +1,5 @@
 // Reads the current join token and manager addresses.
-import type { SwarmNode } from '../../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { readJoinToken, readMembership, type SwarmMembership } from '../../../core/docker/swarmMembership.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest'
 import { errorResponse } from '../../../../testing/engine/fakeEngine.ts'
-import { machineEndpoint } from '../../../../shared/model/setup.ts'
+import { machineEndpoint } from '../../../../shared/model/setup/setup.ts'
 import type { FakeMachines } from '../../../../testing/engine/fakeMachines.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import {

@@ -1,6 +1,6 @@
 // Helpers that wait for, demote and remove swarm nodes through a manager.
 import { AppError } from '../../../../shared/errors.ts'
-import type { SwarmNode } from '../../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import { changeNode, waitForManagers } from '../../nodes/index.ts'

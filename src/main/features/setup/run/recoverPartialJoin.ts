@@ -1,7 +1,7 @@
 // Recovers quorum after the second manager of a new swarm was interrupted while joining. The first manager
 // may still count the second as a Raft member (seen with Docker 20.10), and then cannot elect a leader
 // alone. The only fix is `docker swarm init --force-new-cluster`.
-import type { SwarmNode } from '../../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { startNewCluster, waitForLeadership } from '../../cluster/index.ts'
 import { isLeaderless } from '../../../core/state/leaderElection.ts'

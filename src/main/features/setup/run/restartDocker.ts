@@ -1,15 +1,14 @@
 // Restarts Docker on servers whose overlay networking is broken. A restart is the only fix.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
-import type { SwarmNode } from '../../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import { DockerRestartJob } from '../../../core/dockerRestart/dockerRestartJob.ts'
 import {
-  DockerRestartJob,
   inspectRaftNode,
-  readUnlockKey,
-  restart,
   requireDockerService,
   type RaftNodeInfo,
-} from '../../cluster/index.ts'
+} from '../../../core/dockerRestart/inspectNode.ts'
+import { readUnlockKey, restart } from '../../cluster/index.ts'
 import { readDockerRootDir } from '../../../core/docker/readDockerRootDir.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import { lacksOverlays, MAX_DOCKER_RESTARTS } from '../../../core/state/overlayCheck.ts'

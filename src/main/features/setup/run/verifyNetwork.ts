@@ -1,6 +1,6 @@
 // Verifies that every node is ready and that containers on all nodes can reach each other over an overlay network.
 import { AppError } from '../../../../shared/errors.ts'
-import type { SwarmNode } from '../../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import { overlayOptions } from '../overlayOptions.ts'

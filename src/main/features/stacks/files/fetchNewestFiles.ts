@@ -1,5 +1,5 @@
 // Fetches the newest files from a stack's repository, and merges in the edits that were made in Swarmdeck.
-import type { GitLocation, GitOrigin, StackSource } from '../../../../shared/model/stack.ts'
+import type { GitLocation, GitOrigin, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import type { GitDeps } from '../../../core/git/runGit.ts'
 import { mergeStackFiles, type FindBase, type MergedSource, type MergeOptions } from './mergeStackFiles.ts'
 import { digestComposeFiles, readEarlierCommit, readRepository, type GitSource } from './readRepository.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { Document, isSeq, parse, visit } from 'yaml'
-import { stackSource, type MergeChoices } from '../../../../shared/model/stack.ts'
+import { stackSource, type MergeChoices } from '../../../../shared/model/swarm/stack.ts'
 import { getPath, withPath } from '../../../../shared/util/json.ts'
 import { mergeStackFiles } from './mergeStackFiles.ts'
 

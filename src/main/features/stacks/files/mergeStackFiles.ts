@@ -1,13 +1,18 @@
 // Merges edits made in Swarmdeck (`ours`) into newer files from Git or a template (`theirs`).
 import { createHash } from 'node:crypto'
 import { posix } from 'node:path'
-import type { MergeChoices, MergeConflict, StackFile, StackSource } from '../../../../shared/model/stack.ts'
+import type {
+  MergeChoices,
+  MergeConflict,
+  StackFile,
+  StackSource,
+} from '../../../../shared/model/swarm/stack.ts'
 import { getPath, recordOf, textOf } from '../../../../shared/util/json.ts'
 import { YamlFile } from '../../../core/compose/adaptToSwarm/yamlFile.ts'
 import { dotEnvOf } from '../../../core/compose/load/loadFiles.ts'
 import type { GitDeps } from '../../../core/git/runGit.ts'
-import { findSecretValues } from '../maskVariables.ts'
-import { redactDotEnv } from '../stripSecretsFromFiles.ts'
+import { findSecretValues } from '../revisions/maskVariables.ts'
+import { redactDotEnv } from '../revisions/stripSecretsFromFiles.ts'
 import { maskConflictValue } from './maskConflictValue.ts'
 import type { ResolveConflict } from './mergeEntries.ts'
 import { mergeEnvFile } from './mergeEnvFile.ts'

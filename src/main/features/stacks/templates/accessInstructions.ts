@@ -1,10 +1,10 @@
 // Provides the URLs and first-login instructions for a stack that was created from a template.
-import type { Service } from '../../../../shared/model/service.ts'
-import { UNCHECKED_FIRST_VISIT, type StackFirstVisit } from '../../../../shared/model/template.ts'
+import type { Service } from '../../../../shared/model/swarm/service.ts'
+import { UNCHECKED_FIRST_VISIT, type StackFirstVisit } from '../../../../shared/model/apps/template.ts'
 import { publishedPortUrl } from '../../../../shared/network/publishedPortUrl.ts'
 import { findRoutes } from '../../../../shared/network/siteCheckUrls.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
-import type { StoredRevision } from '../revisionTable.ts'
+import type { StoredRevision } from '../revisions/revisionTable.ts'
 import type { TemplateOrigin, Template } from './template.ts'
 import { isDatabasePort } from '../../../../shared/databases/databasePorts.ts'
 import { findRunningNodes } from '../../../core/state/findRunningNodes.ts'

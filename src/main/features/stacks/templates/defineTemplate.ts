@@ -1,7 +1,7 @@
 // Defines the format of built-in templates. A template consists of a single-host Compose file, the app's
 // requirements and the form fields. `fillTemplate` adds placement constraints and Traefik labels later.
 import type { z } from 'zod'
-import { templateField, type FirstVisit, type TemplateField } from '../../../../shared/model/template.ts'
+import { templateField, type FirstVisit, type TemplateField } from '../../../../shared/model/apps/template.ts'
 import { DIGEST_ALIASES } from './digestAliases.ts'
 import { generateValue } from './generateValue.ts'
 import {

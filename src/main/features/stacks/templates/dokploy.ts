@@ -2,12 +2,12 @@
 // variables, domains, environment values and files.
 import { isMap, isScalar, isSeq, parseDocument } from 'yaml'
 import { z } from 'zod'
-import type { StackFile } from '../../../../shared/model/stack.ts'
+import type { StackFile } from '../../../../shared/model/swarm/stack.ts'
 import {
   templateField,
   UNCHECKED_FIRST_VISIT,
   type TemplateField,
-} from '../../../../shared/model/template.ts'
+} from '../../../../shared/model/apps/template.ts'
 import { escapeDollars } from '../../../core/compose/load/parseEnvStatement.ts'
 import { generateValue } from './generateValue.ts'
 import { parseLenientToml } from './lenientToml.ts'

@@ -2,10 +2,10 @@
 // template.
 import { findProxy } from '../../../core/proxy/findProxy.ts'
 import { AppError } from '../../../../shared/errors.ts'
-import type { StackFirstVisit } from '../../../../shared/model/template.ts'
+import type { StackFirstVisit } from '../../../../shared/model/apps/template.ts'
 import type { Clusters } from '../../../core/state/clusters.ts'
 import type { AllNodeConnections } from '../../../core/nodeConnections/nodeConnectionManager.ts'
-import type { RevisionTable } from '../revisionTable.ts'
+import type { RevisionTable } from '../revisions/revisionTable.ts'
 import type { Catalogs } from './catalogs.ts'
 import type { TemplateTarget } from './fillTemplate.ts'
 import { describeFirstVisit, findDeployedOrigin } from './accessInstructions.ts'

@@ -1,6 +1,6 @@
 // Decides what a move does with each mount of a service.
 import { AppError } from '../../../../shared/errors.ts'
-import type { SwarmNode } from '../../../../shared/model/node.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import {
   classifyMount,
   hostPathOf,

@@ -2,7 +2,7 @@
 // the server's port. The second writes a file to the share and reads it back.
 import { assertNever } from '../../../../shared/errors.ts'
 import { mountOption, shareOptions } from '../../../../shared/storage/shareOptions.ts'
-import type { MountOutcome, Share } from '../../../../shared/model/networkShare.ts'
+import type { MountOutcome, Share } from '../../../../shared/model/data/networkShare.ts'
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 
 /** Where the share is mounted in the container. */

@@ -3,7 +3,7 @@
 // Always cleans up, and reports anything that it could not remove.
 import { randomBytes } from 'node:crypto'
 import { AppError } from '../../../../shared/errors.ts'
-import type { Share, ShareFix, ShareTest, ShareTestLine } from '../../../../shared/model/networkShare.ts'
+import type { Share, ShareFix, ShareTest, ShareTestLine } from '../../../../shared/model/data/networkShare.ts'
 import { capitalize } from '../../../../shared/text/strings.ts'
 import { shareOptions } from '../../../../shared/storage/shareOptions.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'

@@ -1,8 +1,8 @@
 // Downloads a file or folder from a container. A folder is downloaded as a tar archive.
 import { extract } from 'tar-stream'
 import { AppError } from '../../../../shared/errors.ts'
-import { MAX_TRANSFER_BYTES, baseNameOf } from '../../../../shared/model/containerFile.ts'
-import type { DownloadItem } from '../../../../shared/model/download.ts'
+import { MAX_TRANSFER_BYTES, baseNameOf } from '../../../../shared/model/containers/containerFile.ts'
+import type { DownloadItem } from '../../../../shared/model/containers/download.ts'
 import { execStream } from '../../../core/docker/containerExec.ts'
 import { toPieces } from '../../../core/downloads/toPieces.ts'
 import type { TaskContainer } from '../taskContainer.ts'

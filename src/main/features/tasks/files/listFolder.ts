@@ -1,7 +1,7 @@
 // Lists a container's folder by running `stat` in it, which is fast for any folder. If the container is stopped
 // or has no shell, falls back to Docker's archive API, which transfers the whole subtree.
 import { AppError } from '../../../../shared/errors.ts'
-import type { ContainerFile } from '../../../../shared/model/containerFile.ts'
+import type { ContainerFile } from '../../../../shared/model/containers/containerFile.ts'
 import { execInContainer, type ExecResult } from '../../../core/docker/containerExec.ts'
 import type { TaskContainer } from '../taskContainer.ts'
 import { listArchive } from './archive.ts'

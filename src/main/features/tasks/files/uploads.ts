@@ -3,7 +3,11 @@
 import { randomBytes, randomUUID } from 'node:crypto'
 import { Readable } from 'node:stream'
 import { AppError } from '../../../../shared/errors.ts'
-import { joinPath, MAX_TRANSFER_BYTES, firstSegmentOf } from '../../../../shared/model/containerFile.ts'
+import {
+  joinPath,
+  MAX_TRANSFER_BYTES,
+  firstSegmentOf,
+} from '../../../../shared/model/containers/containerFile.ts'
 import { execInContainer } from '../../../core/docker/containerExec.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import { createFileEntry, createTarStream, type TarEntry } from '../../../core/docker/tar.ts'

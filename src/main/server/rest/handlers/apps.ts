@@ -6,7 +6,7 @@ import { acceptDataLoss, acceptOutage } from '../../../../shared/actions/describ
 import { action } from '../../../../shared/actions/index.ts'
 import { contract } from '../../../../shared/contract/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
-import { appCommits, appSource, appOverrides, type App } from '../../../../shared/model/app.ts'
+import { appCommits, appSource, appOverrides, type App } from '../../../../shared/model/apps/app.ts'
 import { actionFields } from '../routeMappings.ts'
 import {
   atField,

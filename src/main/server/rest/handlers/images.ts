@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { contract } from '../../../../shared/contract/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
-import type { ImageInventory, NodeSpace } from '../../../../shared/model/image.ts'
+import type { ImageInventory, NodeSpace } from '../../../../shared/model/containers/image.ts'
 import { planNodes, defaultPruneOptions, type SpaceItem } from '../../../../shared/storage/prunePlan.ts'
 import { parseDuration } from '../../../../shared/text/units.ts'
 import { lastOf } from '../../../../shared/util/streams.ts'

@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { contract } from '../../../../shared/contract/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
-import type { Setup, SetupMachine } from '../../../../shared/model/setup.ts'
+import type { Setup, SetupMachine } from '../../../../shared/model/setup/setup.ts'
 import { parseTarget } from '../../../../shared/text/sshAddress.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 import { operationQuery, operationResult, waitForOperation, waitFromQuery } from '../runActionAndWait.ts'

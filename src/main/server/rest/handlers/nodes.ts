@@ -1,9 +1,13 @@
 import { z } from 'zod'
 import { action } from '../../../../shared/actions/index.ts'
 import { AppError, appErrorData } from '../../../../shared/errors.ts'
-import { brokenRoute, countDirections, type NetworkState } from '../../../../shared/model/networkTest.ts'
+import {
+  brokenRoute,
+  countDirections,
+  type NetworkState,
+} from '../../../../shared/model/setup/networkTest.ts'
 import type { Operation } from '../../../../shared/state/operation.ts'
-import type { NodeReadStatus } from '../../../../shared/model/volume.ts'
+import type { NodeReadStatus } from '../../../../shared/model/data/volume.ts'
 import {
   LONG_WAIT_SECONDS,
   OperationError,

@@ -5,7 +5,7 @@ import { acceptDataLoss, acceptOutage } from '../../../../shared/actions/describ
 import { contract } from '../../../../shared/contract/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Operation } from '../../../../shared/state/operation.ts'
-import { resolveImage, stackFile, stackName, type StackSource } from '../../../../shared/model/stack.ts'
+import { resolveImage, stackFile, stackName, type StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
 import { operationResult, waitForOperation, waitFromBody } from '../runActionAndWait.ts'
 import { connectionQuery, MIB, parseInput, resolveConnection } from '../request.ts'

@@ -2,12 +2,12 @@
 // shows the warnings next to its Create button, because this panel may be below the fold.
 import type { AppErrorData } from '../../../../shared/errors.ts'
 import type { ActionPreview } from '../../../../shared/state/operation.ts'
-import { ConsequenceList, splitConsequences } from '../../../ui/ConsequenceList.tsx'
-import { Details } from '../../../ui/Details.tsx'
-import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
-import { hexagonPath } from '../../../ui/hexagon.ts'
-import { LoadingRows } from '../../../ui/LoadingRows.tsx'
-import { Panel } from '../../../ui/Panel.tsx'
+import { ConsequenceList, splitConsequences } from '../../../ui/dialog/ConsequenceList.tsx'
+import { Details } from '../../../ui/dialog/Details.tsx'
+import { ErrorNotice } from '../../../ui/notice/ErrorNotice.tsx'
+import { hexagonPath } from '../../../ui/chart/hexagon.ts'
+import { LoadingRows } from '../../../ui/page/LoadingRows.tsx'
+import { Panel } from '../../../ui/page/Panel.tsx'
 import classes from './NewApp.module.css'
 
 export interface DeployPreviewPanelProps {

@@ -2,7 +2,7 @@
 import { ActionIcon, Menu, Select, TextInput, UnstyledButton } from '@mantine/core'
 import { IconChevronDown, IconTrash } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
-import type { AppPlan } from '../../../../shared/model/app.ts'
+import type { AppPlan } from '../../../../shared/model/apps/app.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../../api/clusterHooks.ts'
 import { objectNamesQuery } from '../../../api/queries.ts'

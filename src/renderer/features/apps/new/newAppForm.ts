@@ -8,9 +8,9 @@ import type {
   AppType,
   AppOverrides,
   RepositoryRefs,
-} from '../../../../shared/model/app.ts'
+} from '../../../../shared/model/apps/app.ts'
 import { volumesFor } from '../../../../shared/apps/newAppDefaults.ts'
-import type { ProxySettings } from '../../../../shared/model/proxy.ts'
+import type { ProxySettings } from '../../../../shared/model/apps/proxy.ts'
 import type { FieldErrors, Validated } from '../../../ui/form/validation.ts'
 import { validateAction } from '../../actions/validateAction.ts'
 

@@ -3,7 +3,7 @@ import type { RebuildProposal } from '../../../../shared/contract/rebuild.ts'
 import { useLiveCluster } from '../../../api/clusterHooks.ts'
 import { formatList } from '../../../ui/format.ts'
 import { searchableSelectProps } from '../../../theme/searchableSelectProps.ts'
-import { SimpleTable } from '../../../ui/SimpleTable.tsx'
+import { SimpleTable } from '../../../ui/table/SimpleTable.tsx'
 import classes from './Rebuild.module.css'
 
 interface NodeMappingProps {

@@ -6,7 +6,7 @@ import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { useDisabledReason, useGlobalRoleBlock } from '../../actions/useDisabledReason.ts'
 import { useStartSetup } from '../../setup/useStartSetup.ts'
 import { JoinWithCommand } from './JoinWithCommand.tsx'
-import dialog from '../../../ui/DialogForm.module.css'
+import dialog from '../../../ui/form/DialogForm.module.css'
 import classes from './AddNode.module.css'
 
 interface AddNodeDialogProps {

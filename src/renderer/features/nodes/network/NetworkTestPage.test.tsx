@@ -1,7 +1,7 @@
 import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import type { BrokenRoute, NetworkState, NetworkTest } from '../../../../shared/model/networkTest.ts'
+import type { BrokenRoute, NetworkState, NetworkTest } from '../../../../shared/model/setup/networkTest.ts'
 import { sampleOperation } from '../../../../testing/shared/samples.ts'
 import { accessibilityFindings, renderCluster } from '../../../../testing/renderer/renderCluster.tsx'
 import { connection } from '../../../../testing/renderer/apiFixtures.ts'

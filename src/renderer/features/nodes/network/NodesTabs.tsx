@@ -2,8 +2,8 @@ import { NavLink } from 'react-router'
 import { address } from '../../../api/pageUrls.ts'
 import { useClusterSelect, useConnectionId } from '../../../api/clusterHooks.ts'
 import { formatCount } from '../../../ui/format.ts'
-import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
-import classes from '../../../ui/PageTabs.module.css'
+import { StatusGlyph } from '../../../ui/status/StatusGlyph.tsx'
+import classes from '../../../ui/page/PageTabs.module.css'
 
 export function NodesTabs() {
   const connectionId = useConnectionId()

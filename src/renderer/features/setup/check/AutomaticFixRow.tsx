@@ -1,7 +1,7 @@
 // Shows a fix and its commands, with a checkbox to apply the fix before the server joins the swarm.
 import { Checkbox, UnstyledButton } from '@mantine/core'
 import { useState } from 'react'
-import type { Repair } from '../../../../shared/model/setup.ts'
+import type { Repair } from '../../../../shared/model/setup/setup.ts'
 import { formatList } from '../../../ui/format.ts'
 import { useSetup } from '../setupContext.ts'
 import { CommandDisclosure } from '../CommandDisclosure.tsx'

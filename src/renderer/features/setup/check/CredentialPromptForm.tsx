@@ -2,7 +2,7 @@
 import { Button, Checkbox, PasswordInput, UnstyledButton } from '@mantine/core'
 import { useEffect, useRef, useState } from 'react'
 import { useClient } from '../../../api/ApiProvider.tsx'
-import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
+import { ErrorNotice } from '../../../ui/notice/ErrorNotice.tsx'
 import { useFormState } from '../../../ui/form/useFormState.ts'
 import { validIf } from '../../../ui/form/validation.ts'
 import typography from '../../../ui/typography.module.css'

@@ -1,10 +1,10 @@
 // Shows a problem that the wizard cannot fix, with instructions for fixing it manually.
 // For a connectivity problem, the user can choose to continue anyway.
 import { Button } from '@mantine/core'
-import type { Finding } from '../../../../shared/model/setup.ts'
+import type { Finding } from '../../../../shared/model/setup/setup.ts'
 import { CopyButton } from '../../../ui/CopyButton.tsx'
-import { errorReport } from '../../../ui/ErrorNotice.tsx'
-import { StatusLabel } from '../../../ui/StatusLabel.tsx'
+import { errorReport } from '../../../ui/notice/ErrorNotice.tsx'
+import { StatusLabel } from '../../../ui/status/StatusLabel.tsx'
 import typography from '../../../ui/typography.module.css'
 import { useSetup } from '../setupContext.ts'
 import { CommandDisclosure } from '../CommandDisclosure.tsx'

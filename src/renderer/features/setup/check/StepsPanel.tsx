@@ -1,10 +1,10 @@
 // Previews what setup will do: the selected fixes, then each step with its commands.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
-import { isPortRestriction } from '../../../../shared/model/setup.ts'
+import { isPortRestriction } from '../../../../shared/model/setup/setup.ts'
 import { formatList, formatPlural } from '../../../ui/format.ts'
-import { hexagonPath } from '../../../ui/hexagon.ts'
-import { Panel } from '../../../ui/Panel.tsx'
+import { hexagonPath } from '../../../ui/chart/hexagon.ts'
+import { Panel } from '../../../ui/page/Panel.tsx'
 import { CommandDisclosure } from '../CommandDisclosure.tsx'
 import { useSetup } from '../setupContext.ts'
 import { isRepairSelected } from './groupCheckResults.ts'

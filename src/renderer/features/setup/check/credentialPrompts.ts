@@ -7,7 +7,7 @@ import {
   type Setup,
   type SetupChoices,
   type SetupMachine,
-} from '../../../../shared/model/setup.ts'
+} from '../../../../shared/model/setup/setup.ts'
 import { hopOf } from '../../connections/sshErrorDetails.ts'
 
 export interface SecretPrompt {

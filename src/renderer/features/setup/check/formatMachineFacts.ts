@@ -1,4 +1,4 @@
-import type { MachineFacts } from '../../../../shared/model/setup.ts'
+import type { MachineFacts } from '../../../../shared/model/setup/setup.ts'
 import { formatBytes, formatPlural } from '../../../ui/format.ts'
 
 const osNames: Readonly<Record<string, string>> = {

@@ -1,5 +1,5 @@
 // Sorts a server's check results into three groups: passed, fixable by the wizard, and fixable only by hand.
-import type { Finding, MachineCheck, Repair, Setup } from '../../../../shared/model/setup.ts'
+import type { Finding, MachineCheck, Repair, Setup } from '../../../../shared/model/setup/setup.ts'
 
 /** Whether the checkbox for a fix is selected. If the user has not changed it, the fix's default applies. */
 export const isRepairSelected = ({ choices }: Setup, { id, chosen }: Repair): boolean =>

@@ -1,7 +1,7 @@
 // A dialog that gives one server its own SSH settings, or resets it to the settings that all servers share.
 import { Button, Modal } from '@mantine/core'
 import type { ConnectionDraft } from '../../../../shared/model/connection.ts'
-import { machineEndpoint, type SetupMachine } from '../../../../shared/model/setup.ts'
+import { machineEndpoint, type SetupMachine } from '../../../../shared/model/setup/setup.ts'
 import { errorData } from '../../../api/keepStreamOpen.ts'
 import { DialogForm } from '../../../ui/form/DialogForm.tsx'
 import { EndpointFields } from '../../connections/EndpointFields.tsx'

@@ -1,6 +1,6 @@
 // Adds, updates and removes the servers in a setup. Servers that are already listed are not added again.
 import type { Endpoint, DiscoveredEndpoint, SshEndpoint } from '../../../../shared/model/connection.ts'
-import type { SetupChoices, SetupMachine, SharedLogin } from '../../../../shared/model/setup.ts'
+import type { SetupChoices, SetupMachine, SharedLogin } from '../../../../shared/model/setup/setup.ts'
 import { machineHost, machineKey } from '../machineNames.ts'
 import type { ParsedHop, ParsedHost } from '../parseHosts.ts'
 

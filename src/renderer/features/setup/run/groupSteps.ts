@@ -3,7 +3,7 @@
 // 1. If a planned step or fix has the same title, use its server.
 // 2. Otherwise, use the server whose name appears in the title.
 import type { Operation, OperationStep } from '../../../../shared/state/operation.ts'
-import type { Setup } from '../../../../shared/model/setup.ts'
+import type { Setup } from '../../../../shared/model/setup/setup.ts'
 
 export interface GroupedSteps {
   readonly byMachine: ReadonlyMap<string, readonly OperationStep[]>

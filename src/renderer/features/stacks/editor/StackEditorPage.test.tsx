@@ -5,7 +5,7 @@ import { beforeEach, describe, expect, it } from 'vitest'
 import { Route, Routes, useNavigate } from 'react-router'
 import { useEffect } from 'react'
 import { AppError } from '../../../../shared/errors.ts'
-import type { StackSource } from '../../../../shared/model/stack.ts'
+import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import {
   accessibilityFindings,
   renderCluster,

@@ -3,7 +3,7 @@
 import { ActionIcon, Checkbox, TextInput } from '@mantine/core'
 import { IconX } from '@tabler/icons-react'
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
-import type { StackCheck, StackSource } from '../../../../shared/model/stack.ts'
+import type { StackCheck, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { withoutVariable, withProfile, withVariable } from '../../codeEditor/sourceEdits.ts'
 import classes from './Editor.module.css'
 

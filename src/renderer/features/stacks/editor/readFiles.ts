@@ -1,6 +1,6 @@
 // Reads the files that the user selects or drops, and builds a `StackSource` from them.
 import { AppError } from '../../../../shared/errors.ts'
-import type { StackFile, StackSource } from '../../../../shared/model/stack.ts'
+import type { StackFile, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { decodeUtf16Yaml } from '../../../../shared/text/utf16.ts'
 import { isYaml } from '../../codeEditor/sourceEdits.ts'
 

@@ -1,9 +1,9 @@
 // A before-and-after table for one resource in a deploy plan. Only the changed part of each value is highlighted.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
-import type { PlanField, PlanItem } from '../../../../shared/model/stack.ts'
+import type { PlanField, PlanItem } from '../../../../shared/model/swarm/stack.ts'
 import { formatPlural } from '../../../ui/format.ts'
-import { SimpleTable } from '../../../ui/SimpleTable.tsx'
+import { SimpleTable } from '../../../ui/table/SimpleTable.tsx'
 import typography from '../../../ui/typography.module.css'
 import { diffWords, type DiffSegment } from './wordDiff.ts'
 import { changedFields } from './planLabels.ts'

@@ -4,7 +4,7 @@ import userEvent from '@testing-library/user-event'
 import { useMemo, useState } from 'react'
 import { describe, expect, it, vi } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
-import type { StackPlan, StackSource } from '../../../../shared/model/stack.ts'
+import type { StackPlan, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { connection } from '../../../../testing/renderer/apiFixtures.ts'
 import {
   accessibilityFindings,

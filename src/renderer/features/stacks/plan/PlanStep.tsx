@@ -12,16 +12,16 @@ import {
   composeProblem,
   type ComposeLocation,
   type PlanFinding,
-} from '../../../../shared/model/stack.ts'
+} from '../../../../shared/model/swarm/stack.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useOperations } from '../../../api/clusterHooks.ts'
 import { errorData } from '../../../api/keepStreamOpen.ts'
 import { CommandLine } from '../../../ui/CommandLine.tsx'
-import { Details } from '../../../ui/Details.tsx'
+import { Details } from '../../../ui/dialog/Details.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
-import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
-import { LoadingRows } from '../../../ui/LoadingRows.tsx'
-import { Page } from '../../../ui/Page.tsx'
+import { ErrorNotice } from '../../../ui/notice/ErrorNotice.tsx'
+import { LoadingRows } from '../../../ui/page/LoadingRows.tsx'
+import { Page } from '../../../ui/page/Page.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { formatPlural } from '../../../ui/format.ts'
 import { useDisabledReason } from '../../actions/useDisabledReason.ts'

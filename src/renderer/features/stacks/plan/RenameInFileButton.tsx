@@ -3,7 +3,7 @@
 import { Button } from '@mantine/core'
 import { useMemo } from 'react'
 import { renameSecretOrConfig } from '../../../../shared/compose/renameSecretOrConfig.ts'
-import type { NewObjectName, StackSource } from '../../../../shared/model/stack.ts'
+import type { NewObjectName, StackSource } from '../../../../shared/model/swarm/stack.ts'
 
 export interface EditableFiles {
   readonly source: StackSource

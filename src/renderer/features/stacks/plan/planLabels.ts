@@ -1,8 +1,8 @@
 // Labels for the items of a plan.
 import { assertNever } from '../../../../shared/errors.ts'
-import type { PlanField, PlanItem } from '../../../../shared/model/stack.ts'
+import type { PlanField, PlanItem } from '../../../../shared/model/swarm/stack.ts'
 import { formatPlural, imageParts } from '../../../ui/format.ts'
-import type { Status } from '../../../ui/status.ts'
+import type { Status } from '../../../ui/status/status.ts'
 
 export interface VerbLabel {
   readonly word: string

@@ -4,10 +4,10 @@ import { Button } from '@mantine/core'
 import { useLocalStorage } from '@mantine/hooks'
 import { useQuery } from '@tanstack/react-query'
 import type { ReactNode } from 'react'
-import type { FirstVisit, StackFirstVisit } from '../../../../shared/model/template.ts'
+import type { FirstVisit, StackFirstVisit } from '../../../../shared/model/apps/template.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useClusterSelect, useOperations } from '../../../api/clusterHooks.ts'
-import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
+import { StatusGlyph } from '../../../ui/status/StatusGlyph.tsx'
 import classes from './Templates.module.css'
 
 const ACCESS_TITLES: Readonly<Record<FirstVisit['access'], string>> = {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { TemplateEntry } from '../../../../shared/model/template.ts'
+import type { TemplateEntry } from '../../../../shared/model/apps/template.ts'
 import { node, service } from '../../../../testing/renderer/apiFixtures.ts'
 import { findDataNodes } from '../../storage/findDataNodes.ts'
 import { validateTemplateForm, createDefaultForm } from './templateForm.ts'

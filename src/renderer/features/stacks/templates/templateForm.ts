@@ -2,11 +2,11 @@
 // The defaults include an unused name, free ports and random passwords. The default node has the most free disk
 // space.
 import { defaultDomain } from '../../../../shared/apps/newAppDefaults.ts'
-import { domainName } from '../../../../shared/model/proxy.ts'
-import type { SwarmNode } from '../../../../shared/model/node.ts'
-import type { Service } from '../../../../shared/model/service.ts'
-import { stackName } from '../../../../shared/model/stack.ts'
-import type { TemplateEntry } from '../../../../shared/model/template.ts'
+import { domainName } from '../../../../shared/model/apps/proxy.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import type { Service } from '../../../../shared/model/swarm/service.ts'
+import { stackName } from '../../../../shared/model/swarm/stack.ts'
+import type { TemplateEntry } from '../../../../shared/model/apps/template.ts'
 import { findDataNodes } from '../../storage/findDataNodes.ts'
 import { randomText } from '../../../../shared/util/randomText.ts'
 

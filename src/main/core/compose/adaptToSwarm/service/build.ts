@@ -1,7 +1,7 @@
 // Replaces `build` with an image name, because Swarm cannot build images. The build settings are returned so
 // that the image can be built and pushed before the deploy. Variables are expanded in those settings, which
 // go to the Docker API, but not in the adapted file.
-import type { Adaptation } from '../../../../../shared/model/stack.ts'
+import type { Adaptation } from '../../../../../shared/model/swarm/stack.ts'
 import { substitute } from '../../load/substituteVariables.ts'
 import type { Lookup } from '../../load/variables.ts'
 import { toProjectPath } from '../referencedFiles.ts'

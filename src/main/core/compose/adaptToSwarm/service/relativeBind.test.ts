@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { AdaptChoices } from '../../../../../shared/model/stack.ts'
+import type { AdaptChoices } from '../../../../../shared/model/swarm/stack.ts'
 import { adapt, dataOf, sourceOf } from '../../../../../testing/compose/swarmAdaptationFixture.ts'
 
 type Files = Readonly<Record<string, string>>

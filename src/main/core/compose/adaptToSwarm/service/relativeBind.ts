@@ -1,7 +1,7 @@
 // Converts bind mounts of project files and folders into mounts that work on any node.
 import { isMap } from 'yaml'
 import { mayBeSecret } from '../../../../../shared/access/mayBeSecret.ts'
-import type { StackFile } from '../../../../../shared/model/stack.ts'
+import type { StackFile } from '../../../../../shared/model/swarm/stack.ts'
 import { toProjectPath } from '../referencedFiles.ts'
 import { folderLabel, nameFromPath, uniqueName, pathOnNodes } from '../generatedNames.ts'
 import { foldersOf, rebasePath } from '../relativePaths.ts'

@@ -1,7 +1,7 @@
 // End-to-end network test: containers on all nodes send HTTP requests to each other over a temporary overlay
 // network.
 import { AppError } from '../../../../../shared/errors.ts'
-import type { OverlayTest } from '../../../../../shared/model/networkTest.ts'
+import type { OverlayTest } from '../../../../../shared/model/setup/networkTest.ts'
 import type { StepTools } from '../../../../core/actions/acceptedAction.ts'
 import { consequence } from '../../../../core/actions/previewText.ts'
 import { defineAction } from '../../../../core/actions/defineAction.ts'

@@ -1,5 +1,5 @@
 // Detects addresses that conflict with another server or with the swarm's address pool.
-import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
+import type { Finding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
 import type { ComparisonContext } from '../probes.ts'
 import { blocking, warning, type RemedyTarget } from './finding.ts'
 import { upgradeDockerRemedy } from './dockerPackages.ts'

@@ -1,5 +1,5 @@
 // Checks a server's disk space, memory and kernel modules.
-import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
+import type { Finding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
 import { formatPreciseBytes } from '../../../../../shared/text/units.ts'
 import {
   rootRemedy,

@@ -1,5 +1,5 @@
 // Checks that Docker is installed, running, recent enough, accessible and able to join a swarm.
-import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
+import type { Finding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
 import { detectIsolatedEngine } from '../machine/engineStatus.ts'
 import {
   type Inspection,

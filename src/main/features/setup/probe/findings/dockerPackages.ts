@@ -1,6 +1,6 @@
 // Installs Docker from the distribution's packages if they are recent enough, and otherwise from Docker's
 // repository. Only the Debian commands have been tested. The others follow each distribution's docs.
-import type { Finding, MachineFacts, Remedy } from '../../../../../shared/model/setup.ts'
+import type { Finding, MachineFacts, Remedy } from '../../../../../shared/model/setup/setup.ts'
 import { getOsFamily, type OsFamily } from '../../../../core/hosts/osFamily.ts'
 import {
   blocking,

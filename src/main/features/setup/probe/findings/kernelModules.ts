@@ -1,5 +1,5 @@
 // Commands that install kernel modules which some distributions ship in a separate package.
-import type { MachineFacts } from '../../../../../shared/model/setup.ts'
+import type { MachineFacts } from '../../../../../shared/model/setup/setup.ts'
 import { getOsFamily } from '../../../../core/hosts/osFamily.ts'
 import { isVersionBelow } from './compareVersions.ts'
 

@@ -1,6 +1,6 @@
 // Checks a server's SSH login, host key, operating system and root access.
 import { AppError, type ErrorCode } from '../../../../../shared/errors.ts'
-import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
+import type { Finding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
 import { classifySudoError } from '../../../../core/hosts/sudoPassword.ts'
 import { blocking, manualRemedy, passed, toRemedyTarget, warning, type Inspection } from './finding.ts'
 

@@ -1,6 +1,6 @@
 // Checks a server's hostname, addresses and MTU. These checks run again when servers are compared.
 import { ingressCommands } from '../../../../../shared/network/ingressCommands.ts'
-import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
+import type { Finding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
 import { rootRemedy, blocking, manualRemedy, passed, warning, type RemedyTarget } from './finding.ts'
 
 const VXLAN_OVERHEAD_BYTES = 50

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
-import { finding, type Finding, type MachineFacts } from '../../../../../shared/model/setup.ts'
+import { finding, type Finding, type MachineFacts } from '../../../../../shared/model/setup/setup.ts'
 import type { Inspection } from '../findings/finding.ts'
 import {
   respondingEngine,

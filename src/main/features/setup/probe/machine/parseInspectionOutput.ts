@@ -1,7 +1,7 @@
 // Parses the output of `machineScript`. A missing, truncated or malformed value is treated as unknown and
 // never causes an error.
 import { X509Certificate } from 'node:crypto'
-import type { MachineFacts } from '../../../../../shared/model/setup.ts'
+import type { MachineFacts } from '../../../../../shared/model/setup/setup.ts'
 import { parseDockerDisks } from '../../../../core/hosts/dockerDisks.ts'
 import { parseRemoteAccess } from '../../../../core/hosts/insecureAccessCheck.ts'
 import { ScriptLines } from '../../../../core/hosts/scriptOutputLines.ts'

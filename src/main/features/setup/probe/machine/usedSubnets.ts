@@ -1,5 +1,5 @@
 // Lists the IPv4 ranges that a server already uses: its addresses, its routes and its local Docker networks.
-import type { MachineFacts } from '../../../../../shared/model/setup.ts'
+import type { MachineFacts } from '../../../../../shared/model/setup/setup.ts'
 import { isWithin, parseSubnet } from '../../../../../shared/network/subnets.ts'
 import type { Host } from '../../../../core/hosts/host.ts'
 import type { ScriptLines } from '../../../../core/hosts/scriptOutputLines.ts'

@@ -1,0 +1,183 @@
+// Builds a commit's image on one node, then pushes it to a registry or copies it to the other nodes.
+import { z } from 'zod'
+import { AppError } from '../../../../shared/errors.ts'
+import { relayService, swarmRegistry } from '../../../../shared/apps/swarmRegistry.ts'
+import type { Step } from '../../../core/actions/steps.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { engineRequest } from '../../../core/docker/engineRequest.ts'
+import { buildDockerfile } from '../../images/index.ts'
+import { streamOutput } from '../../../core/actions/streamOutput.ts'
+import { versionLabelKey } from '../appSpec.ts'
+import { assertSecretsSaved, resolveBuildSecrets } from './buildSecrets.ts'
+import { detectImageCapabilities, type ImageCapabilities } from '../healthCheckSupport.ts'
+import { prepareBuildContext } from './inspectSource.ts'
+import type { DeployPlan } from '../deploy/planDeploy.ts'
+import {
+  checkRegistry,
+  pushToRegistry,
+  describeDistribution,
+  distributeOverSsh,
+  type DistributionResult,
+} from '../images/distributeImage.ts'
+import type { AppTools } from '../appTools.ts'
+
+export interface BuiltVersion {
+  /** The image reference, pinned by digest. */
+  readonly image: string
+  readonly capabilities: ImageCapabilities
+  /** The result of copying the image to the nodes. Null if the nodes pull the image from a registry. */
+  readonly shipped: DistributionResult | null
+}
+
+export interface VersionBuild {
+  readonly steps: readonly Step[]
+  /** Call only after the steps have run. */
+  readonly built: () => BuiltVersion
+}
+
+/**
+ * @param registryAuth the X-Registry-Auth header for the image's registry
+ * @throws AppError `input.invalid` if the cached build context has expired or a build secret is missing
+ * @throws AppError `ssh.forwardRefused` if the image cannot be copied to the nodes
+ */
+export async function buildVersion(
+  {
+    action,
+    currentRecord,
+    registry,
+    builder: { node: builder },
+    otherNodes,
+    image: tag,
+    target,
+    env,
+    buildArgs,
+    storedSecrets,
+  }: DeployPlan,
+  registryAuth: string | null,
+  tools: AppTools,
+  signal: AbortSignal,
+): Promise<VersionBuild> {
+  const { app, dockerfile } = action
+  const commit = action.commit.slice(0, 12)
+  const context = await prepareBuildContext(tools.context(action.context), dockerfile)
+  const { secrets, missing } = resolveBuildSecrets({
+    dockerfile,
+    entered: action.buildSecrets,
+    stored: storedSecrets,
+  })
+  assertSecretsSaved(missing, currentRecord?.buildSecrets ?? [])
+  const runtimeOnlyVariables = Object.keys(env).filter((name) => !(name in buildArgs))
+  let image = ''
+  let capabilities: ImageCapabilities = { hasShell: false, hasCheck: false }
+  let distributionResult: DistributionResult | null = null
+  const built = (): BuiltVersion => ({ image, capabilities, shipped: distributionResult })
+  const title = `Build ${app} on ${builder.hostname}`
+  const done = { state: 'done', detail: `Built commit ${commit}` } as const
+
+  if (registry === swarmRegistry && registryAuth === null)
+    throw new AppError(
+      'registry.unreachable',
+      'Could not read the swarm registry’s credentials from any node.',
+      {
+        hint: `Check that ${relayService} is running and that Swarmdeck is connected to the nodes.`,
+      },
+    )
+  const builderHost = registry === '' ? await tools.nodeHost(builder.id, signal) : null
+  if (builderHost !== null && builderHost.listen === undefined)
+    throw new AppError(
+      'ssh.forwardRefused',
+      `Cannot copy images to the nodes through ${builderHost.address}.`,
+      {
+        hint: 'Connect to this swarm over SSH, or use a registry. Nodes in a demo swarm or behind a TLS endpoint cannot connect back to Swarmdeck.',
+      },
+    )
+  const build: Step = {
+    title,
+    async *run(_, stopSignal) {
+      const builderEngine = await (await tools.nodeHost(builder.id, stopSignal)).engine(stopSignal)
+      if (registry !== '') await checkRegistry(builderEngine, tag, registryAuth, stopSignal)
+      await keepEarlierBuild(builderEngine, tag, stopSignal)
+      yield* streamOutput((log) => {
+        const baseOptions = {
+          context,
+          dockerfile: 'Dockerfile',
+          target,
+          args: buildArgs,
+          image: tag,
+          secrets,
+        }
+        const buildOptions = { ...baseOptions, node: builder.hostname }
+        return buildDockerfile(builderEngine, dockerfile, buildOptions, tools.logins, log, stopSignal).catch(
+          (error: unknown) => {
+            throw withMissingArgHint(error, runtimeOnlyVariables)
+          },
+        )
+      })
+      capabilities = await detectImageCapabilities(builderEngine, tag, stopSignal)
+      return done
+    },
+  }
+  const push: Step = {
+    title: `Push the image to ${registry === swarmRegistry ? 'the swarm’s registry' : registry}`,
+    async *run(_, stopSignal) {
+      const builderEngine = await (await tools.nodeHost(builder.id, stopSignal)).engine(stopSignal)
+      image = yield* pushToRegistry(builderEngine, tag, registryAuth, stopSignal)
+      return { state: 'done', detail: `Pushed as ${image.split('@')[1] ?? image}` }
+    },
+  }
+  const distributeStep: Step = {
+    title:
+      otherNodes.length === 0
+        ? 'Pin the image by digest'
+        : `Copy the image to ${otherNodes.length + 1} nodes`,
+    async *run(stepTools, stopSignal) {
+      const distribution = { image: tag, builder, nodes: otherNodes, label: versionLabelKey(app, commit) }
+      distributionResult = yield* distributeOverSsh(
+        distribution,
+        tools,
+        (each) => stepTools.engine(each),
+        stopSignal,
+      )
+      ;({ image } = distributionResult)
+      return { state: 'done', detail: describeDistribution(distributionResult) }
+    },
+  }
+  return { steps: [build, registry === '' ? distributeStep : push], built }
+}
+
+const imageRecord = z.object({ Id: z.string() })
+
+/**
+ * Gives an earlier build of the same commit its own tag, which `pruneVersions` removes later. The containerd
+ * store drops an image when a build takes its only tag, even if a service refers to the image by digest.
+ */
+async function keepEarlierBuild(engine: Engine, tag: string, signal: AbortSignal): Promise<void> {
+  const about = `image ${tag}`
+  try {
+    const { Id: id } = imageRecord.parse(
+      await engineRequest(engine, { method: 'GET', path: `/images/${tag}/json`, about }, signal),
+    )
+    const query = { repo: `${tag}-${id.replace('sha256:', '').slice(0, 12)}` }
+    await engineRequest(engine, { method: 'POST', path: `/images/${id}/tag`, query, about }, signal)
+  } catch (error) {
+    if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+  }
+}
+
+/**
+ * Adds a hint if a build error mentions a variable that is only set at runtime.
+ * @param names the variables that were not passed to the build
+ */
+export function withMissingArgHint(error: unknown, names: readonly string[]): unknown {
+  if (!(error instanceof AppError) || error.code !== 'build.failed') return error
+  const errorText = `${error.message} ${error.hint}`
+  const name = names.find(
+    (each) => /^\w{4,}$/.test(each) && new RegExp(String.raw`\b${each}\b`).test(errorText),
+  )
+  return name === undefined
+    ? error
+    : AppError.fromData({
+        ...error.toData(),
+        hint: `${name} is not passed to the build. If the build needs it, add “ARG ${name}” to the Dockerfile above the failing step. ${error.hint}`,
+      })
+}

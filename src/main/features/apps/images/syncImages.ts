@@ -1,0 +1,90 @@
+// Copies an app's image to nodes that lost the image or joined the swarm later. This applies only to apps
+// without a registry. The image comes from another node or from the registry embedded in Swarmdeck. If several
+// Swarmdeck processes share a data folder, only the one that runs background jobs copies images.
+import { appsOf } from '../../../../shared/apps/appStateLabels.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import type { ActionTools } from '../../../core/actions/actionTools.ts'
+import { formatList } from '../../../core/actions/previewText.ts'
+import type { Log } from '../../../core/deps.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
+import { versionLabelKey } from '../appSpec.ts'
+import { copyImage, localImageName } from './distributeImage.ts'
+import { listImageDigests } from './imageDelivery.ts'
+
+const CONCURRENCY = 4
+const LIST_TIMEOUT_MS = 15_000
+const COPY_TIMEOUT_MS = 30 * 60_000
+
+export interface SyncImagesDeps {
+  readonly tools: Pick<ActionTools, 'clusterState' | 'nodeHost' | 'imageRegistry' | 'unreachableNodes'>
+  readonly readOnly: boolean
+  /** Returns the Docker API client of a manager node. */
+  readonly engine: (signal: AbortSignal) => Promise<Engine>
+}
+
+export async function syncImages(
+  { readOnly, tools, engine }: SyncImagesDeps,
+  log: Log,
+  signal: AbortSignal,
+): Promise<void> {
+  if (readOnly) return
+  const { services, nodes } = await tools.clusterState(signal)
+  const requiredImages = appsOf(services.values(), nodes.values()).flatMap(
+    ({ name, current, versions, next }) =>
+      [versions.find(({ image }) => image === current), next?.version].flatMap((version) =>
+        version?.image.startsWith(localImageName(name)) === true
+          ? [{ app: name, image: version.image, label: versionLabelKey(name, version.commit) }]
+          : [],
+      ),
+  )
+  if (requiredImages.length === 0) return
+  const unreachableNodeIds = tools.unreachableNodes()
+  const digestsByNode = new Map<SwarmNode, ReadonlySet<string>>()
+  await forEachConcurrent(
+    [...nodes.values()].filter(({ id, state }) => state === 'ready' && !unreachableNodeIds.has(id)),
+    CONCURRENCY,
+    async (node) => {
+      const digests = await listDigests(node, tools, signal).catch(() => null)
+      signal.throwIfAborted()
+      if (digests !== null) digestsByNode.set(node, digests)
+    },
+  )
+  for (const { app, image, label } of requiredImages) {
+    const nodesWithImage = [...digestsByNode]
+      .filter(([, digests]) => digests.has(image))
+      .map(([node]) => node)
+    // Copy only to nodes with the same OS and architecture, because the image runs on one platform.
+    const [from] = nodesWithImage
+    const isCompatible = (node: SwarmNode): boolean =>
+      from === undefined
+        ? node.labels[label] !== undefined
+        : node.os === from.os && node.architecture === from.architecture
+    const nodesWithoutImage = [...digestsByNode.keys()].filter(
+      (node) => !nodesWithImage.includes(node) && node.availability === 'active' && isCompatible(node),
+    )
+    if (nodesWithoutImage.length === 0) continue
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(COPY_TIMEOUT_MS)])
+    const { missing } = await copyImage(
+      { image, from: nodesWithImage, nodes: nodesWithoutImage, label },
+      tools,
+      engine,
+      deadline,
+    )
+    const names = formatList(nodesWithoutImage.map(({ hostname }) => hostname))
+    log(missing.length === 0 ? 'info' : 'warn', 'Nodes were missing an app image', {
+      app,
+      nodes: names,
+      missing: formatList(missing),
+    })
+  }
+}
+
+async function listDigests(
+  node: SwarmNode,
+  { nodeHost }: Pick<ActionTools, 'nodeHost'>,
+  signal: AbortSignal,
+): Promise<ReadonlySet<string>> {
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(LIST_TIMEOUT_MS)])
+  return new Set(await listImageDigests(await (await nodeHost(node.id, deadline)).engine(deadline), deadline))
+}

@@ -1,0 +1,325 @@
+// Sets up Traefik as the reverse proxy for apps, or changes its settings.
+import { z } from 'zod'
+import { commandLine, type ActionOf } from '../../../../shared/actions/index.ts'
+import { createNetwork as createNetworkDescription } from '../../../../shared/actions/networks.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import type { Service } from '../../../../shared/model/swarm/service.ts'
+import { proxySettings } from '../../../../shared/model/apps/proxy.ts'
+import {
+  updateProxyArgs,
+  isTraefik,
+  minEngineVersion,
+  hostnameConstraint,
+  proxyDraft,
+  proxyLabels,
+  proxyName,
+  proxyNetwork,
+  proxyPorts,
+  proxyVersion,
+  readProxySettings,
+} from '../../../../shared/network/proxyService.ts'
+import { shellLine, shlexJoin } from '../../../../shared/text/shellQuote.ts'
+import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
+import type { ActionTools } from '../../../core/actions/actionTools.ts'
+import { consequence, formatList } from '../../../core/actions/previewText.ts'
+import type { PreviewBody } from '../../../core/actions/defineAction.ts'
+import { watchServiceUpdate } from '../../../core/actions/watchServiceUpdate.ts'
+import { runSteps, watch, type Step } from '../../../core/actions/steps.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { readService, type RawSpec } from '../../../core/state/read/rawService.ts'
+import { createNetwork } from '../../networks/index.ts'
+import { updateServiceSpec, createService } from '../../services/index.ts'
+import { inspectNodes } from '../../stacks/index.ts'
+
+type SetUpProxy = ActionOf<'app.proxy'>
+
+const createNetworkAction = createNetworkDescription.schema.parse(proxyNetwork)
+
+interface ProxyContext {
+  readonly node: SwarmNode
+  /** The Traefik service that Swarmdeck set up earlier. */
+  readonly existing: Service | null
+  readonly hasNetwork: boolean
+}
+
+/** Throws AppError `input.invalid` for an unusable node, or `engine.conflict` if another service conflicts with Traefik. */
+function resolveProxyContext(
+  { node: hostname }: SetUpProxy,
+  { nodes, services, networks }: ClusterState,
+): ProxyContext {
+  const node = [...nodes.values()].find((each) => each.hostname === hostname && each.role === 'manager')
+  if (node === undefined)
+    throw new AppError('input.invalid', `There is no manager ${hostname} in this swarm.`, {
+      field: 'node',
+      hint: 'Traefik must run on a manager, because only managers can list the swarm’s services.',
+    })
+  if (node.state !== 'ready' || node.availability !== 'active')
+    throw new AppError('input.invalid', `${hostname} is not accepting tasks.`, {
+      field: 'node',
+      hint: 'Choose another manager, or activate this node.',
+    })
+  if (isOlder(node.engineVersion, minEngineVersion))
+    throw new AppError(
+      'input.invalid',
+      `${proxyVersion} needs Docker Engine ${minEngineVersion} or newer; ${hostname} has ${node.engineVersion}.`,
+      { field: 'node', hint: 'Choose another manager, or upgrade Docker on this node.' },
+    )
+  const existing = [...services.values()].find(({ labels }) => readProxySettings(labels) !== null) ?? null
+  const conflictingService = [...services.values()].find(
+    ({ name, image }) => name === proxyName || isTraefik(image),
+  )
+  if (existing === null && conflictingService !== undefined)
+    throw new AppError(
+      'engine.conflict',
+      isTraefik(conflictingService.image)
+        ? `${conflictingService.name} already runs Traefik.`
+        : `A service named ${proxyName} already exists.`,
+      {
+        hint: isTraefik(conflictingService.image)
+          ? 'Apps will use the existing Traefik service.'
+          : 'Rename or remove that service first.',
+      },
+    )
+  const hasNetwork = [...networks.values()].some(({ name }) => name === proxyNetwork.name)
+  return { node, existing, hasNetwork }
+}
+
+/** Compares versions such as `20.10.24` and `19.03`. An unknown version counts as new enough. */
+export function isOlder(version: string, minVersion: string): boolean {
+  const [major = NaN, minor = 0] = version.split('.').map((part) => parseInt(part, 10))
+  const [minMajor = 0, minMinor = 0] = minVersion.split('.').map(Number)
+  return major < minMajor || (major === minMajor && minor < minMinor)
+}
+
+/** Throws AppError `engine.conflict`, naming the service or container that uses port 80 or 443 on the node. */
+async function assertPortsAvailable(
+  { node, existing }: ProxyContext,
+  state: ClusterState,
+  tools: ActionTools,
+  signal: AbortSignal,
+): Promise<void> {
+  const ingressPorts = [...state.services.values()].flatMap(({ id, name, ports }) =>
+    ports
+      .filter(({ mode, protocol }) => mode === 'ingress' && protocol === 'tcp' && id !== existing?.id)
+      .map(({ published }) => ({ port: `${published}/tcp`, holder: `Service ${name}` })),
+  )
+  const ports = new Set(proxyPorts.map((port) => `${port}/tcp`))
+  const nodeState = { ...state, nodes: new Map([[node.id, node]]) }
+  const request = { volumes: new Set<string>(), ports }
+  const usage = await inspectNodes(
+    nodeState,
+    '',
+    request,
+    (id, stopSignal) => tools.nodeHost(id, stopSignal),
+    signal,
+  )
+  const hostPorts = (usage.holders.get(node.id) ?? [])
+    .filter(({ service }) => existing === null || service !== existing.name)
+    .map(({ port, service, container }) => ({
+      port,
+      holder: service === null ? `Container ${container}` : `Service ${service}`,
+    }))
+  const portsInUse = [...ingressPorts, ...hostPorts].filter(({ port }) => ports.has(port))
+  if (portsInUse.length === 0) return
+  const holders = Map.groupBy(portsInUse, ({ holder }) => holder)
+  const messages = [...holders].map(([holder, usedPorts]) => {
+    const numbers = [...new Set(usedPorts.map(({ port }) => port.replace('/tcp', '')))]
+    return `${holder} uses ${numbers.length === 1 ? 'port' : 'ports'} ${formatList(numbers)} on ${node.hostname}.`
+  })
+  throw new AppError('engine.conflict', messages.join(' '), {
+    hint: 'Free the port first, or choose another manager.',
+  })
+}
+
+/** Throws the same errors as `setUpProxy`. */
+export async function previewProxy(
+  request: SetUpProxy,
+  engine: Engine,
+  tools: ActionTools,
+  signal: AbortSignal,
+): Promise<PreviewBody> {
+  const state = await tools.clusterState(signal)
+  const context = resolveProxyContext(request, state)
+  const { node, existing, hasNetwork } = context
+  await assertPortsAvailable(context, state, tools, signal)
+  const isChangingNode = existing !== null && readProxySettings(existing.labels)?.node !== request.node
+  const isSame = existing !== null && hasSameSettings(existing.labels, request)
+  return {
+    title:
+      existing === null
+        ? 'Set up Traefik?'
+        : isSame
+          ? 'Update Traefik’s options?'
+          : 'Change Traefik’s settings?',
+    intro: '',
+    consequences: [
+      existing === null
+        ? consequence(
+            'busy',
+            `${proxyVersion} will start on ${node.hostname} and use ports 80 and 443.`,
+            `Point your domains at ${node.address}, or at the public address that forwards to it.`,
+          )
+        : consequence('busy', 'Traefik will restart, so domains will be unavailable for a few seconds.'),
+      ...(isChangingNode
+        ? [
+            consequence(
+              'warn',
+              `Existing certificates will stay on the previous node.`,
+              `${node.hostname} will get new certificates.`,
+            ),
+          ]
+        : []),
+      request.staging
+        ? consequence('warn', 'Staging certificates are for testing. Browsers do not trust them.')
+        : consequence(
+            'ok',
+            'Let’s Encrypt will issue a certificate for each domain.',
+            'Port 80 must be reachable from the internet.',
+          ),
+      ...(existing === null
+        ? [
+            consequence(
+              'hold',
+              'The Docker socket will be mounted read-only in Traefik’s container.',
+              'A read-only mount still gives full access to the Docker API, so anyone who compromises Traefik controls the swarm.',
+            ),
+          ]
+        : []),
+    ],
+    confirm: existing === null ? 'Set up Traefik' : isSame ? 'Update options' : 'Change settings',
+    destructive: false,
+    typedName: null,
+    note: existing === null ? 'To undo, remove Traefik.' : isSame ? '' : 'Can be undone.',
+    commands:
+      existing === null
+        ? [
+            ...(hasNetwork ? [] : commandLine(createNetworkAction)),
+            ...commandLine({ kind: 'service.create', draft: proxyDraft(request) }),
+          ]
+        : updateCommands(request, (await readService(engine, existing.id, signal)).Spec),
+  }
+}
+
+/**
+ * True if the user changed no settings. In that case, the action only brings Traefik's arguments up to date
+ * with this Swarmdeck release.
+ */
+const hasSameSettings = (labels: Readonly<Record<string, string>>, request: SetUpProxy): boolean =>
+  JSON.stringify(readProxySettings(labels)) === JSON.stringify(proxySettings.parse(request))
+
+const container = z.looseObject({ Args: z.array(z.string()).nullish() }).nullish()
+const argsOf = (spec: RawSpec): readonly string[] =>
+  container.parse(spec.TaskTemplate.ContainerSpec)?.Args ?? []
+const textMap = z.record(z.string(), z.string()).catch({})
+const isPlacement = (constraint: string): boolean => constraint.startsWith(hostnameConstraint(''))
+
+function changedSpec(request: SetUpProxy, spec: RawSpec): RawSpec {
+  const { TaskTemplate: template } = spec
+  const others = (template.Placement?.Constraints ?? []).filter((each) => !isPlacement(each))
+  return {
+    ...spec,
+    Labels: { ...textMap.parse(spec['Labels']), ...proxyLabels(request) },
+    TaskTemplate: {
+      ...template,
+      ContainerSpec: { ...template.ContainerSpec, Args: updateProxyArgs(argsOf(spec), request) },
+      Placement: { ...template.Placement, Constraints: [...others, hostnameConstraint(request.node)] },
+    },
+  }
+}
+
+function updateCommands(request: SetUpProxy, spec: RawSpec): string[] {
+  const before = (spec.TaskTemplate.Placement?.Constraints ?? []).filter(isPlacement)
+  const after = hostnameConstraint(request.node)
+  const isMoved = !before.includes(after)
+  return [
+    shellLine([
+      'docker',
+      'service',
+      'update',
+      ...Object.entries(proxyLabels(request)).flatMap(([key, value]) => ['--label-add', `${key}=${value}`]),
+      ...(isMoved ? before.flatMap((each) => ['--constraint-rm', each]) : []),
+      ...(isMoved ? ['--constraint-add', after] : []),
+      '--args',
+      shlexJoin(updateProxyArgs(argsOf(spec), request)),
+      spec.Name,
+    ]),
+  ]
+}
+
+/**
+ * @throws AppError `input.invalid` if the node is unusable
+ * @throws AppError `engine.conflict` if a service or container conflicts with Traefik
+ */
+export async function setUpProxy(
+  engine: Engine,
+  request: SetUpProxy,
+  tools: ActionTools,
+  signal: AbortSignal,
+): Promise<AcceptedAction> {
+  const state = await tools.clusterState(signal)
+  const context = resolveProxyContext(request, state)
+  await assertPortsAvailable(context, state, tools, signal)
+  const { existing, hasNetwork } = context
+  if (existing !== null) {
+    const apply = ({ Spec: spec }: { readonly Spec: RawSpec }) => changedSpec(request, spec)
+    const { before, warnings } = await updateServiceSpec(engine, existing.id, { apply }, signal)
+    const labels = textMap.parse(before.Spec['Labels'])
+    const previous = hasSameSettings(labels, request) ? null : readProxySettings(labels)
+    return {
+      target: { kind: 'service', id: existing.id, name: existing.name },
+      follow: { kind: 'serviceConverges', serviceId: existing.id, rollback: false },
+      warnings,
+      undo: previous === null ? null : { kind: 'app.proxy', ...previous },
+      action: request,
+      commands: updateCommands(request, before.Spec),
+    }
+  }
+  const network: Step = {
+    title: `Create the network ${proxyNetwork.name}`,
+    async *run(stepTools, stopSignal) {
+      yield { detail: '' }
+      if (hasNetwork) return { state: 'skipped', detail: 'Already exists' }
+      await createNetwork(await stepTools.engine(stopSignal), createNetworkAction, stopSignal)
+      return { state: 'done', detail: 'Created' }
+    },
+  }
+  const service: Step = {
+    title: `Start ${proxyVersion} on ${request.node}`,
+    async *run(stepTools, stopSignal) {
+      const draft = proxyDraft(request)
+      const create = { kind: 'service.create', draft } as const
+      const { follow } = await createService(
+        await stepTools.engine(stopSignal),
+        create,
+        tools.logins,
+        stopSignal,
+      )
+      if (follow.kind !== 'serviceConverges') return { state: 'done', detail: 'Created' }
+      const outcome = yield* watch(stepTools, stopSignal, watchServiceUpdate(follow.serviceId, false))
+      if (outcome === null) return { state: 'stopped' }
+      if (outcome.state !== 'converged') throw new AppError('engine.failed', `Traefik: ${outcome.detail}.`)
+      return { state: 'done', detail: `Running on ${request.node}` }
+    },
+  }
+  return {
+    target: { kind: 'service', id: null, name: proxyName },
+    follow: {
+      kind: 'steps',
+      run: (stepTools, stopSignal) =>
+        runSteps(
+          [network, service],
+          {
+            done: () => `Traefik is running on ${request.node}`,
+            describeState: () => 'Traefik may have been created but is not running',
+          },
+          stepTools,
+          stopSignal,
+        ),
+    },
+    warnings: [],
+    undo: { kind: 'service.remove', service: proxyName },
+    action: request,
+  }
+}

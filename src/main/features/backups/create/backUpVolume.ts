@@ -1,0 +1,344 @@
+// Backs up the files of one volume. Services that use it can keep running, or be paused or stopped first.
+import { AppError } from '../../../../shared/errors.ts'
+import { isIdleRunOnce, type Service } from '../../../../shared/model/swarm/service.ts'
+import type { NodeVolume } from '../../../../shared/model/data/volume.ts'
+import { pause } from '../../../../shared/util/pause.ts'
+import type { StepTools } from '../../../core/actions/acceptedAction.ts'
+import { runToEnd } from '../../../core/actions/steps.ts'
+import { formatList } from '../../../core/actions/previewText.ts'
+import type { Host } from '../../../core/hosts/host.ts'
+import {
+  listVolumeContainers,
+  type GetManager,
+  restartServicesStep,
+  stopServiceStep,
+  type VolumeContainer,
+  type StoppedService,
+  isScratch,
+  cleanUpScratch,
+} from '../../storage/index.ts'
+import type { BackupAction, VolumeItem } from './backupPlan.ts'
+import type { StoredBackup, NewBackup } from '../backupTypes.ts'
+import { dataIdOf } from '../inventory/backupIdentity.ts'
+import type { NodeCompressor } from '../../../core/transfer/compressOnNode.ts'
+import {
+  assertVolumeExists,
+  explainMissingPath,
+  readArchive,
+  volumeMounts,
+  withMountedVolume,
+} from '../volumeFiles.ts'
+import type { TransferProgress } from '../transferProgress.ts'
+import { proposeStops } from '../../services/index.ts'
+import type { BackupTools } from '../backupTools.ts'
+import { inspectHostPaths } from '../../../core/hosts/inspectHostPaths.ts'
+import type { DataInstance } from '../inventory/hostPathData.ts'
+import { snapshotFiles, withSnapshotWriter } from '../restic/createSnapshot.ts'
+import type { Repository, Snapshot } from '../restic/repository.ts'
+
+export interface BackupContext {
+  readonly action: BackupAction
+  readonly tools: BackupTools
+  readonly steps: StepTools
+  readonly isIncremental: boolean
+  readonly checkedRepository?: Repository | undefined
+  /**
+   * Called before the backup pauses containers on a node, and again after it unpauses them. `ids` lists
+   * every container that may currently be paused.
+   */
+  readonly onPaused: (volume: string, on: NodeVolume, ids: readonly string[]) => void
+  readonly compressorOf: (host: Host, signal: AbortSignal) => Promise<NodeCompressor | null>
+}
+
+type VolumeUse = VolumeItem['uses'][number]
+type Read = Parameters<typeof withMountedVolume>[3]
+
+/** How long to wait for a service's containers to exit after the service is scaled to 0. */
+const STOP_TIMEOUT_MS = 60_000
+const RESTART_TIMEOUT_MS = 15 * 60_000
+const POLL_INTERVAL_MS = 500
+/**
+ * The maximum number of nodes from which Swarmdeck tries to read a network share. If all attempts fail, the
+ * file server is probably the cause.
+ */
+const MAX_READERS = 3
+
+/** Whether the service can be scaled to 0 and back. */
+export const isStoppable = (service: Service): boolean =>
+  service.mode.kind === 'replicated' && service.mode.replicas > 0 && !isIdleRunOnce(service)
+
+/** Other services are paused instead. Stopping a database in an anonymous volume would erase it. */
+export const stopsForBackup = (service: Service): boolean =>
+  isStoppable(service) && service.database?.mount !== null
+
+/**
+ * Backs up the volume and restarts any services that were stopped for the backup. Throws if a service does
+ * not restart on its original node, even if the backup itself succeeded.
+ */
+export async function backUpVolume(
+  item: VolumeItem,
+  context: BackupContext,
+  progress: TransferProgress,
+  signal: AbortSignal,
+): Promise<StoredBackup> {
+  const { action, tools, steps } = context
+  const stoppedServices = item.services.flatMap(({ id }): StoppedService[] => {
+    const service = action.meanwhile === 'stop' ? steps.state().services.get(id) : undefined
+    return service?.mode.kind === 'replicated' && stopsForBackup(service)
+      ? [{ id, name: service.name, replicas: service.mode.replicas }]
+      : []
+  })
+  if (stoppedServices.length === 0) return readFromAnyNode(item, context, progress, signal)
+  const request = { engine: await steps.engine(signal), signal }
+  await tools.preflight(
+    await proposeStops(
+      stoppedServices.map(({ id }) => id),
+      request,
+    ),
+    request,
+  )
+  // Pull restic's image and check the repository while the services still run.
+  const [reader] = item.readers
+  const checkedRepository =
+    context.isIncremental && reader !== undefined
+      ? await withSnapshotWriter(
+          writerOptions(reader, item, context, progress),
+          signal,
+          async ({ repository }) => repository,
+        )
+      : undefined
+  let backup: StoredBackup | undefined
+  try {
+    for (const service of stoppedServices) {
+      progress.setStatus(`Stopping ${service.name}`)
+      await runToEnd(stopServiceStep(service, tools.replicaJournal).run(steps, signal))
+      signal.throwIfAborted()
+    }
+    await waitUntilStopped(item.uses, stoppedServices, context, signal)
+    progress.setStatus(null)
+    backup = await readFromAnyNode(item, { ...context, checkedRepository }, progress, signal)
+    return backup
+  } finally {
+    progress.setStatus('Restarting the stopped services')
+    await restartServices(stoppedServices, context, backup)
+  }
+}
+
+async function restartServices(
+  stoppedServices: readonly StoppedService[],
+  { tools, steps }: BackupContext,
+  backup: StoredBackup | undefined,
+): Promise<void> {
+  try {
+    const step = restartServicesStep(stoppedServices, tools.replicaJournal)
+    const { state } = await runToEnd(step.run(steps, AbortSignal.timeout(RESTART_TIMEOUT_MS)))
+    if (state !== 'stopped') return
+    const names = formatList(stoppedServices.map(({ name }) => name))
+    throw new AppError(
+      'operation.failed',
+      `${names} could not be started again: the cluster is unreachable.`,
+      {
+        hint: `Run on a manager: docker service scale ${stoppedServices.map(({ name, replicas }) => `${name}=${replicas}`).join(' ')}`,
+      },
+    )
+  } catch (error) {
+    if (backup === undefined || !(error instanceof AppError)) throw error
+    const message = `The backup of ${backup.name} was written, but a later step failed. ${error.message}`
+    throw new AppError(error.code, message, { hint: error.hint, cause: error })
+  }
+}
+
+/**
+ * Waits for the containers to stop. A timeout is not an error, because any containers that still run are
+ * paused afterward.
+ */
+async function waitUntilStopped(
+  uses: readonly VolumeUse[],
+  stoppedServices: readonly StoppedService[],
+  { tools, steps }: BackupContext,
+  signal: AbortSignal,
+): Promise<void> {
+  const manager: GetManager = (each) => steps.engine(each)
+  const deadline = Date.now() + STOP_TIMEOUT_MS
+  const isStopping = ({ name, task }: VolumeContainer): boolean =>
+    task && stoppedServices.some((service) => name.startsWith(`${service.name}.`))
+  for (const { volume, on } of uses) {
+    const host = await tools.nodeHost(on.nodeId, signal)
+    while (
+      Date.now() < deadline &&
+      (await listRunningContainers(host, volume, signal, manager)).some(isStopping)
+    )
+      await pause(POLL_INTERVAL_MS, signal)
+  }
+}
+
+const listRunningContainers = async (
+  host: Host,
+  volume: string,
+  signal: AbortSignal,
+  manager?: GetManager,
+): Promise<VolumeContainer[]> =>
+  (await listVolumeContainers(await host.engine(signal), volume, signal, manager)).filter(
+    (container) => container.running && container.readOnly !== true && !isScratch(container),
+  )
+
+async function readFromAnyNode(
+  item: VolumeItem,
+  context: BackupContext,
+  progress: TransferProgress,
+  signal: AbortSignal,
+): Promise<StoredBackup> {
+  let firstError: unknown
+  for (const on of item.readers.slice(0, MAX_READERS)) {
+    try {
+      return await readOnNode(on, item, context, progress, signal)
+    } catch (error) {
+      const isNodeProblem = error instanceof AppError && !error.code.startsWith('backup.')
+      if (signal.aborted || progress.bytes > 0 || !isNodeProblem) throw error
+      firstError ??= error
+    }
+  }
+  throw firstError
+}
+
+async function readOnNode(
+  on: DataInstance,
+  item: VolumeItem,
+  context: BackupContext,
+  progress: TransferProgress,
+  signal: AbortSignal,
+): Promise<StoredBackup> {
+  const { uses, databases, omitted = [] } = item
+  const { action, tools, onPaused, compressorOf } = context
+  const volume = item.volume.name
+  const shouldPause = action.meanwhile !== 'run' || databases.length > 0
+  const reader = await tools.nodeHost(on.nodeId, signal)
+  const hostPath =
+    on.hostPath === undefined ? undefined : await describeHostPath(reader, on.hostPath, omitted, signal)
+  const hidden = (hostPath?.excluded ?? []).map(({ path }) => path)
+  async function* mountAndRead(use: VolumeUse, read: Read): AsyncGenerator<Uint8Array> {
+    const host = await tools.nodeHost(use.on.nodeId, signal)
+    await cleanUpScratch(await host.engine(signal), signal)
+    const options = {
+      volume: use.volume,
+      hidden: use.on === on ? hidden : [],
+      paused: shouldPause
+        ? (await listRunningContainers(host, use.on.hostPath ?? use.volume, signal)).map(({ id }) => id)
+        : [],
+      logins: tools.logins,
+      setStatus: progress.setStatus,
+      onPaused: (ids: readonly string[]) => onPaused(use.volume, use.on, ids),
+    }
+    yield* withMountedVolume(host, options, signal, read)
+  }
+  const readWhilePaused = (read: Read): AsyncGenerator<Uint8Array> => {
+    let output = mountAndRead({ volume, on }, read)
+    // Also pause the containers on other nodes that use the same network share.
+    for (const use of shouldPause ? uses.filter((each) => each.on !== on) : []) {
+      const inner = output
+      output = mountAndRead(use, () => inner)
+    }
+    return output
+  }
+  const newBackup = { ...describeBackup(on, item, tools), ...(hostPath && { hostPath }) }
+  if (context.isIncremental) {
+    const engine = await reader.engine(signal)
+    await Promise.all([assertVolumeExists(engine, volume, signal), cleanUpScratch(engine, signal)])
+    const volumes = { Mounts: volumeMounts({ volume, hidden, readOnly: true }) }
+    return withSnapshotWriter(
+      { ...writerOptions(on, item, context, progress), volumes },
+      signal,
+      (writer) => {
+        const run = (): Promise<Snapshot> => snapshotFiles(writer, progress, signal)
+        const createSnapshot = shouldPause ? () => runInside(readWhilePaused, run) : run
+        return tools.copies.add(
+          action.destination,
+          newBackup,
+          { repository: writer.repository, createSnapshot },
+          signal,
+        )
+      },
+    ).catch((error: unknown) => {
+      throw explainMissingPath(error, volume)
+    })
+  }
+  const compressor = await compressorOf(reader, signal)
+  const files = readWhilePaused((engine, container) =>
+    readArchive(engine, container, { volume, compressor, onBytes: progress.add }, signal),
+  )
+  try {
+    return await tools.copies.add(
+      action.destination,
+      newBackup,
+      { zstd: files, bytes: () => progress.bytes },
+      signal,
+    )
+  } finally {
+    // Close the source stream and wait for it, because closing it unpauses the containers. After a
+    // cancellation or a write error, `add` can return while the stream is still open.
+    await files.return(undefined)
+  }
+}
+
+/** Runs work that yields no data in place of a read. */
+async function runInside<T>(
+  wrap: (read: Read) => AsyncGenerator<Uint8Array>,
+  work: () => Promise<T>,
+): Promise<T> {
+  const result = Promise.withResolvers<T>()
+  async function* read(): AsyncGenerator<Uint8Array> {
+    result.resolve(await work())
+    yield* []
+  }
+  await wrap(read).next()
+  return result.promise
+}
+
+const describeBackup = (
+  on: DataInstance,
+  { data, volume: { name, services } }: VolumeItem,
+  { connection }: BackupTools,
+): NewBackup => ({
+  kind: 'volume',
+  cluster: connection.name,
+  dataId: dataIdOf(data),
+  name,
+  service: data.services[0] ?? null,
+  node: on.hostname,
+  image: data.image,
+  volume: { name, driver: on.driver, options: on.options, labels: on.labels },
+  mounts: services.map((service) => ({ service: service.name, target: service.target })),
+})
+
+const writerOptions = (
+  on: DataInstance,
+  item: VolumeItem,
+  { action, tools, checkedRepository }: BackupContext,
+  { setStatus }: TransferProgress,
+) => ({
+  tools,
+  node: { id: on.nodeId, hostname: on.hostname },
+  destination: action.destination,
+  backup: describeBackup(on, item, tools),
+  checked: checkedRepository,
+  setStatus,
+})
+
+/** Omits only folders that exist on the node. Their owner and mode are recorded, so that a restore can create them. */
+async function describeHostPath(
+  host: Host,
+  path: string,
+  omitted: readonly string[],
+  signal: AbortSignal,
+): Promise<NonNullable<NewBackup['hostPath']>> {
+  const found = await inspectHostPaths(host, [path, ...omitted], signal)
+  const root = found.get(path)
+  const excluded = omitted.flatMap((each) => {
+    const { kind = 'unknown', realPath = each, attributes = root?.attributes } = found.get(each) ?? {}
+    const relative = each.slice(path.length + 1)
+    // The archive holds a link as a link, so nothing needs to be hidden for it.
+    const isFolder = kind === 'folder' && realPath === `${root?.realPath ?? path}/${relative}`
+    return isFolder || kind === 'unknown' ? { path: relative, ...attributes } : []
+  })
+  return { path, isFile: root?.kind === 'file', excluded }
+}

@@ -1,0 +1,301 @@
+// Backs up volumes and databases one at a time. If one fails, the rest are still backed up.
+import { AppError } from '../../../../shared/errors.ts'
+import type { Consequence } from '../../../../shared/state/operation.ts'
+import type { Task } from '../../../../shared/model/swarm/task.ts'
+import { pause } from '../../../../shared/util/pause.ts'
+import { formatPreciseBytes } from '../../../../shared/text/units.ts'
+import { errorMessage } from '../../../../shared/util/errorMessage.ts'
+import type { AcceptedAction, StepTools } from '../../../core/actions/acceptedAction.ts'
+import { pluralize, formatList } from '../../../core/actions/previewText.ts'
+import type { ActionContext } from '../../../core/actions/defineAction.ts'
+import { isTransientError } from '../../../core/actions/pollProgress.ts'
+import type { StepProgress } from '../../../core/actions/steps.ts'
+import { runBatch, type BatchItem } from '../../../core/actions/runBatch.ts'
+import { execStream } from '../../../core/docker/containerExec.ts'
+import { waitUntil } from '../../../core/jobs/waitUntil.ts'
+import { findStoppedStacks } from '../../../../shared/model/swarm/stoppedService.ts'
+import { toStackResources } from '../../../../shared/access/stackScope.ts'
+import { assertNotStopped } from '../../preflight/index.ts'
+import { nameOf, type BackupAction, type BackupItem, type BackupPlan } from './backupPlan.ts'
+import { backUpVolume, type BackupContext } from './backUpVolume.ts'
+import type { StoredBackup, NewBackup } from '../backupTypes.ts'
+import { createDefinitionSteps, planDefinition } from '../clusterDefinitions/captureDefinition.ts'
+import { dumpDatabase } from '../databases/dumpDatabase.ts'
+import { describeMount } from '../inventory/findClusterData.ts'
+import { testAndPruneBackups } from '../maintenance/testAndPruneBackups.ts'
+import { dataIdOf } from '../inventory/backupIdentity.ts'
+import { compressedExec, findCompressor, type NodeCompressor } from '../../../core/transfer/compressOnNode.ts'
+import { readPlan } from '../inventory/readDataInventory.ts'
+import { withTransferProgress, type TransferProgress } from '../transferProgress.ts'
+import type { BackupTools } from '../backupTools.ts'
+import { withSnapshotWriter } from '../restic/createSnapshot.ts'
+import { snapshotDump } from '../restic/snapshotDump.ts'
+
+type ReadableItem = Extract<BackupItem, { kind: 'database' | 'volume' }>
+
+const MAX_ATTEMPTS = 3
+const RETRY_DELAY_MS = 5000
+/**
+ * After a node was unreachable, Swarm must restart the database's task. A retried backup waits this long for
+ * the restart.
+ */
+const TASK_RESTART_TIMEOUT_MS = 5 * 60_000
+
+/**
+ * If a volume or database fails, the backup continues and reports the failure at the end.
+ * @throws AppError `input.invalid` if there is nothing to back up
+ */
+export async function createBackups(
+  action: BackupAction,
+  context: ActionContext<BackupTools>,
+): Promise<AcceptedAction> {
+  const { tools } = context
+  const plan = await readPlan(action, context)
+  const series = await planDefinition(action, context)
+  if (series === null && plan.items.length === 0 && tools.caller.ruleId !== undefined) {
+    // The rule is skipped instead of failed if its only data was in the memory of a stopped stack.
+    const state = await tools.clusterState(context.signal)
+    const stacks = action.stack === undefined ? findStoppedStacks(state.services.values()) : [action.stack]
+    assertNotStopped(toStackResources('stack', ...stacks), state)
+  }
+  if (series === null) checkNotEmpty(plan)
+  const written = new Set<string>()
+  const definition = series && createDefinitionSteps({ action, plan, series, written }, tools)
+  const { items } = plan
+  let bytes = 0
+  const unpauseCommands = new Map<string, string>()
+  const formats = new Map<string, NodeCompressor['format'] | undefined>()
+  const shared: Omit<BackupContext, 'steps'> = {
+    action,
+    tools,
+    isIncremental: tools.copies.isIncremental(action.destination),
+    onPaused: (volume, { nodeId, hostname }, ids) => {
+      const command = `docker unpause ${ids.map((id) => id.slice(0, 12)).join(' ')}`
+      const text = `Containers that use ${volume} may still be paused. To unpause them, run this command on ${hostname}: ${command}`
+      if (ids.length === 0) unpauseCommands.delete(`${nodeId} ${volume}`)
+      else unpauseCommands.set(`${nodeId} ${volume}`, text)
+    },
+    compressorOf: async (host, signal) => {
+      if (!formats.has(host.address)) formats.set(host.address, (await findCompressor(host, signal))?.format)
+      const format = formats.get(host.address)
+      // Get the shell each time, because a cached shell would stay closed after a reconnect.
+      return format === undefined ? null : { format, shell: await host.shell(signal) }
+    },
+  }
+  const backups = items.map((item): BatchItem => ({
+    title: `Back up ${nameOf(item)}${item.kind === 'volume' ? ` on ${item.data.node}` : ''}`,
+    async *run(signal, steps) {
+      if (item.kind === 'missing') throw item.error
+      const abandoned = item.kind === 'volume' ? item.abandoned : undefined
+      // Fail a scheduled backup of a volume that the service no longer uses. Otherwise the rule would report
+      // success while the service's current data has no backup.
+      if (abandoned !== undefined && tools.caller.ruleId !== undefined) throw abandoned
+      const backup = yield* backUp(item, { ...shared, steps }, signal)
+      bytes += backup.bytes
+      const notes = yield* testAndPruneBackups(backup, action, { tools, steps }, signal)
+      written.add(backup.path)
+      const size = `${formatPreciseBytes(backup.bytes)}, ${formatPreciseBytes(backup.storedBytes)} ${backup.restic === undefined ? 'compressed' : 'uploaded'}`
+      const log = abandoned === undefined ? [] : [abandoned.message]
+      return { state: 'done', detail: [size, ...notes].join('; '), log } as const
+    },
+  }))
+  const omissions = describeOmissions(plan)
+  const reports = omissions.map(({ summary, names }): BatchItem => ({
+    title: summary,
+    run: async () => ({
+      state: 'skipped',
+      detail: formatList(names),
+      log: names.map((each) => `Not backed up: ${each}`),
+    }),
+  }))
+  const name =
+    items.length === 0
+      ? (action.stack ?? 'all data')
+      : items.length === 1
+        ? nameOf(items[0])
+        : pluralize(items.length, 'item')
+  const batch = definition === null ? backups : [definition.read, ...backups, definition.save]
+  const formatSummary = (): string =>
+    [
+      items.length === 0
+        ? 'There is no data to back up'
+        : `Backed up ${written.size === 1 && items.length === 1 ? name : `${written.size} of ${pluralize(items.length, 'item')}`}${bytes === 0 ? '' : ` (${formatPreciseBytes(bytes)})`}`,
+      ...(definition === null ? [] : [definition.describe()]),
+      ...omissions.map(({ summary }) => summary),
+    ].join('; ')
+  return {
+    target: { kind: 'volume', id: null, name },
+    follow: {
+      kind: 'steps',
+      run: (steps, signal) =>
+        runBatch([...batch, ...reports], formatSummary, steps, signal, { sequential: true }),
+    },
+    warnings: [],
+    undo: null,
+    action,
+    leftovers: () => [...unpauseCommands.values()],
+  }
+}
+
+interface Omission {
+  readonly tone: Consequence['tone']
+  readonly summary: string
+  readonly names: readonly string[]
+  readonly advice: string
+}
+
+/**
+ * Lists the data that a backup skips, for both the preview and the result. Skipped data does not make the
+ * backup fail.
+ */
+export function describeOmissions({
+  excluded,
+  unsupported,
+  skippedNodes,
+  skippedPaths,
+}: BackupPlan): Omission[] {
+  const all: Omission[] = [
+    {
+      tone: 'warn',
+      summary: `${pluralize(unsupported.length, 'mount is', 'mounts are')} not supported`,
+      names: unsupported.map(describeMount),
+      advice: 'This data is not backed up. To back it up, move it to a named volume.',
+    },
+    {
+      tone: 'warn',
+      summary: `${pluralize(skippedPaths.length, 'host folder is', 'host folders are')} not included`,
+      names: skippedPaths,
+      advice: 'To back them up, add the host folders to this backup.',
+    },
+    {
+      tone: 'idle',
+      summary: `${pluralize(excluded.length, 'item is', 'items are')} excluded`,
+      names: excluded,
+      advice: '',
+    },
+    {
+      tone: 'idle',
+      summary: `${pluralize(skippedNodes.length, 'node is', 'nodes are')} down`,
+      names: skippedNodes,
+      advice:
+        'No service stores data on the skipped nodes. Volumes of standalone containers on those nodes are not backed up.',
+    },
+  ]
+  return all.filter(({ names }) => names.length > 0)
+}
+
+export function checkNotEmpty(plan: BackupPlan): void {
+  if (plan.items.length > 0) return
+  const omissions = describeOmissions(plan).map(({ summary, names }) => ` ${summary}: ${formatList(names)}.`)
+  const reason =
+    omissions.length > 0
+      ? `.${omissions.join('')}`
+      : ': no volume is in use, and no supported database is running.'
+  throw new AppError('input.invalid', `There is nothing to back up${reason}`, {
+    field: 'sources',
+    hint: 'To back up the configuration of services that have no data, choose a destination with a passphrase.',
+  })
+}
+
+/** Backs up one item. If the connection breaks during the transfer, retries from the beginning. */
+async function* backUp(
+  item: ReadableItem,
+  context: BackupContext,
+  signal: AbortSignal,
+): AsyncGenerator<StepProgress, StoredBackup> {
+  let hasStarted = false
+  // Track the start explicitly. The byte count can stay at 0 after a dump has started, because the node's
+  // compressor buffers its output.
+  const onStart = (): void => void (hasStarted = true)
+  for (let attempt = 1; ; attempt += 1) {
+    const dump = { timeoutMs: attempt === 1 ? 0 : TASK_RESTART_TIMEOUT_MS, onStart }
+    try {
+      return yield* withTransferProgress(`Reading ${item.data.name}`, null, async (progress) => {
+        try {
+          return await (item.kind === 'database'
+            ? backUpDatabase(item.data, context, progress, signal, dump)
+            : backUpVolume(item, context, progress, signal))
+        } finally {
+          hasStarted ||= progress.bytes > 0
+        }
+      })
+    } catch (error) {
+      if (signal.aborted || !hasStarted || attempt === MAX_ATTEMPTS || !isTransientError(error)) throw error
+      const reason = errorMessage(error)
+      yield {
+        detail: `Waiting to retry the backup of ${item.data.name}`,
+        log: [`The backup of ${item.data.name} was interrupted: ${reason}`],
+      }
+      await pause(RETRY_DELAY_MS, signal)
+    }
+  }
+}
+
+async function backUpDatabase(
+  data: ReadableItem['data'],
+  { action, tools, steps, isIncremental, compressorOf }: BackupContext,
+  progress: TransferProgress,
+  signal: AbortSignal,
+  { timeoutMs, onStart }: { readonly timeoutMs: number; readonly onStart: () => void },
+): Promise<StoredBackup> {
+  const { name, kind, image } = data
+  if (kind === 'volume') throw new AppError('internal', `${name} is not a database.`)
+  const task = await waitUntil({
+    read: () => findRunningTask(steps, name),
+    isDone: (running) => running !== undefined || signal.aborted,
+    onWait: () => progress.setStatus(`Waiting for ${name} to restart`),
+    intervalMs: RETRY_DELAY_MS,
+    timeoutMs,
+    signal,
+    attemptAfterAbort: true,
+  })
+  progress.setStatus(null)
+  if (task === undefined || task.nodeId === null || task.containerId === null)
+    throw new AppError('engine.conflict', `${name} is no longer running, so its database cannot be dumped.`)
+  const { nodes } = steps.state()
+  const host = await tools.nodeHost(task.nodeId, signal)
+  const newBackup: NewBackup = {
+    kind,
+    cluster: tools.connection.name,
+    dataId: dataIdOf(data),
+    name,
+    service: name,
+    node: nodes.get(task.nodeId)?.hostname ?? task.nodeId,
+    image,
+    volume: null,
+  }
+  const database = { container: task.containerId, kind, name }
+  if (isIncremental) {
+    const node = { id: task.nodeId, hostname: newBackup.node, address: '' }
+    const ends = { source: node, target: node, nodeHost: async () => host }
+    const { destination } = action
+    const options = { tools, node, destination, backup: newBackup, setStatus: progress.setStatus }
+    return withSnapshotWriter(options, signal, (writer) => {
+      onStart()
+      const createSnapshot = () => snapshotDump(writer, database, { ends, progress }, signal)
+      return tools.copies.add(
+        destination,
+        newBackup,
+        { repository: writer.repository, createSnapshot },
+        signal,
+      )
+    })
+  }
+  const compressor = await compressorOf(host, signal)
+  const exec: typeof execStream = (...args) => {
+    onStart()
+    return (compressor === null ? execStream : compressedExec(compressor))(...args)
+  }
+  const dump = dumpDatabase(await host.engine(signal), { ...database, exec }, signal)
+  return tools.copies.add(action.destination, newBackup, progress.count(dump), signal)
+}
+
+/** Looks up the service's current task, which may have moved to another node since the backup started. */
+function findRunningTask(steps: StepTools, name: string): Task | undefined {
+  const { services, tasks } = steps.state()
+  const service = [...services.values()].find((each) => each.name === name)
+  return [...tasks.values()].find(
+    ({ serviceId, phase, containerId }) =>
+      serviceId === service?.id && phase === 'running' && containerId !== null,
+  )
+}

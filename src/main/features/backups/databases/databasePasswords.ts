@@ -1,0 +1,81 @@
+// Sets new passwords in a restored database, and checks that the running server accepts them.
+import { AppError } from '../../../../shared/errors.ts'
+import { execInContainer } from '../../../core/docker/containerExec.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { inspectServer, type DatabaseContainer } from './databaseContainer.ts'
+import type { DatabaseKind } from './databaseImages.ts'
+
+export interface DatabaseCredentials {
+  readonly user: string
+  readonly password: string
+}
+
+const quoteSql = (text: string): string => `'${text.replaceAll(/['\\]/g, '$&$&').replaceAll('\r', '\\r')}'`
+
+/**
+ * Appends SQL statements to the dump that change the passwords. The statements must run in the same database
+ * session as the dump, because a new session would need the old password.
+ */
+export async function* appendPasswordChanges(
+  kind: DatabaseKind,
+  dump: AsyncIterable<Uint8Array>,
+  credentials: readonly DatabaseCredentials[],
+): AsyncGenerator<Uint8Array> {
+  yield* dump
+  for (const { user, password } of credentials) {
+    if (kind === 'postgres')
+      yield Buffer.from(
+        `\n\\connect template1\n\\encoding UTF8\nALTER ROLE CURRENT_USER PASSWORD E${quoteSql(password)};\n`,
+      )
+    if (kind === 'mysql') {
+      const changes = ['%', 'localhost', '127.0.0.1', '::1'].map(
+        (host) => `ALTER USER IF EXISTS ${quoteSql(user)}@'${host}' IDENTIFIED BY ${quoteSql(password)};\n`,
+      )
+      yield Buffer.from(`\nSET NAMES utf8mb4, sql_mode = '';\nFLUSH PRIVILEGES;\n${changes.join('')}`)
+    }
+  }
+}
+
+/**
+ * Sets the password in a separate step, because commands cannot be appended to a MongoDB dump. The old
+ * password is not needed, because the temporary server runs without authentication.
+ */
+export async function setMongoPassword(
+  engine: Engine,
+  container: string,
+  { user, password }: DatabaseCredentials,
+  signal: AbortSignal,
+): Promise<void> {
+  const env = [`SCRIPT=db.changeUserPassword(${JSON.stringify(user)}, ${JSON.stringify(password)})`]
+  const script =
+    'printf %s "$SCRIPT" >/dev/shm/login.js && "$(command -v mongosh || command -v mongo)" --quiet admin /dev/shm/login.js'
+  const { code } = await execInContainer(engine, container, ['sh', '-c', script], { signal, env })
+  if (code !== 0)
+    throw new AppError('operation.failed', 'The new MongoDB password could not be set.', {
+      hint: 'Check that the image contains mongosh and that the user name has not changed.',
+    })
+}
+
+const LOGIN_SCRIPTS: Readonly<Record<DatabaseKind, string>> = {
+  // Connect through the hostname, because PostgreSQL skips the password check on 127.0.0.1.
+  postgres: `PGPASSWORD=$(cat "$LOGIN_FILE") psql -wh "$(hostname)" -U "$LOGIN_USER" -d template1 -c 'SELECT 1'`,
+  mysql: `MYSQL_PWD=$(cat "$LOGIN_FILE") "$(command -v mariadb || command -v mysql)" -u"$LOGIN_USER" -e 'DO 1'`,
+  mongodb:
+    `printf "password: '%s'\\n" "$(sed "s/'/''/g" "$LOGIN_FILE")" | mongodump --config /dev/stdin --username "$LOGIN_USER" ` +
+    '--port "${SWARMDECK_PORT:-27017}" --authenticationDatabase admin --db admin --collection none --archive=/dev/null',
+  // Redis needs no check. A Redis dump contains no password, so a restore cannot change the password.
+  redis: 'true',
+}
+
+/** Tests a login to the database. `file` is the path of the password file inside the container. */
+export async function acceptsPassword(
+  engine: Engine,
+  server: Omit<DatabaseContainer, 'name'>,
+  { user, file }: { readonly user: string; readonly file: string },
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { clientEnv } = await inspectServer(engine, server, signal)
+  const env = [...clientEnv, `LOGIN_USER=${user}`, `LOGIN_FILE=${file}`]
+  const command = ['sh', '-c', LOGIN_SCRIPTS[server.kind]]
+  return (await execInContainer(engine, server.container, command, { signal, env })).code === 0
+}

@@ -1,0 +1,330 @@
+// Computes the backup status of each volume and database. The status shows whether a backup exists, whether
+// it is recent, and whether it is known to be restorable.
+import {
+  isLeftOut,
+  matchesSource,
+  type ClusterData,
+  type DataSource,
+} from '../../../../shared/storage/backup.ts'
+import type { DataWithBackups, BackupSummary } from '../../../../shared/storage/backupOverview.ts'
+import { volumeNames } from '../../../../shared/model/swarm/service.ts'
+import { formatPreciseBytes } from '../../../../shared/text/units.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
+import type { StoredBackup } from '../backupTypes.ts'
+import type { DataSnapshot } from './findClusterData.ts'
+import {
+  belongsTo,
+  dataIdOf,
+  dataIdOfBackup,
+  isLegacy,
+  originOf,
+  seriesIdOf,
+  type Swarm,
+} from './backupIdentity.ts'
+import {
+  isSizeDrop,
+  findDropsFromOtherNodes,
+  findProtectedBackups,
+  findSizeDrops,
+} from '../maintenance/retention.ts'
+import { cleanSource, isHostPath } from '../../../../shared/storage/hostPaths.ts'
+
+export interface BackupRule {
+  readonly name: string
+  /** If the list is empty, the rule backs up everything except data that is excluded from backups. */
+  readonly sources: readonly DataSource[]
+  /** If `sources` is empty, the rule backs up only this stack's data. */
+  readonly stack?: string | undefined
+  /** If `sources` is empty, the rule covers bind mounts only if this is true. */
+  readonly hostFolders?: boolean | undefined
+  readonly exclude?: readonly string[] | undefined
+  /** The last two scheduled times, most recent first. Empty if the rule has no schedule. */
+  readonly due: readonly Date[]
+  /** The error of the last run, or null if it did not fail. */
+  readonly failed: string | null
+}
+
+type Status = Pick<DataWithBackups, 'state' | 'why'>
+
+/**
+ * Lists each volume and database with its backups, followed by backups whose source is no longer in use.
+ * @param others the swarms of the other saved connections. Backups that belong to these swarms are left out,
+ * but backups from unknown swarms are included.
+ * @param backups the backups of all swarms, newest first
+ */
+export function getBackupStatuses(
+  swarm: Swarm,
+  others: readonly Swarm[],
+  { data, nodes }: Pick<DataSnapshot, 'data' | 'nodes'>,
+  backups: readonly StoredBackup[],
+  rules: readonly BackupRule[],
+): DataWithBackups[] {
+  const ownBackups = backups.filter((backup) => belongsTo(backup, swarm))
+  const backupsByDataId = Map.groupBy(ownBackups, dataIdOfBackup)
+  const backupsByName = Map.groupBy(ownBackups, ({ name }) => name)
+  const usedIds = new Set(data.map(dataIdOf))
+  const unknownSwarmBackups = Map.groupBy(
+    backups.filter((backup) => ![swarm, ...others].some((each) => belongsTo(backup, each))),
+    seriesIdOf,
+  )
+  // A node cannot list its volumes while one of its network shares is unresponsive. The node itself is still
+  // up, so it does not count as lost.
+  const hungNodes = new Set(
+    nodes.flatMap(({ hostname, error }) => (error?.code === 'volume.mountFailed' ? hostname : [])),
+  )
+  const unreachable = new Set(nodes.flatMap(({ hostname, error }) => (error === null ? [] : hostname)))
+  const hostnames = new Set(nodes.map(({ hostname }) => hostname))
+  // A node is lost if it is unreachable or has left the swarm. The node list is empty until the first scan
+  // finishes, so an empty list does not mean that the node has left.
+  const isLost = (node: string): boolean =>
+    (unreachable.has(node) && !hungNodes.has(node)) || (hostnames.size > 0 && !hostnames.has(node))
+  const present = data.map((each): DataWithBackups => {
+    const dataId = dataIdOf(each)
+    const series = backupsByDataId.get(dataId) ?? []
+    const inScope = rules.filter(({ sources, stack = each.stack, hostFolders = false }) =>
+      sources.length === 0
+        ? stack === each.stack && (hostFolders || !isHostPath(each.name))
+        : sources.some((source) => matchesSource(source, each)),
+    )
+    const matchingRules = inScope.filter(
+      ({ sources, exclude = [] }) =>
+        sources.length > 0 || !isLeftOut({ ...each, excluded: false }, exclude.map(cleanSource)),
+    )
+    const excluded = each.excluded || (inScope.length > 0 && matchingRules.length === 0)
+    const ownStatus =
+      getLostDatabaseStatus(each, series, isLost) ??
+      computeStatus({ ...each, excluded }, series, matchingRules, findFileBackup(each, ownBackups))
+    const status =
+      ownStatus.state === 'backedUp'
+        ? (getLeftDataStatus(series, backupsByName.get(each.name) ?? [], usedIds) ?? ownStatus)
+        : ownStatus
+    // The node cannot report the type of a path that was deleted.
+    const wasFile = series[0]?.hostPath?.isFile === true && { isFile: true }
+    return { ...each, ...wasFile, ...status, dataId, cluster: null, copies: toSummaries(series) }
+  })
+  for (const { dataId } of present) backupsByDataId.delete(dataId)
+  const absent = [...backupsByDataId.values(), ...unknownSwarmBackups.values()].flatMap(
+    (series): DataWithBackups[] => {
+      const [newest] = series
+      if (newest === undefined) return []
+      const { kind, node, service, image, bytes, swarmId, mounts = [] } = newest
+      const origin = originOf(newest)
+      const isOwn = belongsTo(newest, swarm)
+      const isUnreachable = isOwn && kind === 'volume' && origin.share === null && unreachable.has(node)
+      const status: Status = isUnreachable
+        ? {
+            state: 'unreached',
+            why: hungNodes.has(node)
+              ? `${node} cannot list its volumes, because a share is not responding.`
+              : `${node} cannot be reached. If the node is lost, restore this volume on another node.`,
+          }
+        : { state: 'unused', why: isOwn ? (findBackupProblems(series)[0]?.why ?? null) : null }
+      return [
+        {
+          ...origin,
+          ...status,
+          dataId: dataIdOfBackup(newest),
+          kind,
+          services: [...new Set([service ?? [], ...mounts.map((mount) => mount.service)].flat())],
+          stack: null,
+          node,
+          image,
+          version: null,
+          sizeBytes: bytes,
+          excluded: false,
+          ...(newest.hostPath && { hostPath: newest.hostPath.path, isFile: newest.hostPath.isFile }),
+          cluster: isOwn ? null : newest.cluster,
+          ...(isOwn || swarmId === undefined ? {} : { otherSwarmId: swarmId }),
+          copies: toSummaries(series),
+        },
+      ]
+    },
+  )
+  return [...present, ...absent]
+}
+
+/**
+ * Returns a warning if the database runs on a lost node (unreachable or removed), or was last backed up on
+ * one.
+ */
+function getLostDatabaseStatus(
+  data: ClusterData,
+  series: readonly StoredBackup[],
+  isLost: (node: string) => boolean,
+): Status | null {
+  const [newest] = series
+  if (data.kind === 'volume' || newest === undefined) return null
+  const node = data.node ?? newest.node
+  if (isLost(node))
+    return {
+      state: 'unreached',
+      why: `${node} cannot be reached. If the node is lost, restore this database on another node.`,
+    }
+  if (!isLost(newest.node)) return null
+  return {
+    state: 'outOfDate',
+    why: `The database now runs on ${node}, but was last backed up on ${newest.node}, which cannot be reached. If the service started without its data, restore the backup.`,
+  }
+}
+
+/** Returns a warning if the volume is much smaller than the one that its service left on another node. */
+function getLeftDataStatus(
+  backups: readonly StoredBackup[],
+  sameName: readonly StoredBackup[],
+  usedIds: ReadonlySet<string>,
+): Status | null {
+  const [drop] = groupByDestination(backups).flatMap((series) =>
+    findDropsFromOtherNodes(
+      series,
+      sameName.filter(({ destination }) => destination === series[0]?.destination),
+      (backup) => usedIds.has(dataIdOfBackup(backup)),
+    ),
+  )
+  if (drop === undefined) return null
+  const { full, small } = drop
+  return {
+    state: 'undersized',
+    why: `This volume ${describeSmallSize(small)}, but had ${formatPreciseBytes(full.bytes)} on ${full.node}. If the service started without its data, restore the backup from ${full.node}. Otherwise, click “Size is OK”.`,
+  }
+}
+
+const describeSmallSize = ({ empty, bytes }: StoredBackup): string =>
+  empty === true ? 'was empty' : `was only ${formatPreciseBytes(bytes)}`
+
+const groupByDestination = (backups: readonly StoredBackup[]): StoredBackup[][] => [
+  ...Map.groupBy(backups, ({ destination }) => destination).values(),
+]
+
+export interface BackupProblem {
+  readonly state: 'damaged' | 'untrusted' | 'undersized'
+  readonly why: string
+}
+
+/**
+ * Lists the problems with the backups of one volume or database, worst first. Each problem also raises an
+ * alert.
+ */
+export function findBackupProblems(backups: readonly StoredBackup[]): BackupProblem[] {
+  const problems: BackupProblem[] = []
+  const [newest] = backups
+  if (newest?.fileProblem !== undefined) {
+    const problem = newest.fileProblem === 'missing' ? 'is missing' : 'has the wrong size'
+    problems.push({
+      state: 'damaged',
+      why: `The newest backup file in ${newest.destination} ${problem}. Back up again.`,
+    })
+  }
+  const tested = backups.find((backup) => backup.tested !== undefined)?.tested
+  if (tested?.passed === false)
+    problems.push({
+      state: 'untrusted',
+      why: `The last test or restore failed. ${tested.detail} Test a newer backup.`,
+    })
+  const [drop] = groupByDestination(backups).flatMap(findSizeDrops)
+  if (drop !== undefined) {
+    const { full, small } = drop
+    const why = `One backup ${describeSmallSize(small)}, down from ${formatPreciseBytes(full.bytes)}. The last full-size backup will be kept until you remove it or click “Size is OK”.`
+    problems.push({ state: 'undersized', why })
+  }
+  return problems
+}
+
+/**
+ * Whether a service uses the data of these backups. False until the cluster state has synced. The state has no
+ * standalone containers, so a volume that only they used always counts as in use.
+ */
+export function isInUse(
+  [newest]: readonly StoredBackup[],
+  state: Pick<ClusterState, 'services'> | null,
+): boolean {
+  if (newest === undefined) return false
+  const { kind, name, service, mounts = [] } = newest
+  if (service === null && mounts.length === 0) return true
+  return [...(state?.services.values() ?? [])].some(({ name: serviceName, data }) =>
+    kind === 'volume'
+      ? [...data.written, ...volumeNames(data), ...(data.readOnlyPaths ?? [])].includes(name)
+      : serviceName === name,
+  )
+}
+
+/** A stopped database cannot be dumped, so its rule backs up its files instead. */
+const findFileBackup = ({ kind, name, node }: ClusterData, backups: readonly StoredBackup[]) =>
+  kind === 'volume' || node !== null ? undefined : backups.find(({ service }) => service === name)
+
+function computeStatus(
+  { excluded, node, share }: ClusterData,
+  backups: readonly StoredBackup[],
+  rules: readonly BackupRule[],
+  fileBackup: StoredBackup | undefined,
+): Status {
+  const [newest] = backups
+  if (newest === undefined) {
+    if (excluded) return { state: 'excluded', why: null }
+    const failed = rules.find((rule) => rule.failed !== null)
+    if (failed !== undefined) return { state: 'none', why: `“${failed.name}” failed: ${failed.failed}` }
+    const [rule] = rules
+    if (rule !== undefined)
+      return { state: 'none', why: `The rule “${rule.name}” will back up this data on its next run.` }
+    if (typeof share === 'string')
+      return {
+        state: 'none',
+        why: `The only copy is on the share ${share}. If the file server fails, the data is lost.`,
+      }
+    return {
+      state: 'none',
+      why:
+        node === null
+          ? 'This data has no backup.'
+          : `This data exists only on ${node}. If that node’s disk fails, the data is lost.`,
+    }
+  }
+  const [problem] = findBackupProblems(backups)
+  if (problem !== undefined) return problem
+  if (excluded) return { state: 'backedUp', why: null }
+  const newestBackupMs = Date.parse((fileBackup ?? newest).createdAt)
+  const overdueRule = rules.find(({ due: [latest, previous], failed }) => {
+    // The latest scheduled run may still be in progress, so a backup from the run before it is recent enough.
+    // Once the latest run has failed, that backup is out of date.
+    const requiredSince = failed === null ? previous : latest
+    return requiredSince !== undefined && newestBackupMs < requiredSince.getTime()
+  })
+  if (overdueRule === undefined) return { state: 'backedUp', why: null }
+  return {
+    state: 'outOfDate',
+    why:
+      overdueRule.failed === null
+        ? `The rule “${overdueRule.name}” has not backed up this data on schedule.`
+        : `“${overdueRule.name}” failed: ${overdueRule.failed}`,
+  }
+}
+
+function toSummaries(backups: readonly StoredBackup[]): BackupSummary[] {
+  const protectedBackups = new Set(
+    groupByDestination(backups).flatMap((series) => [...findProtectedBackups(series)]),
+  )
+  const drops = groupByDestination(backups).flatMap(findSizeDrops)
+  return backups.map((backup) => {
+    const { createdAt, node, bytes, storedBytes, encrypted, destination, path } = backup
+    const { tested, earlierTest, empty, fileProblem } = backup
+    const undersized = drops.some(
+      ({ full, small }) => createdAt >= small.createdAt && isSizeDrop(full, backup),
+    )
+    return {
+      createdAt,
+      node,
+      bytes,
+      storedBytes,
+      encrypted,
+      destination,
+      path,
+      origin: isLegacy(backup) ? 'legacy' : backup.ruleId === undefined ? 'manual' : 'rule',
+      ...(backup.restic === undefined ? {} : { incremental: true }),
+      ...(tested === undefined ? {} : { tested }),
+      ...(earlierTest === undefined ? {} : { earlierTest }),
+      ...(empty === undefined ? {} : { empty }),
+      ...(fileProblem === undefined ? {} : { fileProblem }),
+      ...(undersized ? { undersized } : {}),
+      ...(protectedBackups.has(backup) ? { protected: true } : {}),
+    }
+  })
+}

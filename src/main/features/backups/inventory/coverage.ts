@@ -1,0 +1,158 @@
+// Determines which services have a backup of their local volumes, and adds the result to the cluster state.
+// Health warnings and the predicted impact of a node failure are based on this result.
+import { isUsable } from '../../../../shared/storage/backup.ts'
+import type { NewestBackup } from '../../../../shared/storage/backupOverview.ts'
+import type { ClusterState, ServiceBackups } from '../../../core/state/clusterState.ts'
+import type { Clusters } from '../../../core/state/clusters.ts'
+import type { BackupStore } from '../backupTypes.ts'
+import { backupLabel } from '../databases/databaseImages.ts'
+import type { DestinationStore } from '../storage/destinationStore.ts'
+import { belongsTo, dataIdOf, dataIdOfBackup, type Swarm } from './backupIdentity.ts'
+import { cleanSource, isWithin } from '../../../../shared/storage/hostPaths.ts'
+import { localData } from '../../../../shared/model/swarm/service.ts'
+import type { Action } from '../../../../shared/actions/index.ts'
+
+/** The IDs of the nodes that hold each service's local volumes, by service ID. */
+type DataNodes = ReadonlyMap<string, readonly string[]>
+
+/**
+ * Finds the nodes that hold each service's data. Reuses the nodes from `previous` if a service has no
+ * running task or its tasks are not loaded.
+ */
+export function findDataNodes(
+  { services, tasks }: Pick<ClusterState, 'services' | 'tasks'>,
+  previous?: DataNodes,
+): DataNodes {
+  const found = new Map<string, string[]>()
+  for (const { id, data } of services.values()) if (localData(data).length > 0) found.set(id, [])
+  for (const { serviceId, nodeId, phase } of tasks.values())
+    if (nodeId !== null && phase === 'running') found.get(serviceId)?.push(nodeId)
+  return new Map([...found].map(([id, nodes]) => [id, nodes.length > 0 ? nodes : (previous?.get(id) ?? [])]))
+}
+
+/**
+ * Returns when each service was last backed up, based on its least recently backed up volume. The time is
+ * null if any volume has no backup.
+ *
+ * Local volumes with the same name hold different data on each node, so each node needs its own backup. If a
+ * service's nodes are unknown, a backup from any node counts. The backup of a host folder covers the paths in it.
+ * @param excluded the volumes and host paths that the user left out of a backup rule
+ */
+export function computeCoverage(
+  { services, nodes }: Pick<ClusterState, 'services' | 'nodes'>,
+  dataNodes: DataNodes,
+  backups: readonly NewestBackup[],
+  excluded: readonly string[] = [],
+): ServiceBackups {
+  const byName = Map.groupBy(
+    backups.toSorted((a, b) => b.createdAt.localeCompare(a.createdAt)),
+    ({ name }) => name,
+  )
+  const newest = (name: string, matches: (backup: NewestBackup) => boolean): string | null =>
+    byName.get(name)?.find(matches)?.createdAt ?? null
+  const newestOnNode = (volume: string, nodeId: string): string | null => {
+    const ids = [nodeId, nodes.get(nodeId)?.hostname ?? nodeId].map((node) =>
+      dataIdOf({ source: { kind: 'volume', volume, node }, name: volume, share: null }),
+    )
+    // A volume that looks local in the service spec can be a network share, created with `docker volume
+    // create`. A share backup with the same name therefore counts too.
+    return newest(volume, ({ dataId }) => ids.includes(dataId) || dataId.startsWith('share:'))
+  }
+  const found = new Map<string, string | null>()
+  for (const { id, name, labels, data, database } of services.values()) {
+    const sources = localData(data).filter(
+      (source) =>
+        source === database?.dumpedVolume ||
+        !excluded.some((each) => isWithin(data.boundFolders?.[source] ?? source, each) || each === source),
+    )
+    if (sources.length === 0 || labels[backupLabel] === 'false') continue
+    const nodeIds = dataNodes.get(id) ?? []
+    const times = sources.flatMap((source) => {
+      if (source === database?.dumpedVolume) return newest(name, ({ kind }) => kind !== 'volume')
+      const volume = findCoveringName(source, byName)
+      if (nodeIds.length === 0) return newest(volume, ({ kind }) => kind === 'volume')
+      return nodeIds.map((nodeId) => newestOnNode(volume, nodeId))
+    })
+    found.set(
+      id,
+      times.reduce((a, b) => (a === null || b === null ? null : a < b ? a : b)),
+    )
+  }
+  return found
+}
+
+/** Returns the source itself, or the closest folder above it that has newer backups. */
+function findCoveringName(source: string, byName: ReadonlyMap<string, readonly NewestBackup[]>): string {
+  const timeOf = (name: string): string => byName.get(name)?.[0]?.createdAt ?? ''
+  let best = source
+  for (let end = source.lastIndexOf('/'); end > 0; end = source.lastIndexOf('/', end - 1))
+    if (timeOf(source.slice(0, end)) > timeOf(best)) best = source.slice(0, end)
+  return best
+}
+
+/** Returns the newest backup of each volume or database. Ignores backups that are damaged or failed a test. */
+export function findNewestBackups(
+  backups: ReturnType<BackupStore['listCached']>,
+  swarm: Swarm,
+): NewestBackup[] {
+  const newest = new Map<string, NewestBackup>()
+  for (const backup of backups) {
+    if (!belongsTo(backup, swarm) || !isUsable(backup)) continue
+    const { kind, name, createdAt } = backup
+    const dataId = dataIdOfBackup(backup)
+    if (createdAt > (newest.get(dataId)?.createdAt ?? ''))
+      newest.set(dataId, { dataId, kind, name, createdAt })
+  }
+  return [...newest.values()]
+}
+
+interface CoverageDeps {
+  readonly clusters: Pick<Clusters, 'all' | 'snapshot' | 'setBackups' | 'onChange'>
+  readonly destinationStore: Pick<DestinationStore, 'onChange'>
+  readonly store: Pick<BackupStore, 'listCached'>
+  readonly rules: (connectionId: string) => ReadonlyArray<{ readonly actions: readonly Action[] }>
+  /** Returns true if the connection's backups are kept in `store`. */
+  readonly usesStore: (connection: { readonly demo: boolean }) => boolean
+}
+
+/** Recomputes coverage whenever services, tasks or backups change. Returns a function that unsubscribes. */
+export function publishCoverage({
+  clusters,
+  destinationStore: records,
+  store,
+  usesStore,
+  rules,
+}: CoverageDeps): () => void {
+  const lastRuns = new Map<string, { inputs: readonly unknown[]; dataNodes: DataNodes }>()
+  let excluded = { backups: store.listCached(), byConnection: new Map<string, readonly string[]>() }
+  const update = (): void => {
+    const backups = store.listCached()
+    for (const connection of clusters.all().filter(usesStore)) {
+      const { id } = connection
+      const state = clusters.snapshot(id)
+      if (state === null) continue
+      const inputs = [state.services, state.tasks, backups]
+      const last = lastRuns.get(id)
+      if (inputs.every((input, index) => input === last?.inputs[index])) continue
+      const dataNodes = findDataNodes(state, last?.dataNodes)
+      lastRuns.set(id, { inputs, dataNodes })
+      // Rules are read from the database, so read them only once for each list of backups.
+      if (excluded.backups !== backups) excluded = { backups, byConnection: new Map() }
+      const leftOut =
+        excluded.byConnection.get(id) ??
+        rules(id).flatMap(({ actions }) =>
+          actions.flatMap((each) => (each.kind === 'backup.create' ? (each.exclude ?? []) : [])),
+        )
+      excluded.byConnection.set(id, leftOut)
+      const found = computeCoverage(
+        state,
+        dataNodes,
+        findNewestBackups(backups, connection),
+        leftOut.map(cleanSource),
+      )
+      clusters.setBackups(id, found.size > 0 ? found : null)
+    }
+  }
+  const disposers = [clusters.onChange(update), records.onChange(update)]
+  return () => disposers.forEach((stop) => stop())
+}

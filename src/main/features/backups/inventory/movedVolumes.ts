@@ -1,0 +1,43 @@
+// When a service's data moves to a new volume, its earlier backups are listed under the new volume. The
+// manifests at the backup destination are not modified.
+import { z } from 'zod'
+import type { BackupManifest } from '../../../../shared/storage/backup.ts'
+import { dataIdOf, dataIdOfBackup, isLegacy } from './backupIdentity.ts'
+
+const location = z.object({ volume: z.string(), hostname: z.string(), reference: z.string() })
+export const recordedMove = z.object({
+  swarmId: z.string(),
+  at: z.string(),
+  services: z.array(z.string()),
+  source: location,
+  target: location,
+  /** The IDs of the nodes that were down. Their copies of the data are out of date from then on. */
+  downNodes: z.array(z.string()).optional(),
+})
+export type RecordedMove = z.infer<typeof recordedMove>
+
+const dataIdAt = ({ volume, reference }: RecordedMove['source']): string =>
+  dataIdOf({ source: { kind: 'volume', volume, node: reference }, name: volume })
+
+/**
+ * Returns a copy of the manifest that names the data's current volume and node. The volume name is updated
+ * because rules find backups by name. The node is updated because the old node may have been removed.
+ * @param moves oldest first
+ */
+export const applyMoves = (
+  manifest: BackupManifest,
+  swarmId: string | undefined,
+  moves: readonly RecordedMove[],
+): BackupManifest =>
+  moves.reduce((backup, { source, target, ...move }) => {
+    if (move.swarmId !== swarmId || backup.createdAt > move.at) return backup
+    if (backup.kind !== 'volume' && backup.node === source.hostname && move.services.includes(backup.name))
+      return { ...backup, node: target.hostname }
+    if (dataIdOfBackup(backup) !== dataIdAt(source)) return backup
+    return {
+      ...backup,
+      name: target.volume,
+      node: target.hostname,
+      ...(!isLegacy(backup) && { dataId: dataIdAt(target) }),
+    }
+  }, manifest)

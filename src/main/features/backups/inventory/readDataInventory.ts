@@ -1,0 +1,146 @@
+// Reads the mounts of all services and the volumes of all nodes, for the Backups page and for a backup's plan.
+import { z } from 'zod'
+import type { ActionContext } from '../../../core/actions/defineAction.ts'
+import { list, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
+import { collectFromServices, listRawServices } from '../../../core/state/read/rawServices.ts'
+import {
+  groupByVolume,
+  readVolumes,
+  volumeMounts,
+  type ReadVolumesDeps,
+  hostMounts,
+} from '../../storage/index.ts'
+import { planBackup, type BackupAction, type BackupPlan, type Inventory } from '../create/backupPlan.ts'
+import { findData, findUnsupported, type DataSnapshot, type OtherMount } from './findClusterData.ts'
+import type { BackupTools } from '../backupTools.ts'
+import { Semaphore } from '../../../core/jobs/semaphore.ts'
+import type { Volume } from '../../../../shared/model/data/volume.ts'
+import { inspectHostPaths } from '../../../core/hosts/inspectHostPaths.ts'
+import { classifyVolumes, findHostPath, listBindMounts, type HostPathsByNode } from './hostPathData.ts'
+
+const mountRecord = z.object({ Type: text, Source: text, Target: text })
+const serviceRecord = z.object({
+  ID: z.string(),
+  Spec: z.object({
+    TaskTemplate: z.object({ ContainerSpec: z.object({ Mounts: list(mountRecord) }).nullish() }),
+  }),
+})
+
+/** Returns all mounts except named volumes from a service object of the Docker API. */
+export function parseOtherMounts(raw: unknown): OtherMount[] {
+  const { ID, Spec } = parseRecord(serviceRecord, raw, 'a service')
+  return (Spec.TaskTemplate.ContainerSpec?.Mounts ?? []).flatMap(({ Type, Source, Target }) =>
+    Type === 'volume' && Source !== ''
+      ? []
+      : { serviceId: ID, type: Type || 'bind', source: Source, target: Target },
+  )
+}
+
+export async function* readInventory(
+  deps: ReadVolumesDeps,
+  includeSizes: boolean,
+  signal: AbortSignal,
+): AsyncGenerator<Inventory & { readonly ended: boolean }> {
+  const services = await collectFromServices(
+    deps.engine,
+    (raw) => ({ named: volumeMounts(raw), binds: hostMounts(raw), other: parseOtherMounts(raw) }),
+    signal,
+  )
+  const mounts = groupByVolume(services.flatMap(({ named }) => named))
+  const other = services.flatMap((service) => service.other)
+  const { state } = deps
+  for await (const { nodes, volumes, ended } of readVolumes({ ...deps, mounts }, includeSizes, signal)) {
+    const inventory = { state, nodes, mounts: other, ended }
+    if (!ended) {
+      yield { ...inventory, volumes: classifyVolumes(volumes, state, new Map()) }
+      continue
+    }
+    const nodeIds = new Set(nodes.flatMap(({ nodeId, error }) => (error === null ? nodeId : [])))
+    const all = [
+      ...volumes,
+      ...listBindMounts(groupByVolume(services.flatMap(({ binds }) => binds)), state, nodeIds),
+    ]
+    yield { ...inventory, volumes: classifyVolumes(all, state, await inspectNodes(all, deps, signal)) }
+  }
+}
+
+const MAX_CONCURRENT_NODES = 8
+
+/** Asks only the nodes that have a host path. */
+async function inspectNodes(
+  volumes: readonly Volume[],
+  { tools }: ReadVolumesDeps,
+  signal: AbortSignal,
+): Promise<HostPathsByNode> {
+  const paths = volumes.flatMap(({ name, on }) =>
+    on.flatMap((each) => {
+      const path = findHostPath(name, each)
+      return path === null ? [] : { nodeId: each.nodeId, path }
+    }),
+  )
+  const slots = new Semaphore(MAX_CONCURRENT_NODES)
+  const results = [...Map.groupBy(paths, ({ nodeId }) => nodeId)].map(async ([nodeId, onNode]) => {
+    const release = await slots.acquire(signal)
+    try {
+      const host = await tools.nodeHost(nodeId, signal)
+      return [
+        [nodeId, await inspectHostPaths(host, [...new Set(onNode.map(({ path }) => path))], signal)] as const,
+      ]
+    } catch {
+      signal.throwIfAborted()
+      return []
+    } finally {
+      release()
+    }
+  })
+  return new Map((await Promise.all(results)).flat())
+}
+
+/** Yields an initial snapshot, then an update after each node is read. Throws the same errors as `readVolumes`. */
+export async function* readData(
+  deps: ReadVolumesDeps,
+  includeSizes: boolean,
+  signal: AbortSignal,
+): AsyncGenerator<DataSnapshot> {
+  for await (const { state, nodes, volumes, mounts, ended } of readInventory(deps, includeSizes, signal))
+    yield {
+      nodes,
+      data: findData(state, volumes),
+      unsupported: findUnsupported(state, volumes, mounts),
+      ended,
+    }
+}
+
+/** More ids than this would not fit into the request URL. */
+const MAX_FILTER_IDS = 50
+
+/**
+ * Plans a backup. If the backup includes only running databases, skips listing the volumes on every node,
+ * which is slow.
+ */
+export async function readPlan(
+  request: BackupAction,
+  { engine, tools, signal }: ActionContext<BackupTools>,
+): Promise<BackupPlan> {
+  // Only rules from earlier releases lack the field. They must not grow unless the user agrees.
+  const action = { ...request, hostFolders: request.hostFolders ?? tools.caller.ruleId === undefined }
+  const state = await tools.clusterState(signal)
+  const running = new Set(findData(state, []).flatMap(({ name, node }) => (node === null ? [] : name)))
+  const names = new Set(action.sources.map((source) => (source.kind === 'database' ? source.service : '')))
+  let inventory: Inventory = { state, nodes: [], volumes: [], mounts: [] }
+  const hasOnlyDatabases = [...names].every((name) => running.has(name)) && !action.reportedServices?.length
+  if (names.size > 0 && names.size <= MAX_FILTER_IDS && hasOnlyDatabases) {
+    const ids = [...state.services.values()].flatMap(({ id, name }) => (names.has(name) ? id : []))
+    inventory = {
+      ...inventory,
+      mounts: (await listRawServices(engine, ids, signal)).flatMap(parseOtherMounts),
+    }
+  } else for await (inventory of readInventory({ engine, state, tools }, false, signal)) continue
+  signal.throwIfAborted()
+  const plan = planBackup(inventory, action)
+  if (!plan.items.some((item) => item.kind === 'volume' && item.isUnused)) return plan
+  // Earlier backups show which service an unused volume belonged to. Ignore destination errors here, because
+  // writing the backup reports them later.
+  const earlier = await tools.copies.listOwn(action.destination, signal).catch(() => [])
+  return planBackup(inventory, action, earlier)
+}

@@ -1,0 +1,236 @@
+// Loads a backup on a node. A restore loads it into a volume. A restore test loads it into a temporary
+// container.
+import { extract } from 'tar-stream'
+import { z } from 'zod'
+import { backupLabel, databaseStorage } from '../../../../shared/databases/databaseStorage.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import type { DatabaseStorage } from '../../../../shared/model/data/databaseStorage.ts'
+import { formatPreciseBytes } from '../../../../shared/text/units.ts'
+import type { ActionTools } from '../../../core/actions/actionTools.ts'
+import { pluralize } from '../../../core/actions/previewText.ts'
+import type { StepProgress } from '../../../core/actions/steps.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { engineRequest } from '../../../core/docker/engineRequest.ts'
+import type { Host } from '../../../core/hosts/host.ts'
+import { removeContainer } from '../../../core/containers/createContainer.ts'
+import { pullImage } from '../../../core/images/pullImage.ts'
+import type { StoredBackup } from '../backupTypes.ts'
+import { loadDatabase, type NewServer } from '../databases/loadDatabase.ts'
+import { cleanUpScratch, isReservedName } from '../../storage/index.ts'
+import { createHelperContainer, putFiles, volumeMounts, writeFiles } from '../volumeFiles.ts'
+import { withTransferProgress } from '../transferProgress.ts'
+import type { BackupTools } from '../backupTools.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import { openDump, restoreFiles, type ReadOptions } from '../restic/readSnapshot.ts'
+
+export interface LoadSource {
+  readonly backup: StoredBackup
+  readonly node: SwarmNode
+  /** The temporary database server to load a dump into. Null if the backup contains a volume's files. */
+  readonly server: Omit<NewServer, 'volume'> | null
+}
+
+/** A file that must exist after the backup is loaded. Its path is relative to the root of the volume. */
+export interface ExpectedFile {
+  readonly path: string
+  /**
+   * The expected size. Null if the file only has to exist, such as `PG_VERSION` in a PostgreSQL data folder.
+   */
+  readonly bytes: number | null
+}
+
+export interface LoadTarget {
+  /** A volume name or a host path. */
+  readonly volume: string
+  /** An existing folder in the target volume, or '' for its root. If not null, the files are unpacked into `<folder>/volume`. */
+  readonly folder: string | null
+  /** The data layout of the database service. If null, the image's default is used. */
+  readonly database: DatabaseStorage | null
+}
+
+export interface LoadResult {
+  /** For example, `3 databases, 42 tables`. */
+  readonly summary: string
+  readonly expected: readonly ExpectedFile[]
+}
+
+type LoadTools = Pick<BackupTools, 'copies' | 'logins' | 'nodeHost'>
+
+const REMOVE_TIMEOUT_MS = 20_000
+
+/**
+ * Loads a backup into `target`. For a restore test, `target` is null and the loaded data is discarded. Errors
+ * from the destination, the database server and Docker are passed on.
+ */
+export async function* loadBackup(
+  host: Host,
+  { backup, server, node }: LoadSource,
+  target: LoadTarget | null,
+  tools: LoadTools,
+  signal: AbortSignal,
+): AsyncGenerator<StepProgress, LoadResult> {
+  const { copies, logins } = tools
+  const snapshot: ReadOptions | null = backup.restic === undefined ? null : { backup, node, tools }
+  const describeFiles = (count: number): string =>
+    `${pluralize(count, 'file')}, ${formatPreciseBytes(backup.bytes)}`
+  try {
+    return yield* withTransferProgress(
+      `Loading ${backup.name}`,
+      backup.bytes,
+      async (progress): Promise<LoadResult> => {
+        const engine = await host.engine(signal)
+        await cleanUpScratch(engine, signal)
+        if (server === null && snapshot !== null) {
+          const volumes = { Mounts: volumeMounts({ volume: target?.volume ?? null, readOnly: false }) }
+          const parent = typeof target?.folder === 'string' ? `/volume/${target.folder}` : '/'
+          const { count, samples } = await restoreFiles({ ...snapshot, volumes }, parent, progress, signal)
+          return { summary: describeFiles(count), expected: samples }
+        }
+        const dump =
+          snapshot === null
+            ? { data: progress.count(copies.read(backup, signal)), bytes: backup.bytes }
+            : openDump(snapshot, signal)
+        if (server === null) {
+          const files: ArchiveSummary = { count: 0, samples: new Map() }
+          await unpack(engine, target, { data: summarizeArchive(dump.data, files), logins }, signal)
+          return { summary: describeFiles(files.count), expected: [...new Set(files.samples.values())] }
+        }
+        if (target === null)
+          return {
+            summary: await loadDatabase(engine, { ...server, volume: null }, dump, logins, signal),
+            expected: [],
+          }
+        const { mountAt, marker } = target.database ?? (await readImageLayout(engine, server, logins, signal))
+        const volume = { name: target.volume, folder: mountAt }
+        const summary = await loadDatabase(engine, { ...server, volume }, dump, logins, signal)
+        return { summary, expected: [{ path: marker, bytes: null }] }
+      },
+    )
+  } catch (error) {
+    throw explainLoadError(error, backup, Boolean(target?.folder))
+  }
+}
+
+/** Converts disk-full and permission errors to `operation.failed`, so that the backup is not marked as damaged. */
+export function explainLoadError(
+  error: unknown,
+  { bytes }: Pick<StoredBackup, 'bytes'>,
+  isShare: boolean,
+): unknown {
+  if (!(error instanceof AppError) || error.code.startsWith('backup.')) return error
+  if (/no space left on device|dis[ck] quota exceeded/i.test(error.message))
+    return new AppError(
+      'operation.failed',
+      `${isShare ? 'The share' : 'The node’s disk'} is full. Restoring the backup needs at least ${formatPreciseBytes(bytes)}.`,
+      {
+        hint: isShare
+          ? 'Free up space on the share.'
+          : 'Free up space on this node, or restore on another node.',
+      },
+    )
+  if (isShare && /operation not permitted|permission denied|read-only file system/i.test(error.message))
+    return new AppError(
+      'operation.failed',
+      'The network share does not allow the root user to write files or change file ownership.',
+      {
+        hint: 'Before you restore, export the share with write access and no_root_squash.',
+      },
+    )
+  return error
+}
+
+async function unpack(
+  engine: Engine,
+  target: LoadTarget | null,
+  { data, logins }: Parameters<typeof writeFiles>[2],
+  signal: AbortSignal,
+): Promise<void> {
+  if (target === null || target.folder === null)
+    return writeFiles(engine, target?.volume ?? null, { data, logins }, signal)
+  const helperOptions = { volume: target.volume, readOnly: false, paused: [], logins }
+  const container = await createHelperContainer(engine, helperOptions, signal)
+  try {
+    await putFiles(engine, { container, path: `/volume/${target.folder}`, data }, signal)
+  } finally {
+    await removeContainer(engine, container, AbortSignal.timeout(REMOVE_TIMEOUT_MS)).catch(() => {
+      // Ignore the error: the next backup or restore removes the leftover container.
+    })
+  }
+}
+
+export interface ArchiveSummary {
+  count: number
+  readonly samples: Map<'first' | 'largest' | 'last', ExpectedFile>
+}
+
+/** Yields a tar archive unchanged, and records its files in `summary` as they stream through. */
+export async function* summarizeArchive(
+  archive: AsyncIterable<Uint8Array>,
+  summary: ArchiveSummary,
+): AsyncGenerator<Uint8Array> {
+  const { samples } = summary
+  const tar = extract()
+  tar.on('entry', ({ type, name, size }, entry, next) => {
+    if (type === 'file' || type === 'link') summary.count += 1
+    const [, ...segments] = name.split('/')
+    // Do not sample a file whose name is invalid UTF-8, because the Docker API could not look it up later.
+    if (type === 'file' && !isReservedName(segments[0] ?? '') && !name.includes('\uFFFD')) {
+      const file = { path: segments.join('/'), bytes: size }
+      if (!samples.has('first')) samples.set('first', file)
+      if (size > (samples.get('largest')?.bytes ?? 0)) samples.set('largest', file)
+      samples.set('last', file)
+    }
+    entry.on('end', next)
+    entry.resume()
+  })
+  // Ignore parse errors. Docker reports them when it extracts the archive.
+  tar.on('error', () => {})
+  let wake = (): void => {}
+  const nextEvent = (): Promise<void> => new Promise((resolve) => (wake = resolve))
+  tar.on('drain', () => wake())
+  tar.on('close', () => wake())
+  const closed = new Promise<void>((resolve) => tar.once('close', () => resolve()))
+  try {
+    for await (const chunk of archive) {
+      if (!tar.destroyed && !tar.write(chunk)) await nextEvent()
+      yield chunk
+    }
+    if (!tar.destroyed) tar.end(undefined)
+    await closed
+  } finally {
+    tar.destroy()
+  }
+}
+
+const imageRecord = z.object({
+  Config: z
+    .object({ Env: z.array(z.string()).nullish(), Volumes: z.record(z.string(), z.unknown()).nullish() })
+    .nullish(),
+})
+
+/** Finds the database's data folder from the environment variables and volumes that its image declares. */
+async function readImageLayout(
+  engine: Engine,
+  { image, kind, env, args }: Omit<NewServer, 'volume'>,
+  logins: ActionTools['logins'],
+  signal: AbortSignal,
+): Promise<DatabaseStorage> {
+  const request = { method: 'GET', path: `/images/${image}/json`, about: `image ${image}` } as const
+  const inspect = async () => imageRecord.parse(await engineRequest(engine, request, signal)).Config
+  const config = await inspect().catch(async (error: unknown) => {
+    if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+    await pullImage(engine, image, logins, signal)
+    return inspect()
+  })
+  const spec = {
+    Labels: { [backupLabel]: kind },
+    TaskTemplate: { ContainerSpec: { Image: image, Env: env, Args: args } },
+  }
+  const storage = databaseStorage(spec, {
+    env: config?.Env ?? [],
+    volumes: Object.keys(config?.Volumes ?? {}),
+  })
+  if (storage === null)
+    throw new AppError('internal', `Swarmdeck cannot determine where ${image} stores its data.`)
+  return storage
+}

@@ -1,0 +1,79 @@
+// The `backup.restore` action. It combines the volume restore with the steps that stop, move and check services.
+import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
+import { formatList } from '../../../core/actions/previewText.ts'
+import type { ActionContext } from '../../../core/actions/defineAction.ts'
+import { runSteps, type Step } from '../../../core/actions/steps.ts'
+import { movedSpec, moveServiceStep, stopServiceStep, type PrepareFileSave } from '../../storage/index.ts'
+import { isStoppable } from '../create/backUpVolume.ts'
+import {
+  toVolumeMove,
+  proposeRestore,
+  planRestore,
+  type RestoreAction,
+  type RestorePlan,
+} from './restorePlan.ts'
+import { verifyServicesStep } from './verifyRestore.ts'
+import type { BackupTools } from '../backupTools.ts'
+import { VolumeRestore } from './volumeRestore.ts'
+
+/**
+ * Changes nothing until the operation's first step runs. Throws AppError `data.atRisk` and any error from
+ * `planRestore`.
+ */
+export async function restoreBackup(
+  action: RestoreAction,
+  context: ActionContext<BackupTools>,
+): Promise<AcceptedAction> {
+  const { tools } = context
+  const plan = await planRestore(action, context)
+  const { volume, isInPlace, users } = plan
+  await tools.preflight(await proposeRestore(plan, context), context)
+  const stoppedServices = users
+    .filter(isStoppable)
+    .flatMap(({ id, name, mode }) =>
+      mode.kind === 'replicated' ? [{ id, name, replicas: mode.replicas }] : [],
+    )
+  const restore = new VolumeRestore(plan, stoppedServices, tools)
+  const steps = [
+    restore.loadStep(),
+    ...(isInPlace
+      ? [
+          ...stoppedServices.map((service) => stopServiceStep(service, tools.replicaJournal)),
+          restore.replaceStep(),
+          ...(stoppedServices.length === 0 ? [] : [restore.startServicesStep()]),
+          restore.cleanUpStep(),
+        ]
+      : [restore.cleanUpStep(), ...(await createMoveSteps(plan, action, context))]),
+    ...(users.length === 0 ? [] : [verifyServicesStep(plan, tools)]),
+  ]
+  const usageSuffix =
+    isInPlace || users.length === 0
+      ? ''
+      : `; ${formatList(users.map(({ name }) => name))} ${users.length === 1 ? 'uses' : 'use'} the new volume`
+  const summaries = { done: () => restore.describe() + usageSuffix, describeState: () => restore.describe() }
+  return {
+    target: { kind: 'volume', id: volume, name: volume },
+    follow: { kind: 'steps', run: (each, stop) => runSteps(steps, summaries, each, stop) },
+    warnings: [],
+    undo: null,
+    action,
+    verify: async () => tools.recordRestore(plan),
+    leftovers: () => restore.leftovers(),
+  }
+}
+
+async function createMoveSteps(
+  plan: RestorePlan,
+  { stackFile }: RestoreAction,
+  context: ActionContext,
+): Promise<Step[]> {
+  const { tools } = context
+  const state = await tools.clusterState(context.signal)
+  return plan.users.map((service) => {
+    const move = toVolumeMove(plan, service, state)
+    const options = { service: service.id, stackFile }
+    const prepareFileSave: PrepareFileSave = (engine, signal) =>
+      tools.stackFile.prepareWrite({ ...context, engine, signal }, options, (spec) => movedSpec(spec, move))
+    return moveServiceStep(service, move, () => {}, prepareFileSave, tools)
+  })
+}

@@ -1,0 +1,171 @@
+// Manages the temporary staging volume that a backup is loaded into during a restore. The volume's labels
+// describe the restore. After a crash, Swarmdeck uses them to clean up at its next start.
+import { randomBytes } from 'node:crypto'
+import { z } from 'zod'
+import { AppError } from '../../../../shared/errors.ts'
+import { requestJson } from '../../../core/docker/readRequests.ts'
+import { labelMap, list, parseRecord } from '../../../core/docker/fieldSchemas.ts'
+import type { Host } from '../../../core/hosts/host.ts'
+import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
+import {
+  createVolume,
+  listVolumeContainers,
+  removeVolume,
+  inspectVolume,
+  isAbandoned,
+  scratchLabel,
+  scratchLabels,
+  runShareScript,
+  EXIT_SWAP_INCOMPLETE,
+  shareStagingFolder,
+  EXIT_SWAP_NOT_STARTED,
+  describeFileFailure,
+  runVolumeScript,
+  type ScriptResult,
+  hostStagingFolder,
+  hostTarget,
+  runHostScript,
+  type PathToKeep,
+  type ScriptJob,
+} from '../../storage/index.ts'
+import { isHostPath } from '../../../../shared/storage/hostPaths.ts'
+
+/** The label of a staging volume. Its value is a `Staging` object as JSON. */
+export const stagingLabel = 'swarmdeck.restore-staging'
+
+const stagingRecord = z.object({
+  staging: z.string(),
+  target: z.string(),
+  /**
+   * The volume that receives the replaced data. For a network share, this is a folder in the share. Null if
+   * the restore creates a new volume.
+   */
+  before: z.string().nullable(),
+  /** True if the backup is staged in a hidden folder, as it is for shares and host paths. */
+  isShare: z.boolean(),
+  /** Set if the target is a host path. `before` is then a path on the node. */
+  host: hostTarget.optional(),
+  /** An image with a shell, in which the restore scripts run. */
+  image: z.string(),
+  createdAt: z.iso.datetime(),
+})
+export type Staging = z.infer<typeof stagingRecord>
+
+/** Staging volumes of the restores that this process is running. */
+const activeStagingVolumes = new Set<string>()
+
+export const newStaging = (restore: Omit<Staging, 'staging' | 'createdAt'>): Staging => ({
+  ...restore,
+  staging: `${isHostPath(restore.target) ? 'folder' : restore.target}-restoring-${randomBytes(4).toString('hex')}`,
+  createdAt: new Date().toISOString(),
+})
+
+export async function createStaging(host: Host, staging: Staging, signal: AbortSignal): Promise<void> {
+  activeStagingVolumes.add(staging.staging)
+  const labels = { ...scratchLabels(), [stagingLabel]: JSON.stringify(staging) }
+  const volume = { name: staging.staging, driver: 'local', options: {}, labels }
+  await createVolume(await host.engine(signal), volume, signal)
+}
+
+/** Runs a script for a backup that is staged in a hidden folder. */
+export function runFolderScript(
+  job: ScriptJob,
+  script: Parameters<typeof runShareScript>[1],
+  { host, ...names }: Staging & { readonly keep?: readonly PathToKeep[] | undefined },
+  signal: AbortSignal,
+): Promise<ScriptResult> {
+  if (host === undefined) return runShareScript(job, script, names, signal)
+  const mount = { Type: 'volume', Source: names.staging, Target: '/staging', VolumeOptions: { NoCopy: true } }
+  return runHostScript(job, script, { ...names, host }, signal, [mount])
+}
+
+/** The hidden folder with the staged backup: a path on the node, or a name in the share. */
+export const stagingFolderOf = ({ host, staging }: Staging): string =>
+  host === undefined ? shareStagingFolder(staging) : hostStagingFolder({ host, staging })
+
+/** Marks the staging volume as unused, so that the next restore on the node can remove it. */
+export const releaseStaging = ({ staging }: Staging): void => void activeStagingVolumes.delete(staging)
+
+/**
+ * Removes the staged backup. The volume created for the old data is removed too if it is empty.
+ * Set `needsRepair` if the swap of old and restored data may have been interrupted.
+ * @returns `isUntouched: true` if the repair finds that the swap never started
+ */
+export async function removeStaging(
+  host: Host,
+  staging: Staging,
+  { logins, needsRepair }: { readonly logins: RegistryAuthProvider; readonly needsRepair: boolean },
+  signal: AbortSignal,
+): Promise<{ readonly isUntouched: boolean }> {
+  let isUntouched = false
+  const { target, before, image, isShare } = staging
+  const engine = await host.engine(signal)
+  if ((await inspectVolume(engine, staging.staging, signal)) === null) return { isUntouched }
+  const job = { host, image, logins, volume: target }
+  const toError = (result: ScriptResult): AppError =>
+    result.status === EXIT_SWAP_INCOMPLETE
+      ? mixedShareError(staging)
+      : new AppError('host.commandFailed', `Cleaning up ${target} failed: ${describeFileFailure(result)}.`)
+  // Check that the volume still exists, because mounting a missing volume would create it.
+  if (isShare && (staging.host !== undefined || (await inspectVolume(engine, target, signal)) !== null)) {
+    const result = await runFolderScript(job, 'clean', staging, signal)
+    if (result.status !== 0) throw toError(result)
+  } else if (!isShare && needsRepair) {
+    const result = await runVolumeScript(job, 'repair', staging, signal)
+    isUntouched = result.status === EXIT_SWAP_NOT_STARTED
+    if (isUntouched && before !== null) await removeVolume(engine, before, false, signal)
+    else if (result.status !== 0) throw toError(result)
+  }
+  await removeVolume(engine, staging.staging, false, signal)
+  return { isUntouched }
+}
+
+function mixedShareError(staging: Staging): AppError {
+  const { target, before } = staging
+  return new AppError(
+    'host.commandFailed',
+    `The restore of ${target} was interrupted while files were being moved. Nothing was deleted. ${before === null ? '' : `The remaining original files are in the folder ${before}. `}The remaining backup files are in ${stagingFolderOf(staging)}.`,
+    { hint: 'Run the in-place restore again, or stop the services and move the files manually.' },
+  )
+}
+
+const volumeList = z.object({ Volumes: list(z.object({ Name: z.string(), Labels: labelMap })) })
+
+/**
+ * Removes staging volumes that no running restore uses. If a removal fails, the remaining volumes are still
+ * removed, and the first error is thrown at the end.
+ */
+export async function removeAbandonedStaging(
+  host: Host,
+  logins: RegistryAuthProvider,
+  signal: AbortSignal,
+): Promise<void> {
+  const engine = await host.engine(signal)
+  const subject = 'the staging volumes of restores'
+  const query = { filters: { label: [stagingLabel] } }
+  const raw = await requestJson(engine, { path: '/volumes', query, about: subject }, signal)
+  const errors: unknown[] = []
+  for (const { Name, Labels } of parseRecord(volumeList, raw, subject).Volumes) {
+    const staging = parseStaging(Labels[stagingLabel] ?? '')
+    // Check that the label names this volume. Restoring a backup of a staging volume copies the label to an
+    // ordinary volume, which must not be removed.
+    if (staging?.staging !== Name || activeStagingVolumes.has(Name)) continue
+    const isFromThisProcess = Labels[scratchLabel] === scratchLabels()[scratchLabel]
+    if (!isFromThisProcess && !isAbandoned(Labels, staging.createdAt)) continue
+    try {
+      if ((await listVolumeContainers(engine, Name, signal)).length > 0) continue
+      await removeStaging(host, staging, { logins, needsRepair: true }, signal)
+    } catch (error) {
+      errors.push(error)
+    }
+  }
+  if (errors.length > 0) throw errors[0]
+}
+
+function parseStaging(label: string): Staging | undefined {
+  try {
+    return stagingRecord.parse(JSON.parse(label))
+  } catch {
+    return undefined
+  }
+}

@@ -1,0 +1,73 @@
+import { describe, expect, it } from 'vitest'
+import { databaseStorage } from '../../../../shared/databases/databaseStorage.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import { nodeOf } from '../../../../testing/services/swarmFixtures.ts'
+import { groupByVolume } from '../../storage/serviceMounts.ts'
+import { findCurrentVolume, findDatabaseVolume, findVolumeInUse } from './restoreTarget.ts'
+
+const outcome = (result: string | AppError): string => (result instanceof AppError ? result.code : result)
+
+describe('finding the target volume of a file backup', () => {
+  const backup = {
+    name: 'files',
+    service: 'web',
+    volume: { name: 'files', driver: 'local', options: {}, labels: {} },
+  }
+  const recorded = { ...backup, mounts: [{ service: 'web', target: '/files' }] }
+  const mounts = (targets: Record<string, string>) =>
+    groupByVolume(
+      Object.entries(targets).map(([volume, target]) => ({
+        volume,
+        by: { id: 'web', name: 'web', stack: null, target, readOnly: false, options: {}, passwordMark: '' },
+      })),
+    )
+  it.each([
+    ['is the same volume while it is mounted', recorded, { files: '/other', next: '/files' }, 'files'],
+    ['is the volume at the recorded target', recorded, { logs: '/logs', next: '/files' }, 'next'],
+    ['is unknown if that target is gone', recorded, { logs: '/logs' }, 'input.invalid'],
+    [
+      'is the only mounted volume if its name derives from the original',
+      backup,
+      { 'files-2': '/files' },
+      'files-2',
+    ],
+    ['is unknown if the only volume may be unrelated', backup, { logs: '/logs' }, 'input.invalid'],
+    ['is unknown among several', backup, { 'files-2': '/a', 'files-3': '/b' }, 'input.invalid'],
+  ])('%s', (_, manifest, targets, expected) =>
+    expect(outcome(findCurrentVolume(manifest, mounts(targets), true))).toBe(expected),
+  )
+  it('uses the original volume if the service no longer exists', () =>
+    expect(findCurrentVolume(recorded, mounts({}), false)).toBe('files'))
+})
+
+it('restores a MongoDB dump into the volume at /data/db, even if /data/configdb comes first', () => {
+  const Mounts = ['configdb', 'db'].map((Source) => ({ Type: 'volume', Source, Target: `/data/${Source}` }))
+  const storage = databaseStorage({ TaskTemplate: { ContainerSpec: { Image: 'mongo:8', Mounts } } })
+  expect(storage && findDatabaseVolume('mongo', storage)).toBe('db')
+})
+
+describe('choosing the node for an in-place restore', () => {
+  const held = (hostname: string) => ({ node: nodeOf(hostname), driver: 'local', options: {}, holders: [] })
+  const usage = {
+    volume: 'files',
+    origin: 'node2',
+    users: [{ constraints: [] }],
+    taskNodeIds: new Set<string>(),
+  }
+  const both = { instances: [held('node2'), held('node3')], unreachable: [] }
+  it('uses the node where the service runs, not where the backup was made', () =>
+    expect(findVolumeInUse(both, { ...usage, taskNodeIds: new Set(['id-node3']) }).node.hostname).toBe(
+      'node3',
+    ))
+  it('uses the placement constraint of a stopped service', () => {
+    const users = [{ constraints: ['node.hostname==node3'] }]
+    expect(findVolumeInUse(both, { ...usage, users }).node.hostname).toBe('node3')
+  })
+  it('does not choose an outdated volume while the service runs on an unreachable node', () => {
+    const unreachable = [{ node: nodeOf('node3'), error: new AppError('timeout', 'No response.') }]
+    const context = { instances: [held('node2')], unreachable }
+    expect(() => findVolumeInUse(context, { ...usage, taskNodeIds: new Set(['id-node3']) })).toThrow(
+      expect.objectContaining({ code: 'input.invalid' }),
+    )
+  })
+})

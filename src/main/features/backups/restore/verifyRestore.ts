@@ -1,0 +1,268 @@
+// Verifies a restore. The volume must contain the backup's data, and the running services must read their
+// data from that volume.
+import { z } from 'zod'
+import { findContainingMount } from '../../../../shared/databases/databaseStorage.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import { runsToCompletion, type Service } from '../../../../shared/model/swarm/service.ts'
+import type { StepTools } from '../../../core/actions/acceptedAction.ts'
+import type { ActionTools } from '../../../core/actions/actionTools.ts'
+import { isTransientError } from '../../../core/actions/pollProgress.ts'
+import { readTasks } from '../../../core/actions/readTasks.ts'
+import { retryRequest, type StepProgress, type Outcome, type Step } from '../../../core/actions/steps.ts'
+import { requestJson } from '../../../core/docker/readRequests.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { list, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
+import { removeContainer } from '../../../core/containers/createContainer.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { checkReachability } from '../../nodes/index.ts'
+import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
+import { compareLocations, inspectVolume } from '../../storage/index.ts'
+import { statPath } from '../../tasks/index.ts'
+import { checkDataFiles } from '../databases/databaseContainer.ts'
+import type { ExpectedFile } from './loadBackup.ts'
+import type { RestorePlan, VolumeUse } from './restorePlan.ts'
+import { createHelperContainer } from '../volumeFiles.ts'
+import { pollAttempts } from '../../../core/jobs/waitUntil.ts'
+import { cleanPath, isHostPath } from '../../../../shared/storage/hostPaths.ts'
+
+const START_TIMEOUT_MS = 90_000
+const POLL_INTERVAL_MS = 500
+const REMOVE_TIMEOUT_MS = 20_000
+
+interface VolumeContent {
+  readonly volume: string
+  /** The folder that holds the files, relative to the volume's root. Empty if they are in the root. */
+  readonly folder: string
+  readonly expected: readonly ExpectedFile[]
+  readonly logins: RegistryAuthProvider
+}
+
+const isNotFound = (error: unknown): boolean => error instanceof AppError && error.code === 'engine.notFound'
+
+/**
+ * Checks that the volume contains the expected files. Nothing may write to them during the check.
+ * @throws AppError `operation.failed` if a file is missing or has the wrong size, or any Docker API error
+ */
+export async function verifyVolume(
+  engine: Engine,
+  { volume, folder, expected, logins }: VolumeContent,
+  signal: AbortSignal,
+): Promise<void> {
+  if (!isHostPath(volume) && (await inspectVolume(engine, volume, signal)) === null)
+    throw new AppError('operation.failed', `The volume ${volume} was removed during the restore.`)
+  const id = await createHelperContainer(engine, { volume, readOnly: true, paused: [], logins }, signal)
+  const container = { name: volume, node: '', id, isRunning: false, engine }
+  try {
+    for (const { path, bytes } of expected) {
+      const fullPath = ['/volume', folder, path].filter(Boolean).join('/')
+      const found = await statPath(container, fullPath, signal).catch((error: unknown) => {
+        if (isNotFound(error)) return null
+        throw error
+      })
+      if (found !== null && (bytes === null || found.bytes === bytes)) continue
+      // Name the file in the error only if it is a standard database file (`bytes` is null). Other file names
+      // are user data and may be private.
+      throw bytes === null
+        ? new AppError(
+            'operation.failed',
+            `The database did not write its data to ${volume}: ${path} is missing.`,
+            {
+              hint: 'Check that the volume is mounted at the folder where this image stores its data.',
+            },
+          )
+        : new AppError('operation.failed', `A file from the backup is missing or incomplete in ${volume}.`, {
+            hint: 'Check that the volume has free space and that nothing else is writing to it. Then restore again.',
+          })
+    }
+  } finally {
+    await removeContainer(engine, id, AbortSignal.timeout(REMOVE_TIMEOUT_MS)).catch(() => {
+      // Ignore the error: the next backup or restore removes the leftover container.
+    })
+  }
+}
+
+/**
+ * Before a Redis restore, checks that the running server is configured to read the files that will be
+ * restored.
+ */
+export async function verifyRunningServer(
+  { backup, users }: RestorePlan,
+  { state, tools, signal }: { state: ClusterState; tools: ActionTools; signal: AbortSignal },
+): Promise<void> {
+  const service = users.find(({ name }) => name === backup.service)
+  if (backup.kind !== 'redis' || service === undefined) return
+  const { nodeId = null, containerId = null } =
+    [...state.tasks.values()].find(
+      ({ serviceId, phase }) => serviceId === service.id && phase === 'running',
+    ) ?? {}
+  if (
+    nodeId === null ||
+    containerId === null ||
+    (await checkReachability(tools, nodeId, signal)).kind !== 'reached'
+  )
+    return
+  const engine = await (await tools.nodeHost(nodeId, signal)).engine(signal)
+  await checkDataFiles(
+    engine,
+    { container: containerId, kind: backup.kind, name: service.name },
+    signal,
+  ).catch((error: unknown) => {
+    // Do not block the restore if Redis is not responding. The check runs again after the restore.
+    if (
+      error instanceof AppError &&
+      error.code === 'engine.conflict' &&
+      !/is not running/.test(error.message)
+    )
+      throw error
+  })
+}
+
+type RestoredData = Pick<RestorePlan, 'backup' | 'node' | 'volume' | 'share' | 'hostPath' | 'users' | 'uses'>
+
+/**
+ * Checks that the services use the restored data. This is the last step of a restore that stops or moves
+ * services.
+ */
+export function verifyServicesStep(plan: RestoredData, tools: ActionTools): Step {
+  return {
+    title: 'Check that the services use the restored data',
+    async *run(steps: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+      const details: string[] = []
+      for (const service of plan.users) {
+        if (runsToCompletion(service)) {
+          details.push(`${service.name} runs as a job, so it was not checked`)
+          continue
+        }
+        if (!shouldRun(service) || !steps.state().services.has(service.id)) {
+          details.push(`${service.name} is not running, so it was not checked`)
+          continue
+        }
+        yield { detail: `Checking ${service.name}` }
+        const detail = yield* verifyService(service, plan, { tools, steps }, signal)
+        if (detail === null) return { state: 'stopped' }
+        details.push(detail)
+      }
+      return { state: 'done', detail: details.join('; ') }
+    },
+  }
+}
+
+const shouldRun = ({ mode }: Service): boolean =>
+  mode.kind === 'global' || (mode.kind === 'replicated' && mode.replicas > 0)
+
+/** Waits until the service uses the restored data. Returns a result message, or null if the user canceled. */
+async function* verifyService(
+  service: Service,
+  plan: RestoredData,
+  { tools, steps }: { readonly tools: ActionTools; readonly steps: StepTools },
+  signal: AbortSignal,
+): AsyncGenerator<StepProgress, string | null> {
+  const { node, share } = plan
+  const hostnameOf = (id: string): string => steps.state().nodes.get(id)?.hostname ?? id
+  const timeoutMs = START_TIMEOUT_MS + service.healthCheckMs
+  // Read the tasks from Docker, because the cached cluster state may still list tasks from before the
+  // restore.
+  const filters = { service: [service.id], 'desired-state': ['running'] }
+  const names = { service: () => undefined, nodeName: () => undefined }
+  let reason = 'it has no running task'
+  for await (const attempt of pollAttempts({ intervalMs: POLL_INTERVAL_MS, signal })) {
+    const tasks = (yield* retryRequest(steps, signal, (engine, limit) =>
+      readTasks(engine, filters, names, limit),
+    ))?.value
+    if (tasks === undefined) return null
+    const running = tasks.filter(({ state }) => state === 'running')
+    const areAllRunning = running.length > 0 && running.length === tasks.length
+    // Check one container per node, because a service's containers on the same node have the same mounts.
+    const containers = new Map(running.map((task) => [task.nodeId ?? '', task.containerId ?? '']))
+    if (share === null && areAllRunning && !containers.has(node.id))
+      throw dataNotUsedError(service, `it runs on ${hostnameOf(running[0]?.nodeId ?? '')}`, plan)
+    const verifiedHostnames: string[] = []
+    for (const [nodeId, container] of containers) {
+      if (share === null ? nodeId !== node.id : !areAllRunning && attempt.elapsedMs() < timeoutMs) continue
+      try {
+        const engine = await (await tools.nodeHost(nodeId, signal)).engine(signal)
+        await verifyContainer(engine, { service, container, hostname: hostnameOf(nodeId) }, plan, signal)
+        verifiedHostnames.push(hostnameOf(nodeId))
+      } catch (error) {
+        if (signal.aborted) return null
+        if (!(error instanceof AppError) || error.code === 'operation.failed') throw error
+        // Retry after temporary errors, because a database server that has just started may not respond yet.
+        if (!isTransientError(error) && !isNotFound(error) && error.code !== 'host.commandFailed') throw error
+        reason = `its container on ${hostnameOf(nodeId)} could not be inspected`
+      }
+    }
+    if (verifiedHostnames.length > 0)
+      return `${service.name} uses the restored data on ${verifiedHostnames.toSorted().join(', ')}`
+    if (attempt.elapsedMs() > timeoutMs) throw dataNotUsedError(service, reason, plan)
+  }
+  return null
+}
+
+const containerRecord = z.object({
+  Mounts: list(z.object({ Type: text, Name: text, Source: z.string().optional(), Destination: text })),
+})
+type ContainerMount = z.infer<typeof containerRecord>['Mounts'][number]
+
+async function verifyContainer(
+  engine: Engine,
+  { service, container, hostname }: { service: Service; container: string; hostname: string },
+  plan: RestoredData,
+  signal: AbortSignal,
+): Promise<void> {
+  const about = `the container of ${service.name}`
+  const raw = await requestJson(engine, { path: `/containers/${container}/json`, about }, signal)
+  const { Mounts } = parseRecord(containerRecord, raw, about)
+  for (const use of plan.uses.filter(({ serviceId }) => serviceId === service.id)) {
+    const problem = findMountProblem(Mounts, use)
+    if (problem !== null) throw dataNotUsedError(service, problem, plan)
+    if (plan.share === null || plan.hostPath !== undefined) continue
+    // Check that the volume points to the restored network share. On this node, the same name could belong to
+    // a different volume.
+    const found = await inspectVolume(engine, use.volume, signal)
+    const relation =
+      found && compareLocations(plan.share.volume, { driver: found.Driver, options: found.Options })
+    if (relation !== 'same' && relation !== 'within')
+      throw dataNotUsedError(
+        service,
+        `${use.volume} on ${hostname} does not point to ${plan.share.address}`,
+        plan,
+      )
+  }
+  const { kind, service: name } = plan.backup
+  if (kind !== 'volume' && name === service.name)
+    await checkDataFiles(engine, { container, kind, name }, signal)
+}
+
+/**
+ * Checks that a container with these mounts reads `folder` from `volume`. Returns a description of the
+ * problem, or null if the mounts are correct.
+ */
+export function findMountProblem(
+  mounts: readonly ContainerMount[],
+  { volume, folder }: Pick<VolumeUse, 'volume' | 'folder'>,
+): string | null {
+  const trim = (path: string): string => path.replaceAll(/\/+/g, '/').replace(/\/$/, '')
+  const dataMount = findContainingMount(
+    trim(folder),
+    mounts.map((mount) => ({ ...mount, target: trim(mount.Destination) })),
+  )
+  if (dataMount === undefined) return `no volume is mounted at ${folder}`
+  if (dataMount.Type === 'volume' && dataMount.Name === volume) return null
+  if (dataMount.Type === 'bind' && cleanPath(dataMount.Source ?? '') === volume) return null
+  const source =
+    dataMount.Type !== 'volume'
+      ? `a ${dataMount.Type} mount`
+      : /^[\da-f]{64}$/.test(dataMount.Name)
+        ? 'an anonymous volume'
+        : `the volume ${dataMount.Name}`
+  return `it reads ${folder} from ${source} at ${dataMount.target}`
+}
+
+const dataNotUsedError = (
+  { name }: Service,
+  reason: string,
+  { node, share, volume }: RestoredData,
+): AppError =>
+  new AppError('operation.failed', `${name} is not using the restored data: ${reason}.`, {
+    hint: `Check the tasks and mounts of ${name}. The service must mount ${share === null ? `${volume} and run on ${node.hostname}` : share.address}.`,
+  })

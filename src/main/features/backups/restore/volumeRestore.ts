@@ -1,0 +1,479 @@
+// Restores a backup. The backup is loaded into a staging area and verified while the services keep running.
+// It then either becomes a new volume or replaces the current data. Replaced data is moved aside, not deleted.
+import { posix } from 'node:path'
+import { AppError } from '../../../../shared/errors.ts'
+import { shellLine } from '../../../../shared/text/shellQuote.ts'
+import { errorMessage } from '../../../../shared/util/errorMessage.ts'
+import { formatList } from '../../../core/actions/previewText.ts'
+import type { StepProgress, Outcome, Step } from '../../../core/actions/steps.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import type { Host } from '../../../core/hosts/host.ts'
+import { waitUntil } from '../../../core/jobs/waitUntil.ts'
+import {
+  createVolume,
+  listVolumeContainers,
+  type GetManager,
+  removeVolume,
+  restartServicesStep,
+  suspendRecovery,
+  type StoppedService,
+  isScratch,
+  cleanUpScratch,
+  checkShareEmpty,
+  SHARE_BEFORE_PREFIX,
+  describeFileFailure,
+  runVolumeScript,
+  type ScriptJob,
+  type ScriptResult,
+  EXIT_KEPT_PATH_SET_ASIDE,
+  EXIT_SHARE_HAS_FILES,
+  resolveHostTarget,
+  setAsideFolder,
+  createStamp,
+  FALLBACK_IMAGE,
+} from '../../storage/index.ts'
+import { explainLoadError, loadBackup, type ExpectedFile, type LoadResult } from './loadBackup.ts'
+import { hasStarted, volumeExistsError, type RestorePlan } from './restorePlan.ts'
+import {
+  createStaging,
+  newStaging,
+  releaseStaging,
+  removeAbandonedStaging,
+  removeStaging,
+  type Staging,
+  runFolderScript,
+  stagingFolderOf,
+} from './restoreStaging.ts'
+import { verifyVolume } from './verifyRestore.ts'
+import type { BackupTools } from '../backupTools.ts'
+import { findScriptImage } from '../scriptImage.ts'
+import { isWithin } from '../../../../shared/storage/hostPaths.ts'
+
+/** A task's container can keep running for a while after its service was scaled to 0. */
+const STOP_TIMEOUT_MS = 60_000
+/** Replacing a local volume's data takes two renames. A network share needs one rename per top-level entry. */
+const SWAP_TIMEOUT_MS = { local: 60_000, share: 60 * 60_000 }
+const CHECK_TIMEOUT_MS = 30_000
+
+/** Creates the steps of one restore, and tracks its progress so that a failed restore can be cleaned up. */
+export class VolumeRestore {
+  readonly #plan: RestorePlan
+  readonly #stoppedServices: readonly StoppedService[]
+  readonly #tools: BackupTools
+  /** Set while a staging volume may exist. */
+  #staging: Staging | null = null
+  /** Name of the volume or folder that the replaced data is moved to. */
+  #previousDataName: string | null
+  /** False if a host path was missing or empty, so that nothing is moved aside. */
+  #hasPreviousData = true
+  readonly #stamp = createStamp()
+  /** True while the new volume contains only part of the backup. */
+  #isPartial = false
+  #phase: 'unchanged' | 'swapping' | 'restored' = 'unchanged'
+  /** True while the share may contain a mix of old and restored files. Services must stay stopped. */
+  #mayBeMixed = false
+  #expected: readonly ExpectedFile[] = []
+
+  constructor(plan: RestorePlan, stoppedServices: readonly StoppedService[], tools: BackupTools) {
+    this.#plan = plan
+    this.#stoppedServices = stoppedServices
+    this.#tools = tools
+    const prefix = plan.share === null ? `${plan.volume}-before-` : SHARE_BEFORE_PREFIX
+    this.#previousDataName = plan.isInPlace ? prefix + this.#stamp : null
+  }
+
+  /** Tells the user where the previous data and the restored data are at this point of the restore. */
+  describe(): string {
+    const { volume, node, share, hostPath } = this.#plan
+    const before =
+      share === null || hostPath !== undefined
+        ? this.#previousDataName
+        : `the share’s folder ${this.#previousDataName ?? ''}`
+    if (this.#mayBeMixed) return this.#describeMixedShare()
+    if (this.#phase === 'unchanged') return 'The current data was not changed'
+    if (before === null || !this.#hasPreviousData)
+      return `${volume} on ${node.hostname} contains the restored data`
+    return this.#phase === 'restored'
+      ? `${volume} contains the restored data. The previous data is in ${before}`
+      : `The previous data is either in ${volume} on ${node.hostname} or in ${before}`
+  }
+
+  #describeMixedShare(): string {
+    const { share, volume } = this.#plan
+    const stoppedServices = this.#stoppedServices
+    const files = `${share?.address ?? volume} may contain a mix of original and restored files. Nothing was deleted. The remaining original files are in the folder ${this.#previousDataName ?? ''}. The remaining backup files are in ${this.#staging === null ? '' : stagingFolderOf(this.#staging)}`
+    const repair = 'If files are missing, restore in place again or move the files manually'
+    if (stoppedServices.length === 0) return `${files}. ${repair}`
+    const names = formatList(stoppedServices.map(({ name }) => name))
+    const counts = stoppedServices.map(({ name, replicas }) => `${name}=${replicas}`)
+    return `${files}. ${names} ${stoppedServices.length === 1 ? 'is' : 'are'} still stopped. ${repair}. Then run: ${shellLine(['docker', 'service', 'scale', ...counts])}`
+  }
+
+  leftovers(): string[] {
+    const { volume, node } = this.#plan
+    if (this.#mayBeMixed) return [this.#describeMixedShare()]
+    return this.#isPartial
+      ? [
+          `${volume} was only partly restored. To remove the volume, run this command on ${node.hostname}: docker volume rm ${volume}`,
+        ]
+      : []
+  }
+
+  async checkShareEmpty(signal: AbortSignal): Promise<ScriptResult> {
+    const host = await this.#tools.nodeHost(this.#plan.node.id, signal)
+    const image = (await this.#findImage(await host.engine(signal), signal)) ?? FALLBACK_IMAGE
+    const job = this.#createScriptJob(host, { image })
+    if (this.#plan.hostPath === undefined) return checkShareEmpty(job, signal)
+    const { kind } = await resolveHostTarget(job, this.#plan.hostPath.path, signal)
+    return { status: kind === 'empty' || kind === 'missing' ? 0 : EXIT_SHARE_HAS_FILES, output: '' }
+  }
+
+  loadStep(): Step {
+    const { backup, node, volume, isInPlace } = this.#plan
+    return {
+      title: `Load the backup of ${backup.name} ${isInPlace ? 'next to' : 'into'} ${volume} on ${node.hostname}`,
+      run: (steps, signal) =>
+        this.#unlessStopped(
+          this.#load((each) => steps.engine(each), signal),
+          signal,
+        ),
+    }
+  }
+
+  replaceStep(): Step {
+    return {
+      title: `Replace the data of ${this.#plan.volume}`,
+      run: (steps, signal) =>
+        this.#unlessStopped(
+          this.#replace((each) => steps.engine(each), signal),
+          signal,
+        ),
+    }
+  }
+
+  startServicesStep(): Step {
+    const step = restartServicesStep(this.#stoppedServices, this.#tools.replicaJournal)
+    return { ...step, run: (tools, signal) => this.#startUnlessMixed(step.run(tools, signal)) }
+  }
+
+  async *#startUnlessMixed(
+    start: AsyncGenerator<StepProgress, Outcome>,
+  ): AsyncGenerator<StepProgress, Outcome> {
+    if (!this.#mayBeMixed) return yield* start
+    for (const { id } of this.#stoppedServices) this.#tools.replicaJournal.pins?.releaseLater(id)
+    return {
+      state: 'skipped',
+      detail: 'The services were left stopped because the data may be incomplete',
+    }
+  }
+
+  cleanUpStep(): Step {
+    return { title: 'Remove temporary data', always: true, run: (_, signal) => this.#cleanUp(signal) }
+  }
+
+  async *#unlessStopped(
+    work: AsyncGenerator<StepProgress, Outcome>,
+    signal: AbortSignal,
+  ): AsyncGenerator<StepProgress, Outcome> {
+    try {
+      return yield* work
+    } catch (error) {
+      if (signal.aborted && this.#phase !== 'swapping') return { state: 'stopped' }
+      throw error
+    }
+  }
+
+  async *#load(manager: GetManager, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+    const { backup, node, volume, hostPath, server, database, isInPlace } = this.#plan
+    const { copies, logins } = this.#tools
+    const host = await this.#tools.nodeHost(node.id, signal)
+    const staging = await this.#prepare(host, signal)
+    // For a share or host path, files go directly to the hidden staging folder. A database dump is first loaded
+    // into the staging volume, because the running database is still using its folder.
+    const folder = staging?.isShare === true ? stagingFolderOf(staging) : null
+    // For a host path, only the staging folder is mounted, so that no link in the backup can lead out of it.
+    const inFolder =
+      folder === null
+        ? null
+        : staging?.host === undefined
+          ? { volume, folder }
+          : { volume: folder, folder: '' }
+    const isUpload = inFolder !== null && server === null
+    const target = {
+      ...(isUpload ? inFolder : { volume: staging?.staging ?? volume, folder: null }),
+      database: database?.mount ? database : null,
+    }
+    let loaded: LoadResult
+    try {
+      loaded = yield* loadBackup(host, this.#plan, target, this.#tools, signal)
+    } catch (error) {
+      if (!signal.aborted) await copies.recordLoad(backup, { error })
+      throw error
+    }
+    const { summary, expected } = loaded
+    const kept = (hostPath?.keep ?? []).filter(({ ifMissing }) => ifMissing !== true)
+    this.#expected = expected.filter((file) => !kept.some(({ path }) => isWithin(file.path, path)))
+    if (staging !== null && folder !== null && !isUpload) {
+      yield { detail: `Copying the database to ${volume}` }
+      this.#assertSucceeded(
+        await runFolderScript(this.#createScriptJob(host, staging), 'upload', staging, signal),
+      )
+    }
+    const location =
+      inFolder === null
+        ? { volume: target.volume, folder: '' }
+        : { ...inFolder, folder: posix.join(inFolder.folder, 'volume') }
+    await verifyVolume(await host.engine(signal), { ...location, expected, logins }, signal)
+    await copies.recordLoad(backup, { holds: summary })
+    if (!isInPlace) {
+      if (staging !== null) {
+        if (!staging.isShare) await this.#createNewVolume(host, signal)
+        if (hostPath !== undefined && this.#hasPreviousData)
+          await waitUntilUnused(host, hostPath.path, manager, signal)
+        await this.#swap(host, staging)
+      }
+      this.#isPartial = false
+      this.#phase = 'restored'
+    }
+    return { state: 'done', detail: summary }
+  }
+
+  /**
+   * Creates the staging volume. Returns null if the target is a new local volume and the node cannot run the
+   * volume swap script. The backup is then loaded directly into the new volume.
+   */
+  async #prepare(host: Host, signal: AbortSignal): Promise<Staging | null> {
+    const { volume, share, hostPath, isInPlace } = this.#plan
+    const isInFolder = share !== null || hostPath !== undefined
+    const { logins } = this.#tools
+    const engine = await host.engine(signal)
+    await cleanUpScratch(engine, signal)
+    await removeAbandonedStaging(host, logins, signal).catch(() => {
+      // Ignore the error: failing to clean up after an earlier restore must not block this restore.
+    })
+    const needsStaging = isInPlace || isInFolder
+    const image = (await this.#findImage(engine, signal)) ?? (needsStaging ? FALLBACK_IMAGE : null)
+    if (image !== null) {
+      const target =
+        hostPath && (await resolveHostTarget(this.#createScriptJob(host, { image }), hostPath.path, signal))
+      if (target !== undefined) {
+        // A shared folder may be in use elsewhere, so only a restore in place replaces its content.
+        this.#previousDataName = isInPlace || share === null ? setAsideFolder(target, this.#stamp) : null
+        this.#hasPreviousData = target.kind === 'folder' || target.kind === 'file'
+      }
+      const staging = newStaging({
+        target: volume,
+        before: this.#previousDataName,
+        isShare: isInFolder,
+        ...(target && { host: { path: target.path, workFolder: target.workFolder } }),
+        image,
+      })
+      this.#staging = staging
+      await createStaging(host, staging, signal)
+      const job = this.#createScriptJob(host, staging)
+      try {
+        this.#assertSucceeded(
+          await (!isInFolder
+            ? runVolumeScript(job, 'probe', staging, signal)
+            : runFolderScript(job, 'prepare', staging, signal)),
+        )
+        return staging
+      } catch (error) {
+        if (needsStaging || signal.aborted) throw error
+      }
+    }
+    await this.#createNewVolume(host, signal)
+    return null
+  }
+
+  #findImage(engine: Engine, signal: AbortSignal): Promise<string | null> {
+    const { backup, server, users } = this.#plan
+    const others = [backup.image ?? [], users.map(({ image }) => image)].flat()
+    return findScriptImage(
+      engine,
+      server?.image ?? users[0]?.image,
+      { others, logins: this.#tools.logins },
+      signal,
+    )
+  }
+
+  async #createVolume(host: Host, name: string, signal: AbortSignal): Promise<boolean> {
+    const labels = this.#plan.backup.volume?.labels ?? {}
+    return createVolume(await host.engine(signal), { name, driver: 'local', options: {}, labels }, signal)
+  }
+
+  async #createNewVolume(host: Host, signal: AbortSignal): Promise<void> {
+    const { node, volume } = this.#plan
+    if (!(await this.#createVolume(host, volume, signal))) throw volumeExistsError(node, volume)
+    this.#isPartial = true
+  }
+
+  async *#replace(manager: GetManager, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+    const { node, volume, mounted } = this.#plan
+    const [staging, before] = [this.#staging, this.#previousDataName]
+    if (staging === null || before === null) throw new AppError('internal', 'The backup was not loaded.')
+    yield { detail: `Waiting until ${volume} is no longer in use` }
+    for (const each of mounted)
+      await waitUntilUnused(await this.#tools.nodeHost(each.nodeId, signal), each.volume, manager, signal)
+    const host = await this.#tools.nodeHost(node.id, signal)
+    signal.throwIfAborted()
+    if (
+      !staging.isShare &&
+      !(await this.#createVolume(host, before, AbortSignal.timeout(SWAP_TIMEOUT_MS.local)))
+    )
+      throw new AppError('engine.conflict', `Another restore of ${volume} started at the same time.`)
+    // Set `#mayBeMixed` and `#phase` before reporting progress, because each report also saves the state for
+    // crash recovery.
+    this.#mayBeMixed = staging.isShare
+    this.#phase = 'swapping'
+    yield { detail: `Replacing the data of ${volume}` }
+    await this.#swap(host, staging)
+    this.#phase = 'restored'
+    return { state: 'done', detail: this.#hasPreviousData ? `The previous data is in ${before}` : '' }
+  }
+
+  /**
+   * Moves the staged data into the target volume. This cannot be canceled, because the data would be left
+   * partly replaced.
+   */
+  async #swap(host: Host, staging: Staging): Promise<void> {
+    const signal = AbortSignal.timeout(SWAP_TIMEOUT_MS[staging.isShare ? 'share' : 'local'])
+    this.#assertSucceeded(
+      await (staging.isShare
+        ? this.#swapShare(host, staging, signal)
+        : runVolumeScript(this.#createScriptJob(host, staging), 'swap', staging, signal)),
+    )
+    const content = {
+      volume: staging.host?.path ?? staging.target,
+      folder: '',
+      expected: this.#expected,
+      logins: this.#tools.logins,
+    }
+    await verifyVolume(await host.engine(signal), content, signal)
+  }
+
+  async #swapShare(host: Host, staging: Staging, signal: AbortSignal): Promise<ScriptResult> {
+    const resumeRecovery = suspendRecovery(this.#stoppedServices, this.#tools.replicaJournal)
+    let result: ScriptResult | undefined
+    try {
+      const script = staging.before === null ? 'fill' : 'swap'
+      result = await runFolderScript(
+        this.#createScriptJob(host, staging),
+        script,
+        { ...staging, keep: this.#plan.hostPath?.keep },
+        signal,
+      )
+      // Exit status 1 means that the script rolled back its changes.
+      if (result.status === 1) this.#phase = 'unchanged'
+      return result
+    } finally {
+      if (result?.status === 0 || result?.status === 1 || (await this.#isShareIntact(host, staging))) {
+        this.#mayBeMixed = false
+        resumeRecovery()
+      }
+    }
+  }
+
+  /** Checks that the share does not hold a mix of old and restored files. Returns false if unsure. */
+  async #isShareIntact(host: Host, staging: Staging): Promise<boolean> {
+    const signal = AbortSignal.timeout(CHECK_TIMEOUT_MS)
+    try {
+      const containers = await listVolumeContainers(await host.engine(signal), staging.staging, signal)
+      if (containers.some(({ running }) => running)) return false
+      return (
+        (await runFolderScript(this.#createScriptJob(host, staging), 'check', staging, signal)).status === 0
+      )
+    } catch {
+      return false
+    }
+  }
+
+  async *#cleanUp(signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+    const { node, volume } = this.#plan
+    const staging = this.#staging
+    if (staging === null && !this.#isPartial) return { state: 'skipped', detail: '' }
+    try {
+      if (this.#mayBeMixed)
+        return {
+          state: 'skipped',
+          detail: 'Temporary data was kept because the data may be incomplete',
+        }
+      yield { detail: 'Removing temporary data' }
+      const host = await this.#tools.nodeHost(node.id, signal)
+      const options = { logins: this.#tools.logins, needsRepair: this.#phase === 'swapping' }
+      const removed = staging === null ? null : await removeStaging(host, staging, options, signal)
+      if (removed?.isUntouched === true) this.#phase = 'unchanged'
+      if (this.#isPartial) await removeVolume(await host.engine(signal), volume, false, signal)
+      this.#isPartial = false
+      return { state: 'done', detail: '' }
+    } catch (error) {
+      const reason = errorMessage(error)
+      const [
+        leftover = `The next restore on ${node.hostname} will try again to remove ${staging?.staging ?? ''}`,
+      ] = this.leftovers()
+      return { state: 'failed', detail: `${reason} ${leftover}` }
+    } finally {
+      if (staging !== null) releaseStaging(staging)
+    }
+  }
+
+  #createScriptJob(host: Host, { image }: Pick<Staging, 'image'>): ScriptJob {
+    return { host, image, logins: this.#tools.logins, volume: this.#plan.volume }
+  }
+
+  #assertSucceeded(result: ScriptResult): void {
+    if (result.status === 0) return
+    const { backup, volume, share, isInPlace } = this.#plan
+    if (result.status === EXIT_KEPT_PATH_SET_ASIDE)
+      throw new AppError(
+        'operation.failed',
+        `${volume} was restored, but a path that the backup omits could not be put back.`,
+        {
+          hint: `Move it back from ${this.#previousDataName ?? ''}.`,
+        },
+      )
+    const error = new AppError(
+      'host.commandFailed',
+      `The backup could not be written to ${volume}: ${describeFileFailure(result)}.`,
+      isInPlace && !this.#mayBeMixed && this.#plan.hostPath === undefined
+        ? { hint: 'Restore into a new volume and move the services to it.' }
+        : {},
+    )
+    throw explainLoadError(error, backup, share !== null)
+  }
+}
+
+/** Throws AppError `volume.inUse` if a container still uses the volume after `STOP_TIMEOUT_MS`. */
+async function waitUntilUnused(
+  host: Host,
+  volume: string,
+  manager: GetManager,
+  signal: AbortSignal,
+): Promise<void> {
+  const listBlockingContainers = async (): Promise<string[]> => {
+    const engine = await host.engine(signal)
+    const names: string[] = []
+    for (const container of await listVolumeContainers(engine, volume, signal, manager)) {
+      // `running` is also true for a container that was created but never started. Such a container blocks
+      // the restore in only two cases:
+      // - It belongs to a task, so it may be about to start.
+      // - It is a backup's temporary container, which reads the volume without being started.
+      if (
+        container.running &&
+        (container.readOnly !== true || isScratch(container)) &&
+        (container.task || isScratch(container) || (await hasStarted(engine, container.id, signal)))
+      )
+        names.push(isScratch(container) ? 'A running backup' : container.name)
+    }
+    return names
+  }
+  await waitUntil({
+    read: listBlockingContainers,
+    isDone: (names) => names.length === 0,
+    intervalMs: 500,
+    timeoutMs: STOP_TIMEOUT_MS,
+    timeoutError: (names) =>
+      new AppError('volume.inUse', `${volume} is still in use by ${formatList(names)}.`),
+    signal,
+  })
+}

@@ -1,0 +1,144 @@
+// Stores backup destinations and a cache of their manifests in SQLite.
+import type { DatabaseSync } from 'node:sqlite'
+import { isDeepStrictEqual } from 'node:util'
+import { z } from 'zod'
+import {
+  backupManifest,
+  fileProblem,
+  type BackupManifest,
+  type FileProblem,
+} from '../../../../shared/storage/backup.ts'
+import { backupDestination } from '../../../../shared/model/data/backupDestination.ts'
+import { destinationState } from '../../../../shared/storage/backupOverview.ts'
+import { storedDocument, withStoreErrors } from '../../../core/store/database.ts'
+import { redactTest } from '../manifests.ts'
+import { recordedMove, type RecordedMove } from '../inventory/movedVolumes.ts'
+
+/** A cached backup manifest. `version` changes whenever the manifest file changes. */
+export interface CachedBackup {
+  readonly path: string
+  readonly version: string
+  readonly manifest: BackupManifest
+  readonly fileProblem?: FileProblem | undefined
+}
+
+/** A destination with the result of its last check. */
+const storedDestination = backupDestination.extend({
+  seenAt: destinationState.shape.seenAt.default(null),
+  problem: destinationState.shape.problem.default(null),
+  /** Maps cluster names to swarm ids, for legacy backups that have no swarm id. See `claimLegacyBackups`. */
+  legacyOwners: z.array(z.object({ cluster: z.string(), swarmId: z.string() })).optional(),
+})
+export type StoredDestination = z.infer<typeof storedDestination>
+
+/** Every method throws AppError `store.failed` if SQLite fails. */
+export interface DestinationStore {
+  /** Sorted by name. */
+  list(): StoredDestination[]
+  save(destination: StoredDestination): void
+  /** Also removes the destination's cached manifests. */
+  remove(name: string): void
+  /** @param folder limits the result to this folder */
+  listBackups(destination: string, folder?: string): CachedBackup[]
+  saveBackups(destination: string, backups: readonly CachedBackup[]): void
+  removeBackups(destination: string, paths: readonly string[]): void
+  /** Returns the recorded moves of volumes between nodes, oldest first. */
+  listMoves(): RecordedMove[]
+  addMove(move: RecordedMove): void
+  /** Changes whenever another process writes to the database. */
+  externalVersion(): number
+  /** Returns a function that unsubscribes. */
+  onChange(listener: () => void): () => void
+}
+
+const destinationRow = z.object({ document: z.string() })
+const backupDocument = backupManifest.extend({ fileProblem: fileProblem.optional() })
+const backupRow = z.object({ path: z.string(), version: z.string(), document: z.string() })
+
+export function createDestinationStore(database: DatabaseSync): DestinationStore {
+  const listeners = new Set<() => void>()
+  const runForRows = (description: string, sql: string, rows: readonly (readonly string[])[]): void => {
+    withStoreErrors(description, () => {
+      const statement = database.prepare(sql)
+      database.exec('BEGIN IMMEDIATE')
+      try {
+        for (const row of rows) statement.run(...row)
+        database.exec('COMMIT')
+      } catch (error) {
+        if (database.isTransaction) database.exec('ROLLBACK')
+        throw error
+      }
+    })
+    for (const listener of listeners) listener()
+  }
+  const moves = storedDocument(database, 'moved volumes', z.array(recordedMove))
+  return {
+    listMoves: () => moves.read() ?? [],
+    addMove: (move) => {
+      // A rule may restore the same volume every night, and only the last restore matters.
+      const keyOf = ({ swarmId, services, source, target }: RecordedMove) => [
+        swarmId,
+        services,
+        source,
+        target,
+      ]
+      const repeats = (each: RecordedMove): boolean =>
+        isDeepStrictEqual(move.source, move.target) && isDeepStrictEqual(keyOf(each), keyOf(move))
+      moves.write([...(moves.read() ?? []).filter((each) => !repeats(each)), move])
+      for (const listener of listeners) listener()
+    },
+    onChange: (listener) => {
+      listeners.add(listener)
+      return () => listeners.delete(listener)
+    },
+    externalVersion: () =>
+      withStoreErrors('read the version of the database', () =>
+        Number(database.prepare('PRAGMA data_version').get()?.['data_version']),
+      ),
+    list: () =>
+      withStoreErrors('read the backup destinations', () =>
+        database
+          .prepare('SELECT document FROM backup_destinations ORDER BY name')
+          .all()
+          .map((row) => storedDestination.parse(JSON.parse(destinationRow.parse(row).document))),
+      ),
+    save: (destination) =>
+      runForRows(
+        'save the backup destination',
+        'INSERT INTO backup_destinations (name, document) VALUES (?, ?) ON CONFLICT (name) DO UPDATE SET document = excluded.document',
+        [[destination.name, JSON.stringify(destination)]],
+      ),
+    remove: (name) =>
+      runForRows('remove the backup destination', 'DELETE FROM backup_destinations WHERE name = ?', [[name]]),
+    listBackups: (destination, folder = '') =>
+      withStoreErrors('read the list of backups', () =>
+        database
+          .prepare(
+            'SELECT path, version, document FROM backup_copies WHERE destination = ?1 AND substr(path, 1, length(?2)) = ?2',
+          )
+          .all(destination, folder === '' ? '' : `${folder}/`)
+          .map((row) => {
+            const { path, version, document } = backupRow.parse(row)
+            const { fileProblem: problem, ...manifest } = backupDocument.parse(JSON.parse(document))
+            return { path, version, manifest: redactTest(manifest), fileProblem: problem }
+          }),
+      ),
+    saveBackups: (destination, backups) =>
+      runForRows(
+        'record backups',
+        'INSERT OR REPLACE INTO backup_copies (destination, path, version, document) VALUES (?, ?, ?, ?)',
+        backups.map((backup) => [
+          destination,
+          backup.path,
+          backup.version,
+          JSON.stringify({ ...backup.manifest, fileProblem: backup.fileProblem }),
+        ]),
+      ),
+    removeBackups: (destination, paths) =>
+      runForRows(
+        'record removed backups',
+        'DELETE FROM backup_copies WHERE destination = ? AND path = ?',
+        paths.map((path) => [destination, path]),
+      ),
+  }
+}

@@ -1,0 +1,67 @@
+import { afterEach, beforeAll, beforeEach, expect, it } from 'vitest'
+import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
+import type { RaftNodeInfo } from '../../../core/dockerRestart/inspectNode.ts'
+import { fakeRestartOutput } from '../../../../testing/cluster/dockerRestartFixture.ts'
+import { sampleState } from '../../../../testing/state/samples.ts'
+import type { Outcome } from '../../../core/actions/steps.ts'
+import { createOverlayRepair } from './overlayRepair.ts'
+import { fakeSwarm, type FakeSwarm } from '../../../../testing/engine/fakeSwarm.ts'
+import { startFastClock } from '../../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
+
+const { signal } = new AbortController()
+const machine: RaftNodeInfo = {
+  service: { kind: 'sysv' },
+  rootDir: '/var/lib/docker',
+  stateBytes: 100,
+  freeBytes: 1e9,
+  missingTools: [],
+  member: true,
+  locked: true,
+  expired: false,
+  addresses: [],
+  saved: null,
+}
+let fake: FakeSwarm
+let starts: number
+beforeEach(async () => {
+  fake = await fakeSwarm({ overlays: false })
+  starts = 0
+})
+afterEach(() => fake.close())
+
+async function runStep(mayStop: boolean): Promise<Outcome> {
+  const onStart = (): void => {
+    starts += 1
+    fake.overlays = starts === 2
+  }
+  const run = (script: string) => ({ stdout: fakeRestartOutput(script, onStart) })
+  const host = fakeHost({ engine: fake.engine, run })
+  const { step } = createOverlayRepair({
+    name: 'node1',
+    host: async () => host,
+    stopped: () => machine,
+    mayStop: async () => mayStop,
+  })
+  const stepTools = { engine: async () => fake.engine, state: () => sampleState({}) }
+  const progress = step.run(stepTools, signal)
+  for (;;) {
+    const next = await progress.next()
+    if (next.done === true) return next.value
+  }
+}
+
+it('restarts Docker until overlay networking works', async () => {
+  expect(await runStep(true)).toEqual({ state: 'done', detail: 'Working' })
+  expect(starts).toBe(2)
+})
+
+it('explains the fix instead of restarting if the swarm needs the manager', async () => {
+  expect(await runStep(false)).toMatchObject({
+    state: 'failed',
+    detail: 'node1 is unlocked, but cannot create overlay networks',
+    error: { hint: expect.stringContaining('Restart Docker') },
+  })
+  expect(starts).toBe(0)
+})

@@ -1,0 +1,96 @@
+// Because of a Docker bug, unlocking a manager can break its overlay networking. This step restarts Docker,
+// up to `MAX_DOCKER_RESTARTS` times, until overlay networking works.
+import { AppError } from '../../../../shared/errors.ts'
+import type { Host } from '../../../core/hosts/host.ts'
+import { DockerRestartJob } from '../../../core/dockerRestart/dockerRestartJob.ts'
+import type { RaftNodeInfo } from '../../../core/dockerRestart/inspectNode.ts'
+import { retryTransient } from '../../../core/dockerRestart/retryTransient.ts'
+import { readMembership } from '../../../core/docker/swarmMembership.ts'
+import { lacksOverlays, MAX_DOCKER_RESTARTS, overlaysHint } from '../../../core/state/overlayCheck.ts'
+import { readUnlockKey } from '../keys/unlockKey.ts'
+import type { StepTools } from '../../../core/actions/acceptedAction.ts'
+import type { StepProgress, Step } from '../../../core/actions/steps.ts'
+import { createRejoinCheck, waitForMembership } from '../engine/restartChecks.ts'
+import { restart } from '../engine/restartEngine.ts'
+
+interface OverlayRepairOptions {
+  readonly name: string
+  readonly host: (signal: AbortSignal) => Promise<Host>
+  /**
+   * Returns the node's details if an earlier step stopped Docker. Otherwise returns null, and the repair is
+   * skipped.
+   */
+  readonly stopped: () => RaftNodeInfo | null
+  /** Whether the swarm can tolerate another restart of this manager. */
+  readonly mayStop: (tools: StepTools, signal: AbortSignal) => Promise<boolean>
+}
+
+const REJOIN_TIMEOUT_MS = 3 * 60_000
+const RESTART_TIMEOUT_MS = 10 * 60_000
+
+/**
+ * Creates the repair step. The returned `pendingMessage` function returns a warning if Docker may still be
+ * stopped.
+ */
+export function createOverlayRepair({ name, host, stopped, mayStop }: OverlayRepairOptions): {
+  readonly step: Step
+  readonly pendingMessage: () => string | null
+  readonly leftovers: () => string[]
+} {
+  const job = new DockerRestartJob(name, async (signal) => (await host(signal)).shell(signal))
+  const engine = async (signal: AbortSignal) => (await host(signal)).engine(signal)
+  const step: Step = {
+    title: `Check overlay networking on ${name}`,
+    always: true,
+    async *run(tools, signal) {
+      const machine = stopped()
+      if (machine === null) return { state: 'skipped', detail: 'Docker was not stopped' }
+      for (let restartCount = 0; ; restartCount += 1) {
+        const areOverlaysBroken = yield* retryTransient(
+          async (each) => lacksOverlays(await engine(each), each),
+          {
+            signal,
+            limitMs: REJOIN_TIMEOUT_MS,
+          },
+        )
+        if (!areOverlaysBroken) return { state: 'done', detail: 'Working' }
+        const problem = `${name} is unlocked, but cannot create overlay networks`
+        if (restartCount === MAX_DOCKER_RESTARTS || signal.aborted || !(await mayStop(tools, signal))) {
+          const error = new AppError('engine.failed', `${problem}.`, { hint: overlaysHint })
+          return { state: 'failed', detail: problem, error }
+        }
+        const detail = `${problem}; restarting Docker`
+        yield { detail, log: [detail] }
+        yield* restartAndUnlock(machine)
+      }
+    },
+  }
+  return { step, pendingMessage: () => job.pendingMessage, leftovers: () => job.leftovers }
+
+  /** Ignores the user's stop signal, because stopping midway would leave the node locked. */
+  async function* restartAndUnlock(machine: RaftNodeInfo): AsyncGenerator<StepProgress> {
+    const signal = AbortSignal.timeout(RESTART_TIMEOUT_MS)
+    const docker = await engine(signal)
+    // Read the role and the unlock key again, because either may have changed since the first restart.
+    const { manager } = await readMembership(docker, signal)
+    const key = manager ? await readUnlockKey(docker, signal) : ''
+    let failure: unknown = null
+    try {
+      yield* restart(job, machine, signal)
+    } catch (error) {
+      failure = error
+    }
+    try {
+      yield* waitForMembership(createRejoinCheck(), {
+        engine,
+        name,
+        key,
+        signal,
+        timeoutMs: REJOIN_TIMEOUT_MS,
+      })
+    } catch (error) {
+      throw failure ?? error
+    }
+    if (failure !== null) throw failure
+  }
+}

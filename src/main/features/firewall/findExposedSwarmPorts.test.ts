@@ -1,0 +1,34 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { parseSwarmPorts } from './findExposedSwarmPorts.ts'
+
+const allPorts = ['2377/tcp', '7946/tcp', '7946/udp', '4789/udp']
+
+// The fixtures were recorded on Debian 12. Each firewall was configured to open 2377/tcp. The nftables
+// fixture also opens 4789/udp for IPv6.
+test.each([
+  ['none', allPorts],
+  ['ufw', ['2377/tcp']],
+  ['nftables', ['2377/tcp', '4789/udp']],
+  ['firewalld', ['2377/tcp']],
+  ['firewalldRestricted', []],
+])('finds the open ports with %s', (name, open) => {
+  const file = join(import.meta.dirname, '../../../testing/data/firewalls', `${name}.txt`)
+  expect(parseSwarmPorts(readFileSync(file, 'utf8'), 4789)?.open).toEqual(open)
+})
+
+test.each([
+  ['! -s 10.0.0.0/24 -j DROP', []],
+  ['-s 192.0.2.1/32 -j DROP', allPorts],
+  ['-i eth1 -j DROP', allPorts],
+  ['-m recent --rcheck -j DROP', allPorts],
+  ['-i eth+ -p udp -m multiport --dports 4000:5000,7946 -j REJECT', ['2377/tcp', '7946/tcp']],
+])('evaluates the rule %s', (rule, open) => {
+  const output = `=== route4\ndefault dev eth0\n=== iptables\n*filter\n:INPUT ACCEPT\n-A INPUT ${rule}\n=== end\n`
+  expect(parseSwarmPorts(output, 4789)?.open).toEqual(open)
+})
+
+test('returns null for truncated output', () => {
+  expect(parseSwarmPorts('=== iptables\n*filter\n:INPUT DROP\n', 4789)).toBeNull()
+})

@@ -1,0 +1,161 @@
+import { expect, onTestFinished, test, vi } from 'vitest'
+import type { Service } from '../../../shared/model/swarm/service.ts'
+import { sampleService, sampleState } from '../../../testing/state/samples.ts'
+import { runSiteGuard } from '../../core/actions/siteCheckAfterDeploy.ts'
+import { guardDeploy, type RollBack } from './checkSitesAfterDeploy.ts'
+import { listSites } from './listSites.ts'
+import type { ProbeResult } from './probeSite.ts'
+
+const { signal } = new AbortController()
+const address = '10.0.0.1'
+const answer = (code: number): ProbeResult => ({
+  kind: 'answer',
+  address,
+  code,
+  isPlain404: code === 404,
+  certificate: null,
+})
+const unavailable = () => Promise.reject(new Error('unavailable'))
+const labels = {
+  'traefik.http.routers.web.rule': 'Host(`a.test`)',
+  'traefik.http.services.web.loadbalancer.server.port': '80',
+}
+const relabeled = { labels: { ...labels, 'traefik.http.routers.web.middlewares': 'x' } }
+const publish = (published: number): Partial<Service> => ({
+  ports: [{ target: 80, published, protocol: 'tcp', mode: 'host' }],
+})
+
+interface Deploy {
+  /** The site's response, by seconds since the deploy converged. Before the deploy, it responds with `before`. */
+  readonly respond: (seconds: number, url: string) => ProbeResult
+  readonly before?: ProbeResult
+  readonly web?: Partial<Service>
+  /** If set, the deploy updates the proxy instead. */
+  readonly proxy?: Partial<Service>
+  readonly refreshMs?: number
+  readonly isOffline?: boolean
+  readonly rollBack?: RollBack
+}
+
+async function deploy({
+  respond,
+  before = answer(200),
+  web,
+  proxy,
+  refreshMs = 17_000,
+  isOffline = false,
+  rollBack,
+}: Deploy) {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  let convergedAt: number | null = null
+  const seconds = () => (Date.now() - (convergedAt ?? 0)) / 1000
+  const readView = async () => {
+    const isDeployed = convergedAt !== null
+    const app = sampleService({
+      id: 'web',
+      labels,
+      networks: ['edge'],
+      running: 1,
+      desired: 1,
+      ...(isDeployed && web),
+    })
+    const edge = sampleService({
+      id: 'edge',
+      name: 'edge',
+      image: 'traefik:v3.7',
+      networks: ['edge'],
+      ...publish(80),
+      ...(isDeployed && proxy),
+    })
+    const state = sampleState({ services: [app, edge] })
+    return { state, services: [proxy ? edge : app], sites: listSites(state) }
+  }
+  const guard = await guardDeploy(
+    {
+      readView,
+      unchanged: [],
+      tools: {
+        probe: async ({ url }) => (convergedAt === null ? before : respond(seconds(), url)),
+        engine: unavailable,
+        host: unavailable,
+        sshAddresses: unavailable,
+      },
+      readRefreshDelayMs: async () => refreshMs,
+      isReachable: async () => !isOffline,
+      onLeftBroken: () => {},
+      prepareRollback: rollBack ? async () => rollBack : null,
+    },
+    signal,
+  )
+  convergedAt = Date.now()
+  const readResult = async () => {
+    for (const updates = runSiteGuard(guard, String, signal); ;) {
+      const { done, value } = await updates.next()
+      if (done === true) return { ...value, seconds: seconds() }
+    }
+  }
+  const result = readResult()
+  await vi.runAllTimersAsync()
+  return result
+}
+
+const after = (limit: number, first: number, then: number) => (seconds: number) =>
+  answer(seconds < limit ? first : then)
+const stalled = (): ProbeResult => ({ kind: 'stalled', address })
+const refused = (): ProbeResult => ({ kind: 'refused', address })
+
+test.each<[string, Deploy]>([
+  ['new labels that Traefik reads late', { web: relabeled, refreshMs: 60_000, respond: after(60, 200, 404) }],
+  [
+    'a new task that fails while the old one still responds',
+    { web: { running: 2 }, respond: after(15, 200, 500) },
+  ],
+  ['a site that hangs', { respond: stalled }],
+  ['a proxy that stops listening', { proxy: {}, respond: refused }],
+  ['a proxy that no longer publishes its port', { proxy: { ports: [] }, respond: refused }],
+])('fails for %s', async (_, change) => {
+  expect(await deploy(change)).toMatchObject({ state: 'failed' })
+})
+
+test.each<[string, Deploy, string | undefined]>([
+  ['an earlier failure', { before: answer(500), respond: () => answer(500) }, undefined],
+  ['a removed route', { web: { labels: {} }, respond: () => answer(404) }, undefined],
+  [
+    'a stopped proxy',
+    { proxy: { ...publish(81), mode: { kind: 'replicated', replicas: 0 } }, respond: refused },
+    undefined,
+  ],
+  ['a slow start', { respond: after(100, 502, 200) }, 'The site check passed'],
+  [
+    'a task that Traefik finds late',
+    { refreshMs: 60_000, respond: after(60, 404, 200) },
+    'The site check passed',
+  ],
+  [
+    'a moved port',
+    { proxy: publish(81), respond: (_, url) => (url.endsWith(':81') ? answer(200) : refused()) },
+    'The site check passed',
+  ],
+  ['a lost connection', { isOffline: true, respond: stalled }, 'Could not verify http://a.test'],
+  ['a proxy that it did not change', { respond: refused }, 'Could not verify http://a.test'],
+])('does not blame a deploy for %s', async (_, change, detail) => {
+  expect((await deploy(change)).detail).toBe(detail)
+})
+
+test('waits for Traefik only if its labels have changed', async () => {
+  const respond = () => answer(200)
+  expect((await deploy({ respond, web: { labels: { ...labels, team: 'shop' } } })).seconds).toBe(2)
+  expect((await deploy({ respond, web: relabeled, refreshMs: 1000 })).seconds).toBe(5)
+})
+
+test('reports a rollback that did not help or did not complete', async () => {
+  const respond = () => answer(500)
+  expect((await deploy({ respond, rollBack: async () => ['web'] })).detail).toMatch(/Rolled back web, but/)
+  expect(
+    await deploy({ respond, rollBack: () => Promise.reject(new Error('web was changed.')) }),
+  ).toMatchObject({
+    state: 'failed',
+    detail: expect.stringMatching(/did not complete: web was changed$/),
+  })
+})

@@ -1,0 +1,256 @@
+// Checks websites before and after a deploy. The deploy fails if a site that worked before no longer works.
+import type { Service } from '../../../shared/model/swarm/service.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { pause } from '../../../shared/util/pause.ts'
+import { formatList } from '../../core/actions/previewText.ts'
+import type { SiteGuard, SiteVerdict } from '../../core/actions/siteCheckAfterDeploy.ts'
+import {
+  findSuccessor,
+  hasRoutingChanged,
+  listDisplacedSites,
+  listOwnSites,
+  type DeployView,
+} from './affectedSites.ts'
+import { checkSite, requestSite, type CheckTools } from './checkSite.ts'
+import type { ListedSite } from './listSites.ts'
+import { hasResponded, isWorking, type ProbeResult } from './probeSite.ts'
+import { isAnsweredByProxy } from './routerOptions.ts'
+
+const POLL_INTERVAL_MS = 2000
+const REQUEST_TIMEOUT_MS = 20_000
+const ERROR_GRACE_MS = 30_000
+/**
+ * How long to tolerate gateway errors and missing responses. Without a health check, Docker reports a service
+ * as running while the app is still starting.
+ */
+const STARTUP_GRACE_MS = 120_000
+const ERRORS_TO_CONFIRM = 3
+/** Covers the time that Traefik needs to list the services and to build its routes. */
+const REFRESH_MARGIN_MS = 2000
+const MAX_REFRESH_MS = 5 * 60_000
+
+/** Rolls back the deploy and returns the names of the affected services. */
+export type RollBack = (signal: AbortSignal) => Promise<string[]>
+
+export interface DeployGuardDeps {
+  /** Reads the deployed services from Docker, because the cluster state may lag behind. */
+  readonly readView: (signal: AbortSignal) => Promise<DeployView>
+  /** The IDs of the services that the deploy does not update. */
+  readonly unchanged: readonly string[]
+  readonly tools: CheckTools
+  readonly readRefreshDelayMs: (proxy: Service, signal: AbortSignal) => Promise<number>
+  /** If the cluster is unreachable too, a missing response does not prove that a site is down. */
+  readonly isReachable: (signal: AbortSignal) => Promise<boolean>
+  /** Called if the deploy broke the site and was not rolled back. */
+  readonly onLeftBroken: (site: ListedSite) => void
+  /**
+   * Records the service specs before the deploy, and returns a function that restores them. Null for a manual
+   * deploy, which is never rolled back automatically.
+   */
+  readonly prepareRollback: ((services: readonly Service[]) => Promise<RollBack>) | null
+}
+
+interface GuardedSite extends ListedSite {
+  readonly workingAddress: string | null
+}
+
+type Outcome = { readonly site: GuardedSite } & (
+  { readonly state: 'up' | 'protected' | 'unknown' } | { readonly state: 'down'; readonly probe: ProbeResult }
+)
+
+const withTimeout = (signal: AbortSignal) =>
+  AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
+const urlsOf = (sites: readonly ListedSite[]): string => formatList([...new Set(sites.map(({ url }) => url))])
+
+/**
+ * Finds the sites that currently work, and returns a function that checks them again after the deploy. Call
+ * this before the deploy changes anything.
+ */
+export async function guardDeploy(deps: DeployGuardDeps, signal: AbortSignal): Promise<SiteGuard> {
+  const before = await deps.readView(signal)
+  const baseline = await Promise.all(
+    listOwnSites(before, deps.unchanged).map(async (site) => {
+      const response = await requestSite(site, before.state, deps.tools, withTimeout(signal), null).catch(
+        () => null,
+      )
+      return { ...site, workingAddress: response?.workingAddress ?? null }
+    }),
+  )
+  const working = baseline.filter(({ workingAddress }) => workingAddress !== null)
+  const rollBack = await deps.prepareRollback?.(
+    before.services.filter(({ id }) => !deps.unchanged.includes(id)),
+  )
+
+  return async function* (stop): AsyncGenerator<string, SiteVerdict | null> {
+    const after = await deps.readView(withTimeout(stop)).catch(() => null)
+    if (after === null && !stop.aborted)
+      return working.length === 0 ? null : summarize(working.map((site) => ({ site, state: 'unknown' })))
+    const sites = [
+      ...working,
+      ...listDisplacedSites(before, after ?? before).map((site) => ({ ...site, workingAddress: null })),
+    ]
+    const outcomes = after === null ? [] : yield* checkSites(sites, before, after, deps, stop)
+    if (after === null || stop.aborted)
+      return { state: 'stopped', detail: 'Deployed, but the site checks were stopped before they finished' }
+    const failures = outcomes.filter((outcome) => outcome.state === 'down')
+    const [first] = failures
+    if (first === undefined) return summarize(outcomes)
+
+    const others = failures.length > 1 ? ` and ${failures.length - 1} more` : ''
+    const problem = `${first.site.url}${others} worked before the deploy, but ${describeSymptom(first.probe)} afterward`
+    const advice = await explain(
+      first.site,
+      outcomes.map(({ site }) => site),
+      after,
+      deps,
+      stop,
+    )
+    const leaveBroken = (detail: string): SiteVerdict => {
+      for (const { site } of failures) deps.onLeftBroken(site)
+      return { state: 'failed', detail }
+    }
+    if (rollBack === undefined) return leaveBroken(`${problem}. ${advice}`)
+    yield `${problem}. Rolling back`
+    try {
+      const names = formatList(await rollBack(stop))
+      const rechecked = yield* checkSites(
+        failures.map(({ site }) => site),
+        after,
+        await deps.readView(withTimeout(stop)),
+        deps,
+        stop,
+      )
+      const hasRecovered =
+        rechecked.length > 0 && rechecked.every(({ state }) => state === 'up' || state === 'protected')
+      const outcome = hasRecovered ? 'and the site works again' : 'but the site has not recovered'
+      return { state: 'rolledBack', detail: `${problem}. Rolled back ${names}, ${outcome}. ${advice}` }
+    } catch (error) {
+      const reason = errorMessage(error).replace(/\.$/, '')
+      return leaveBroken(`${problem}. ${advice}. The automatic rollback did not complete: ${reason}`)
+    }
+  }
+}
+
+function summarize(outcomes: readonly Outcome[]): SiteVerdict | null {
+  if (outcomes.length === 0) return null
+  const urlsIn = (state: Outcome['state']): string =>
+    urlsOf(outcomes.flatMap((outcome) => (outcome.state === state ? [outcome.site] : [])))
+  const notes = [
+    urlsIn('unknown') && `Could not verify ${urlsIn('unknown')}`,
+    urlsIn('protected') &&
+      `The app behind ${urlsIn('protected')} was not checked, because Traefik restricts access`,
+  ].filter((note) => note !== '')
+  return notes.length === 0
+    ? { state: 'converged', detail: 'The site check passed' }
+    : { state: 'converged', detail: notes.join('. '), isUnverified: true }
+}
+
+function describeSymptom(probe: ProbeResult): string {
+  if (probe.kind !== 'answer') return 'did not respond'
+  return probe.isRedirectLoop === true ? 'redirected in a loop' : `responded with ${probe.code}`
+}
+
+async function explain(
+  site: GuardedSite,
+  sites: readonly GuardedSite[],
+  { state }: DeployView,
+  { tools }: DeployGuardDeps,
+  signal: AbortSignal,
+): Promise<string> {
+  const history = { workingAddress: site.workingAddress, listKnownSites: () => sites }
+  const result = await checkSite(site, state, tools, withTimeout(signal), history).catch(() => null)
+  if (result?.check.status !== 'bad') return `Check the logs of ${site.service.name}`
+  const { text, hint, code } = result.check
+  return (text === `Responds with ${code}` ? hint : `${text}. ${hint}`).replace(/\.$/, '')
+}
+
+/** Waits until Traefik has applied the change from `before` to `after`, and checks the sites that remain. */
+async function* checkSites(
+  previous: readonly GuardedSite[],
+  before: DeployView,
+  after: DeployView,
+  deps: DeployGuardDeps,
+  signal: AbortSignal,
+): AsyncGenerator<string, Outcome[]> {
+  const readView = () => deps.readView(withTimeout(signal)).catch(() => after)
+  const sites = previous.flatMap((site) => {
+    const successor = findSuccessor(site, after)
+    return successor === undefined ? [] : { ...successor, workingAddress: site.workingAddress }
+  })
+  if (sites.length === 0) return []
+  const proxies = [...new Set(sites.flatMap(({ proxy }) => proxy ?? []))]
+  const delays = await Promise.all(
+    proxies.map((proxy) => deps.readRefreshDelayMs(proxy, withTimeout(signal))),
+  )
+  const refreshMs = Math.max(0, ...delays.map((delay) => delay + REFRESH_MARGIN_MS))
+  if (refreshMs > MAX_REFRESH_MS) return sites.map((site) => ({ site, state: 'unknown' }))
+  const refreshedAt = Date.now() + refreshMs
+  if (refreshMs > 0 && hasRoutingChanged(before, after)) {
+    yield 'Waiting for Traefik to read the new labels'
+    await pause(refreshMs, signal)
+  }
+  yield `Checking ${urlsOf(sites)}`
+  // Until its next refresh, Traefik still sends requests to an old task that has not exited.
+  const hasOldTasks = ({ services }: DeployView) => services.some(({ running, desired }) => running > desired)
+  for (
+    let view = after;
+    hasOldTasks(view) && Date.now() < refreshedAt && !signal.aborted;
+    view = await readView()
+  )
+    await pause(POLL_INTERVAL_MS, signal)
+  const outcomes = await Promise.all(sites.map((site) => waitForSite(site, after, refreshedAt, deps, signal)))
+  if (outcomes.every(({ state }) => state !== 'down')) return outcomes
+  // In the meantime, someone may have stopped the service or turned off its checks.
+  const latest = await readView()
+  return outcomes.filter(({ site }) => findSuccessor(site, latest) !== undefined)
+}
+
+/** Polls the site until its status is stable. */
+async function waitForSite(
+  site: GuardedSite,
+  view: DeployView,
+  refreshedAt: number,
+  deps: DeployGuardDeps,
+  signal: AbortSignal,
+): Promise<Outcome> {
+  const startedAt = Date.now()
+  const deadlineAfter = (graceMs: number): number =>
+    Math.max(startedAt + graceMs, refreshedAt + ERROR_GRACE_MS / 2)
+  let successes = 0
+  let errors = 0
+  while (!signal.aborted && Date.now() < deadlineAfter(STARTUP_GRACE_MS) + ERROR_GRACE_MS) {
+    const probe = await readEvidence(site, view, deps, withTimeout(signal)).catch(() => null)
+    successes = probe !== null && isWorking(probe) ? successes + 1 : 0
+    errors = probe !== null && !isWorking(probe) ? errors + 1 : 0
+    // Require two successes in a row, because Traefik may alternate between a working task and a broken one.
+    if (probe !== null && successes === 2)
+      return { site, state: isAnsweredByProxy(probe, site, view.state) ? 'protected' : 'up' }
+    const mayBeStarting =
+      probe !== null &&
+      site.problem === undefined &&
+      (probe.kind !== 'answer' || (probe.code >= 502 && probe.code <= 504))
+    if (Date.now() >= deadlineAfter(mayBeStarting ? STARTUP_GRACE_MS : ERROR_GRACE_MS)) {
+      if (probe === null) break
+      if (errors >= ERRORS_TO_CONFIRM) return { site, state: 'down', probe }
+    }
+    await pause(POLL_INTERVAL_MS, signal)
+  }
+  return { site, state: 'unknown' }
+}
+
+/** Returns null if the result says nothing about the deploy. */
+async function readEvidence(
+  site: GuardedSite,
+  { state, services }: DeployView,
+  { tools, isReachable, unchanged }: DeployGuardDeps,
+  signal: AbortSignal,
+): Promise<ProbeResult | null> {
+  const { probe } = await requestSite(site, state, tools, signal, site.workingAddress)
+  if (hasResponded(probe)) return probe
+  if (!('address' in probe)) return null
+  // A deploy cannot close the port of a proxy that it leaves alone.
+  const isProxyUpdated = services.some(({ id }) => id === site.proxy?.id && !unchanged.includes(id))
+  const isClosed = (probe.kind === 'refused' || probe.kind === 'silent') && probe.port === undefined
+  if (isClosed && site.proxy !== undefined && !isProxyUpdated) return null
+  return (await isReachable(signal)) ? probe : null
+}

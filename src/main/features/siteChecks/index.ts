@@ -1,0 +1,208 @@
+// Checks websites in the background, after deploys and on request.
+import { z } from 'zod'
+import type { Caller, Handlers } from '../../../shared/contract/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { App, SiteCheck } from '../../../shared/model/apps/app.ts'
+import { isLive } from '../../../shared/model/connection.ts'
+import type { MonitoredSite } from '../../../shared/model/apps/site.ts'
+import type { GuardedDeploy } from '../../core/actions/siteCheckAfterDeploy.ts'
+import type { ActionTools, GetTools } from '../../core/actions/actionTools.ts'
+import type { Core } from '../../core/core.ts'
+import { engineRequest } from '../../core/docker/engineRequest.ts'
+import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
+import { readRefreshDelayMs } from '../../core/proxy/findProxy.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { listRawServices } from '../../core/state/read/rawServices.ts'
+import { normalizeService } from '../../core/state/records/serviceRecord.ts'
+import { storedDocument } from '../../core/store/database.ts'
+import type { DeployView } from './affectedSites.ts'
+import { checkSite, findAppSite } from './checkSite.ts'
+import { createCheckTools } from './siteCheckTransport.ts'
+import { guardDeploy, type DeployGuardDeps } from './checkSitesAfterDeploy.ts'
+import { isRequested, listSites, type ListedSite } from './listSites.ts'
+import { prepareRollback } from './prepareRollback.ts'
+import { CHECK_INTERVAL_MS, POLLS_PER_INTERVAL, SiteMonitor } from './siteMonitor.ts'
+
+export { NO_CERTIFICATE_TEXT } from './diagnoseSite.ts'
+
+const CHECKS_OFF = 'Site checks are off'
+
+export type CheckApp = ReturnType<typeof createSiteChecksFeature>['checkApp']
+
+export function createSiteChecksFeature(core: Core, getTools: GetTools) {
+  const { deps, store, clusters, work } = core
+  const intervalMs = deps.siteChecks?.intervalMs ?? CHECK_INTERVAL_MS
+  const usesNetwork = deps.siteChecks !== undefined && deps.env['SWARMDECK_SITE_CHECKS'] !== 'off'
+  const disabled = storedDocument(store.database, 'clusters without site checks', z.array(z.string()))
+  const isAllowed = (id: string): boolean => usesNetwork || clusters.connection(id).demo
+  const isEnabled = (id: string): boolean => isAllowed(id) && disabled.read()?.includes(id) !== true
+  const stateOf = (id: string) => clusters.get(id).feed.state
+  const monitors = new Map<string, SiteMonitor>()
+
+  function sitesOf(id: string, state = stateOf(id)): ListedSite[] {
+    const sites = listSites(state)
+    return sites.length === 0 || isEnabled(id)
+      ? sites
+      : sites.map((site) => ({ ...site, skipped: CHECKS_OFF }))
+  }
+
+  async function isReachable(id: string, signal: AbortSignal): Promise<boolean> {
+    if (deps.isOnline?.() === false && !clusters.connection(id).demo) return false
+    // Test the connection with a real request, because the cached connection state takes a while to reflect a
+    // network failure.
+    const request = { method: 'GET', path: '/version', about: 'the Docker version' } as const
+    await engineRequest(await clusters.engine(id, signal), request, signal)
+    return true
+  }
+
+  async function readDeployView(
+    id: string,
+    references: ReadonlySet<string>,
+    signal: AbortSignal,
+  ): Promise<DeployView> {
+    const findIds = ({ services }: ClusterState): string[] =>
+      [...services.values()].flatMap((each) =>
+        references.has(each.id) || references.has(each.name) ? each.id : [],
+      )
+    const cached =
+      findIds(stateOf(id)).length < references.size
+        ? await clusters.get(id).feed.current(signal)
+        : stateOf(id)
+    const ids = new Set(findIds(cached))
+    const raw =
+      ids.size === 0 ? [] : await listRawServices(await clusters.engine(id, signal), [...ids], signal)
+    const services = raw.map((each) => normalizeService(each))
+    const others = [...cached.services.values()].filter((each) => !ids.has(each.id))
+    // The deployed services come first, so that the limit of checks per cluster never skips them.
+    const state = { ...cached, services: new Map([...services, ...others].map((each) => [each.id, each])) }
+    return { state, services, sites: sitesOf(id, state) }
+  }
+
+  function monitorOf(id: string): SiteMonitor {
+    const monitor =
+      monitors.get(id) ??
+      new SiteMonitor({
+        intervalMs,
+        workingAddresses: storedDocument(
+          store.database,
+          `working sites of ${id}`,
+          z.record(z.string(), z.string()),
+        ),
+        check: (site, history, signal) =>
+          checkSite(site, stateOf(id), createCheckTools(core, id), signal, history),
+        isReachable: (signal) => isReachable(id, signal),
+      })
+    monitors.set(id, monitor)
+    return monitor
+  }
+
+  /**
+   * Starts the site checks that are due, then publishes the current results. It does not wait for the checks,
+   * so a slow site does not delay the results of other sites.
+   */
+  function refresh(id: string): MonitoredSite[] {
+    const monitor = monitorOf(id)
+    const sites = sitesOf(id)
+    if (isLive(stateOf(id))) void monitor.poll(sites, work.signal)
+    const results = sites.map((site) => monitor.describe(site))
+    clusters.setSites(id, results)
+    return results
+  }
+
+  async function guardSites(
+    connection: ActionTools['connection'],
+    caller: Caller,
+    deploy: GuardedDeploy,
+    signal: AbortSignal,
+  ) {
+    const { id } = connection
+    // Skip the demo cluster, because its sites are simulated and a deploy cannot break them.
+    if (!isEnabled(id) || clusters.connection(id).demo) return undefined
+    const { feed } = clusters.get(id)
+    if (!sitesOf(id, feed.state.synced ? feed.state : await feed.synced(signal)).some(isRequested))
+      return undefined
+    const references = new Set(deploy.services)
+    const tools = createCheckTools(core, id)
+    const { engine, host } = tools
+    const guardDeps: DeployGuardDeps = {
+      tools,
+      unchanged: deploy.unchanged ?? [],
+      readView: (stop) => readDeployView(id, references, stop),
+      readRefreshDelayMs: (proxy, stop) =>
+        readRefreshDelayMs(engine, proxy, stateOf(id), { nodeHost: host }, stop),
+      isReachable: (stop) => isReachable(id, stop),
+      onLeftBroken: (site) => monitors.get(id)?.expectFailure(site),
+      prepareRollback:
+        deploy.isAutomatic === true || caller.ruleId !== undefined
+          ? (services) =>
+              prepareRollback(
+                services,
+                { engine, state: () => stateOf(id) },
+                getTools(connection, caller),
+                signal,
+              )
+          : null,
+    }
+    return guardDeploy(guardDeps, signal)
+  }
+
+  const handlers: Handlers['sites'] = {
+    list: async ({ connectionId }, { signal }) => {
+      const { feed } = clusters.get(connectionId)
+      if (!isLive(feed.state)) await feed.synced(signal)
+      return refresh(connectionId)
+    },
+    settings: async ({ connectionId }) => ({ enabled: isEnabled(clusters.connection(connectionId).id) }),
+    configure: async ({ connectionId, enabled }) => {
+      const { id } = clusters.connection(connectionId)
+      if (enabled && !isAllowed(id))
+        throw new AppError('input.invalid', 'Site checks are off for all clusters.', {
+          hint: 'Start Swarmdeck without SWARMDECK_SITE_CHECKS=off.',
+        })
+      const others = (disabled.read() ?? []).filter((each) => each !== id)
+      disabled.write(enabled ? others : [...others, id])
+      if (clusters.snapshot(id)?.synced === true) refresh(id)
+      return { enabled }
+    },
+  }
+
+  return {
+    handlers: { sites: handlers },
+    tools: ({ id, name }: ActionTools['connection'], caller: Caller) => ({
+      guardSites: (deploy: GuardedDeploy, signal: AbortSignal) =>
+        guardSites({ id, name }, caller, deploy, signal),
+    }),
+    /** Checks one of an app's addresses now. Throws AppError `engine.notFound` if the app has no such address. */
+    checkApp: async (
+      id: string,
+      app: App,
+      domain: string | undefined,
+      signal: AbortSignal,
+    ): Promise<SiteCheck> => {
+      const state = await clusters.get(id).feed.synced(signal)
+      const site = findAppSite(app, domain, state)
+      if (!isAllowed(id))
+        return { status: 'warn', text: CHECKS_OFF, hint: '', record: null, certificate: null }
+      return (await checkSite(site, state, createCheckTools(core, id), signal)).check
+    },
+    /**
+     * Starts the site checks. They run in every Swarmdeck process that shares the data folder, because each
+     * process computes cluster health separately.
+     */
+    background: () =>
+      startPeriodicJob({
+        intervalMs: intervalMs / POLLS_PER_INTERVAL,
+        log: deps.log,
+        failureMessage: 'Sites could not be checked',
+        run: () => {
+          const ids = clusters.all().map(({ id }) => id)
+          for (const id of monitors.keys()) if (!ids.includes(id)) monitors.delete(id)
+          const connected = ids.filter((id) => isLive(clusters.snapshot(id)))
+          for (const id of connected) refresh(id)
+          // Save only after all checks have started, so that a write error, such as a full disk, cannot keep
+          // a check from starting.
+          for (const id of connected) monitorOf(id).save()
+        },
+      }),
+  }
+}

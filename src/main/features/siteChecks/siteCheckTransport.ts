@@ -1,0 +1,38 @@
+// Chooses whether a cluster's websites are checked directly or through SSH. The demo cluster sends no real
+// requests.
+import { probeDemoSite } from '../../../demo/apps.ts'
+import type { Core } from '../../core/core.ts'
+import { resolveSshRoute } from '../../core/ssh/sshRoute.ts'
+import type { CheckTools } from './checkSite.ts'
+import { probeSite } from './probeSite.ts'
+import { probeThroughSsh } from './probeThroughSsh.ts'
+import { findSshAddresses } from './findSshAddresses.ts'
+
+export function createCheckTools(core: Core, id: string): CheckTools {
+  const { deps, clusters, nodeConnections, transportDeps } = core
+  const isBehindBastion = async (): Promise<boolean> => {
+    const { endpoint } = clusters.connection(id)
+    if (endpoint.kind !== 'ssh') return false
+    const route = await resolveSshRoute(endpoint, transportDeps)
+    return route.length > 1 || route.some(({ proxyCommand }) => proxyCommand !== null)
+  }
+  let usesSsh: Promise<boolean> | undefined
+  return {
+    engine: (signal) => clusters.engine(id, signal),
+    host: (nodeId, signal) => nodeConnections.hostUnlessRefused(id, nodeId, signal),
+    sshAddresses: () => findSshAddresses(core, id),
+    probe: async (site, signal, address) => {
+      const { demo, endpoint } = clusters.connection(id)
+      if (demo) return probeDemoSite(site, clusters.snapshot(id)?.info?.nodeAddress ?? '')
+      const url = site.url + site.query
+      const options = {
+        resolve: deps.siteChecks?.resolve,
+        at: address,
+        blocksLoopback: endpoint.kind !== 'local',
+      }
+      return (await (usesSsh ??= isBehindBastion()))
+        ? probeThroughSsh(await nodeConnections.connectedHost(id, signal), url, options, signal)
+        : probeSite(url, options, signal)
+    },
+  }
+}

@@ -1,0 +1,156 @@
+// Compares a stack's deployed files with the head of its Git branch. It compares file contents instead of
+// commit history, so that it also detects force pushes and changes to the targets of symbolic links.
+import { createHash } from 'node:crypto'
+import { AppError } from '../../../../shared/errors.ts'
+import type { RepositoryCommit } from '../../../../shared/model/apps/app.ts'
+import { isJob } from '../../../../shared/model/swarm/service.ts'
+import { lastReadFromGit, type GitOrigin } from '../../../../shared/model/swarm/stack.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { listCommitsSince, getLatestCommit, listRecentCommits } from '../../../core/git/queryGit.ts'
+import type { GitDeps } from '../../../core/git/runGit.ts'
+import { readEarlierCommit, readRepository, type RepositoryStack } from '../files/readRepository.ts'
+import { getLastGitRevision } from './planLatestCommit.ts'
+import type { StoredRevision } from '../revisions/revisionTable.ts'
+
+export interface BranchComparison {
+  readonly head: string
+  /**
+   * The commits that changed the stack's files, newest first. The list is empty only if the stack's files
+   * have not changed.
+   */
+  readonly commits: readonly RepositoryCommit[]
+}
+
+export interface StackBranchStatus extends BranchComparison {
+  /** The start time of the last deploy, or null if that deploy has not succeeded. */
+  readonly deployedAt: string | null
+  /** If the last deploy was a rollback to an older commit, this is its start time. Otherwise, it is null. */
+  readonly rolledBackAt: string | null
+  /** True if the last deploy is still in progress but its tasks cannot start. */
+  readonly isStuck: boolean
+}
+
+const MAX_CACHED_COMPARISONS = 500
+/**
+ * A task must stay unscheduled for this long before the deploy counts as stuck. Even in a healthy rollout, a
+ * new task can briefly wait for the old task to release a port or resources.
+ */
+const UNSCHEDULED_GRACE_MS = 30_000
+
+export class BranchChanges {
+  readonly #git: GitDeps
+  /** The last comparison for each deployed commit. It avoids cloning again until the branch head changes. */
+  readonly #cache = new Map<string, BranchComparison & { readonly deployedDigest: string | null }>()
+
+  constructor(git: GitDeps) {
+    this.#git = git
+  }
+
+  /** Throws a `git.*` error if the repository cannot be read. */
+  async compare(deployed: GitOrigin, signal: AbortSignal): Promise<BranchComparison> {
+    const head = await getLatestCommit(deployed, this.#git, signal)
+    if (head === deployed.commit) return { head, commits: [] }
+    const key = JSON.stringify([deployed.url, deployed.ref, deployed.path, deployed.commit])
+    const cached = this.#cache.get(key)
+    if (cached?.head === head) return { head, commits: cached.commits }
+
+    const deployedDigest =
+      cached?.deployedDigest ?? digestFiles(await readEarlierCommit(deployed, this.#git, signal))
+    const current = await readRepository(deployed, this.#git, signal).catch((error: unknown) => {
+      // If the stack's files were moved or deleted, count that as a change instead of failing here. The
+      // deploy that follows reports the error.
+      if (error instanceof AppError && error.code === 'input.invalid') return null
+      throw error
+    })
+    const isSame = current !== null && digestFiles(current) === deployedDigest
+    const comparison = {
+      head: current?.commit.commit ?? head,
+      commits: isSame ? [] : await this.#listCommits(deployed, current, signal),
+    }
+    this.#cache.delete(key)
+    this.#cache.set(key, { ...comparison, deployedDigest })
+    for (const old of [...this.#cache.keys()].slice(0, -MAX_CACHED_COMPARISONS)) this.#cache.delete(old)
+    return comparison
+  }
+
+  /**
+   * Checks the branch for changes to deploy. After a rollback from commit B to commit A, the branch is still
+   * compared with B. Otherwise B would look new and be redeployed automatically.
+   * @param history the stack's revisions, newest first
+   */
+  async findChanges(
+    history: readonly StoredRevision[],
+    stack: string,
+    getState: () => ClusterState,
+    signal: AbortSignal,
+  ): Promise<StackBranchStatus> {
+    const last = getLastGitRevision(history, stack)
+    const baseline = lastReadFromGit(history.map(({ document }) => document.source)) ?? last.git
+    const comparison = await this.compare(baseline, signal)
+    const { outcome, at } = last.revision
+    return {
+      ...comparison,
+      deployedAt: outcome === 'converged' ? at : null,
+      rolledBackAt: baseline.commit === last.git.commit ? null : at,
+      isStuck: isDeployStuck(last, getState(), Date.now()),
+    }
+  }
+
+  /** Lists the commits that changed the stack's files. If none can be identified, returns the head commit. */
+  async #listCommits(
+    deployed: GitOrigin,
+    current: RepositoryStack | null,
+    signal: AbortSignal,
+  ): Promise<RepositoryCommit[]> {
+    if (current === null) return (await listRecentCommits(deployed, this.#git, signal)).slice(0, 1)
+    const commits = await listCommitsSince(deployed.commit, deployed, current.paths, this.#git, signal)
+    return commits.length > 0 ? commits : [current.commit]
+  }
+}
+
+/** Never store this hash, because its input includes secret files. */
+function digestFiles(stack: RepositoryStack | null): string | null {
+  if (stack === null) return null
+  const { compose, files } = stack.source
+  const sorted = files.toSorted((a, b) => (a.path < b.path ? -1 : 1))
+  return createHash('sha256')
+    .update(JSON.stringify([compose, sorted]))
+    .digest('hex')
+}
+
+/**
+ * Returns true if the deploy is in progress and one of its services cannot start tasks. Returns false while
+ * a job is running, because the other services may be waiting for that job (a migration, for example).
+ */
+export function isDeployStuck(
+  { revision, document }: StoredRevision,
+  { services, tasks }: Pick<ClusterState, 'services' | 'tasks'>,
+  nowMs: number,
+): boolean {
+  if (revision.outcome !== 'running') return false
+  const names = new Set(
+    document.plan?.items.flatMap(({ kind, verb, name }) =>
+      kind === 'service' && verb !== 'leave' ? name : [],
+    ),
+  )
+  const changed = [...services.values()].filter(({ name }) => names.has(name))
+  const tasksByService = Map.groupBy(tasks.values(), ({ serviceId }) => serviceId)
+  const tasksOf = (serviceId: string) => tasksByService.get(serviceId) ?? []
+  const hasRunningJob = changed.some(
+    (service) =>
+      (isJob(service) || service.restart === 'none') &&
+      tasksOf(service.id).some(({ phase }) => phase === 'running' || phase === 'starting'),
+  )
+  if (hasRunningJob) return false
+  return changed.some(
+    ({ id, crashLoop, overdue }) =>
+      crashLoop !== null ||
+      (overdue > 0 && nowMs - Date.parse(revision.at) >= UNSCHEDULED_GRACE_MS) ||
+      // In a start-first update, the old task keeps running, so the replica count looks healthy. Also look for
+      // new tasks that stay pending.
+      tasksOf(id).some(
+        ({ phase, error, createdAt }) =>
+          phase === 'pending' && error !== null && nowMs - Date.parse(createdAt) >= UNSCHEDULED_GRACE_MS,
+      ),
+  )
+}

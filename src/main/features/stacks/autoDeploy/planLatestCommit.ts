@@ -1,0 +1,141 @@
+// Reads the newest commit from a stack's repository and creates a deploy plan for it.
+import { AppError } from '../../../../shared/errors.ts'
+import { renameSecretOrConfig } from '../../../../shared/compose/renameSecretOrConfig.ts'
+import {
+  lastReadFromGit,
+  type GitLocation,
+  type GitOrigin,
+  type MergeChoices,
+  type StackSource,
+} from '../../../../shared/model/swarm/stack.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { withInheritedVariables } from '../revisions/inheritedVariables.ts'
+import { fetchNewestFiles, type NewestFiles } from '../files/fetchNewestFiles.ts'
+import { readRepository } from '../files/readRepository.ts'
+import type { PendingPlan } from '../plan/pendingPlans.ts'
+import { planSource, type PlanRequest, type PlanContext } from '../plan/planFromFiles.ts'
+import type { StoredRevision } from '../revisions/revisionTable.ts'
+import type { StackTools } from '../stackTools.ts'
+
+/** True if the stack has any services. Automatic deploys check this to avoid recreating a removed stack. */
+export const hasStackServices = ({ services }: Pick<ClusterState, 'services'>, stack: string): boolean =>
+  [...services.values()].some((service) => service.stack === stack)
+
+export interface GitRevision extends StoredRevision {
+  readonly git: GitOrigin
+}
+
+/** Throws AppError `stack.revisionNotFound` if the last deploy did not come from a Git repository. */
+export function getLastGitRevision(history: readonly StoredRevision[], stack: string): GitRevision {
+  const [newest] = history
+  const git = newest?.document.source.git
+  if (newest === undefined || git === undefined)
+    throw new AppError('stack.revisionNotFound', `${stack} was not deployed from a repository.`, {
+      hint: 'Deploy the stack from a Git repository first.',
+    })
+  return { ...newest, git }
+}
+
+interface NewestRequest {
+  readonly connectionId: string
+  readonly stack: string
+  /** Overrides the stack's repository URL, branch or path. */
+  readonly from?: { readonly [Key in keyof GitLocation]?: string | undefined } | undefined
+  readonly choices?: MergeChoices | undefined
+}
+
+/**
+ * Returns the repository URL, branch and path that the stack tracks, with any overrides in `from` applied.
+ * Throws AppError `stack.revisionNotFound` if no repository URL is known.
+ */
+export function getTrackedLocation(
+  history: readonly StoredRevision[],
+  { stack, from }: Pick<NewestRequest, 'stack' | 'from'>,
+): GitLocation {
+  const tracked = lastReadFromGit(history.map(({ document }) => document.source))
+  const url = from?.url ?? tracked?.url ?? getLastGitRevision(history, stack).git.url
+  return { url, ref: from?.ref ?? tracked?.ref ?? '', path: from?.path ?? tracked?.path ?? '' }
+}
+
+/**
+ * Reads the latest commit's files and applies the edits and variables of the last deploy.
+ * Throws a `git.*` error if the repository cannot be read, `input.invalid` if it has no stack at the path,
+ * and `stack.revisionNotFound` if the stack has no revision or no repository.
+ */
+export async function readNewestFiles(
+  history: readonly StoredRevision[],
+  request: NewestRequest,
+  stacks: Pick<StackTools, 'git' | 'variables'>,
+  signal: AbortSignal,
+): Promise<NewestFiles> {
+  const location = getTrackedLocation(history, request)
+  const { revision, document } = history[0] ?? getLastGitRevision(history, request.stack)
+  const { git } = document.source
+  if (git === undefined) {
+    // This is the stack's first deploy from Git, so carry over only the previous revision's variables.
+    const { source } = await readRepository(location, stacks.git, signal)
+    return { source: { ...source, variablesOf: revision.id }, conflicts: [], isBaseMissing: false }
+  }
+  const deployedSource = { ...document.source, git, kept: document.secretFiles, variablesOf: revision.id }
+  const variables = stacks.variables.get(revision.id, document.variables) ?? {}
+  return fetchNewestFiles(deployedSource, location, {
+    choices: request.choices,
+    variables,
+    git: stacks.git,
+    signal,
+  })
+}
+
+/** Renames secrets and configs whose content has changed, because Docker cannot update them. */
+export async function renameChangedObjects(
+  context: PlanContext,
+  { connectionId, stack }: NewestRequest,
+  source: StackSource,
+  signal: AbortSignal,
+): Promise<StackSource> {
+  const { stacks } = context
+  const resolved = withInheritedVariables(source, stacks)
+  try {
+    const planRequest = { connectionId, stack, ...resolved, prune: false, resolveImage: 'never' } as const
+    const { plan } = await planSource(context, planRequest, signal)
+    stacks.plans.drop(plan.id)
+    const names = plan.findings.flatMap(({ newName }) => newName ?? [])
+    return names.reduce((files, name) => renameSecretOrConfig(files, name) ?? files, source)
+  } catch (error) {
+    // Ignore invalid files here, because planning the deploy reports the same errors later.
+    if (error instanceof AppError && error.code === 'compose.invalid') return source
+    throw error
+  }
+}
+
+/**
+ * Plans a deploy of the newest files. Pruning is turned on if a service was deleted from the files since the
+ * last deploy. A manually added service does not turn it on.
+ */
+export async function planNewest(
+  context: PlanContext,
+  request: Pick<PlanRequest, 'connectionId' | 'stack' | 'source' | 'isUnattended'>,
+  signal: AbortSignal,
+): Promise<PendingPlan> {
+  const { stacks, state } = context
+  const history = stacks.revisions.list(state.info?.swarmId ?? '', request.stack)
+  const [lastRevision] = history
+  // Revisions from an edit, a rollback or a rotation have no plan.
+  const lastPlan = history.find(({ document }) => document.plan !== null)?.document.plan
+  const resolved = withInheritedVariables(
+    await renameChangedObjects(context, request, request.source, signal),
+    stacks,
+  )
+  const createPlan = (prune: boolean): Promise<PendingPlan> =>
+    planSource(
+      context,
+      { ...request, ...resolved, prune, resolveImage: lastPlan?.resolveImage ?? 'always' },
+      signal,
+    )
+  const pending = await createPlan(true)
+  if (pending.removed.some(({ name }) => Object.hasOwn(lastRevision?.document.digests ?? {}, name)))
+    return pending
+  if (pending.removed.length === 0) return pending
+  stacks.plans.drop(pending.plan.id)
+  return createPlan(false)
+}

@@ -1,0 +1,143 @@
+// Creates and removes Docker objects during a stack deploy. Each request is safe to retry if its response
+// is lost.
+import { z } from 'zod'
+import { AppError } from '../../../../shared/errors.ts'
+import type { Json } from '../../../core/compose/buildDeployRequests.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { engineRequest, rawRequest } from '../../../core/docker/engineRequest.ts'
+import { isOutOfSequence } from '../../services/index.ts'
+import { explainOverlayError } from '../../../core/state/overlayCheck.ts'
+import { toSwarmError } from '../../../core/docker/swarmError.ts'
+import { isNameTaken } from './applyService.ts'
+import type { DesiredObject } from '../plan/pendingPlans.ts'
+import { getPath } from '../../../../shared/util/json.ts'
+import { parseLiveObject } from '../plan/readLiveSwarm.ts'
+
+const createResponse = z.looseObject({ ID: z.string().nullish(), Id: z.string().nullish() })
+
+/**
+ * Returns true if the network was created, and false if this stack already has it. Throws AppError
+ * `engine.conflict` if a network outside the stack has the same name. Docker errors are passed on.
+ */
+export async function createNetwork(
+  engine: Engine,
+  { name, body }: { readonly name: string; readonly body: Json },
+  stack: string,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const about = `network ${name}`
+  try {
+    const namedBody = { ...body, Name: name }
+    await rawRequest(engine, { method: 'POST', path: '/networks/create', body: namedBody, about }, signal)
+    return true
+  } catch (error) {
+    if (!isNameTaken(error)) throw await explainOverlayError(engine, toSwarmError(error, about), signal)
+    const path = `/networks/${encodeURIComponent(name)}`
+    const existing = await engineRequest(
+      engine,
+      { method: 'GET', path, query: { scope: 'swarm' }, about },
+      signal,
+    ).catch((lookupError: unknown) => {
+      // If no swarm network has the name, the conflict is with a local network on the manager.
+      const isLocal = lookupError instanceof AppError && lookupError.code === 'engine.notFound'
+      throw isLocal ? toSwarmError(error, about) : lookupError
+    })
+    if (getPath(existing, 'Labels', 'com.docker.stack.namespace') === stack) return false
+    throw new AppError(
+      'engine.conflict',
+      `The network ${name} was created by someone else during the deploy.`,
+      {
+        cause: error,
+      },
+    )
+  }
+}
+
+/**
+ * Creates a secret or config, or updates it if it exists, and returns its ID.
+ * Throws AppError `engine.conflict` if the existing object has different data, because Swarm
+ * cannot change the data. In that case, the error may suggest another name in `details.newName`.
+ */
+export async function applyObject(
+  engine: Engine,
+  { kind, name, body, live, newName }: DesiredObject,
+  stack: string,
+  signal: AbortSignal,
+): Promise<string> {
+  const about = `${kind} ${name}`
+  let existing = live
+  if (existing === null) {
+    try {
+      const response = await rawRequest(
+        engine,
+        { method: 'POST', path: `/${kind}s/create`, body, about },
+        signal,
+      )
+      const { ID, Id } = createResponse.parse(response)
+      return ID ?? Id ?? ''
+    } catch (error) {
+      if (!isNameTaken(error)) throw toSwarmError(error, about)
+      existing = await readObject(engine, kind, name, signal)
+      if (existing.stack !== stack) {
+        throw new AppError('engine.conflict', `The ${about} was created by someone else during the deploy.`, {
+          cause: error,
+        })
+      }
+      // An earlier attempt or a concurrent deploy of this stack created the object, so update it instead of
+      // creating it. Docker rejects the update if the existing object holds different data.
+    }
+  }
+  const { id } = existing
+  let { version } = existing
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      const path = `/${kind}s/${encodeURIComponent(id)}/update`
+      await rawRequest(engine, { method: 'POST', path, query: { version }, body, about }, signal)
+      return id
+    } catch (error) {
+      if (isOutOfSequence(error) && attempt < 6) {
+        version = (await readObject(engine, kind, id, signal)).version
+        continue
+      }
+      const failure = toSwarmError(error, about)
+      if (!/only updates to labels/i.test(failure.message)) throw failure
+      throw new AppError(
+        'engine.conflict',
+        `The value of ${about} differs from the deployed value, and Swarm ${kind}s cannot be modified.`,
+        {
+          hint: `Rotate the ${kind}, or give it a new “name” in the Compose file (for example, add “_v2”).`,
+          ...(newName === undefined ? {} : { details: { newName } }),
+          cause: error,
+        },
+      )
+    }
+  }
+}
+
+async function readObject(
+  engine: Engine,
+  kind: DesiredObject['kind'],
+  reference: string,
+  signal: AbortSignal,
+) {
+  const path = `/${kind}s/${encodeURIComponent(reference)}`
+  return parseLiveObject(
+    await engineRequest(engine, { method: 'GET', path, about: `${kind} ${reference}` }, signal),
+  )
+}
+
+/** Succeeds if the object is already gone. */
+export async function removeObject(
+  engine: Engine,
+  kind: 'service' | 'network' | 'secret' | 'config',
+  id: string,
+  name: string,
+  signal: AbortSignal,
+): Promise<void> {
+  try {
+    const path = `/${kind}s/${encodeURIComponent(id)}`
+    await engineRequest(engine, { method: 'DELETE', path, about: `${kind} ${name}` }, signal)
+  } catch (error) {
+    if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+  }
+}

@@ -1,0 +1,114 @@
+import { AppError } from '../../../../shared/errors.ts'
+import type { Action, ActionOf } from '../../../../shared/actions/index.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { runDeploySteps } from './deploySteps.ts'
+import { assertUnchanged } from './applyService.ts'
+import type { PendingPlan } from '../plan/pendingPlans.ts'
+import { networkNames, readLiveSwarm, type LiveSwarm } from '../plan/readLiveSwarm.ts'
+import { proposeDeploy } from '../plan/planServices.ts'
+import { recordDeploy } from './recordDeploy.ts'
+import { formatList } from '../../../core/actions/previewText.ts'
+import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
+import { withSiteGuard } from '../../../core/actions/siteCheckAfterDeploy.ts'
+import type { StackActionTools } from '../stackActionTools.ts'
+
+export type DeployAction = ActionOf<'stack.deploy'>
+
+/**
+ * Throws AppError `stack.planGone` if the plan has expired, `stack.blocked` if the plan has
+ * errors, and `engine.conflict` if the stack changed after it was planned.
+ */
+export async function deployStack(
+  engine: Engine,
+  action: DeployAction,
+  tools: StackActionTools,
+  signal: AbortSignal,
+): Promise<AcceptedAction> {
+  const pendingPlan = tools.stacks.plans.get(action.plan, tools.connection.id, action.stack)
+  return deployPlan(engine, pendingPlan, action, tools, signal)
+}
+
+export async function deployPlan(
+  engine: Engine,
+  pendingPlan: PendingPlan,
+  action: Action,
+  tools: StackActionTools,
+  signal: AbortSignal,
+): Promise<AcceptedAction> {
+  const { plan } = pendingPlan
+  if (plan.blocked) throw blockedError(pendingPlan)
+  const services = pendingPlan.services.map((each) => each.live?.id ?? each.name)
+  const unchanged = pendingPlan.services.flatMap((each) => (each.changes ? [] : (each.live?.id ?? [])))
+  const siteGuard = await tools.guardSites?.({ services, unchanged }, signal)
+  const live = await readLiveSwarm(engine, signal)
+  assertPlanIsCurrent(pendingPlan, live)
+  await tools.preflight(proposeDeploy(pendingPlan.services, plan.items, pendingPlan.removed), {
+    engine,
+    signal,
+  })
+  tools.stacks.plans.drop(plan.id)
+  const byName = (objects: LiveSwarm['secrets']): Record<string, string> =>
+    Object.fromEntries(objects.map(({ name, id }) => [name, id]))
+  const existingIds = { secrets: byName(live.secrets), configs: byName(live.configs) }
+  const { undo, settle, ...callbacks } = await recordDeploy(pendingPlan, tools, live)
+  return {
+    target: { kind: 'stack', id: null, name: plan.stack },
+    follow: {
+      kind: 'steps',
+      run: (steps, stop) =>
+        settle(
+          withSiteGuard(
+            runDeploySteps(pendingPlan, existingIds, tools, steps, stop, callbacks),
+            siteGuard,
+            stop,
+          ),
+        ),
+    },
+    warnings: plan.findings.flatMap(({ severity, message }) => (severity === 'warning' ? [message] : [])),
+    undo,
+    action,
+    commands: plan.commands,
+  }
+}
+
+export function blockedError({ plan }: PendingPlan): AppError {
+  const errors = plan.findings.filter(({ severity }) => severity === 'error')
+  const [first] = errors
+  const more = errors.length > 1 ? ` And ${errors.length - 1} more.` : ''
+  return new AppError('stack.blocked', `${plan.stack} cannot be deployed: ${first?.message ?? ''}${more}`, {
+    ...(first?.hint ? { hint: first.hint } : {}),
+    details: { findings: errors },
+  })
+}
+
+/** Prevents a deploy from silently overwriting changes that were made after the plan was created. */
+function assertPlanIsCurrent({ plan, services, removed }: PendingPlan, live: LiveSwarm): void {
+  const names = networkNames(live.networks)
+  for (const { name, live: planned } of [
+    ...services,
+    ...removed.map((each) => ({ name: each.name, live: each })),
+  ]) {
+    const current = live.services.find((each) => each.name === name)
+    if (planned !== null && current !== undefined && current.id === planned.id)
+      assertUnchanged(planned, current, names)
+    else if (planned !== null || current !== undefined) {
+      const change =
+        planned === null ? 'was created' : current === undefined ? 'was removed' : 'was recreated'
+      throw new AppError('engine.conflict', `${name} ${change} after the plan was made.`, {
+        hint: 'Create a new plan to see what the deploy would change now.',
+        details: { service: name },
+      })
+    }
+  }
+  const plannedNames = new Set([...services.map(({ name }) => name), ...plan.items.map(({ name }) => name)])
+  const unplannedServices = live.services.filter(
+    ({ stack, name }) => stack === plan.stack && !plannedNames.has(name),
+  )
+  if (plan.prune && unplannedServices.length > 0) {
+    throw new AppError(
+      'engine.conflict',
+      `${formatList(unplannedServices.map(({ name }) => name))} appeared in the stack after the plan was made.`,
+      { hint: 'Create a new plan to see what the deploy would change now.' },
+    )
+  }
+}

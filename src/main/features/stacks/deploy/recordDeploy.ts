@@ -1,0 +1,203 @@
+// Records a deploy as a revision, and saves its outcome when it finishes.
+import type { Action } from '../../../../shared/actions/index.ts'
+import type { OperationState } from '../../../../shared/state/operation.ts'
+import {
+  lastReadFromGit,
+  type StackRevision,
+  type StackSource,
+} from '../../../../shared/model/swarm/stack.ts'
+import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
+import type { StepStatus } from '../../../core/actions/acceptedAction.ts'
+import type { PendingPlan, DesiredObject } from '../plan/pendingPlans.ts'
+import { stableStringify, textOf } from '../../../../shared/util/json.ts'
+import { errorMessage } from '../../../../shared/util/errorMessage.ts'
+import type { LiveSwarm } from '../plan/readLiveSwarm.ts'
+import type { StoredRevision, NewRevision, Outcome } from '../revisions/revisionTable.ts'
+import { withoutSecrets } from '../revisions/stripSecretsFromFiles.ts'
+import { createFingerprint } from '../revisions/secretFingerprints.ts'
+import { collectFingerprints, type StackTools } from '../stackTools.ts'
+import { findLiveRevisions } from '../revisions/runningRevisions.ts'
+import type { StackActionTools } from '../stackActionTools.ts'
+
+export interface DeployRecorder {
+  /**
+   * The action that undoes this deploy. It rolls back to the previous revision, or removes the stack if the
+   * stack is new.
+   */
+  readonly undo: Action | null
+  readonly settle: (updates: AsyncIterable<StepStatus>) => AsyncIterable<StepStatus>
+  /**
+   * Call this for each secret or config that Docker accepts. It records a fingerprint of a secret's value, so
+   * that later plans can detect a change.
+   */
+  readonly onObject: (object: DesiredObject, id: string) => void
+  /**
+   * Call with a service's new registry credentials. Pass an empty string if the service has no credentials
+   * or was rolled back.
+   */
+  readonly onCredentialsChange: (id: string, credentials: string) => void
+}
+
+export async function recordDeploy(
+  pending: PendingPlan,
+  { stacks, caller }: Pick<StackActionTools, 'stacks' | 'caller'>,
+  live: LiveSwarm,
+): Promise<DeployRecorder> {
+  const { plan, swarmId, source } = pending
+  const { stack } = plan
+  const history = stacks.revisions.list(swarmId, stack)
+  const previousRevision = findLiveRevisions(history, live, stack).lastComplete
+  const count = (...verbs: readonly string[]): number =>
+    plan.items.filter(({ verb }) => verbs.includes(verb)).length
+  const document: NewRevision['document'] = {
+    source: withoutSecrets(source, pending.secretFiles),
+    secretFiles: [...pending.secretFiles],
+    variables: Object.keys(source.env),
+    plan,
+    digests: Object.fromEntries(
+      Object.entries(pending.digests).map(([name, fields]) => [name, { ...fields }]),
+    ),
+    images: Object.fromEntries(pending.services.map(({ name, spec }) => [name, imageOf(spec)])),
+    created: count('create'),
+    updated: count('update', 'replace'),
+    removed: count('remove'),
+  }
+  // Copy the existing secret fingerprints to the new revision. Otherwise, they would be lost when old
+  // revisions are pruned.
+  const liveIds = new Set([...live.services, ...live.secrets].map(({ id }) => id))
+  const fingerprints = Object.fromEntries(
+    Object.entries(collectFingerprints(history, stacks.marks)).filter(([id]) => liveIds.has(id)),
+  )
+  const onObject: DeployRecorder['onObject'] = ({ kind, body }, id) => {
+    const data = textOf(body['Data'])
+    if (kind === 'secret' && data !== '') fingerprints[id] = createFingerprint(data)
+  }
+  const onCredentialsChange: DeployRecorder['onCredentialsChange'] = (id, credentials) => {
+    fingerprints[id] = createFingerprint(credentials)
+  }
+  const saveFingerprints = (revisionId: string) => (): Promise<void> =>
+    stacks.marks.save(revisionId, fingerprints)
+  // Redeploying the same files without changes does not create a revision.
+  const hasChanges = document.created + document.updated + document.removed > 0
+  const newest = history[0]
+  if (
+    !hasChanges &&
+    newest !== undefined &&
+    newest === previousRevision &&
+    newest.revision.outcome === 'converged' &&
+    isSameSource(history, document.source)
+  ) {
+    // If the stored variables were lost, save the values that the user just reentered.
+    if (stacks.variables.get(newest.revision.id, newest.document.variables) === null)
+      await stacks.variables.save(newest.revision.id, source.env)
+    const save = saveFingerprints(newest.revision.id)
+    return {
+      undo: null,
+      settle: (updates) => recordOutcome(() => {}, save, updates),
+      onObject,
+      onCredentialsChange,
+    }
+  }
+  const revision = await addRevision(
+    stacks,
+    swarmId,
+    { stack, who: caller.user, via: caller.via, document },
+    source.env,
+  )
+  const isNew =
+    !live.services.some((each) => each.stack === stack) && !live.networks.some((each) => each.stack === stack)
+  return {
+    undo: undoOf(),
+    settle: (updates) =>
+      recordOutcome(
+        (outcome, detail) => stacks.revisions.settle(revision.id, outcome, detail),
+        saveFingerprints(revision.id),
+        updates,
+      ),
+    onObject,
+    onCredentialsChange,
+  }
+
+  function undoOf(): Action | null {
+    if (!hasChanges) return null
+    if (isNew) return { kind: 'stack.remove', stack, volumes: [] }
+    return previousRevision === null
+      ? null
+      : { kind: 'stack.restore', stack, revision: previousRevision.revision.id }
+  }
+}
+
+/**
+ * Whether `source` matches the files of the last deploy. The time of the Git fetch is ignored, except after a
+ * rollback.
+ */
+function isSameSource(history: readonly StoredRevision[], source: StackSource): boolean {
+  const sources = history.map(({ document }) => document.source)
+  const [newest] = sources
+  if (newest?.git === undefined || source.git === undefined || lastReadFromGit(sources) !== newest.git)
+    return stableStringify(newest) === stableStringify(source)
+  return (
+    stableStringify(newest) ===
+    stableStringify({
+      ...source,
+      git: { ...source.git, ...(newest.git.readAt !== undefined && { readAt: newest.git.readAt }) },
+    })
+  )
+}
+
+/**
+ * Stores a revision and its variables. Adding a revision can evict the oldest revisions, whose variables are
+ * then deleted too.
+ */
+export async function addRevision(
+  { revisions, variables }: Pick<StackTools, 'revisions' | 'variables'>,
+  swarmId: string,
+  newRevision: NewRevision,
+  env: Readonly<Record<string, string>>,
+): Promise<StackRevision> {
+  const history = revisions.list(swarmId, newRevision.stack)
+  const revision = revisions.add(swarmId, newRevision)
+  await variables.save(revision.id, env)
+  for (const { revision: old } of history) if (revisions.get(old.id) === null) variables.forget(old.id)
+  return revision
+}
+
+async function* recordOutcome(
+  write: (outcome: Outcome, detail: string) => void,
+  saveFingerprints: () => Promise<void>,
+  updates: AsyncIterable<StepStatus>,
+): AsyncGenerator<StepStatus> {
+  const settle = async (outcome: Outcome, detail: string): Promise<void> => {
+    try {
+      write(outcome, detail)
+      await saveFingerprints()
+    } catch {
+      // Ignore the error, which occurs if Swarmdeck is shutting down. On the next start, a revision without a
+      // saved outcome is shown as `detached`.
+    }
+  }
+  try {
+    for await (const update of updates) {
+      // Save before yielding, so that anyone waiting for the operation sees the revision's final outcome.
+      if (update.state !== 'running') await settle(outcomeOf(update.state), update.detail)
+      yield update
+    }
+  } catch (error) {
+    await settle('failed', errorMessage(error))
+    throw error
+  }
+}
+
+export function outcomeOf(state: OperationState): Outcome {
+  switch (state) {
+    case 'converged':
+    case 'rolledBack':
+    case 'stopped':
+    case 'detached':
+      return state
+    case 'superseded':
+      return 'detached'
+    default:
+      return 'failed'
+  }
+}

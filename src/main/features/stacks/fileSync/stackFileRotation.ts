@@ -1,0 +1,137 @@
+// Points a stack's saved files at the new version of a rotated secret or config.
+import { isMap, stringify } from 'yaml'
+import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { getPath } from '../../../../shared/util/json.ts'
+import type { StackFileRotation } from '../../../core/actions/actionTools.ts'
+import type { ActionContext } from '../../../core/actions/defineAction.ts'
+import { YamlFile } from '../../../core/compose/adaptToSwarm/yamlFile.ts'
+import { hasKey, mapping, plainScalar, valueOf } from '../../../core/compose/adaptToSwarm/yamlNodes.ts'
+import { engineName } from '../../../core/compose/convert/conversionContext.ts'
+import { loadStack } from '../../../core/compose/loadStack.ts'
+import { loadStackRequests } from '../revisions/compareRevisions.ts'
+import { parseComposeRoot } from '../files/referencedFiles.ts'
+import type { StackActionTools } from '../stackActionTools.ts'
+import {
+  assertDeployed,
+  assertNoVariable,
+  copyDigests,
+  digestSpec,
+  fileUnchangedError,
+  findChangedFields,
+  getNewestRevision,
+  getSavedSource,
+  inlineValue,
+  printEditedFile,
+  readSavedStack,
+  saveRevision,
+  type FileChange,
+  type PreparedChange,
+} from './stackFileChange.ts'
+import { digestServices, isRunning, prepareRestore } from './stackFileRollback.ts'
+import { withNameSupport } from '../plan/versionConfigsAndSecrets.ts'
+
+interface PreparedRotation extends PreparedChange {
+  /** The fields that the edit changes, by service name. */
+  readonly fields: ReadonlyMap<string, readonly string[]>
+  /** Only the changed declarations, because the user may lack access to the rest of the stack. */
+  readonly excerpt: FileChange
+}
+
+/**
+ * Declares the new version as external. A declaration that kept its `file` would bring back the old value.
+ * Returns null if the files name no old version. Throws AppError `stack.fileUnchanged` if the edit is not safe.
+ */
+export async function prepareFileRotation(
+  context: ActionContext<StackActionTools>,
+  { kind, from: oldNames, to }: StackFileRotation,
+  stack: string,
+): Promise<PreparedRotation | null> {
+  const saved = await readSavedStack(context, stack)
+  const from = getNewestRevision(context.tools.stacks, saved)
+  const source = getSavedSource(from, context.tools.stacks)
+  const section = `${kind}s` as const
+  const keys = Object.entries(loadStack(source).file?.[section] ?? {}).flatMap(([key, object]) =>
+    oldNames.includes(engineName(stack, key, object)) ? [key] : [],
+  )
+  if (keys.length === 0) return null
+  assertDeployed(from)
+  const declares = (text: string): boolean =>
+    keys.every((key) => getPath(parseComposeRoot(text), section, key) !== undefined)
+  const { path = '', text = '' } =
+    withNameSupport(source).files.findLast(
+      (each) => source.compose.includes(each.path) && declares(each.text),
+    ) ?? {}
+  const file = new YamlFile(path, text)
+  const declarations = file.root && inlineValue(file, file.root, section)
+  const unsupported = fileUnchangedError(
+    `Swarmdeck cannot change this ${kind} in the stack file automatically.`,
+  )
+  if (!isMap(declarations)) throw unsupported
+  for (const key of keys) {
+    const old = inlineValue(file, declarations, key)
+    if (!isMap(old) || old.anchor !== undefined) throw unsupported
+    assertNoVariable(`the name of ${key}`, valueOf(old, hasKey(old, 'name') ? 'name' : 'external'))
+    const name = plainScalar(to)
+    if (!/^[a-z].*[_.-]/i.test(to)) name.type = 'QUOTE_DOUBLE'
+    old.items = mapping({ external: plainScalar('true'), name }).items
+  }
+  const after = printEditedFile(file, text)
+  const edited = {
+    ...source,
+    files: source.files.map((each) => (each.path === path ? { ...each, text: after } : each)),
+  }
+  const digestFiles = (files: StackSource) => {
+    const requests = loadStackRequests(files, stack)
+    if (requests === null) throw unsupported
+    return new Map(requests.services.map(({ name, spec }) => [name, digestSpec(spec, saved.live)]))
+  }
+  const [before, next] = [digestFiles(source), digestFiles(edited)]
+  const excerptOf = (yaml: string): string =>
+    stringify({
+      [section]: Object.fromEntries(keys.map((key) => [key, getPath(parseComposeRoot(yaml), section, key)])),
+    })
+  return {
+    ...saved,
+    from,
+    env: source.env,
+    path,
+    now: text,
+    after,
+    fields: new Map([...next].map(([name, digests]) => [name, findChangedFields(before.get(name), digests)])),
+    excerpt: { path, now: excerptOf(text), after: excerptOf(after) },
+  }
+}
+
+/** Call this after the services have switched. Returns the name of the changed file, or null if none changed. */
+export async function saveFileRotation(
+  context: ActionContext<StackActionTools>,
+  rotation: StackFileRotation,
+  stack: string,
+): Promise<string | null> {
+  const { tools } = context
+  const change = await prepareFileRotation(context, rotation, stack)
+  if (change === null) return null
+  const { from: newest, fields } = change
+  const running = digestServices(change)
+  const digests = Object.fromEntries(
+    Object.entries(newest.document.digests).map(([name, deployed]) => [
+      name,
+      copyDigests(fields.get(name) ?? [], running[name] ?? {}, deployed),
+    ]),
+  )
+  // Undoing a rotation brings back the original declaration, with its file.
+  const [, earlier] = tools.stacks.revisions.list(change.swarmId, stack)
+  const edited = { ...newest, document: { ...newest.document, digests } }
+  const isUndo = earlier !== undefined && newest.document.plan === null && isRunning(earlier, edited, digests)
+  const { onEnd } = await saveRevision(
+    isUndo ? prepareRestore(tools.stacks, change, newest, earlier) : change,
+    tools,
+    {
+      digests,
+      images: newest.document.images,
+      updated: [...fields.values()].filter((each) => each.length > 0).length,
+    },
+  )
+  onEnd('converged', `Switched to the ${rotation.kind} ${rotation.to}`)
+  return change.path
+}

@@ -1,0 +1,178 @@
+// When the user changes a service, this module updates the stack's Compose file to match. Otherwise, the next
+// deploy of the stack would revert the change.
+import { AppError } from '../../../../shared/errors.ts'
+import { errorMessage } from '../../../../shared/util/errorMessage.ts'
+import { stableStringify } from '../../../../shared/util/json.ts'
+import { consequence } from '../../../core/actions/previewText.ts'
+import type { ActionContext, PreviewBody } from '../../../core/actions/defineAction.ts'
+import { toAppError } from '../../../core/docker/toAppError.ts'
+import { readService, type RawSpec } from '../../../core/state/read/rawService.ts'
+import type {
+  StackFileResult,
+  SpecPair,
+  StackFileRequest,
+  StackFileTools,
+  StaleFileWarning,
+} from '../../../core/actions/actionTools.ts'
+import {
+  catchFileUnchanged,
+  prepareStackFileChange,
+  readSavedStack,
+  saveChangedFile,
+  stackOfSpec,
+  type FileChange,
+  type PreparedChange,
+} from './stackFileChange.ts'
+import { prepareFileRollback } from './stackFileRollback.ts'
+import { prepareFileRotation, saveFileRotation } from './stackFileRotation.ts'
+import type { StackActionTools } from '../stackActionTools.ts'
+import type { StackTools } from '../stackTools.ts'
+
+const defaultStaleWarning: StaleFileWarning = (stack) => [
+  `The next deploy of ${stack} will revert this change.`,
+  'Its Compose file still has the old values.',
+]
+
+/** Extends the preview of a service change to show whether the stack's Compose file is updated too. */
+async function preview(
+  context: ActionContext<StackActionTools>,
+  request: StackFileRequest,
+  specs: SpecPair,
+  body: PreviewBody,
+  describeStaleFile?: StaleFileWarning,
+): Promise<PreviewBody> {
+  const stack = findAffectedStack(specs)
+  if (stack === null) return body
+  const file = await prepare(context, request, specs)
+  return file === null ? body : withFileChange(body, request, stack, file, describeStaleFile)
+}
+
+/** Returns null if the files need no change, or the reason why they cannot be changed. */
+async function prepare(
+  context: ActionContext<StackActionTools>,
+  { isRollback }: StackFileRequest,
+  specs: SpecPair,
+): Promise<PreparedChange | AppError | null> {
+  if (isRollback !== true) return unlessUnchanged(await prepareStackFileChange(context, specs))
+  const saved = await catchFileUnchanged(() => readSavedStack(context, stackOfSpec(specs[0])))
+  if (saved instanceof AppError) return null
+  return unlessUnchanged(
+    await catchFileUnchanged(async () => prepareFileRollback(context.tools.stacks, saved, specs)),
+  )
+}
+
+const unlessUnchanged = <T extends PreparedChange | AppError | null>(file: T): T | null =>
+  file === null || file instanceof AppError || file.isRestore === true || file.now !== file.after
+    ? file
+    : null
+
+/** Returns the stack whose next deploy would revert the change, or null. */
+function findAffectedStack(specs: SpecPair): string | null {
+  // Ignore image digests, which are added at deploy time.
+  const [before, after] = specs.map((spec) => stableStringify(spec).replace(/@sha256:[0-9a-f]+/g, ''))
+  return before === after ? null : stackOfSpec(specs[0])
+}
+
+/** @param file the file change, or the reason why the file cannot be changed */
+export function withFileChange(
+  preview: PreviewBody,
+  { stackFile }: Pick<StackFileRequest, 'stackFile'>,
+  stack: string,
+  file: FileChange | AppError,
+  describeStaleFile = defaultStaleWarning,
+): PreviewBody {
+  const [text, detail] = describeStaleFile(stack)
+  const isPossible = !(file instanceof AppError)
+  const next =
+    isPossible && stackFile === true
+      ? [
+          consequence(
+            'ok',
+            'The next deploy of the stack will keep this change.',
+            `The change will be saved to ${file.path} as a new revision of ${stack}.`,
+          ),
+        ]
+      : [
+          consequence('warn', text),
+          consequence('idle', detail, isPossible ? '' : `${file.message} ${file.hint}`),
+        ]
+  return {
+    ...preview,
+    consequences: [...preview.consequences, ...next],
+    ...(isPossible && { stackFile: { path: file.path, now: file.now, after: file.after } }),
+  }
+}
+
+/**
+ * Call this before updating the service. It prepares the file change if the user chose to update the file.
+ * @returns a callback that saves the file once the service is updated, and returns a warning if saving fails
+ */
+async function prepareSave(
+  context: ActionContext<StackActionTools>,
+  request: StackFileRequest,
+  change: (spec: RawSpec) => RawSpec,
+): Promise<(specs: SpecPair) => Promise<StackFileResult>> {
+  const skipSave = async (): Promise<StackFileResult> => ({ warnings: [] })
+  if (request.stackFile !== true) return skipSave
+  const before = request.before ?? (await readService(context.engine, request.service, context.signal)).Spec
+  const plannedSpecs = [before, change(before)] as const
+  if (findAffectedStack(plannedSpecs) === null) return skipSave
+  const file = await prepare(context, request, plannedSpecs)
+  if (file === null) return skipSave
+  return async (specs) => {
+    try {
+      if (file instanceof AppError) throw file
+      const { onEnd } = await saveChangedFile(file, context.tools, specs)
+      return {
+        warnings: [],
+        onEnd: (state, detail) => {
+          onEnd(state, detail)
+          if (state !== 'rolledBack') return
+          revertFile(context.tools, file, specs)
+            .catch((error) =>
+              onEnd(state, `${detail}. The stack file still has this change. ${errorMessage(error)}`),
+            )
+            // The database is closed if Swarmdeck is quitting.
+            .catch(() => {})
+        },
+      }
+    } catch (thrown) {
+      const { message } = toAppError(thrown, 'The new revision')
+      return { warnings: [`The stack’s file was not updated. ${message}`] }
+    }
+  }
+}
+
+/** Takes a saved change back out of the files, after Docker or a site check rolled the service back. */
+async function revertFile(
+  tools: StackActionTools,
+  { swarmId, stack, live }: PreparedChange,
+  [before, after]: SpecPair,
+) {
+  const specs = [after, before] as const
+  const file = unlessUnchanged(prepareFileRollback(tools.stacks, { swarmId, stack, live }, specs))
+  if (file === null) return
+  const { onEnd } = await saveChangedFile(file, tools, specs)
+  onEnd('converged', `${before.Name} was rolled back automatically`)
+}
+
+export function stackFileTools(stacks: StackTools): StackFileTools {
+  const withStacks = (context: ActionContext) => ({ ...context, tools: { ...context.tools, stacks } })
+  return {
+    preview: (context, ...rest) => preview(withStacks(context), ...rest),
+    prepareWrite: (context, ...rest) => prepareSave(withStacks(context), ...rest),
+    previewRotation: async (context, rotation, stack, body, describeStaleFile) => {
+      const file = await catchFileUnchanged(() => prepareFileRotation(withStacks(context), rotation, stack))
+      if (file === null) return body
+      return withFileChange(
+        body,
+        rotation,
+        stack,
+        file instanceof AppError ? file : file.excerpt,
+        describeStaleFile,
+      )
+    },
+    saveRotation: (context, ...rest) =>
+      catchFileUnchanged(() => saveFileRotation(withStacks(context), ...rest)),
+  }
+}

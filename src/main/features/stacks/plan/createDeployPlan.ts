@@ -1,0 +1,434 @@
+// Creates a deploy plan by comparing a stack's files with the current state of the swarm and checking for
+// problems. Planning changes nothing in the swarm.
+import { randomUUID } from 'node:crypto'
+import { z } from 'zod'
+import { sortWorstFirst } from '../../../../shared/compose/planSummary.ts'
+import type { PlanFinding, PlanItem, StackPlan, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { versionOf } from '../../../../shared/swarm/secretAndConfigVersions.ts'
+import { shellLine } from '../../../../shared/text/shellQuote.ts'
+import type { ComposeFile } from '../../../core/compose/composeFile.ts'
+import { usedObjects } from '../../../core/compose/convert/secretsAndConfigs.ts'
+import { shouldResolveImage } from '../../../core/compose/convert/updateSpec.ts'
+import { type StackRequests, stackRequests } from '../../../core/compose/buildDeployRequests.ts'
+import { requestJson } from '../../../core/docker/readRequests.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { parseList, parseRecord } from '../../../core/docker/fieldSchemas.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
+import type { ImageUse } from '../../../core/store/imageUsageStore.ts'
+import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
+import { findComposeKey } from '../fileSync/findDeclaration.ts'
+import { findPortsInUse } from './findPortsInUse.ts'
+import { checkSharePasswords } from './findMountProblems.ts'
+import {
+  findCronjobLabels,
+  findBindMounts,
+  findDrift,
+  findNameConflicts,
+  findOrphanedServices,
+  findModeChanges,
+  findLongNames,
+  findSharedNames,
+} from './planChecks.ts'
+import { getAssignedPorts, findPortConflicts, publishedPorts } from '../../services/index.ts'
+import type { PendingPlan } from './pendingPlans.ts'
+import { findMovedTags, findRevisionImages, withImages } from '../revisions/revisionImages.ts'
+import { getPath, textOf } from '../../../../shared/util/json.ts'
+import { type LiveSwarm, readLiveSwarm } from './readLiveSwarm.ts'
+import type { NodeQuery, NodeInspection } from './inspectNodes.ts'
+import { lookUpImages } from './lookUpImages.ts'
+import { planNetworks } from './planNetworks.ts'
+import { planObjects } from './planSecretsAndConfigs.ts'
+import { toDockerService, planOrphanedService, planServices, proposeDeploy } from './planServices.ts'
+import { findPortCycles } from '../deploy/movePublishedPort.ts'
+import { withCurrentReplicas, type AutoscaledServices } from './autoscaledReplicas.ts'
+import type { StoredRevision } from '../revisions/revisionTable.ts'
+import { secretFilesOf } from '../revisions/stripSecretsFromFiles.ts'
+import { getDeployedDigests, findLiveRevisions } from '../revisions/runningRevisions.ts'
+import { planVolumeFiles } from './planVolumeFiles.ts'
+import { planVolumes } from './planVolumes.ts'
+import { findDesiredVolumes } from './desiredVolumes.ts'
+import { findVirtualIpProblems } from './findVirtualIpProblems.ts'
+import { listRisks, runPreflight, toPlanFindings, type PreflightContext } from '../../preflight/index.ts'
+
+export interface PlanOptions {
+  readonly connectionId: string
+  readonly stack: string
+  /** The stack's files with secret values removed, as returned by `toStoredSource`. */
+  readonly source: StackSource
+  /** The original stack files, including any files that the deploy copies into volumes. */
+  readonly files: StackSource['files']
+  readonly file: ComposeFile
+  readonly prune: boolean
+  readonly resolveImage: StackPlan['resolveImage']
+  /**
+   * Whether the files include a secret's value. False in a rollback, because revisions do not store secret
+   * values.
+   */
+  readonly hasSecretValue: (name: string) => boolean
+  /**
+   * Returns whether `data` matches the value that Swarmdeck last deployed, or null if that value is unknown.
+   * Pass either a secret's ID and content, or a service's ID and registry credentials.
+   */
+  readonly isSameSecret: (id: string, data: string) => boolean | null
+  /** In a rollback, the revision to return to. The plan uses that revision's exact image digests. */
+  readonly rollbackTarget?: StoredRevision
+  readonly isUnattended?: boolean
+  readonly renewCredentials?: boolean | undefined
+  /** Additional warnings and errors to include in the plan, such as warnings from the Compose loader. */
+  readonly findings: readonly PlanFinding[]
+}
+
+export interface PlanDeps extends Pick<PreflightContext, 'lastLocation' | 'nodeHost'> {
+  readonly engine: Engine
+  readonly state: ClusterState
+  readonly logins: RegistryAuthProvider
+  /** The stack's revisions, newest first. */
+  readonly history: readonly StoredRevision[]
+  /** Returns the image history of the swarm's services. */
+  readonly uses: () => readonly ImageUse[]
+  /** Queries the nodes for volumes and for ports in use. */
+  readonly nodes: (options: NodeQuery) => Promise<NodeInspection>
+  readonly scaledByLoad: AutoscaledServices
+}
+
+/**
+ * Throws AppError `compose.invalid` if the file cannot be converted to Docker specs. Docker errors are passed on.
+ */
+export async function createDeployPlan(
+  deps: PlanDeps,
+  options: PlanOptions,
+  signal: AbortSignal,
+): Promise<PendingPlan> {
+  const { engine, state, logins, history } = deps
+  const { stack, file, source, prune, resolveImage, connectionId, rollbackTarget } = options
+  const requestsFromFile = stackRequests(file, stack, engine.apiVersion)
+  const live = await withStartingTasks(engine, await readLiveSwarm(engine, signal), stack, signal)
+  const pinnedImages =
+    rollbackTarget === undefined ? new Map() : findRevisionImages(rollbackTarget, live, deps.uses())
+  const scaled = withCurrentReplicas(
+    withImages(requestsFromFile, pinnedImages),
+    live.services,
+    deps.scaledByLoad,
+  )
+  const passwords = checkSharePasswords(scaled.requests, source.env)
+  const { requests } = passwords
+  const resolveModeFor = (name: string) => (pinnedImages.has(name) ? 'always' : resolveImage)
+  const liveRevisions = findLiveRevisions(history, live, stack, deps.scaledByLoad)
+  const liveByName = new Map(live.services.map((each) => [each.name, each]))
+  const stackServices = live.services.filter((each) => each.stack === stack)
+  const ports = requests.services.flatMap(({ name, spec }) => publishedPorts(name, spec))
+  const imageIn = (spec: unknown): string => textOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Image'))
+  const imagesToResolve = requests.services
+    .filter(({ name, spec }) =>
+      shouldResolveImage(toDockerService(liveByName.get(name)), spec, resolveModeFor(name)),
+    )
+    .map(({ spec }) => imageIn(spec))
+  const [resolvedImages, inspection] = await Promise.all([
+    lookUpImages(engine, imagesToResolve, logins, signal),
+    deps.nodes({
+      volumes: new Set(findDesiredVolumes([...requests.services, ...stackServices]).map(({ name }) => name)),
+      ports: new Set(ports.map(({ port }) => port)),
+    }),
+  ])
+
+  const networks = planNetworks(requests.networks, live.networks, stack, {
+    manager: state.info?.nodeName ?? 'the connected manager',
+    nodes: [...state.nodes.values()],
+  })
+  const lookups = {
+    isSame: options.isSameSecret,
+    keyOf: (kind: 'secret' | 'config', name: string) => findComposeKey(file, stack, kind, name) ?? name,
+  }
+  const secrets = planObjects('secret', requests.secrets, live, {
+    ...lookups,
+    hasValue: options.hasSecretValue,
+  })
+  const configs = planObjects('config', requests.configs, live, { ...lookups, hasValue: () => true })
+  const imagesToRenew = new Set<string>()
+  if (options.renewCredentials)
+    for (const image of new Set(requests.services.map(({ spec }) => imageIn(spec))))
+      if (!resolvedImages.get(image)?.isLoginRefused && (await logins(image)) !== null)
+        imagesToRenew.add(image)
+  const services = planServices(
+    requests,
+    live,
+    resolvedImages,
+    getDeployedDigests(liveRevisions),
+    resolveModeFor,
+    state,
+    options.isSameSecret,
+    options.isUnattended,
+    imagesToRenew,
+  )
+  const { desired: desiredServices } = services
+
+  const names = new Set(requests.services.map(({ name }) => name))
+  const orphans = stackServices.filter((each) => !names.has(each.name))
+  const removed = prune ? orphans : []
+  const nodes = [...state.nodes.values()]
+  const volumePlan = planVolumes({
+    stack,
+    desired: desiredServices,
+    orphans: prune ? [] : orphans,
+    live: stackServices,
+    nodeVolumes: inspection.volumes,
+    nodes,
+  })
+  const volumes = planVolumeFiles(
+    volumePlan.items,
+    desiredServices,
+    { ...source, files: options.files },
+    nodes,
+    inspection.volumes,
+  )
+  const remaining = live.services.filter(
+    ({ name }) => !names.has(name) && !removed.some((each) => each.name === name),
+  )
+  const portConflictServices = removed.filter((each) =>
+    findPortConflicts(ports, publishedPorts(each.name, each.spec)).some(({ message }) =>
+      message.includes(each.name),
+    ),
+  )
+  const { problems, existingProblems } = await runPreflight(
+    proposeDeploy(desiredServices, services.items, removed),
+    {
+      ...deps,
+      signal,
+      // The deploy applies the stricter checks for rules.
+      isUnattended: false,
+      readVolumes: async () => inspection.volumes,
+      lookUpImage: async () => null,
+      otherPorts: [
+        ...remaining.flatMap(({ name, spec }) => publishedPorts(name, spec)),
+        ...remaining.flatMap(({ name, spec, endpointPorts }) => getAssignedPorts(name, spec, endpointPorts)),
+        ...desiredServices.flatMap(({ name, spec, live: existing }) =>
+          getAssignedPorts(name, spec, existing?.endpointPorts),
+        ),
+      ],
+    },
+  )
+  const { dataRisks, outageRisks } = listRisks(problems)
+  const findings: PlanFinding[] = [
+    ...findMissingExternals(requests, live),
+    ...findLongNames(requests),
+    ...findNameConflicts(desiredServices, stack),
+    ...findModeChanges(desiredServices),
+    ...networks.findings,
+    ...secrets.findings,
+    ...configs.findings,
+    ...toPlanFindings([...problems, ...existingProblems]),
+    ...findPortCycles(desiredServices),
+    ...findVirtualIpProblems(desiredServices, stack, state),
+    ...findPortsInUse({
+      desired: desiredServices,
+      stackServices: new Set(stackServices.map(({ name }) => name)),
+      nodes,
+      holders: inspection.holders,
+    }),
+    ...findSharedNames(desiredServices, stack, live),
+    ...passwords.findings,
+    ...findCronjobLabels(desiredServices, state),
+    ...volumePlan.findings,
+    ...(rollbackTarget === undefined
+      ? []
+      : findMovedTags(rollbackTarget, requests.services, services.digests)),
+    ...volumes.findings,
+    ...findOlderObjects(services.items, live, stack),
+    ...findDrift(liveRevisions),
+    ...scaled.findings,
+    ...options.findings,
+    ...findBindMounts(desiredServices),
+    ...findOrphanedServices(
+      orphans.map(({ name }) => name),
+      prune,
+    ),
+  ]
+  const items = [
+    ...networks.items,
+    ...secrets.items,
+    ...configs.items,
+    ...volumes.items,
+    ...services.items,
+    ...orphans.map((each) => planOrphanedService(each, prune, state)),
+  ]
+  return {
+    plan: {
+      id: randomUUID(),
+      connectionId,
+      stack,
+      items,
+      findings: sortWorstFirst(findings),
+      blocked: findings.some(({ severity }) => severity === 'error'),
+      // Do not offer to change the running service, because this deploy would overwrite that change.
+      ...(dataRisks && {
+        dataRisks: dataRisks.map(({ service, volumes: names, text, detail }) => ({
+          service,
+          volumes: names,
+          text,
+          detail,
+        })),
+      }),
+      ...(outageRisks && { outageRisks }),
+      prune,
+      resolveImage,
+      commands: [commandOf(options)],
+      revision: liveRevisions.newest?.revision.number ?? null,
+      asOf: new Date().toISOString(),
+    },
+    swarmId: state.info?.swarmId ?? '',
+    source,
+    secretFiles: secretFilesOf(file, source),
+    networks: networks.desired,
+    listedNetworks: requests.networks.filter((each) => !networks.desired.includes(each)),
+    objects: [...secrets.desired, ...configs.desired],
+    services: desiredServices,
+    fills: volumes.fills,
+    removed,
+    removedFirst: new Set(portConflictServices.map(({ name }) => name)),
+    digests: services.digests,
+  }
+}
+
+const commandOf = ({ source, stack, prune, resolveImage }: PlanOptions): string =>
+  shellLine([
+    'docker',
+    'stack',
+    'deploy',
+    ...source.compose.flatMap((path) => ['-c', path]),
+    ...(prune ? ['--prune'] : []),
+    ...(resolveImage === 'always' ? [] : ['--resolve-image', resolveImage]),
+    stack,
+  ])
+
+const taskRecord = z.looseObject({ ServiceID: z.string() })
+
+/**
+ * Adds tasks that are still starting to the running count from GET /services. Otherwise, a service that is
+ * starting would look as if its tasks had exited.
+ */
+async function withStartingTasks(
+  engine: Engine,
+  live: LiveSwarm,
+  stack: string,
+  signal: AbortSignal,
+): Promise<LiveSwarm> {
+  const underReplicated = live.services.filter(
+    ({ stack: owner, status }) => owner === stack && status.running < status.desired,
+  )
+  if (underReplicated.length === 0) return live
+  const filters = { service: underReplicated.map(({ id }) => id), 'desired-state': ['running', 'ready'] }
+  const about = `the tasks of ${stack}`
+  const tasks = parseList(
+    await requestJson(engine, { path: '/tasks', query: { filters }, about }, signal),
+    about,
+  )
+  const counts = new Map<string, number>()
+  for (const task of tasks) {
+    const { ServiceID: id } = parseRecord(taskRecord, task, 'a task')
+    counts.set(id, (counts.get(id) ?? 0) + 1)
+  }
+  return {
+    ...live,
+    services: live.services.map((service) =>
+      underReplicated.includes(service)
+        ? { ...service, status: { ...service.status, running: counts.get(service.id) ?? 0 } }
+        : service,
+    ),
+  }
+}
+
+/** Warns if the deploy would switch a service from a rotated secret or config back to an older version. */
+
+export function findOlderObjects(
+  items: readonly PlanItem[],
+  live: Pick<LiveSwarm, 'secrets' | 'configs'>,
+  stack: string,
+): PlanFinding[] {
+  return items.flatMap(({ name: service, fields }) => {
+    const uses = fields.flatMap(({ name, now, after }) => {
+      const [, kind, object] = /^(secret|config)s\.(.+)$/.exec(name) ?? []
+      return kind === undefined || object === undefined ? [] : [{ kind, object, now, after }]
+    })
+    const dropped = uses.filter(({ after }) => after === null)
+    return uses
+      .filter(({ now }) => now === null)
+      .flatMap(({ kind, object }): PlanFinding[] => {
+        const { base, version } = versionOf(object)
+        const newer = dropped.find((each) => {
+          const previous = versionOf(each.object)
+          return each.kind === kind && previous.base === base && previous.version > version
+        })
+        if (newer === undefined) return []
+        // Do not suggest `external: true` for an object that the stack created. That setting would be
+        // misleading, because the object would still be removed with the stack.
+        const belongsToStack = (kind === 'secret' ? live.secrets : live.configs).some(
+          (each) => each.name === newer.object && each.stack === stack,
+        )
+        return [
+          {
+            severity: 'warning',
+            code: 'plan.olderObject',
+            message: `${service} will switch back to an older ${kind}: ${object} instead of ${newer.object}.`,
+            hint: `To keep ${newer.object}, set ${belongsToStack ? '' : '“external: true” and '}“name: ${newer.object}” for this ${kind} in the file.`,
+            item: service,
+            place: null,
+          },
+        ]
+      })
+  })
+}
+
+/** Every Docker engine has these networks, so they need no check. */
+const BUILT_IN_NETWORKS = new Set(['host', 'bridge', 'none', 'default', ''])
+
+const missingFinding = (code: string, message: string, hint: string, item: string): PlanFinding => ({
+  severity: 'error',
+  code,
+  message,
+  hint,
+  item,
+  place: null,
+})
+
+export function findMissingExternals(requests: StackRequests, live: LiveSwarm): PlanFinding[] {
+  const networks = requests.externalNetworks.flatMap((name) => {
+    if (BUILT_IN_NETWORKS.has(name)) return []
+    const matchingNetworks = live.networks.filter((each) => each.name === name || each.id === name)
+    if (matchingNetworks.some(({ scope }) => scope === 'swarm')) return []
+    const [local] = matchingNetworks
+    return [
+      local === undefined
+        ? missingFinding(
+            'plan.networkMissing',
+            `The external network ${name} does not exist.`,
+            `Create it first: docker network create -d overlay ${name}`,
+            name,
+          )
+        : missingFinding(
+            'plan.networkScope',
+            `The external network ${name} is local to one node (${local.driver}), but services need a swarm-wide network.`,
+            'Create an overlay network and use it instead.',
+            name,
+          ),
+    ]
+  })
+  // Like the Docker CLI, ignore objects that are declared but not used by any service.
+  const used = requests.services.map(({ spec }) => usedObjects(spec))
+  const objects = (['secret', 'config'] as const).flatMap((kind) => {
+    const needed = new Set(used.flatMap((each) => each[`${kind}s`]))
+    const declared = kind === 'secret' ? requests.externalSecrets : requests.externalConfigs
+    const names = declared.filter((name) => needed.has(name))
+    const existing = new Set((kind === 'secret' ? live.secrets : live.configs).map(({ name }) => name))
+    return names
+      .filter((name) => !existing.has(name))
+      .map((name) =>
+        missingFinding(
+          `plan.${kind}Missing`,
+          `The external ${kind} ${name} does not exist.`,
+          `Create the ${kind} first.`,
+          name,
+        ),
+      )
+  })
+  return [...networks, ...objects]
+}

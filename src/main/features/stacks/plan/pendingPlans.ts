@@ -1,0 +1,107 @@
+// Holds deploy plans while the user reviews them. Plans contain secrets, so they are kept only in memory.
+import type { FieldDigests } from '../../services/index.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import type { NewObjectName, StackPlan, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import type { Json, StackRequests } from '../../../core/compose/buildDeployRequests.ts'
+import type { LiveObject, LiveService } from './readLiveSwarm.ts'
+import type { VolumeFill } from './planVolumeFiles.ts'
+import type { ResolvedImage } from '../../../core/images/resolveImage.ts'
+
+export interface DesiredService {
+  readonly key: string
+  readonly name: string
+  /** Refers to secrets and configs by name. Their IDs are added during the deploy. */
+  readonly spec: Json
+  /** The service at planning time, or null if it did not exist. */
+  readonly live: LiveService | null
+  /** False if the deploy can skip this service. */
+  readonly changes: boolean
+  /** The image as written in the file, which determines the registry credentials to send. */
+  readonly image: string
+  /** If true, the deploy sends no registry credentials, so the service keeps its current credentials. */
+  readonly keepsLogin?: boolean
+  /** The registry's response, if the image was looked up. */
+  readonly lookup?: ResolvedImage | null
+}
+
+/** A secret or config of the stack. */
+export interface DesiredObject {
+  readonly kind: 'secret' | 'config'
+  readonly name: string
+  readonly body: Json
+  readonly live: LiveObject | null
+  /** `check` means that Docker must verify that the secret's value is unchanged. */
+  readonly verb: 'create' | 'update' | 'check' | 'leave'
+  /** The name to suggest if Docker refuses to change the content. */
+  readonly newName?: NewObjectName
+}
+
+export interface PendingPlan {
+  readonly plan: StackPlan
+  readonly swarmId: string
+  /** The stack's files, which are saved with the revision. The variables in `env` are encrypted separately. */
+  readonly source: StackSource
+  /** The paths of files that are used only as secret content. The content of these files is never stored. */
+  readonly secretFiles: readonly string[]
+  /** The networks to create. */
+  readonly networks: StackRequests['networks']
+  /**
+   * The stack's networks that already existed at planning time. The deploy checks them again, because Docker
+   * keeps listing a removed network for a few seconds.
+   */
+  readonly listedNetworks: StackRequests['networks']
+  readonly objects: readonly DesiredObject[]
+  readonly services: readonly DesiredService[]
+  /** Files to copy into new volumes, per node. */
+  readonly fills?: readonly VolumeFill[]
+  readonly removed: readonly LiveService[]
+  /** Services that must be removed first because another service takes over their ports. */
+  readonly removedFirst: ReadonlySet<string>
+  /** A hash of each field of each service. The hashes are used later to detect manual changes. */
+  readonly digests: FieldDigests
+  /** Variables that have neither a value nor a default. An empty string was substituted for each. */
+  readonly unsetVariables?: readonly string[]
+}
+
+const PLAN_TTL_MS = 60 * 60_000
+const MAX_PLANS = 50
+
+export class PendingPlans {
+  readonly #plans = new Map<string, { readonly plan: PendingPlan; readonly until: number }>()
+  readonly #now: () => number
+
+  constructor(now: () => number = Date.now) {
+    this.#now = now
+  }
+
+  add(plan: PendingPlan): void {
+    this.#removeExpired()
+    this.#plans.set(plan.plan.id, { plan, until: this.#now() + PLAN_TTL_MS })
+    for (const id of [...this.#plans.keys()].slice(0, Math.max(0, this.#plans.size - MAX_PLANS))) {
+      this.#plans.delete(id)
+    }
+  }
+
+  /** Throws AppError `stack.planGone` if the plan is unknown, has expired, or belongs to another connection or stack. */
+  get(id: string, connectionId: string, stack: string): PendingPlan {
+    this.#removeExpired()
+    const pendingPlan = this.#plans.get(id)?.plan
+    if (
+      pendingPlan === undefined ||
+      pendingPlan.plan.connectionId !== connectionId ||
+      pendingPlan.plan.stack !== stack
+    ) {
+      throw new AppError('stack.planGone', `This plan for ${stack} is no longer available.`)
+    }
+    return pendingPlan
+  }
+
+  /** Discards a plan. A deploy calls this when it starts, so that the same plan cannot be deployed twice. */
+  drop(id: string): void {
+    this.#plans.delete(id)
+  }
+
+  #removeExpired(): void {
+    for (const [id, { until }] of this.#plans) if (until <= this.#now()) this.#plans.delete(id)
+  }
+}

@@ -1,0 +1,201 @@
+// Checks a deploy plan for problems with names, service modes, bind mounts and drift. The
+// preflight has the checks that also apply outside a stack.
+import { findSchedulers, isTrueLabel } from '../../../../shared/state/cronjob.ts'
+import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
+import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts'
+import { formatList } from '../../../core/actions/previewText.ts'
+import { type NamedService, findDnsNameConflicts } from '../../../../shared/network/dnsNameConflicts.ts'
+import { type LiveSwarm, networkNames } from './readLiveSwarm.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
+import type { DesiredService } from './pendingPlans.ts'
+import { getPath, listOf, recordOf, textOf, type Json } from '../../../../shared/util/json.ts'
+import type { LiveRevisions } from '../revisions/runningRevisions.ts'
+
+const createFinding = (
+  severity: PlanFinding['severity'],
+  code: string,
+  item: string | null,
+  message: string,
+  hint: string,
+): PlanFinding => ({ severity, code, message, hint, item, place: null })
+
+/**
+ * A service name is a DNS label, so it is limited to 63 characters. Secret and config names are limited to
+ * 64.
+ */
+export function findLongNames(requests: StackRequests): PlanFinding[] {
+  const checkLength = (kind: string, name: string, maxLength: number): PlanFinding[] =>
+    name.length <= maxLength
+      ? []
+      : [
+          createFinding(
+            'error',
+            'plan.nameTooLong',
+            name,
+            `The ${kind} name ${name} has ${name.length} characters. The maximum is ${maxLength}.`,
+            `Shorten the ${kind} name or the stack name.`,
+          ),
+        ]
+  return [
+    ...requests.services.flatMap(({ name }) => checkLength('service', name, 63)),
+    ...requests.secrets.flatMap(({ name }) => checkLength('secret', name, 64)),
+    ...requests.configs.flatMap(({ name }) => checkLength('config', name, 64)),
+  ]
+}
+
+export function findModeChanges(services: readonly DesiredService[]): PlanFinding[] {
+  return services.flatMap(({ name, spec, live }) => {
+    if (live === null) return []
+    const mode = (serviceSpec: unknown): string =>
+      Object.keys(recordOf(getPath(serviceSpec, 'Mode')))[0] ?? 'Replicated'
+    const [now, after] = [mode(live.spec), mode(spec)]
+    if (now === after) return []
+    return [
+      createFinding(
+        'error',
+        'plan.modeChanged',
+        name,
+        `Swarm cannot change the mode of ${name} from ${now.toLowerCase()} to ${after.toLowerCase()}.`,
+        'Remove the service first, then deploy again.',
+      ),
+    ]
+  })
+}
+
+export function findNameConflicts(services: readonly DesiredService[], stack: string): PlanFinding[] {
+  return services.flatMap(({ name, live }) =>
+    live === null || live.stack === stack
+      ? []
+      : [
+          createFinding(
+            'error',
+            'plan.nameTaken',
+            name,
+            `A service named ${name} already exists outside this stack.`,
+            'Rename the stack or the service.',
+          ),
+        ],
+  )
+}
+
+export function findBindMounts(services: readonly DesiredService[]): PlanFinding[] {
+  return services.flatMap(({ name, spec }) => {
+    const paths = listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts'))
+      .filter((mount) => getPath(mount, 'Type') === 'bind')
+      .map((mount) => textOf(getPath(mount, 'Source')))
+    if (paths.length === 0) return []
+    return [
+      createFinding(
+        'note',
+        'plan.bindMount',
+        name,
+        `${name} mounts ${formatList(paths)} from the node it runs on.`,
+        'The path must exist on every node that can run the service. Swarm does not sync its content.',
+      ),
+    ]
+  })
+}
+
+/** Finds network aliases that a service shares with a service of another stack. */
+export function findSharedNames(
+  desired: readonly DesiredService[],
+  stack: string,
+  live: Pick<LiveSwarm, 'services' | 'networks'>,
+): PlanFinding[] {
+  const names = networkNames(live.networks)
+  const idOf = (network: string): string => names.get(network) ?? network
+  const stackServiceNames = new Set(desired.map(({ name }) => name))
+  const toNamedService = (name: string, owner: string | null, spec: unknown): NamedService => ({
+    name,
+    stack: owner,
+    aliases: Object.fromEntries(
+      listOf(getPath(spec, 'TaskTemplate', 'Networks')).map((each) => [
+        textOf(getPath(each, 'Target')),
+        listOf(getPath(each, 'Aliases')).map(textOf),
+      ]),
+    ),
+  })
+  const shared = findDnsNameConflicts(
+    [
+      ...desired.map(({ name, spec }) => toNamedService(name, stack, spec)),
+      ...live.services.flatMap((each) =>
+        stackServiceNames.has(each.name) ? [] : [toNamedService(each.name, each.stack, each.spec)],
+      ),
+    ],
+    idOf,
+  )
+  return shared.flatMap(({ network, name, services }) => {
+    const stackService = services.find((each) => stackServiceNames.has(each))
+    const others = services.filter((each) => !stackServiceNames.has(each))
+    if (stackService === undefined || others.length === 0) return []
+    return [
+      createFinding(
+        'warning',
+        'plan.sharedName',
+        stackService,
+        `On the network ${network}, the name “${name}” also resolves to ${formatList(others)}, so requests may reach the wrong service.`,
+        `Use ${stackService} as the address, or disconnect one of the services from ${network}.`,
+      ),
+    ]
+  })
+}
+
+export function findDrift({ services }: LiveRevisions): PlanFinding[] {
+  return [...services].flatMap(([name, { deployedBy, drift }]) =>
+    drift.length === 0
+      ? []
+      : [
+          createFinding(
+            'warning',
+            'plan.drift',
+            name,
+            `These settings of ${name} have changed since revision ${deployedBy.revision.number}: ${formatList(drift)}.`,
+            'Deploying will revert these changes. To keep them, add them to the file.',
+          ),
+        ],
+  )
+}
+
+/** @param orphans services that are in the stack but not in the file */
+export function findOrphanedServices(orphans: readonly string[], prune: boolean): PlanFinding[] {
+  if (orphans.length === 0 || prune) return []
+  return [
+    createFinding(
+      'note',
+      'plan.notInFile',
+      null,
+      `${formatList(orphans)} ${orphans.length === 1 ? 'is' : 'are'} in this stack but not in the file. ${orphans.length === 1 ? 'It' : 'They'} will not be removed.`,
+      'To remove them, select “Remove services not in the file” (the prune option).',
+    ),
+  ]
+}
+
+/**
+ * Adds a note if `swarm.cronjob` labels will have no effect. They need the swarm-cronjob scheduler, either
+ * already running or in this stack.
+ */
+export function findCronjobLabels(
+  desired: ReadonlyArray<{ readonly name: string; readonly spec: Json }>,
+  { services }: Pick<ClusterState, 'services'>,
+): PlanFinding[] {
+  const jobs = desired.filter(({ spec }) =>
+    isTrueLabel(textOf(getPath(spec, 'Labels', 'swarm.cronjob.enable'))),
+  )
+  const [first] = jobs
+  if (first === undefined) return []
+  const added = desired.map(({ spec }) => ({
+    image: textOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Image')),
+    desired: 1,
+  }))
+  if (findSchedulers([...services.values(), ...added]).length > 0) return []
+  return [
+    {
+      severity: 'note',
+      code: 'plan.cronjobLabels',
+      message: `swarm-cronjob is not running in this cluster, so the swarm.cronjob labels on ${formatList(jobs.map(({ name }) => name))} have no effect.`,
+      hint: 'To schedule these jobs, deploy the stack first. Then, on the Automation page, create rules from the swarm.cronjob labels.',
+      item: first.name,
+      place: null,
+    },
+  ]
+}

@@ -1,0 +1,205 @@
+// Loads a stack's files, creates a deploy plan from them, and keeps the plan in memory until it is deployed.
+import { AppError } from '../../../../shared/errors.ts'
+import type {
+  ComposeProblem,
+  PlanFinding,
+  StackCheck,
+  StackPlan,
+  StackSource,
+} from '../../../../shared/model/swarm/stack.ts'
+import { engineName } from '../../../core/compose/convert/conversionContext.ts'
+import { loadInWorker } from '../../../core/compose/loadInWorker.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { findDeclaration } from '../fileSync/findDeclaration.ts'
+import { createFindingLocator } from './locateFinding.ts'
+import { maskItems, findSecretValues } from '../revisions/maskVariables.ts'
+import { assertNoLostVariables, type LostVariables } from '../revisions/inheritedVariables.ts'
+import type { PendingPlan } from './pendingPlans.ts'
+import { stableStringify } from '../../../../shared/util/json.ts'
+import { createDeployPlan } from './createDeployPlan.ts'
+import type { StoredRevision } from '../revisions/revisionTable.ts'
+import { toStoredSource } from '../revisions/stripSecretsFromFiles.ts'
+import { matchesFingerprint } from '../revisions/secretFingerprints.ts'
+import { collectFingerprints, type StackTools } from '../stackTools.ts'
+
+export interface PlanRequest {
+  readonly connectionId: string
+  readonly stack: string
+  readonly source: StackSource
+  /** Variables from an earlier revision whose saved values are no longer available. */
+  readonly lost?: LostVariables | null
+  /** IDs of the configs and secrets whose content is known to match the files. */
+  readonly matchingIds?: ReadonlySet<string>
+  readonly prune: boolean
+  readonly resolveImage: StackPlan['resolveImage']
+  /**
+   * The revision to roll back to, if this is a rollback. The plan then uses that revision's exact images and
+   * does not warn about outdated files.
+   */
+  readonly rollbackTarget?: StoredRevision
+  /** True for automatic deploys, which skip unchanged services. */
+  readonly isUnattended?: boolean
+  readonly renewCredentials?: boolean | undefined
+}
+
+export interface PlanContext {
+  readonly engine: Engine
+  /** The cluster state, which must have finished loading. */
+  readonly state: ClusterState
+  readonly logins: RegistryAuthProvider
+  readonly stacks: StackTools
+}
+
+/**
+ * Throws AppError `compose.invalid` if the files have errors, and lists them in `details.problems`. Docker errors are
+ * passed on.
+ */
+export async function planSource(
+  { engine, state, logins, stacks }: PlanContext,
+  request: PlanRequest,
+  signal: AbortSignal,
+): Promise<PendingPlan> {
+  const { file, problems, check } = await loadInWorker(request.source, signal)
+  const usedNames = file?.read.variables ?? new Set(check.variables.map(({ name }) => name))
+  if (request.lost) assertNoLostVariables(request.lost, usedNames, check)
+  const errors = problems.filter(({ severity }) => severity === 'error')
+  if (file === null || errors.length > 0) throw invalidFilesError(problems, request.stack)
+  // Strip secret values from the source files. They remain only in the plan's Docker requests.
+  const source = toStoredSource(request.source, file)
+  const secretsWithoutValue = new Set(
+    Object.entries(file.secrets).flatMap(([key, secret]) =>
+      secret.file !== undefined && secret.data === undefined ? [engineName(request.stack, key, secret)] : [],
+    ),
+  )
+  const history = stacks.revisions.list(state.info?.swarmId ?? '', request.stack)
+  const fingerprints = collectFingerprints(history, stacks.marks)
+  const pending = await createDeployPlan(
+    {
+      engine,
+      state,
+      logins,
+      history,
+      uses: () => stacks.images.list(state.info?.swarmId ?? ''),
+      scaledByLoad: stacks.scaledByLoad(request.connectionId),
+      lastLocation: (serviceId) => stacks.lastLocation(request.connectionId, serviceId),
+      nodeHost: (nodeId, each) => stacks.nodeHost(request.connectionId, nodeId, each),
+      nodes: (query) => stacks.nodes(request.connectionId, request.stack, query, signal),
+    },
+    {
+      ...request,
+      source,
+      files: request.source.files,
+      file,
+      hasSecretValue: (name) => !secretsWithoutValue.has(name),
+      isSameSecret: (id, data) =>
+        request.matchingIds?.has(id) === true || matchesFingerprint(fingerprints, id, data),
+      findings: [
+        ...(request.rollbackTarget !== undefined ? [] : findOutdatedFiles(source, history, stacks)),
+        ...problems.flatMap((problem) => (problem.severity === 'warning' ? [toFinding(problem)] : [])),
+      ],
+    },
+    signal,
+  )
+  const services = new Map(check.services.map(({ name, place }) => [`${request.stack}_${name}`, place]))
+  const locate = (finding: PlanFinding): PlanFinding['place'] => {
+    const { item, kind = 'service', place } = finding
+    if (place !== null || item === null) return place
+    return kind === 'service'
+      ? (services.get(item) ?? null)
+      : findDeclaration(file, source, request.stack, finding)
+  }
+  // The plan also shows the services' current specs, so secrets from earlier deploys must be masked too.
+  const previousSources = history.map(({ revision, document }) => ({
+    ...document.source,
+    env: { ...stacks.variables.get(revision.id, document.variables) },
+  }))
+  const result: PendingPlan = {
+    ...pending,
+    unsetVariables: findUnsetVariables(problems, check),
+    plan: {
+      ...pending.plan,
+      items: maskItems(findSecretValues([source, ...previousSources]), pending.plan.items),
+      findings: pending.plan.findings
+        .map(createFindingLocator(request.source, request.stack))
+        .map((each) => ({ ...each, place: locate(each) })),
+    },
+  }
+  stacks.plans.add(result)
+  return result
+}
+
+/**
+ * Lists the variables that the Compose loader warned about as unset. This excludes pass-through variables,
+ * as in `environment: [DEBUG]`, because they are optional.
+ */
+function findUnsetVariables(problems: readonly ComposeProblem[], { variables }: StackCheck): string[] {
+  const warningLocations = new Set(
+    problems.flatMap(({ code, place }) => (code === 'compose.variableUnset' ? stableStringify(place) : [])),
+  )
+  return variables
+    .filter(({ places }) => places.some((place) => warningLocations.has(stableStringify(place))))
+    .map(({ name }) => name)
+}
+
+/** The message shows the first error. `details.problems` lists all problems. */
+export function invalidFilesError(problems: readonly ComposeProblem[], stack: string): AppError {
+  const errors = problems.filter(({ severity }) => severity === 'error')
+  const [first] = errors
+  const locationText = first?.place ? ` (${first.place.file}, line ${first.place.line})` : ''
+  const more = errors.length > 1 ? ` And ${errors.length - 1} more.` : ''
+  return new AppError(
+    'compose.invalid',
+    first === undefined ? `The files of ${stack} cannot be read.` : `${first.message}${locationText}${more}`,
+    { ...(first?.hint ? { hint: first.hint } : {}), details: { problems } },
+  )
+}
+
+/**
+ * Converts a Compose loader warning for use in the plan. If Docker would reject the setting, the warning
+ * becomes an error, so that the deploy does not fail halfway.
+ */
+const toFinding = ({ code, message, hint, place }: ComposeProblem): PlanFinding => ({
+  severity: code === 'compose.engineRefuses' ? 'error' : 'warning',
+  code,
+  message,
+  hint,
+  item: null,
+  place,
+})
+
+/** Warns if the files were just rolled back, or if they match an older revision and would undo newer changes. */
+function findOutdatedFiles(
+  source: StackSource,
+  history: readonly StoredRevision[],
+  { variables }: StackTools,
+): PlanFinding[] {
+  const [newest, ...older] = history
+  const key = (stackSource: StackSource): string =>
+    stableStringify([
+      stackSource.compose,
+      stackSource.profiles,
+      [...stackSource.files].sort((a, b) => (a.path < b.path ? -1 : 1)).map(({ path, text }) => [path, text]),
+    ])
+  if (newest === undefined) return []
+  if (key(newest.document.source) === key(source)) {
+    const { id, number, outcome, detail } = newest.revision
+    const env = variables.get(id, newest.document.variables)
+    if (outcome !== 'rolledBack' || stableStringify(env) !== stableStringify(source.env)) return []
+    const message = `These files were deployed as revision ${number}, which was rolled back.`
+    return [{ severity: 'warning', code: 'plan.rolledBack', message, hint: detail, item: null, place: null }]
+  }
+  const matchingRevision = older.find(({ document }) => key(document.source) === key(source))
+  if (matchingRevision === undefined) return []
+  return [
+    {
+      severity: 'warning',
+      code: 'plan.olderFile',
+      message: `These files match an older revision (${matchingRevision.revision.number}). The latest revision is ${newest.revision.number}.`,
+      hint: 'Deploy these files only if you want to roll back.',
+      item: null,
+      place: null,
+    },
+  ]
+}

@@ -1,0 +1,219 @@
+// Handlers for stack plans and revision history.
+import type { Handlers } from '../../../../shared/contract/index.ts'
+import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
+import type { Clusters } from '../../../core/state/clusters.ts'
+import { readLiveStack } from '../../../core/compose/export/readLiveStack.ts'
+import { renderForDiff } from '../../../core/compose/export/renderForDiff.ts'
+import { checkInWorker, loadInWorker } from '../../../core/compose/loadInWorker.ts'
+import { stackRequests } from '../../../core/compose/buildDeployRequests.ts'
+import { loadStackRequests, compareRequests } from '../revisions/compareRevisions.ts'
+import type { MergedSource } from '../files/mergeStackFiles.ts'
+import { findStackDrift } from '../fileSync/stackDrift.ts'
+import { maskItems, findSecretValues, maskText } from '../revisions/maskVariables.ts'
+import { readLiveSwarm } from './readLiveSwarm.ts'
+import {
+  assertNoLostVariables,
+  withInheritedVariables,
+  markInheritedVariables,
+} from '../revisions/inheritedVariables.ts'
+import { getRevision, planRevision, getRevisionSource } from '../revisions/planRollback.ts'
+import { invalidFilesError, planSource, type PlanContext } from './planFromFiles.ts'
+import type { BranchChanges } from '../autoDeploy/branchChanges.ts'
+import {
+  getTrackedLocation,
+  getLastGitRevision,
+  readNewestFiles,
+  renameChangedObjects,
+} from '../autoDeploy/planLatestCommit.ts'
+import { versionConfigsAndSecrets } from './versionConfigsAndSecrets.ts'
+import { getVisibleFiles, HIDDEN_VALUE, withVisibleVariables } from '../revisions/viewerSource.ts'
+import type { StackTools } from '../stackTools.ts'
+import { findLiveRevisions } from '../revisions/runningRevisions.ts'
+import { isNewer, upgradeTemplate } from '../templates/upgradeTemplate.ts'
+import type { TemplateLibrary } from '../templates/templateLibrary.ts'
+import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
+
+interface PlanHandlerDeps {
+  readonly clusters: Clusters
+  readonly logins: RegistryAuthProvider
+  readonly stacks: StackTools
+  readonly branches: BranchChanges
+  readonly library: TemplateLibrary
+}
+
+export type StackPlanHandlers = Pick<
+  Handlers['stacks'],
+  | 'check'
+  | 'plan'
+  | 'planRevision'
+  | 'compare'
+  | 'drift'
+  | 'newCommits'
+  | 'newTemplate'
+  | 'newestFiles'
+  | 'written'
+  | 'removed'
+  | 'revisions'
+  | 'revision'
+>
+
+export function stackPlanHandlers({
+  clusters,
+  logins,
+  stacks,
+  branches,
+  library,
+}: PlanHandlerDeps): StackPlanHandlers {
+  const getSwarmId = async (connectionId: string, signal: AbortSignal): Promise<string> =>
+    (await clusters.get(connectionId).feed.synced(signal)).info?.swarmId ?? ''
+  const getPlanContext = async (connectionId: string, signal: AbortSignal): Promise<PlanContext> => ({
+    engine: await clusters.engine(connectionId, signal),
+    state: await clusters.get(connectionId).feed.synced(signal),
+    logins,
+    stacks,
+  })
+  const getLastDeployedSource = async (
+    connectionId: string,
+    stack: string,
+    signal: AbortSignal,
+  ): Promise<StackSource | null> => {
+    const [newest] = stacks.revisions.list(await getSwarmId(connectionId, signal), stack)
+    if (newest === undefined) return null
+    const { document, revision } = newest
+    return { ...document.source, kept: [...document.secretFiles], variablesOf: revision.id }
+  }
+  return {
+    check: async ({ source }, { signal, caller }) =>
+      markInheritedVariables(
+        await checkInWorker(withVisibleVariables(source, stacks, caller), signal),
+        source,
+      ),
+    plan: async (request, { signal }) => {
+      const resolved = withInheritedVariables(request.source, stacks)
+      const context = await getPlanContext(request.connectionId, signal)
+      const versioned = request.versionObjects
+        ? await versionConfigsAndSecrets(
+            context.engine,
+            clusters.connection(request.connectionId),
+            request.stack,
+            resolved.source,
+            signal,
+          )
+        : {}
+      return (await planSource(context, { ...request, ...resolved, ...versioned }, signal)).plan
+    },
+    planRevision: async (request, { signal }) =>
+      (await planRevision(await getPlanContext(request.connectionId, signal), request, signal)).pendingPlan
+        .plan,
+    compare: async ({ stack, left, right }) => {
+      const sides = [left, right].map((id) => {
+        const stored = getRevision(stacks, id, stack)
+        const source = getRevisionSource(stored, stacks)
+        return {
+          number: stored.revision.number,
+          source,
+          requests: source === null ? null : loadStackRequests(source, stack),
+        }
+      })
+      const [a, b] = sides
+      const unread = sides.flatMap(({ number, requests }) => (requests === null ? [number] : []))
+      const secretValues = findSecretValues(sides.flatMap(({ source }) => source ?? []))
+      const items = a?.requests && b?.requests ? compareRequests(a.requests, b.requests) : []
+      return { items: maskItems(secretValues, items), unread }
+    },
+    drift: async ({ connectionId, stack }, { signal }) => {
+      const history = stacks.revisions.list(await getSwarmId(connectionId, signal), stack)
+      if (history.length === 0) return { revision: null, services: [] }
+      const live = await readLiveSwarm(await clusters.engine(connectionId, signal), signal)
+      const liveRevisions = findLiveRevisions(history, live, stack, stacks.scaledByLoad(connectionId))
+      return {
+        revision: liveRevisions.newest?.revision.number ?? null,
+        services: findStackDrift(
+          liveRevisions,
+          (revision) => getRevisionSource(revision, stacks),
+          live,
+          stack,
+        ),
+      }
+    },
+    written: async ({ connectionId, stack, source }, { signal, caller }) => {
+      const resolved = withVisibleVariables(source, stacks, caller)
+      const { file, problems } = await loadInWorker(resolved, signal)
+      if (file === null) throw invalidFilesError(problems, stack)
+      const engine = await clusters.engine(connectionId, signal)
+      const live = await readLiveStack(engine, { stack }, signal)
+      const sides = renderForDiff(live, stackRequests(file, stack, engine.apiVersion))
+      // Mask secret values before returning the text, except for values that the renderer sent itself.
+      const userEnteredValues = new Set(Object.values(source.env))
+      const mask = (text: string, variables: StackSource): string =>
+        maskText(
+          [HIDDEN_VALUE, ...findSecretValues([variables]).filter((value) => !userEnteredValues.has(value))],
+          text,
+        )
+      // Masking the saved values in a viewer's own files would confirm a guess.
+      return {
+        live: mask(sides.live, withInheritedVariables(source, stacks).source),
+        files: mask(sides.files, resolved),
+      }
+    },
+    newCommits: async ({ connectionId, stack }, { signal }) => {
+      const history = stacks.revisions.list(await getSwarmId(connectionId, signal), stack)
+      if (history[0]?.document.source.git === undefined) return null
+      const place = getTrackedLocation(history, { stack })
+      const { commits } = await branches.compare(
+        { ...getLastGitRevision(history, stack).git, ...place },
+        signal,
+      )
+      return { place, commits: [...commits] }
+    },
+    newTemplate: async ({ connectionId, stack }, { signal }) => {
+      const origin = (await getLastDeployedSource(connectionId, stack, signal))?.template
+      // The template's catalog may have been removed.
+      const template = origin === undefined ? null : await library.find(origin).catch(() => null)
+      if (origin === undefined || template === null || !isNewer(template, origin)) return null
+      return { name: template.entry.name, from: origin.version, to: template.entry.version }
+    },
+    newestFiles: async (request, { signal }) => {
+      const context = await getPlanContext(request.connectionId, signal)
+      const deployedSource = await getLastDeployedSource(request.connectionId, request.stack, signal)
+      const finish = async ({ source, conflicts }: MergedSource) => ({
+        source: await renameChangedObjects(context, request, source, signal),
+        conflicts,
+      })
+      if (deployedSource?.template === undefined) {
+        const history = stacks.revisions.list(context.state.info?.swarmId ?? '', request.stack)
+        return finish(await readNewestFiles(history, request, stacks, signal))
+      }
+      const { template } = deployedSource
+      const inherited = withInheritedVariables(deployedSource, stacks)
+      // Fail if the saved variables were lost. Otherwise, the template would generate a new password that the
+      // existing database does not accept.
+      if (inherited.lost !== null && inherited.lost.revision !== null)
+        assertNoLostVariables(inherited.lost, new Set(inherited.lost.names), { variables: [] })
+      const upgraded = await upgradeTemplate(
+        await library.find(template),
+        { ...deployedSource, template },
+        request.stack,
+        await library.readTarget(request.connectionId, request.stack, template.answers.domain, signal),
+        { choices: request.choices, variables: inherited.source.env, git: stacks.git, signal },
+      )
+      return finish(upgraded)
+    },
+    removed: async ({ connectionId }, { signal }) => {
+      const { info, services, networks } = await clusters.get(connectionId).feed.synced(signal)
+      const live = new Set([...services.values(), ...networks.values()].map(({ stack }) => stack))
+      return stacks.revisions
+        .newest(info?.swarmId ?? '')
+        .filter(({ stack }) => !live.has(stack))
+        .toSorted((a, b) => b.at.localeCompare(a.at))
+    },
+    revisions: async ({ connectionId, stack }, { signal }) =>
+      stacks.revisions.list(await getSwarmId(connectionId, signal), stack).map(({ revision }) => revision),
+    revision: async ({ stack, revision: id }, { caller }) => {
+      const { revision, document } = getRevision(stacks, id, stack)
+      const files = getVisibleFiles({ revision, document }, stacks, caller)
+      const source = { ...document.source, files, kept: document.secretFiles, variablesOf: revision.id }
+      return { revision, source, plan: document.plan }
+    },
+  }
+}

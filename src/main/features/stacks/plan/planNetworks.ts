@@ -1,0 +1,163 @@
+// Plans a stack's networks. Like the Docker CLI, a deploy never updates an existing network.
+import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
+import { findNodeSubnetConflict, validateSubnets } from '../../../../shared/network/networkValidation.ts'
+import type { Json, StackRequests } from '../../../core/compose/buildDeployRequests.ts'
+import { getPath, listOf, recordOf, stableStringify, textOf } from '../../../../shared/util/json.ts'
+import type { LiveNetwork } from './readLiveSwarm.ts'
+import type { Planned } from './planSecretsAndConfigs.ts'
+
+const noRestart = { restarts: false, tasks: 0 } as const
+
+interface ClusterInfo {
+  /** The name of the connected manager. Any local networks in the network list belong to this node. */
+  readonly manager: string
+  readonly nodes: ReadonlyArray<{ readonly hostname: string; readonly address: string }>
+}
+
+/** Returns a plan item for each network, any problems, and the requests that create the missing networks. */
+export function planNetworks(
+  requests: StackRequests['networks'],
+  live: readonly LiveNetwork[],
+  stack: string,
+  { manager, nodes }: ClusterInfo,
+): Planned<StackRequests['networks'][number]> {
+  const planned = requests.map((request) => {
+    const existing = live.find(({ name, stack: owner }) => name === request.name && owner === stack)
+    const fields = networkFields(request.body)
+    const base = { kind: 'network', name: request.name, fieldCount: fields.length, ...noRestart } as const
+    if (existing === undefined) {
+      const added = fields.map(([name, after]) => ({ name, now: null, after, drift: false }))
+      return {
+        item: { ...base, id: null, verb: 'create' as const, fields: added, note: '' },
+        finding: [...findNameConflict(request, live, manager), ...subnetFindings(request, live, nodes)],
+        request,
+      }
+    }
+    const differences = networkDifferences(request.body, existing)
+    return {
+      item: {
+        ...base,
+        id: existing.id,
+        verb: 'leave' as const,
+        fields: [],
+        note: differences.length === 0 ? '' : 'Will not be changed',
+      },
+      finding: differences.length === 0 ? [] : [networkDiffers(request.name, differences)],
+      request: null,
+    }
+  })
+  return {
+    items: planned.map(({ item }) => item),
+    findings: planned.flatMap(({ finding }) => finding),
+    desired: planned.flatMap(({ request }) => request ?? []),
+  }
+}
+
+const subnetsOf = (body: Json): string[] =>
+  listOf(getPath(body, 'IPAM', 'Config')).map((each) => textOf(getPath(each, 'Subnet')))
+
+/**
+ * Checks the subnets that a network requests. Swarm accepts a subnet that overlaps another network, but never
+ * allocates addresses from it, so tasks would wait forever.
+ */
+function subnetFindings(
+  { name, body }: StackRequests['networks'][number],
+  live: readonly LiveNetwork[],
+  nodes: ClusterInfo['nodes'],
+): PlanFinding[] {
+  const requested = subnetsOf(body).filter((subnet) => subnet !== '')
+  const base = { item: name, kind: 'network', place: null } as const
+  const swarm = live.filter(({ scope }) => scope === 'swarm')
+  const errors = validateSubnets(
+    requested.map((subnet) => ({ subnet })),
+    swarm,
+  ).map(({ message }) => ({
+    ...base,
+    severity: 'error' as const,
+    code: 'plan.subnet',
+    message: `Network ${name} cannot have the subnet ${requested.join(', ')}: ${message}`,
+    hint: 'Choose a free subnet, or omit it to let Swarm choose.',
+  }))
+  const nodeOverlaps = requested.flatMap((subnet) => findNodeSubnetConflict(subnet, nodes) ?? [])
+  return [
+    ...errors,
+    ...nodeOverlaps.map((message) => ({
+      ...base,
+      severity: 'warning' as const,
+      code: 'plan.subnet',
+      message: `Network ${name}: ${message}`,
+      hint: 'Choose another subnet, or omit it to let Swarm choose.',
+    })),
+  ]
+}
+
+const networkDiffers = (name: string, differences: readonly string[]): PlanFinding => ({
+  severity: 'warning',
+  code: 'plan.networkDiffers',
+  message: `Network ${name} already exists with different settings (${differences.join(', ')}). Swarm cannot update a network, so the existing settings will be kept.`,
+  hint: 'To apply the new settings, rename the network, or remove the stack and deploy it again.',
+  item: name,
+  place: null,
+})
+
+/** Converts the body of POST /networks/create to name-value pairs that use the Compose file's key names. */
+export function networkFields(body: Json): Array<readonly [string, string]> {
+  const subnets = subnetsOf(body)
+  return [
+    ['driver', textOf(body['Driver']) || 'overlay'],
+    ...(body['Internal'] === true ? ([['internal', 'true']] as const) : []),
+    ...(body['Attachable'] === true ? ([['attachable', 'true']] as const) : []),
+    ...(subnets.length === 0 ? [] : ([['ipam.subnets', subnets.join(', ')]] as const)),
+    ...Object.entries(recordOf(body['Options'])).map(
+      ([key, value]) => [`driver_opts.${key}`, String(value)] as const,
+    ),
+  ]
+}
+
+function networkDifferences(body: Json, live: LiveNetwork): string[] {
+  const subnets = subnetsOf(body)
+  // Compare only the options that the file sets, because Docker adds others, such as the VXLAN ID.
+  const haveOptionsChanged = Object.entries(recordOf(body['Options'])).some(
+    ([key, value]) => live.options[key] !== value,
+  )
+  return [
+    ...((textOf(body['Driver']) || 'overlay') === live.driver ? [] : ['driver']),
+    ...((body['Internal'] === true) === live.internal ? [] : ['internal']),
+    ...((body['Attachable'] === true) === live.attachable ? [] : ['attachable']),
+    ...(subnets.length === 0 || stableStringify(subnets) === stableStringify(live.subnets) ? [] : ['subnet']),
+    ...(haveOptionsChanged ? ['options'] : []),
+  ]
+}
+
+function findNameConflict(
+  { name, body }: StackRequests['networks'][number],
+  live: readonly LiveNetwork[],
+  manager: string,
+): PlanFinding[] {
+  const sameNameNetworks = live.filter((each) => each.name === name)
+  const baseFinding = {
+    severity: 'error',
+    code: 'plan.nameTaken',
+    item: name,
+    kind: 'network',
+    place: null,
+  } as const
+  if (sameNameNetworks.some(({ scope }) => scope === 'swarm')) {
+    return [
+      {
+        ...baseFinding,
+        message: `A network named ${name} already exists outside this stack.`,
+        hint: 'Rename the network, or mark it as external to use the existing one.',
+      },
+    ]
+  }
+  // Older Docker versions let a swarm network and a local network share a name if CheckDuplicate is false.
+  if (sameNameNetworks.length === 0 || body['CheckDuplicate'] === false) return []
+  return [
+    {
+      ...baseFinding,
+      message: `A local network named ${name} already exists on ${manager}, possibly from Docker Compose.`,
+      hint: `Remove the network from that node with “docker compose down” or “docker network rm ${name}”. Or give your stack or network a different name.`,
+    },
+  ]
+}

@@ -1,0 +1,286 @@
+// Plans the changes to a stack's services by comparing each desired spec with the current spec in Docker.
+import type { PlanItem, StackPlan } from '../../../../shared/model/swarm/stack.ts'
+import { isUpdateInProgress } from '../../../../shared/model/swarm/service.ts'
+import { formatDuration } from '../../../../shared/text/units.ts'
+import { withObjectIds } from '../../../core/compose/convert/secretsAndConfigs.ts'
+import { imageOf, shouldResolveImage, serviceRequest } from '../../../core/compose/convert/updateSpec.ts'
+import type { Json, StackRequests } from '../../../core/compose/buildDeployRequests.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
+import {
+  canonicalizeSpec,
+  digestsOf,
+  diffFields,
+  findEligibleNodes,
+  restartsTasks,
+  serviceFields,
+  type FieldDigests,
+  type NetworkNames,
+} from '../../services/index.ts'
+import type { Proposal } from '../../../core/actions/proposal.ts'
+import type { DesiredService } from './pendingPlans.ts'
+import { getPath, numberOf, recordOf, stableStringify, textOf } from '../../../../shared/util/json.ts'
+import { isStoppedSpec, toStartedSpec } from '../../../core/state/read/stoppedSpec.ts'
+import { pluralize } from '../../../core/actions/previewText.ts'
+import { hasNewerCredentials, keepsCredentials } from '../deploy/serviceRegistryCredentials.ts'
+import { type LiveService, networkNames, type LiveSwarm } from './readLiveSwarm.ts'
+import type { LookedUpImage } from './lookUpImages.ts'
+import { getRedeployEffect } from './redeployImpact.ts'
+
+/**
+ * @param hasCredentials tests whether a service was last deployed with the given registry credentials. It
+ * returns null if that is unknown.
+ * @param imagesToRenew services that use these images always receive the current registry credentials
+ */
+export function planServices(
+  requests: StackRequests,
+  live: LiveSwarm,
+  imageLookups: ReadonlyMap<string, LookedUpImage>,
+  deployed: FieldDigests,
+  resolveModeFor: (service: string) => StackPlan['resolveImage'],
+  state: ClusterState,
+  hasCredentials: (id: string, credentials: string) => boolean | null,
+  isUnattended = false,
+  imagesToRenew: ReadonlySet<string> = new Set(),
+): { readonly items: PlanItem[]; readonly desired: DesiredService[]; readonly digests: FieldDigests } {
+  const tasks = new Map<string, number>()
+  for (const { serviceId, phase } of state.tasks.values()) {
+    if (phase !== 'running' && phase !== 'starting' && phase !== 'pending') continue
+    tasks.set(serviceId, (tasks.get(serviceId) ?? 0) + 1)
+  }
+  const idsOf = (objects: LiveSwarm['secrets']): Record<string, string> =>
+    Object.fromEntries(objects.map(({ name, id }) => [name, id]))
+  const ids = { secrets: idsOf(live.secrets), configs: idsOf(live.configs) }
+  const nodes = [...state.nodes.values()]
+  const planned = requests.services.map(({ key, name, spec: requested }) => {
+    const existing = live.services.find((each) => each.name === name) ?? null
+    const image = imageOf(requested)
+    const resolveImage = resolveModeFor(name)
+    // Ignore the lookup result if this service does not need a digest. The lookup may have been made for
+    // another service with the same image.
+    const imageLookup = shouldResolveImage(toDockerService(existing), requested, resolveImage)
+      ? (imageLookups.get(image) ?? null)
+      : null
+    const { body: spec } = serviceRequest(toDockerService(existing), requested, resolveImage, imageLookup)
+    const context = {
+      networks: networkNames(live.networks),
+      tasks,
+      nodes: findEligibleNodes(name, spec, nodes).length,
+    }
+    const mustRenew = imagesToRenew.has(image)
+    const renewsCredentials = mustRenew || hasNewerCredentials(existing, image, imageLookup, hasCredentials)
+    const redeploysUnchanged = !isUnattended || (existing !== null && isFailedJob(existing, state))
+    const change = planService(
+      name,
+      withObjectIds(spec, ids),
+      existing,
+      deployed[name],
+      context,
+      renewsCredentials,
+      redeploysUnchanged,
+    )
+    const { changes } = change
+    const desired = {
+      key,
+      name,
+      spec,
+      live: existing,
+      changes,
+      image,
+      // Check the image in `spec`, not the one in the stack file. Without a registry lookup, `spec` may keep
+      // an image that a user set manually.
+      keepsLogin: !mustRenew && keepsCredentials(existing, imageOf(spec), imageLookup),
+      lookup: imageLookup,
+    }
+    return { change, desired }
+  })
+  return {
+    items: planned.map(({ change }) => change.item),
+    desired: planned.map(({ desired }) => desired),
+    digests: Object.fromEntries(planned.map(({ change, desired }) => [desired.name, change.digests])),
+  }
+}
+
+/**
+ * An automatic deploy reruns a failed job even if it is unchanged. Otherwise, the deploy could report success
+ * although a database migration, for example, never completed.
+ */
+function isFailedJob({ id, status }: LiveService, { services, tasks }: ClusterState): boolean {
+  if (status.runs === null || status.running > 0 || services.get(id)?.health === 'complete') return false
+  const newest = [...tasks.values()]
+    .filter(({ serviceId }) => serviceId === id)
+    .toSorted((a, b) => b.createdAt.localeCompare(a.createdAt))[0]
+  return newest?.phase === 'failed'
+}
+
+/** Converts a plan's services into input for the preflight. */
+export function proposeDeploy(
+  desired: readonly DesiredService[],
+  items: readonly PlanItem[],
+  removed: readonly { readonly id: string }[],
+): Proposal {
+  const restarting = new Set(items.filter(({ restarts }) => restarts).map(({ name }) => name))
+  return {
+    removedIds: removed.map(({ id }) => id),
+    services: desired.map(({ name, spec, live, lookup = null }) => ({
+      id: live?.id ?? null,
+      name,
+      before: live?.spec ?? null,
+      after: spec,
+      restarts: restarting.has(name),
+      lookup,
+    })),
+  }
+}
+
+export const toDockerService = (live: LiveService | null | undefined) =>
+  live === null || live === undefined
+    ? null
+    : { ID: live.id, Version: { Index: live.version }, Spec: live.spec }
+
+export function planOrphanedService(
+  { id, name }: LiveService,
+  prune: boolean,
+  state: ClusterState,
+): PlanItem {
+  const tasks = [...state.tasks.values()].filter(
+    ({ serviceId, phase }) => serviceId === id && (phase === 'running' || phase === 'starting'),
+  ).length
+  return {
+    kind: 'service',
+    name,
+    id,
+    verb: prune ? 'remove' : 'leave',
+    restarts: false,
+    tasks: prune ? tasks : 0,
+    fields: [],
+    fieldCount: 0,
+    note: prune ? 'No longer in the file' : 'Not in the file; will not be removed',
+  }
+}
+
+export interface ServicePlanContext {
+  readonly networks: NetworkNames
+  /** The number of running, starting or pending tasks, by service ID. */
+  readonly tasks: ReadonlyMap<string, number>
+  /** The number of eligible nodes, which is the task count of a global service. */
+  readonly nodes: number
+}
+
+export interface PlannedService {
+  readonly item: PlanItem
+  readonly digests: FieldDigests[string]
+  readonly changes: boolean
+}
+
+/**
+ * Lists the changed fields of a service, and works out whether its tasks restart.
+ * @param deployed hashes of the field values from the last deploy, used to detect manual changes
+ * @param renewsCredentials if true, updates the service's registry credentials, even if nothing else changed
+ * @param redeploysUnchanged whether to redeploy an unchanged service, for example to rerun a job
+ */
+export function planService(
+  name: string,
+  desired: Json,
+  live: LiveService | null,
+  deployed: FieldDigests[string] | undefined,
+  context: ServicePlanContext,
+  renewsCredentials = false,
+  redeploysUnchanged = true,
+): PlannedService {
+  const after = canonicalizeSpec(desired, context.networks)
+  const fieldsAfter = serviceFields(after)
+  const digests = digestsOf(fieldsAfter)
+  const count = countTasks(after, context)
+  if (live === null) {
+    const { fields, count: fieldCount } = diffFields(new Map(), fieldsAfter, undefined)
+    const note = count === 1 ? '1 task will start' : `${count} tasks will start`
+    return {
+      item: {
+        kind: 'service',
+        name,
+        id: null,
+        verb: 'create',
+        restarts: false,
+        tasks: count,
+        fields,
+        fieldCount,
+        note,
+      },
+      digests,
+      changes: true,
+    }
+  }
+  const before = canonicalizeSpec(live.spec, context.networks)
+  const { fields, count: fieldCount } = diffFields(
+    serviceFields(toStartedSpec(before)),
+    fieldsAfter,
+    deployed,
+  )
+  const changes = stableStringify(before) !== stableStringify(after)
+  const base = { kind: 'service', name, id: live.id, fields, fieldCount } as const
+  if (!changes) {
+    const effect = getRedeployEffect(live.status, count)
+    if (effect !== null && redeploysUnchanged)
+      return { item: { ...base, verb: 'update', restarts: true, ...effect }, digests, changes: true }
+    const noRestart = { restarts: false, tasks: 0 } as const
+    return renewsCredentials && effect === null && !isUpdateInProgress(live.status.update)
+      ? { item: { ...base, ...noRestart, verb: 'update', note: credentialsNote }, digests, changes: true }
+      : { item: { ...base, ...noRestart, verb: 'leave', note: '' }, digests, changes }
+  }
+  if (isStoppedSpec(before)) {
+    const note = count === 0 ? 'No tasks will run' : `${pluralize(count, 'task')} will start`
+    return { item: { ...base, verb: 'update', restarts: false, tasks: count, note }, digests, changes }
+  }
+  const running = context.tasks.get(live.id) ?? countTasks(before, context)
+  const restarts = restartsTasks(before, after)
+  const addedTasks = Math.max(0, count - running)
+  return {
+    item: {
+      ...base,
+      verb: 'update',
+      restarts,
+      tasks: restarts ? Math.max(count, running) : addedTasks,
+      note: restarts ? restartNote(after, count) : inPlaceNote(before, after, count, running),
+    },
+    digests,
+    changes,
+  }
+}
+
+/** Changing only the registry credentials does not restart tasks that have already pulled their image. */
+const credentialsNote = 'Only the registry credentials will change; no tasks will restart'
+
+function countTasks(spec: Json, { nodes }: ServicePlanContext): number {
+  const mode = recordOf(spec['Mode'])
+  if ('Global' in mode || 'GlobalJob' in mode) return nodes
+  if ('ReplicatedJob' in mode) return numberOf(getPath(mode, 'ReplicatedJob', 'TotalCompletions')) || 1
+  return numberOf(getPath(mode, 'Replicated', 'Replicas'))
+}
+
+function restartNote(after: Json, count: number): string {
+  if (count === 0) return 'No tasks will run'
+  const policy = after['UpdateConfig']
+  const parallelism = policy === undefined ? 1 : numberOf(getPath(policy, 'Parallelism'))
+  const delay = numberOf(getPath(policy, 'Delay'))
+  const orderNote = textOf(getPath(policy, 'Order')) === 'start-first' ? 'start-first' : 'stop-first'
+  const pace =
+    count === 1
+      ? 'The task will restart'
+      : parallelism === 0 || parallelism >= count
+        ? 'All tasks will restart at once'
+        : `Tasks will restart ${parallelism} at a time`
+  return `${pace}${delay > 0 && count > 1 ? `, ${formatDuration(delay)} apart` : ''} (${orderNote})`
+}
+
+function inPlaceNote(before: Json, after: Json, count: number, running: number): string {
+  const hasPlacementChanged =
+    stableStringify(getPath(before, 'TaskTemplate', 'Placement') ?? null) !==
+    stableStringify(getPath(after, 'TaskTemplate', 'Placement') ?? null)
+  if (count > running)
+    return `${count - running} more ${count - running === 1 ? 'task' : 'tasks'} will start; existing tasks will keep running`
+  if (count < running)
+    return `${running - count} ${running - count === 1 ? 'task' : 'tasks'} will stop; any other tasks will keep running`
+  return hasPlacementChanged
+    ? 'Tasks will move only if their node no longer matches the placement rules'
+    : 'Updated in place; no tasks will restart'
+}

@@ -1,0 +1,107 @@
+// If a volume replaces a bind-mounted folder, the deploy copies the folder's files into the new volume.
+import { getPath, listOf, recordOf, textOf } from '../../../../shared/util/json.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import type { PlanFinding, PlanItem, StackFile, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { formatList } from '../../../core/actions/previewText.ts'
+import { folderLabel } from '../../../core/compose/adaptToSwarm/generatedNames.ts'
+import type { FillVolumeOptions } from '../../storage/index.ts'
+import { findEligibleNodes } from '../../services/index.ts'
+import type { DesiredService } from './pendingPlans.ts'
+import type { VolumesByNode } from '../../../core/actions/actionTools.ts'
+
+export interface VolumeFill extends FillVolumeOptions {
+  readonly node: Pick<SwarmNode, 'id' | 'hostname'>
+}
+
+interface VolumeFilesPlan {
+  readonly items: PlanItem[]
+  readonly findings: readonly PlanFinding[]
+  readonly fills: readonly VolumeFill[]
+}
+
+/**
+ * Plans which files to copy into new volumes. Existing volumes keep their content.
+ * @param items the volume items of the deploy plan
+ */
+export function planVolumeFiles(
+  items: readonly PlanItem[],
+  services: readonly DesiredService[],
+  source: Pick<StackSource, 'files' | 'compose'>,
+  nodes: readonly SwarmNode[],
+  nodeVolumes: VolumesByNode,
+): VolumeFilesPlan {
+  const planned = items.map((item) => {
+    const mounts =
+      item.verb === 'create' ? services.flatMap((service) => findFolderMount(service, item.name) ?? []) : []
+    const [firstMount] = mounts
+    if (firstMount === undefined) return { item, findings: [], fills: [] }
+    const { folder, fitting: _, ...fillOptions } = firstMount
+    const folderFiles = filesIn(folder, source)
+    const eligibleNodes = nodes.filter(({ id }) =>
+      mounts.every(({ fitting }) => fitting(nodes).some((each) => each.id === id)),
+    )
+    const unreachable = eligibleNodes.filter(({ id }) => !nodeVolumes.has(id)).map(({ hostname }) => hostname)
+    const fills = folderFiles.length === 0 ? [] : eligibleNodes.filter(({ id }) => nodeVolumes.has(id))
+    const reason =
+      folderFiles.length === 0
+        ? `the stack’s files do not include the folder ${folder}`
+        : unreachable.length > 0
+          ? `${formatList(unreachable)} cannot be reached`
+          : null
+    const count = folderFiles.length === 1 ? '1 file' : `${folderFiles.length} files`
+    return {
+      item:
+        fills.length === 0 ? item : { ...item, note: `${item.note}. ${count} will be copied from ${folder}` },
+      findings: reason === null ? [] : [emptyVolumeWarning(item.name, folder, reason)],
+      fills: fills.map((node) => ({ ...fillOptions, files: folderFiles, node })),
+    }
+  })
+  return {
+    items: planned.map(({ item }) => item),
+    findings: planned.flatMap(({ findings }) => findings),
+    fills: planned.flatMap(({ fills }) => fills),
+  }
+}
+
+/**
+ * Returns the stack's files in `folder`, with paths relative to that folder. If `folder` is the project root,
+ * Compose files and env files are left out.
+ */
+function filesIn(folder: string, { files, compose }: Pick<StackSource, 'files' | 'compose'>): StackFile[] {
+  if (folder === '.') return files.filter(({ path }) => !compose.includes(path) && !path.endsWith('.env'))
+  return files.flatMap((file) =>
+    file.path.startsWith(`${folder}/`) ? [{ ...file, path: file.path.slice(folder.length + 1) }] : [],
+  )
+}
+
+const emptyVolumeWarning = (volume: string, folder: string, reason: string): PlanFinding => ({
+  severity: 'warning',
+  code: 'plan.volumeEmpty',
+  message: `The volume ${volume} will start empty: ${reason}.`,
+  hint: `If the service needs the files in ${folder}, add them to the stack, or upload them once the service is running.`,
+  item: volume,
+  kind: 'volume',
+  place: null,
+})
+
+/** Finds the mount in which this volume replaces a bind-mounted folder, or returns null. */
+function findFolderMount({ name: service, spec }: DesiredService, volume: string) {
+  const container = getPath(spec, 'TaskTemplate', 'ContainerSpec')
+  const mount = listOf(getPath(container, 'Mounts')).find((each) => getPath(each, 'Source') === volume)
+  const labels = Object.entries(recordOf(getPath(mount, 'VolumeOptions', 'Labels'))).map(
+    ([key, value]) => [key, textOf(value)] as const,
+  )
+  const [, folder] = labels.find(([key]) => key === folderLabel) ?? []
+  if (folder === undefined) return null
+  const [uid = 0, gid = uid] = /^\d+(:\d+)?$/.test(textOf(getPath(container, 'User')))
+    ? textOf(getPath(container, 'User')).split(':').map(Number)
+    : []
+  return {
+    folder,
+    volume: { name: volume, driver: 'local', options: {}, labels: Object.fromEntries(labels) },
+    image: textOf(getPath(container, 'Image')),
+    target: textOf(getPath(mount, 'Target')),
+    owner: { uid, gid },
+    fitting: (nodes: readonly SwarmNode[]) => findEligibleNodes(service, spec, nodes),
+  }
+}

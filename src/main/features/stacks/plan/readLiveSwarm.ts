@@ -1,0 +1,163 @@
+// Reads the current services, networks, secrets and configs directly from Docker.
+import { z } from 'zod'
+import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
+import type { Json } from '../../../core/compose/buildDeployRequests.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { requestJson } from '../../../core/docker/readRequests.ts'
+import { readUnlistedNetworks } from '../../../core/state/read/unlistedNetworks.ts'
+import { getPath, listOf as itemsOf, recordOf, textOf, withPath } from '../../../../shared/util/json.ts'
+import { type RuntimeStatus, toRuntimeStatus, runtimeStatusRecord } from './redeployImpact.ts'
+import {
+  flag,
+  labelMap,
+  list,
+  parseList,
+  parseRecord,
+  stackOf,
+  text,
+} from '../../../core/docker/fieldSchemas.ts'
+import { splitUpdatePin } from '../../services/index.ts'
+
+export interface LiveService {
+  readonly id: string
+  /** Docker's `Version.Index`. An update request must include it, so that Docker can detect conflicts. */
+  readonly version: number
+  readonly name: string
+  readonly stack: string | null
+  readonly labels: Readonly<Record<string, string>>
+  /** Without `pin`, so that a plan does not count it as a change. */
+  readonly spec: Json
+  /** The temporary placement constraints that an unfinished update has left. */
+  readonly pin?: readonly string[]
+  /** The image before the last update. Empty if the service was never updated. */
+  readonly imageBefore?: string
+  /** Endpoint.Ports, which includes the ports that Docker assigned automatically. */
+  readonly endpointPorts?: readonly unknown[]
+  readonly status: RuntimeStatus
+}
+export interface LiveNetwork {
+  readonly id: string
+  readonly name: string
+  readonly stack: string | null
+  readonly scope: string
+  readonly driver: string
+  readonly internal: boolean
+  readonly attachable: boolean
+  readonly options: Readonly<Record<string, string>>
+  readonly labels: Readonly<Record<string, string>>
+  readonly subnets: readonly string[]
+}
+/** A secret or config. */
+export interface LiveObject {
+  readonly id: string
+  readonly version: number
+  readonly name: string
+  readonly stack: string | null
+  readonly labels: Readonly<Record<string, string>>
+  /** The base64-encoded content of a config. Null for a secret, because Docker never returns secret data. */
+  readonly data: string | null
+  readonly spec: Json
+}
+
+/** Includes the objects of all stacks, because a stack's ports and names can conflict with any of them. */
+export interface LiveSwarm {
+  readonly services: readonly LiveService[]
+  readonly networks: readonly LiveNetwork[]
+  readonly secrets: readonly LiveObject[]
+  readonly configs: readonly LiveObject[]
+}
+
+export const CONSTRAINTS = ['TaskTemplate', 'Placement', 'Constraints']
+
+const versioned = { ID: z.string(), Version: z.object({ Index: z.number() }) }
+const serviceRecord = runtimeStatusRecord.extend({
+  ...versioned,
+  Spec: z.looseObject({ Name: z.string(), Labels: labelMap }),
+  PreviousSpec: z.unknown().optional(),
+  Endpoint: z.looseObject({ Ports: list(z.unknown()) }).nullish(),
+})
+const networkRecord = z.looseObject({
+  Id: z.string(),
+  Name: z.string(),
+  Scope: text,
+  Driver: text,
+  Internal: flag,
+  Attachable: flag,
+  Options: labelMap,
+  Labels: labelMap,
+  IPAM: z.looseObject({ Config: list(z.looseObject({ Subnet: text })) }).nullish(),
+})
+const objectRecord = z.looseObject({
+  ...versioned,
+  Spec: z.looseObject({ Name: z.string(), Labels: labelMap, Data: z.string().nullish() }),
+})
+
+/** GET /networks omits some networks that services use, such as `host`. These are inspected individually. */
+export async function readLiveSwarm(engine: Engine, signal: AbortSignal): Promise<LiveSwarm> {
+  const readList = async (path: string, about: string, query = {}): Promise<unknown[]> =>
+    parseList(await requestJson(engine, { path, query, about }, signal), about)
+  const [rawServices, rawNetworks, secrets, configs] = await Promise.all([
+    readList('/services', 'the services', { status: true }),
+    readList('/networks', 'the networks'),
+    readList('/secrets', 'the secrets'),
+    readList('/configs', 'the configs'),
+  ])
+  const services = rawServices.map(parseLiveService)
+  const listedNetworks = rawNetworks.map(parseLiveNetwork)
+  const usedNetworkIds = services.flatMap(({ spec }) =>
+    itemsOf(getPath(spec, 'TaskTemplate', 'Networks')).map((use) => textOf(getPath(use, 'Target'))),
+  )
+  const unlistedIds = usedNetworkIds.filter((id) => !listedNetworks.some((network) => network.id === id))
+  return {
+    services,
+    networks: [
+      ...listedNetworks,
+      ...(await readUnlistedNetworks(engine, unlistedIds, parseLiveNetwork, signal)),
+    ],
+    secrets: secrets.map(parseLiveObject),
+    configs: configs.map(parseLiveObject),
+  }
+}
+
+export function parseLiveService(raw: unknown): LiveService {
+  const record = parseRecord(serviceRecord, raw, 'a service')
+  const { ID: id, Version, Spec } = record
+  const { Name: name, Labels: labels } = Spec
+  const [own, pin] = splitUpdatePin(itemsOf(getPath(Spec, ...CONSTRAINTS)).map(textOf))
+  return {
+    id,
+    version: Version.Index,
+    name,
+    stack: stackOf(labels),
+    labels,
+    ...(pin.length === 0 ? { spec: Spec } : { spec: withPath(Spec, CONSTRAINTS, own), pin }),
+    imageBefore: imageOf(recordOf(record.PreviousSpec)),
+    endpointPorts: record.Endpoint?.Ports ?? [],
+    status: toRuntimeStatus(record),
+  }
+}
+
+function parseLiveNetwork(raw: unknown): LiveNetwork {
+  const network = parseRecord(networkRecord, raw, 'a network')
+  return {
+    id: network.Id,
+    name: network.Name,
+    stack: stackOf(network.Labels),
+    scope: network.Scope,
+    driver: network.Driver,
+    internal: network.Internal,
+    attachable: network.Attachable,
+    options: network.Options,
+    labels: network.Labels,
+    subnets: (network.IPAM?.Config ?? []).map(({ Subnet }) => Subnet).filter((each) => each !== ''),
+  }
+}
+
+export function parseLiveObject(raw: unknown): LiveObject {
+  const { ID: id, Version, Spec } = parseRecord(objectRecord, raw, 'a secret or config')
+  const { Name: name, Labels: labels, Data: data } = Spec
+  return { id, version: Version.Index, name, stack: stackOf(labels), labels, data: data ?? null, spec: Spec }
+}
+
+export const networkNames = (networks: readonly LiveNetwork[]): ReadonlyMap<string, string> =>
+  new Map(networks.map(({ id, name }) => [id, name]))

@@ -1,0 +1,126 @@
+// Chooses a versioned name for each config and secret, because Swarm cannot change their content. If a
+// deployed version has the same content, its name is reused. Otherwise the next unused version is chosen.
+// Versions are read from the swarm and not from the local deploy history, so every computer gets the same
+// result.
+import { renameSecretOrConfig } from '../../../../shared/compose/renameSecretOrConfig.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import type { Connection } from '../../../../shared/model/connection.ts'
+import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { byVersion, nextVersionName, versionOf } from '../../../../shared/swarm/secretAndConfigVersions.ts'
+import { engineName } from '../../../core/compose/convert/conversionContext.ts'
+import { usedObjects } from '../../../core/compose/convert/secretsAndConfigs.ts'
+import { loadInWorker } from '../../../core/compose/loadInWorker.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { rawRequest } from '../../../core/docker/engineRequest.ts'
+import { toSwarmError } from '../../../core/docker/swarmError.ts'
+import { isOutOfSequence } from '../../services/index.ts'
+import { readLiveSwarm, type LiveObject, type LiveSwarm } from './readLiveSwarm.ts'
+
+/**
+ * Throws AppError `connection.readOnly` if a secret must be compared over a read-only connection, because the
+ * comparison sends an update request. Errors from Docker are passed on.
+ */
+export async function versionConfigsAndSecrets(
+  engine: Engine,
+  connection: Pick<Connection, 'name' | 'readOnly'>,
+  stack: string,
+  original: StackSource,
+  signal: AbortSignal,
+) {
+  const { file } = await loadInWorker(original, signal)
+  const matchingIds = new Set<string>()
+  let source = original
+  let live: LiveSwarm | undefined
+  for (const kind of ['secret', 'config'] as const) {
+    const objects = Object.entries(file?.[`${kind}s`] ?? {})
+    const claimedNames = new Set(objects.map(([key, object]) => engineName(stack, key, object)))
+    for (const [key, object] of objects) {
+      if (object.data === undefined || object.data.length === 0 || object.driver) continue
+      live ??= await readLiveSwarm(engine, signal)
+      const declaredName = engineName(stack, key, object)
+      const all = live[`${kind}s`]
+      const usedNames = new Set(
+        live.services.flatMap((each) => (each.stack === stack ? usedObjects(each.spec)[`${kind}s`] : [])),
+      )
+      // If several versions have the same content, prefer the version in use, so that no task restarts.
+      const versions = all
+        .filter((each) => each.stack === stack)
+        .filter(
+          ({ name }) =>
+            name === declaredName || (!claimedNames.has(name) && isLaterVersion(name, declaredName)),
+        )
+        .toSorted((a, b) => Number(usedNames.has(b.name)) - Number(usedNames.has(a.name)) || byVersion(a, b))
+      if (versions.length === 0) continue
+      if (connection.readOnly && versions.some(({ data }) => data === null))
+        throw new AppError(
+          'connection.readOnly',
+          `${connection.name} is read-only, so the secret ${declaredName} cannot be compared with its file.`,
+          {
+            hint: 'Use a connection that allows changes. Swarm hides secret values, so the only way to compare one is to try to update the secret.',
+          },
+        )
+      const match = await findByContent(engine, versions, Buffer.from(object.data).toString('base64'), signal)
+      if (match !== null) matchingIds.add(match.id)
+      const name =
+        match?.name ?? nextVersionName(declaredName, [...all.map((each) => each.name), ...claimedNames])
+      claimedNames.add(name)
+      if (name !== declaredName)
+        source = renameSecretOrConfig(withNameSupport(source), { kind, key, name }) ?? source
+    }
+  }
+  return { source, matchingIds }
+}
+
+function isLaterVersion(name: string, declaredName: string): boolean {
+  const [candidate, first] = [versionOf(name), versionOf(declaredName)]
+  return candidate.base === first.base && candidate.version > first.version
+}
+
+async function findByContent(
+  engine: Engine,
+  versions: readonly LiveObject[],
+  data: string,
+  signal: AbortSignal,
+) {
+  for (const each of versions)
+    if (each.data === null ? await hasSecretValue(engine, each, data, signal) : each.data === data)
+      return each
+  return null
+}
+
+/**
+ * Checks whether a secret's value equals `data`. Swarm never returns a secret's value, so this function sends
+ * an update that contains `data` and looks at the error.
+ * The update uses version 0, which no object has, so it always fails and changes nothing. Swarm checks the
+ * value first and the version second. If the error is about the version, the value must have matched.
+ */
+async function hasSecretValue(engine: Engine, secret: LiveObject, data: string, signal: AbortSignal) {
+  const subject = `secret ${secret.name}`
+  const path = `/secrets/${encodeURIComponent(secret.id)}/update`
+  try {
+    await rawRequest(
+      engine,
+      { method: 'POST', path, query: { version: 0 }, body: { ...secret.spec, Data: data }, about: subject },
+      signal,
+    )
+    return true
+  } catch (error) {
+    if (isOutOfSequence(error)) return true
+    const failure = toSwarmError(error, subject)
+    if (/only updates to labels/i.test(failure.message)) return false
+    throw failure
+  }
+}
+
+/**
+ * The `name` key requires Compose file version 3.5, so change any version from 3.0 through 3.4 to 3.5. A file
+ * that is valid in those versions is also valid in 3.5.
+ */
+export const withNameSupport = (source: StackSource): StackSource => ({
+  ...source,
+  files: source.files.map((file) =>
+    source.compose.includes(file.path)
+      ? { ...file, text: file.text.replace(/^version:\s*(["'])3\.[0-4]\1/m, 'version: "3.5"') }
+      : file,
+  ),
+})

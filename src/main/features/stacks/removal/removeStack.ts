@@ -1,0 +1,86 @@
+// Removes a stack in this order:
+// 1. Services
+// 2. Secrets and configs
+// 3. Networks, once the tasks have stopped
+// 4. The selected volumes
+// Objects that are still in use are skipped and reported at the end.
+import { AppError } from '../../../../shared/errors.ts'
+import type { ActionOf } from '../../../../shared/actions/index.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { readLiveSwarm } from '../plan/readLiveSwarm.ts'
+import { planStackRemoval, type StackRemoval } from './planStackRemoval.ts'
+import {
+  waitForTasksStep,
+  removeObjectsStep,
+  removeNetworksStep,
+  removeVolumesStep,
+  type RemovalReport,
+} from './stackRemovalSteps.ts'
+import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
+import type { ActionTools } from '../../../core/actions/actionTools.ts'
+import { formatList } from '../../../core/actions/previewText.ts'
+import { runSteps, type Step } from '../../../core/actions/steps.ts'
+
+export type RemoveStackAction = ActionOf<'stack.remove'>
+
+/** Throws AppError `engine.notFound` if no service, network, secret or config has the stack's label. */
+export async function loadRemovalPlan(
+  engine: Engine,
+  { stack, volumes }: RemoveStackAction,
+  signal: AbortSignal,
+): Promise<StackRemoval> {
+  const volumeNames = volumes.map(({ name }) => name)
+  const removal = planStackRemoval(await readLiveSwarm(engine, signal), stack, volumeNames)
+  const { services, secrets, configs, networks } = removal
+  if (services.length + secrets.length + configs.length + networks.length === 0) {
+    throw new AppError('engine.notFound', `There is no stack named ${stack}.`)
+  }
+  return removal
+}
+
+/**
+ * Throws AppError `engine.notFound` if the stack does not exist. If an object is still in use, the removal starts but
+ * later fails with `engine.conflict`.
+ */
+export async function removeStack(
+  engine: Engine,
+  action: RemoveStackAction,
+  tools: ActionTools,
+  signal: AbortSignal,
+): Promise<AcceptedAction> {
+  const { stack } = action
+  const removal = await loadRemovalPlan(engine, action, signal)
+  const { services, secrets, configs, networks, usedByOthers } = removal
+  const { nodes } = await tools.clusterState(signal)
+  const volumes = action.volumes.map(({ node, name }) => ({
+    node,
+    hostname: nodes.get(node)?.hostname ?? node,
+    name,
+  }))
+  const report: RemovalReport = { removed: [], inUse: [] }
+  const steps: Step[] = [
+    ...(services.length === 0 ? [] : [removeObjectsStep('service', services, usedByOthers, report)]),
+    ...(secrets.length === 0 ? [] : [removeObjectsStep('secret', secrets, usedByOthers, report)]),
+    ...(configs.length === 0 ? [] : [removeObjectsStep('config', configs, usedByOthers, report)]),
+    ...(services.length === 0 ? [] : [waitForTasksStep(stack, services)]),
+    ...(networks.length === 0 ? [] : [removeNetworksStep(networks, usedByOthers, report)]),
+    ...(volumes.length === 0 ? [] : [removeVolumesStep(volumes, tools, report)]),
+  ]
+  const summary = {
+    done: () => `${stack} was removed`,
+    describeState: () =>
+      [
+        report.removed.length === 0
+          ? 'Nothing was removed'
+          : `Removed: ${formatList(report.removed, 12)}; the rest of the stack remains`,
+        ...(report.inUse.length === 0 ? [] : [`In use: ${report.inUse.join('; ')}`]),
+      ].join('. '),
+  }
+  return {
+    target: { kind: 'stack', id: null, name: stack },
+    follow: { kind: 'steps', run: (each, stop) => runSteps(steps, summary, each, stop) },
+    warnings: [],
+    undo: null,
+    action,
+  }
+}

@@ -1,0 +1,98 @@
+import { describe, expect, it } from 'vitest'
+import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { loadStack } from '../../../core/compose/loadStack.ts'
+import {
+  withInheritedVariables,
+  assertNoLostVariables,
+  markInheritedVariables,
+  type RevisionStores,
+} from './inheritedVariables.ts'
+import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
+
+const createStores = (values: Readonly<Record<string, string>> | null) => ({
+  revisions: {
+    get: (id: string) => (id === 'r3' ? revisionFixture(3, { variables: ['TAG', 'DB_PASSWORD'] }) : null),
+  },
+  variables: { get: () => values },
+})
+const text = "version: '3.8'\nservices: { web: { image: 'web:${TAG:-latest}', command: '${DB_PASSWORD}' } }\n"
+const source = (env: StackSource['env'] = {}): StackSource => ({
+  files: [{ path: 's.yml', text, encoding: 'utf8' }],
+  compose: ['s.yml'],
+  env,
+  profiles: [],
+  variablesOf: 'r3',
+})
+
+/** Adds inherited variables and checks for lost values, in the same way as `planSource`. */
+function resolveSource(input: StackSource, stores: RevisionStores): StackSource {
+  const resolved = withInheritedVariables(input, stores)
+  const { file, check } = loadStack(resolved.source)
+  if (resolved.lost !== null) assertNoLostVariables(resolved.lost, file?.read.variables ?? new Set(), check)
+  return resolved.source
+}
+
+describe('files opened from a revision', () => {
+  const withValues = createStores({ TAG: '2.14', DB_PASSWORD: 'hush' })
+
+  it('inherit its variables', () => {
+    expect(loadStack(withInheritedVariables(source(), withValues).source).file?.services[0]?.image).toBe(
+      'web:2.14',
+    )
+    expect(
+      loadStack(withInheritedVariables(source({ TAG: '3' }), withValues).source).file?.services[0]?.image,
+    ).toBe('web:3')
+    expect(withInheritedVariables(source(), withValues).source).not.toHaveProperty('variablesOf')
+  })
+
+  it('do not inherit variables that were added to .env or discarded', () => {
+    const withFile = {
+      ...source(),
+      files: [...source().files, { path: '.env', text: 'DB_PASSWORD=new', encoding: 'utf8' as const }],
+    }
+    expect(withInheritedVariables(withFile, withValues).source.env).toEqual({ TAG: '2.14' })
+    expect(
+      withInheritedVariables({ ...source(), withoutVariables: ['DB_PASSWORD'] }, withValues).source.env,
+    ).toEqual({
+      TAG: '2.14',
+    })
+  })
+
+  it('report the origin of each value and hide possible secrets', () => {
+    const input = source({ TAG: '3' })
+    const { variables } = markInheritedVariables(
+      loadStack(withInheritedVariables(input, withValues).source).check,
+      input,
+    )
+    expect(variables.map(({ name, from, value }) => [name, from, value])).toEqual([
+      ['TAG', 'given', '3'],
+      ['DB_PASSWORD', 'revision', null],
+    ])
+  })
+
+  it('cannot be planned until lost variables are entered again', () => {
+    const lost = createStores(null)
+    expect(() => resolveSource(source({ TAG: '3' }), lost)).toThrow(
+      'These variables from revision 3 are no longer available: DB_PASSWORD.',
+    )
+    expect(resolveSource(source({ TAG: '3', DB_PASSWORD: 'new' }), lost).env).toEqual({
+      TAG: '3',
+      DB_PASSWORD: 'new',
+    })
+    expect(withInheritedVariables(source(), lost).source.env).toEqual({})
+  })
+
+  it('can be planned if they no longer use the lost variables', () => {
+    const [file] = source().files
+    const files = [{ ...file!, text: text.replace('${DB_PASSWORD}', 'serve') }]
+    expect(resolveSource({ ...source({ TAG: '3' }), files }, createStores(null)).env).toEqual({ TAG: '3' })
+  })
+
+  it('cannot be planned with an unset variable if the revision was deleted', () => {
+    const orphan = (env: StackSource['env']) => ({ ...source(env), variablesOf: 'r1' })
+    expect(() => resolveSource(orphan({ TAG: '3' }), withValues)).toThrow(
+      'These variables from the original deploy are no longer available: DB_PASSWORD.',
+    )
+    expect(resolveSource(orphan({ DB_PASSWORD: 'new' }), withValues).env).toEqual({ DB_PASSWORD: 'new' })
+  })
+})

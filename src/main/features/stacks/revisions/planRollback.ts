@@ -1,0 +1,107 @@
+// Plans a rollback to an earlier revision, with the same checks as any other deploy.
+import { AppError } from '../../../../shared/errors.ts'
+import type { StackPlan, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { withInheritedVariables } from './inheritedVariables.ts'
+import type { PendingPlan } from '../plan/pendingPlans.ts'
+import { planSource, type PlanContext } from '../plan/planFromFiles.ts'
+import type { StoredRevision } from './revisionTable.ts'
+import type { StackTools } from '../stackTools.ts'
+
+export interface PlanRevisionOptions {
+  readonly connectionId: string
+  readonly stack: string
+  /** The revision's ID. */
+  readonly revision: string
+  /**
+   * Whether to remove services that are not in the revision's files. By default, they are removed only if
+   * later revisions added them all.
+   */
+  readonly prune?: boolean | undefined
+  /** Defaults to the setting that the target revision was deployed with. */
+  readonly resolveImage?: StackPlan['resolveImage'] | undefined
+}
+
+/** Throws AppError `stack.revisionNotFound` if the revision does not exist or belongs to another stack. */
+export function getRevision(
+  { revisions }: Pick<StackTools, 'revisions'>,
+  id: string,
+  stack: string,
+): StoredRevision {
+  const targetRevision = revisions.get(id)
+  if (targetRevision !== null && targetRevision.revision.stack === stack) return targetRevision
+  throw new AppError('stack.revisionNotFound', `This revision of ${stack} is no longer available.`)
+}
+
+/**
+ * Returns the revision's files and variables, or null if the saved variables are lost. Secret files are
+ * listed without their content.
+ */
+export function getRevisionSource(
+  { document, revision }: StoredRevision,
+  { variables }: Pick<StackTools, 'variables'>,
+): StackSource | null {
+  const env = variables.get(revision.id, document.variables)
+  return env === null ? null : { ...document.source, env: { ...env }, kept: document.secretFiles }
+}
+
+/**
+ * Plans the rollback. Secrets keep their current values, because revisions do not store secret values.
+ * Throws AppError `stack.revisionNotFound` if the revision does not exist. Planning errors are passed on.
+ */
+export async function planRevision(
+  context: PlanContext,
+  { connectionId, stack, revision: id, prune, resolveImage }: PlanRevisionOptions,
+  signal: AbortSignal,
+): Promise<{ readonly targetRevision: StoredRevision; readonly pendingPlan: PendingPlan }> {
+  const targetRevision = getRevision(context.stacks, id, stack)
+  const { document, revision } = targetRevision
+  const { source, lost } = withInheritedVariables(
+    { ...document.source, kept: document.secretFiles, variablesOf: revision.id },
+    context.stacks,
+  )
+  const createPlan = (prunes: boolean): Promise<PendingPlan> =>
+    planSource(
+      context,
+      {
+        connectionId,
+        stack,
+        source,
+        lost,
+        prune: prunes,
+        resolveImage: resolveImage ?? document.plan?.resolveImage ?? 'always',
+        rollbackTarget: targetRevision,
+      },
+      signal,
+    )
+  const pendingPlan = await createPlan(prune ?? true)
+  const added = findServicesAddedSince(
+    targetRevision,
+    context.stacks.revisions.list(context.state.info?.swarmId ?? '', stack),
+  )
+  if (prune !== undefined || pendingPlan.removed.every(({ name }) => added.has(name)))
+    return { targetRevision, pendingPlan }
+  // Plan again without pruning. At least one of the extra services was not added by a later revision (it may
+  // have been created manually), so the rollback must keep it.
+  context.stacks.plans.drop(pendingPlan.plan.id)
+  return { targetRevision, pendingPlan: await createPlan(false) }
+}
+
+/**
+ * Returns the names of the services that later revisions added. A service that already existed at the time
+ * of the given revision does not count, even if it was not in that revision's files.
+ */
+function findServicesAddedSince(
+  { document, revision }: StoredRevision,
+  history: readonly StoredRevision[],
+): Set<string> {
+  const existing = new Set([
+    ...Object.keys(document.digests),
+    ...(document.plan?.items ?? []).flatMap(({ kind, name, verb }) =>
+      kind === 'service' && verb !== 'remove' ? [name] : [],
+    ),
+  ])
+  const later = history.filter((each) => each.revision.number > revision.number)
+  return new Set(
+    later.flatMap((each) => Object.keys(each.document.digests)).filter((name) => !existing.has(name)),
+  )
+}

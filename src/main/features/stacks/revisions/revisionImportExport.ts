@@ -1,0 +1,52 @@
+// Exports and imports stack revisions between Swarmdeck instances. Variables and secret fingerprints are
+// decrypted on export and encrypted again on import.
+import { AppError } from '../../../../shared/errors.ts'
+import type { TransferredRevision } from '../../../../shared/state/alwaysOn.ts'
+import { revisionDocument, type StoredRevision } from './revisionTable.ts'
+import type { StackTools } from '../stackTools.ts'
+
+export type StackStores = Pick<StackTools, 'revisions' | 'variables' | 'marks'>
+
+/** The result contains unencrypted secrets. Only send it to the Swarmdeck instance that imports it. */
+export const exportRevision = (
+  { revision, document }: StoredRevision,
+  { variables, marks }: StackStores,
+): TransferredRevision => ({
+  revision,
+  document,
+  variables: { ...variables.get(revision.id, document.variables) },
+  marks: { ...marks.get(revision.id) },
+})
+
+/**
+ * Imports each revision that is newer than the latest local revision of its stack. Existing revisions
+ * never change. Returns the number of revisions added. Throws AppError `input.invalid` if a revision cannot be parsed,
+ * and `store.failed` on a database error.
+ * @param incoming the revisions to import, oldest first
+ */
+export async function importRevisions(
+  { revisions, variables, marks }: StackStores,
+  swarmId: string,
+  incoming: readonly TransferredRevision[],
+): Promise<number> {
+  let count = 0
+  for (const { revision, ...rest } of incoming) {
+    const { data: document } = revisionDocument.safeParse(rest.document)
+    if (document === undefined)
+      throw new AppError(
+        'input.invalid',
+        `Revision ${revision.number} of ${revision.stack} cannot be read.`,
+        {
+          hint: 'The source and the destination must run the same version of Swarmdeck.',
+        },
+      )
+    if (revisions.get(revision.id) !== null) continue
+    // Store the variables first, because an automation rule may deploy the revision as soon as it exists.
+    await variables.save(revision.id, rest.variables)
+    await marks.save(revision.id, rest.marks)
+    const dropped = revisions.adopt(swarmId, { revision, document })
+    if (dropped !== null) count += 1
+    for (const id of dropped ?? [revision.id]) variables.forget(id)
+  }
+  return count
+}

@@ -1,0 +1,102 @@
+// Removes known and suspected secrets from a stack's files before the files are stored.
+import type { StackFile, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import type { ComposeFile } from '../../../core/compose/composeFile.ts'
+import { bytesOf } from '../../../core/compose/load/decodeText.ts'
+import { parseEnvStatement } from '../../../core/compose/load/parseEnvStatement.ts'
+import { Files } from '../../../core/compose/load/stackFileLookup.ts'
+import { dotEnvOf } from '../../../core/compose/load/loadFiles.ts'
+import { cleanPath } from '../../../core/compose/load/paths.ts'
+import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
+
+/** Returns the paths of the files that provide the content of secrets. Compose files are never included. */
+export function secretFilesOf({ read }: ComposeFile, source: StackSource): string[] {
+  const compose = new Set(source.compose.map(cleanPath))
+  const allPaths = [...source.files.map(({ path }) => path), ...(source.kept ?? [])]
+  return [...new Set(allPaths)].filter(
+    (path) => read.bySecrets.has(cleanPath(path)) && !compose.has(cleanPath(path)),
+  )
+}
+
+/**
+ * Removes the secret files from a stack source and lists their paths in `kept`. Unreferenced files are
+ * removed too, because they may still hold the value of a secret that is now declared `external`.
+ *
+ * The caller must encrypt the result's `env` before storing it.
+ */
+export function toStoredSource(source: StackSource, file: ComposeFile): StackSource {
+  const secretPaths = secretFilesOf(file, source)
+  const dotEnv = new Files(source, null).dotEnv
+  const nonSecret = new Set([...source.compose.map(cleanPath), ...file.read.byOthers])
+  const isStored = (each: StackFile): boolean =>
+    !secretPaths.includes(each.path) && (each === dotEnv || nonSecret.has(cleanPath(each.path)))
+  const contents = (ofSecrets: boolean): ReadonlySet<string> =>
+    new Set(
+      source.files
+        .filter((each) => !isStored(each) && secretPaths.includes(each.path) === ofSecrets)
+        .map((each) => textOf(each).trimEnd()),
+    )
+  const [secrets, unreferenced] = [contents(true), contents(false)]
+  // A value in .env counts as secret in any of these cases:
+  // - It spans several lines, so it may be a private key.
+  // - It equals the content of a secret file.
+  // - It equals the content of an unreferenced file, and the variable's name suggests a secret.
+  const isSecret = (name: string, value: string): boolean =>
+    value !== '' &&
+    (value.includes('\n') || secrets.has(value) || (unreferenced.has(value) && mayBeSecret(name)))
+  const files = source.files
+    .filter(isStored)
+    .map((each) => (each === dotEnv ? redactDotEnv(each, dotEnvOf(source), isSecret) : each))
+  const stored = { ...source, files, kept: secretPaths }
+  // If the stack uses a value that was removed from .env, keep the value in `env`, which is stored encrypted.
+  const remaining = dotEnvOf(stored)
+  const isEnvFile = dotEnv !== undefined && file.read.byOthers.has(cleanPath(dotEnv.path))
+  const redactedVariables = [...dotEnvOf(source)].filter(
+    ([name, value]) => remaining.get(name) !== value && (isEnvFile || file.read.variables.has(name)),
+  )
+  return { ...stored, env: { ...Object.fromEntries(redactedVariables), ...source.env } }
+}
+
+export function withoutSecrets(source: StackSource, secretFiles: readonly string[]): StackSource {
+  const { kept: _, ...rest } = source
+  return { ...rest, env: {}, files: source.files.filter(({ path }) => !secretFiles.includes(path)) }
+}
+
+const textOf = (file: StackFile): string => Buffer.from(bytesOf(file)).toString()
+
+/**
+ * Replaces `NAME=secret` with `NAME` in `.env`, so that the stored file contains no secret. The file remains
+ * valid, because Compose reads a name without a value from the environment.
+ * @param replacement the text to put after `NAME`
+ */
+export function redactDotEnv(
+  file: StackFile,
+  values: ReadonlyMap<string, string>,
+  isSecret: (name: string, value: string) => boolean,
+  replacement = '',
+): StackFile {
+  const text = textOf(file)
+  const statements: string[] = []
+  // Parse statement by statement instead of line by line, because a quoted value can span several lines.
+  for (let offset = 0; offset <= text.length;) {
+    const { end } = parseEnvStatement(
+      text,
+      offset,
+      () => '',
+      () => {},
+    )
+    const statement = text.slice(offset, end)
+    const [, prefix = '', name = '', rawValue = ''] =
+      /^([\s#]*(?:export\s+)?([^\s=:#'"]+))\s*[=:](.*)$/s.exec(statement.trimEnd()) ?? []
+    const unquotedValue = rawValue
+      .trim()
+      .replace(/^(["'])(.*)\1$/s, '$2')
+      .trimEnd()
+    statements.push(
+      isSecret(name, unquotedValue) || isSecret(name, values.get(name)?.trimEnd() ?? '')
+        ? prefix + replacement
+        : statement,
+    )
+    offset = end + 1
+  }
+  return { ...file, encoding: 'utf8', text: statements.join('\n') }
+}

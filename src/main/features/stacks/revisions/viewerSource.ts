@@ -1,0 +1,91 @@
+// Hides a stack's saved values from viewers. A viewer can send any file, and so choose where a value appears.
+// Masking the response is therefore not enough: the values are replaced before the files are loaded.
+// Operators get the real values, because they could deploy a service that prints them.
+import { isAlias, isPair, isScalar, parseDocument, stringify, visit } from 'yaml'
+import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
+import type { Caller } from '../../../../shared/contract/index.ts'
+import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { extractPasswords, maskOptions } from '../../../../shared/storage/volumeOptions.ts'
+import { dotEnvOf } from '../../../core/compose/load/loadFiles.ts'
+import { Files } from '../../../core/compose/load/stackFileLookup.ts'
+import { maskSharePasswords } from '../../../core/state/maskSharePasswords.ts'
+import { loadStackRequests } from './compareRevisions.ts'
+import { withInheritedVariables, type RevisionStores } from './inheritedVariables.ts'
+import { findSecretValues } from './maskVariables.ts'
+import type { StoredRevision } from './revisionTable.ts'
+import { redactDotEnv } from './stripSecretsFromFiles.ts'
+
+/** Valid in names and image tags, so that it causes no validation errors there. */
+export const HIDDEN_VALUE = 'hidden-from-viewers'
+
+/** Flags, modes, counts, sizes and durations. Docker stores them in another form, and a placeholder would be invalid. */
+const SETTING_PATTERN =
+  /^(?:true|false|yes|no|on|off|r[ow]|(?:replicated|global)(?:-job)?|\d{1,5}(?:\.\d{1,3})?(?:[kmg]i?b?|ms|[sh])?)?$/i
+
+const isViewer = ({ access }: Caller): boolean => access?.role === 'viewer'
+
+/** Returns a test for values that look secret, or that a viewer cannot read in the revision's services. */
+function createHiddenTest({ revision, document }: StoredRevision, { variables }: RevisionStores) {
+  const env = { ...variables.get(revision.id, document.variables) }
+  const source = { ...document.source, env, kept: document.secretFiles }
+  const secrets = findSecretValues([source])
+  const specs = loadStackRequests(source, revision.stack)?.services.map(({ spec }) => spec)
+  const visibleText = JSON.stringify(maskSharePasswords(specs ?? []))
+  return (name: string, value: string): boolean =>
+    secrets.includes(value) ||
+    (!SETTING_PATTERN.test(value) &&
+      (mayBeSecret(name, value) || !visibleText.includes(JSON.stringify(value).slice(1, -1))))
+}
+
+/** Adds the inherited variables to the files that a caller sent. */
+export function withVisibleVariables(
+  source: StackSource,
+  stores: RevisionStores,
+  caller: Caller,
+): StackSource {
+  const resolved = withInheritedVariables(source, stores).source
+  const stored = isViewer(caller) ? stores.revisions.get(source.variablesOf ?? '') : null
+  if (stored === null) return resolved
+  const isHidden = createHiddenTest(stored, stores)
+  const inherited = Object.entries(resolved.env).map(
+    ([name, value]) => [name, isHidden(name, value) ? HIDDEN_VALUE : value] as const,
+  )
+  return { ...resolved, env: { ...Object.fromEntries(inherited), ...source.env } }
+}
+
+/** Returns a revision's files. For viewers, hides values in `.env` and share passwords in the Compose files. */
+export function getVisibleFiles(
+  stored: StoredRevision,
+  stores: RevisionStores,
+  caller: Caller,
+): StackSource['files'] {
+  const { source } = stored.document
+  if (!isViewer(caller)) return source.files
+  const { dotEnv } = new Files(source, null)
+  return source.files.map((file) =>
+    file === dotEnv
+      ? redactDotEnv(file, dotEnvOf(source), createHiddenTest(stored, stores), `=${HIDDEN_VALUE}`)
+      : source.compose.includes(file.path)
+        ? { ...file, text: hideSharePasswords(file.text) }
+        : file,
+  )
+}
+
+function hideSharePasswords(text: string): string {
+  const document = parseDocument(text)
+  let isChanged = false
+  visit(document, {
+    Pair(_, { key, value }, path) {
+      const scalar = isAlias(value) ? value.resolve(document) : value
+      if (!isScalar(scalar)) return
+      const name = String(key)
+      // An `o` option can also be defined elsewhere, under an anchor.
+      if (name !== 'o' && !path.some((node) => isPair(node) && String(node.key) === 'driver_opts')) return
+      const option = { [name]: String(scalar.value) }
+      if (extractPasswords(option).every((password) => /^(?:\w+=)?\$\{?\w+\}?$/.test(password))) return
+      scalar.value = maskOptions(option, HIDDEN_VALUE)[name]
+      isChanged = true
+    },
+  })
+  return isChanged ? stringify(document.contents, { lineWidth: 0 }) : text
+}

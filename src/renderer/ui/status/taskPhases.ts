@@ -1,0 +1,47 @@
+// Counts and summarizes tasks by phase, for legends, bars and screen readers.
+import type { Task, TaskPhase } from '../../../shared/model/swarm/task.ts'
+import { memoize } from '../../../shared/util/memoize.ts'
+import { phaseLabels } from './status.ts'
+
+export type PhaseCounts = Readonly<Partial<Record<TaskPhase, number>>>
+
+/** The order in which task phases are displayed. */
+export const phaseOrder: readonly TaskPhase[] = [
+  'running',
+  'starting',
+  'stopping',
+  'pending',
+  'failed',
+  'complete',
+  'ended',
+]
+
+const isCurrent = ({ phase }: Task): boolean => phase !== 'ended' && phase !== 'complete'
+
+/** Excludes tasks that have completed or shut down. */
+export const currentTasks = memoize((tasks: readonly Task[]): readonly Task[] =>
+  tasks.every(isCurrent) ? tasks : tasks.filter(isCurrent),
+)
+
+/** How many tasks are in each phase; phases without a task are left out. */
+export const countPhases = memoize((tasks: readonly { readonly phase: TaskPhase }[]): PhaseCounts => {
+  const counts: Partial<Record<TaskPhase, number>> = {}
+  for (const task of tasks) counts[task.phase] = (counts[task.phase] ?? 0) + 1
+  return counts
+})
+
+export function sumOfPhases(all: readonly PhaseCounts[]): PhaseCounts {
+  const sums = phaseOrder.map(
+    (phase) => [phase, all.reduce((sum, each) => sum + (each[phase] ?? 0), 0)] as const,
+  )
+  return Object.fromEntries(sums.filter(([, sum]) => sum > 0))
+}
+
+/** Returns text such as `57 running, 2 starting`, or `none` if there are no tasks. */
+export function phaseSummary(counts: PhaseCounts): string {
+  const labels = phaseOrder.flatMap((phase) => {
+    const count = counts[phase] ?? 0
+    return count === 0 ? [] : [`${count} ${phaseLabels[phase].word.toLowerCase()}`]
+  })
+  return labels.length === 0 ? 'none' : labels.join(', ')
+}

@@ -1,0 +1,417 @@
+// Stack files, deploy plans and revisions.
+import { z } from 'zod'
+import { serviceEdit } from './serviceEdit.ts'
+import { risks } from '../data/dataRisk.ts'
+import { templateAnswers } from '../apps/template.ts'
+
+/** The names that `docker stack deploy` accepts. */
+export const stackName = z
+  .string()
+  .trim()
+  .min(1, 'Enter a name.')
+  .max(63)
+  .regex(
+    /^[A-Za-z0-9][A-Za-z0-9_.-]*$/,
+    'Use only letters, digits, hyphens, underscores and dots in the stack name.',
+  )
+
+const filePath = z.string().trim().min(1, 'Enter a file name.').max(1024)
+
+/** `path` is relative to the stack's folder and uses / as the separator. */
+export const stackFile = z.object({
+  path: filePath,
+  text: z.string().max(8_000_000),
+  /** Binary files use base64. */
+  encoding: z.enum(['utf8', 'base64']).default('utf8'),
+})
+export type StackFile = z.infer<typeof stackFile>
+
+/** An empty `ref` is the default branch, and an empty `path` is the repository's root. */
+export const gitLocation = z.object({
+  url: z.string().trim().min(1, 'Enter the repository URL.').max(4096),
+  ref: z.string().trim().max(300),
+  path: z.string().trim().max(4096),
+})
+export type GitLocation = z.infer<typeof gitLocation>
+
+const gitOrigin = gitLocation.extend({
+  commit: z.string().max(64),
+  /** When the files were read from the repository. A rollback keeps the old time. */
+  readAt: z.iso.datetime().optional(),
+  /**
+   * A digest of the Compose files as they were committed. It lets Swarmdeck detect local edits, even if the
+   * commit no longer exists.
+   */
+  composeDigest: z.string().max(64).optional(),
+})
+export type GitOrigin = z.infer<typeof gitOrigin>
+
+/**
+ * Returns the repository and commit that were most recently fetched for a stack. A rollback fetches nothing,
+ * so it does not change the result. Returns undefined if the newest revision is not from Git.
+ * @param revisions newest first
+ */
+export function lastReadFromGit(
+  revisions: ReadonlyArray<{ readonly git?: GitOrigin | undefined }>,
+): GitOrigin | undefined {
+  if (revisions[0]?.git === undefined) return undefined
+  const origins = revisions.flatMap(({ git }) => git ?? [])
+  const readAt = (origin: GitOrigin): string => origin.readAt ?? ''
+  const latest = origins.reduce((found, each) => (readAt(each) > readAt(found) ? each : found))
+  if (latest.readAt !== undefined) return latest
+  // Older releases did not record `readAt`. A revision that repeats an earlier commit is assumed to be a
+  // rollback, so return the newest revision that does not.
+  return origins.find(({ commit }, index) =>
+    origins.slice(index + 1).every((older) => older.commit !== commit),
+  )
+}
+
+/** Everything that is needed to load a stack. No other files or environment variables are read. */
+export const stackSource = z.object({
+  /** Compose files, `.env`, and the files for env_file, configs and secrets. Secret files are never stored. */
+  files: z.array(stackFile).min(1).max(500),
+  /** The Compose files to merge, in order. */
+  compose: z.array(filePath).min(1).max(20),
+  /** Additional variables. They take precedence over `.env`. */
+  env: z.record(z.string(), z.string()).default({}),
+  /** If false, `.env` is not used for interpolation, which matches `docker stack deploy`. */
+  readsDotEnv: z.boolean().optional(),
+  /** The active profiles. Services in other profiles are excluded. */
+  profiles: z.array(z.string()).default([]),
+  /**
+   * If true, only the services in the active `profiles` are loaded, as with `docker compose`. Otherwise, a
+   * file that uses profiles must first be adapted for Swarm.
+   */
+  choosesProfiles: z.boolean().optional(),
+  /**
+   * The paths of secret files that are omitted from `files`. The deploy keeps the existing Docker secrets for
+   * these files.
+   */
+  kept: z.array(filePath).max(500).optional(),
+  /** The ID of the revision to inherit variables from. Values in `env` take precedence. */
+  variablesOf: z.string().max(100).optional(),
+  /** Names of variables to skip when inheriting from the `variablesOf` revision. */
+  withoutVariables: z.array(z.string()).max(1000).optional(),
+  /**
+   * The local folder that the files came from, and the user's home folder. These paths become the variables
+   * PWD and HOME. As in the Docker CLI, relative bind mounts are resolved against `folder`.
+   */
+  origin: z.object({ folder: z.string().max(4096), home: z.string().max(4096) }).optional(),
+  /** The repository and commit that the files came from. */
+  git: gitOrigin.optional(),
+  /** The template that generated the files, and the user's answers without passwords. */
+  template: z
+    .object({
+      catalogue: z.string().max(4096),
+      id: z.string().max(300),
+      name: z.string().max(300),
+      version: z.string().max(100),
+      digest: z.string().max(64),
+      answers: templateAnswers,
+      /**
+       * `compose` is the generated Compose file, and `files` has the digests of the other generated files.
+       * Both are used to detect later edits.
+       */
+      compose: z.string().max(8_000_000),
+      files: z.record(z.string(), z.string()),
+    })
+    .optional(),
+})
+export type StackSource = z.infer<typeof stackSource>
+export type StackSourceInput = z.input<typeof stackSource>
+
+/** A key that was changed both in Swarmdeck (`ours`) and in the repository or template (`theirs`). */
+export const mergeConflict = z.object({
+  /** Changes if either value changes, so that a choice never applies to values that the user has not seen. */
+  id: z.string(),
+  file: z.string(),
+  /** A YAML path, a variable's name or a line number. Empty if the whole file conflicts. */
+  key: z.string(),
+  /** Secrets are masked. Null if that side deleted the key. */
+  ours: z.string().nullable(),
+  theirs: z.string().nullable(),
+})
+export type MergeConflict = z.infer<typeof mergeConflict>
+
+const mergeSide = z.enum(['ours', 'theirs'])
+/** The side to use for all conflicts, or for each conflict by its ID. */
+export const mergeChoices = z.union([mergeSide, z.record(z.string().max(64), mergeSide)])
+export type MergeChoices = z.infer<typeof mergeChoices>
+
+/** A range in a file. Lines and columns are 1-based, and the end is exclusive. */
+export const composeLocation = z.object({
+  file: z.string(),
+  line: z.number().int(),
+  column: z.number().int(),
+  endLine: z.number().int(),
+  endColumn: z.number().int(),
+})
+export type ComposeLocation = z.infer<typeof composeLocation>
+
+/** A diagnostic for a Compose file. */
+export const composeProblem = z.object({
+  /** `error` blocks a deploy. `warning` marks something that is ignored or probably a mistake. */
+  severity: z.enum(['error', 'warning', 'note']),
+  /** A stable code, such as `compose.unknownKey`. */
+  code: z.string(),
+  /** What is wrong and why. */
+  message: z.string(),
+  /** How to fix the problem. May be empty. */
+  hint: z.string(),
+  /** For example, `services.web.ports[0]`. Empty for the file as a whole. */
+  path: z.string(),
+  place: composeLocation.nullable(),
+})
+export type ComposeProblem = z.infer<typeof composeProblem>
+
+/** The result of validating the files without contacting Docker. */
+export const stackCheck = z.object({
+  problems: z.array(composeProblem),
+  /** These lists are empty if the files could not be loaded. */
+  services: z.array(z.object({ name: z.string(), image: z.string(), place: composeLocation.nullable() })),
+  networks: z.array(z.string()),
+  volumes: z.array(z.string()),
+  secrets: z.array(z.string()),
+  configs: z.array(z.string()),
+  profiles: z.array(z.string()),
+  variables: z.array(
+    z.object({
+      name: z.string(),
+      /** Null if the variable is unset, or hidden because it may be a secret. */
+      value: z.string().nullable(),
+      /** `revision` means that the value is inherited from an earlier deploy. */
+      from: z.enum(['given', 'revision', 'envFile', 'default', 'missing']),
+      places: z.array(composeLocation),
+    }),
+  ),
+  /** Files that are referenced but were not supplied. */
+  missingFiles: z.array(z.object({ path: z.string(), neededBy: z.string() })),
+  /** False if the files were written for a single host and must be adapted for Swarm. */
+  fitsSwarm: z.boolean(),
+})
+export type StackCheck = z.infer<typeof stackCheck>
+
+/** One change that adapts a single-host Compose file for Swarm. */
+export const adaptation = z.object({
+  /** A stable ID, such as `services.web.build`. */
+  id: z.string(),
+  /** Null if the change applies to the file as a whole. */
+  service: z.string().nullable(),
+  key: z.string(),
+  /**
+   * What happens to the Compose key:
+   * - `changed`: it is rewritten.
+   * - `dropped`: Swarm ignores it.
+   * - `refused`: Swarm does not support it.
+   * - `asked`: the user must choose how to adapt it.
+   */
+  effect: z.enum(['changed', 'dropped', 'refused', 'asked']),
+  /** A summary of the change to the Compose key, such as `build becomes the image shop_web:1`. */
+  title: z.string(),
+  reason: z.string(),
+  /** Suggested next steps for the user. May be empty. */
+  hint: z.string(),
+  /** Whether this adaptation is applied. If false, the Compose key stays unchanged. */
+  on: z.boolean(),
+  switchable: z.boolean(),
+  /** The alternatives that the user can choose from, such as local, NFS or CIFS storage for a volume. */
+  ways: z.array(z.object({ id: z.string(), label: z.string() })),
+  way: z.string().nullable(),
+  /** Input for the selected alternative, such as an image name. */
+  text: z.string().nullable(),
+  /**
+   * Initial values for the image build form, taken from the service's `build` section. Variables are expanded.
+   * `context` is as written in the file.
+   */
+  build: z
+    .object({
+      /** The image name from `text`, normalized for Docker. */
+      image: z.string(),
+      context: z.string(),
+      dockerfile: z.string(),
+      /** The Dockerfile's contents, if they are inlined in the Compose file. */
+      inline: z.string().optional(),
+      target: z.string().nullable(),
+      args: z.record(z.string(), z.string()),
+    })
+    .optional(),
+  place: composeLocation.nullable(),
+})
+export type Adaptation = z.infer<typeof adaptation>
+
+/** The user's choices, keyed by adaptation ID. */
+export const adaptChoices = z.record(
+  z.string(),
+  z.object({ on: z.boolean().optional(), way: z.string().optional(), text: z.string().optional() }),
+)
+export type AdaptChoices = z.infer<typeof adaptChoices>
+
+export const resolveImage = z.enum(['always', 'changed', 'never'])
+
+/** A changed field, with its values formatted for display. */
+export const planField = z.object({
+  /** For example, `image` or `update_config.parallelism`. */
+  name: z.string(),
+  /** Null means not set. */
+  now: z.string().nullable(),
+  after: z.string().nullable(),
+  /** True if the live value was changed manually after Swarmdeck's last deploy. */
+  drift: z.boolean(),
+})
+export type PlanField = z.infer<typeof planField>
+
+/**
+ * The state of a volume on each relevant node. A node is listed if it already has the volume, or if it can
+ * run a task that mounts the volume.
+ */
+export const planVolume = z.object({
+  /**
+   * The driver and options that the stack files request, such as `type: nfs`. Passwords are removed. Null for
+   * an external volume.
+   */
+  asked: z.record(z.string(), z.string()).nullable(),
+  nodes: z.array(
+    z.object({
+      hostname: z.string(),
+      /**
+       * - `differs`: the volume exists with different options. A deploy does not change them.
+       * - `unread`: the node was unreachable.
+       */
+      state: z.enum(['there', 'differs', 'absent', 'unread']),
+      options: z.record(z.string(), z.string()),
+      /** The option keys that differ. Can include `password`, even though `options` omits it. */
+      differs: z.array(z.string()),
+    }),
+  ),
+})
+export type PlanVolume = z.infer<typeof planVolume>
+
+export const planItem = z.object({
+  kind: z.enum(['service', 'network', 'secret', 'config', 'volume']),
+  /** The name in Docker, such as `shop_api`. */
+  name: z.string(),
+  id: z.string().nullable(),
+  /** `leave`: unchanged. `replace`: removed and recreated, such as a network whose driver changes. */
+  verb: z.enum(['create', 'update', 'replace', 'leave', 'remove']),
+  /** False if the change applies without restarting tasks. */
+  restarts: z.boolean(),
+  /** The number of tasks that will start or restart. */
+  tasks: z.number().int(),
+  fields: z.array(planField),
+  /** The total number of fields, including unchanged fields, such as the 41 in `7 of 41 fields`. */
+  fieldCount: z.number().int(),
+  /** A short explanation, such as why the tasks will restart or what is left unchanged. */
+  note: z.string(),
+  /** Set only for volumes. */
+  volume: planVolume.optional(),
+})
+export type PlanItem = z.infer<typeof planItem>
+
+/**
+ * A new name for a secret or config whose content changed. Docker cannot update the content of an existing
+ * object, so the deploy must create a new one.
+ */
+export const newObjectName = z.object({
+  kind: z.enum(['secret', 'config']),
+  /** The key of the secret or config in the Compose file. */
+  key: z.string(),
+  /** The next unused name, such as `shop_motd_v2`. */
+  name: z.string(),
+})
+export type NewObjectName = z.infer<typeof newObjectName>
+
+/**
+ * Selects ports of a service. `service` is its key in the Compose file, and `targets` are container ports.
+ */
+const servicePorts = z.object({
+  service: z.string().max(255),
+  targets: z.array(z.number().int().min(1).max(65_535)).max(65_535),
+})
+
+/** A problem that blocks a deploy, or something the user should know before deploying. */
+export const planFinding = z.object({
+  severity: z.enum(['error', 'warning', 'note']),
+  /** For example, `plan.networkMissing`, `plan.portTaken`, `plan.noNodeFits`. */
+  code: z.string(),
+  message: z.string(),
+  hint: z.string(),
+  /** The name of the affected plan item. */
+  item: z.string().nullable(),
+  /** Distinguishes a volume, secret or config from a service with the same name. */
+  kind: planItem.shape.kind.optional(),
+  place: composeLocation.nullable(),
+  /** Set if the problem can be fixed by giving a secret or config this name in the stack files. */
+  newName: newObjectName.optional(),
+  /** Set if the problem can be fixed by removing these published ports from the stack files. */
+  unpublish: servicePorts.optional(),
+  /** The service label at fault, or the start of its key. */
+  label: z.string().optional(),
+  /** Set if the problem can be fixed by this edit of the service in the stack files. */
+  edit: serviceEdit.optional(),
+  /**
+   * Set if the problem can be fixed with `endpoint_mode: dnsrr`. Lists the services to change, by their keys
+   * in the stack files.
+   */
+  dnsrrServices: z.array(z.string()).optional(),
+  /** Set if the problem can be fixed by creating this volume. */
+  newVolume: z
+    .object({
+      name: z.string(),
+      nodes: z.array(z.string()),
+      driver: z.string(),
+      options: z.record(z.string(), z.string()),
+    })
+    .optional(),
+})
+export type PlanFinding = z.infer<typeof planFinding>
+
+export const stackPlan = z.object({
+  /** Pass this ID to `stack.deploy`. The main process keeps the plan in memory for an hour. */
+  id: z.string(),
+  connectionId: z.string(),
+  stack: z.string(),
+  /** In the order in which they are applied. */
+  items: z.array(planItem),
+  findings: z.array(planFinding),
+  /** True if an error in `findings` prevents the deploy. */
+  blocked: z.boolean(),
+  ...risks.shape,
+  prune: z.boolean(),
+  resolveImage,
+  /** The equivalent Docker commands. */
+  commands: z.array(z.string()),
+  /** The number of the currently deployed revision, as far as Swarmdeck knows. */
+  revision: z.number().int().nullable(),
+  asOf: z.iso.datetime(),
+})
+export type StackPlan = z.infer<typeof stackPlan>
+
+/** One deploy of a stack by Swarmdeck, and its outcome. */
+export const stackRevision = z.object({
+  id: z.string(),
+  stack: z.string(),
+  /** Counts from 1 for each stack. */
+  number: z.number().int(),
+  at: z.iso.datetime(),
+  who: z.string(),
+  via: z.enum(['desktop', 'browser', 'rest']),
+  outcome: z.enum(['running', 'converged', 'rolledBack', 'failed', 'stopped', 'detached']),
+  detail: z.string(),
+  created: z.number().int(),
+  updated: z.number().int(),
+  removed: z.number().int(),
+  /** The repository and commit that the revision's files came from. */
+  git: stackSource.shape.git,
+})
+export type StackRevision = z.infer<typeof stackRevision>
+
+/** The differences between a live service and its last deploy by Swarmdeck. */
+export const serviceDrift = z.object({
+  service: z.string(),
+  /**
+   * `now` is the current value. `after` is the value from the last deploy, or null if that value was unset or
+   * is unknown.
+   */
+  fields: z.array(planField),
+})
+export type ServiceDrift = z.infer<typeof serviceDrift>
