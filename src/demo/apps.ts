@@ -12,6 +12,7 @@ import type {
 import type { Handlers } from '../shared/contract/index.ts'
 import { AppError } from '../shared/errors.ts'
 import type { Service } from '../shared/model/swarm/service.ts'
+import { DAY_MS } from '../shared/util/unitSizes.ts'
 
 /** Lists an app's commits, newest first. If auto-deploy is off, the list starts with two undeployed commits. */
 function commitsOf({ versions, autoDeploy }: App): RepositoryCommit[] {
@@ -99,8 +100,6 @@ function demoLog({ app, commit, seconds }: AppBuild): BuildLine[] {
   ]
   return lines.map((text, at) => ({ at: Math.round((seconds * 10 * at) / lines.length) / 10, text }))
 }
-
-const DAY_MS = 24 * 60 * 60_000
 
 interface DemoSite {
   readonly url: string

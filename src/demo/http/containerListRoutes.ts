@@ -1,4 +1,10 @@
 // Lists, inspects and removes the containers on a demo node.
+import {
+  NODE_ID_LABEL,
+  SERVICE_ID_LABEL,
+  SERVICE_NAME_LABEL,
+  TASK_ID_LABEL,
+} from '../../shared/util/dockerLabels.ts'
 import { isPastRunning, type DemoNode } from '../swarmObjectSchemas.ts'
 import { hash32 } from '../random.ts'
 import { DockerApiError } from '../dockerApiError.ts'
@@ -109,9 +115,9 @@ function toLeftoverContainer(
     Created: Math.floor(startedMs / 1000),
     Ports: [],
     Labels: {
-      'com.docker.swarm.service.id': cluster.serviceIdByName.get(service) ?? '',
-      'com.docker.swarm.service.name': service,
-      'com.docker.swarm.task.id': id.slice(0, 25),
+      [SERVICE_ID_LABEL]: cluster.serviceIdByName.get(service) ?? '',
+      [SERVICE_NAME_LABEL]: service,
+      [TASK_ID_LABEL]: id.slice(0, 25),
       'com.docker.swarm.task.name': name,
     },
     State: 'exited',
@@ -164,11 +170,11 @@ function listTaskContainers(
         Created: Math.floor(task.createdMs / 1000),
         Ports: [],
         Labels: {
-          'com.docker.swarm.node.id': task.nodeId ?? '',
-          'com.docker.swarm.service.id': task.serviceId,
-          'com.docker.swarm.service.name': service?.Spec.Name ?? '',
+          [NODE_ID_LABEL]: task.nodeId ?? '',
+          [SERVICE_ID_LABEL]: task.serviceId,
+          [SERVICE_NAME_LABEL]: service?.Spec.Name ?? '',
           'com.docker.swarm.task': '',
-          'com.docker.swarm.task.id': task.id,
+          [TASK_ID_LABEL]: task.id,
           'com.docker.swarm.task.name': name,
         },
         State,

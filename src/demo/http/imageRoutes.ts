@@ -1,4 +1,5 @@
 // Images, build cache and disk usage on each demo node.
+import { DAY_MS } from '../../shared/util/unitSizes.ts'
 import type { DemoNode } from '../swarmObjectSchemas.ts'
 import { digestOf, hash32 } from '../random.ts'
 import { DockerApiError } from '../dockerApiError.ts'
@@ -131,7 +132,6 @@ function imagesOf(cluster: Cluster, localNode: DemoNode | undefined): DemoImageR
   })
 }
 
-const DAY_MS = 24 * 3_600_000
 const isIdle = ({ LastUsedAt, InUse }: { readonly LastUsedAt: string; readonly InUse: boolean }): boolean =>
   !InUse && Date.now() - Date.parse(LastUsedAt) > DAY_MS
 

@@ -1,9 +1,9 @@
 // GET /services/{id}/logs, /tasks/{id}/logs and /containers/{id}/logs. Each frame is an 8-byte header and one line.
+import { NODE_ID_LABEL } from '../../shared/util/dockerLabels.ts'
 import type { DemoTask } from '../swarmObjectSchemas.ts'
 import { DockerApiError } from '../dockerApiError.ts'
 import { findService, findTask } from '../swarm/findObject.ts'
-import type { OutputLine } from '../swarm/taskLogs.ts'
-import { outputOf } from '../swarm/taskLogs.ts'
+import { type OutputLine, outputOf } from '../swarm/taskLogs.ts'
 import { parseUnixTime } from './events.ts'
 import { isTrue } from './readRoutes.ts'
 import type { RouteContext, Route } from './router.ts'
@@ -119,7 +119,7 @@ function tailOf(text: string | null): number {
 
 function frame({ task, line }: Entry, format: { timestamps: boolean; details: boolean }): Buffer {
   const stamp = new Date(line.atMs).toISOString().replace('Z', `${String(line.nanos).padStart(6, '0')}Z`)
-  const details = `com.docker.swarm.node.id=${task.nodeId ?? ''},com.docker.swarm.service.id=${task.serviceId},com.docker.swarm.task.id=${task.id}`
+  const details = `${NODE_ID_LABEL}=${task.nodeId ?? ''},com.docker.swarm.service.id=${task.serviceId},com.docker.swarm.task.id=${task.id}`
   const text = `${format.timestamps ? `${stamp} ` : ''}${format.details ? `${details} ` : ''}${line.text}\n`
   const payload = Buffer.from(text)
   const header = Buffer.alloc(8)

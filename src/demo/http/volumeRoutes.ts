@@ -1,5 +1,6 @@
 // The volumes on each demo node, whether mounted by tasks or created manually.
 import { z } from 'zod'
+import { STACK_LABEL } from '../../shared/util/dockerLabels.ts'
 import type { DemoNode, DemoTask } from '../swarmObjectSchemas.ts'
 import { hash32 } from '../random.ts'
 import { DockerApiError } from '../dockerApiError.ts'
@@ -113,8 +114,8 @@ export function volumesOf(cluster: Cluster, localNode: DemoNode | undefined): De
   for (const task of listLocalTasks(cluster, localNode)) {
     for (const { Source = '', VolumeOptions } of mountsOf(task)) {
       const options = VolumeOptions?.DriverConfig?.Options ?? null
-      const stack = cluster.services.get(task.serviceId)?.Spec.Labels?.['com.docker.stack.namespace']
-      const labels = stack === undefined ? null : { 'com.docker.stack.namespace': stack }
+      const stack = cluster.services.get(task.serviceId)?.Spec.Labels?.[STACK_LABEL]
+      const labels = stack === undefined ? null : { [STACK_LABEL]: stack }
       const volume = volumeOf(Source, options, labels, cluster.swarm.createdAt)
       found.set(Source, volume)
       // Store the volume, so that it is still listed after its task is removed.
@@ -158,7 +159,7 @@ function getStoredVolumes(cluster: Cluster, localNode: DemoNode | undefined): Ma
   const nfs = { type: 'nfs', device: ':/srv/uploads', o: 'addr=10.20.0.5,nfsvers=4.1,rw,hard' }
   const initialVolumes = new Map<string, DemoVolume | null>()
   if (byNode.size === 0) {
-    const shop = { 'com.docker.stack.namespace': 'shop' }
+    const shop = { [STACK_LABEL]: 'shop' }
     initialVolumes.set('shop_uploads', volumeOf('shop_uploads', nfs, shop, cluster.swarm.createdAt))
     initialVolumes.set('backups', volumeOf('backups', null, null, cluster.swarm.createdAt))
   }

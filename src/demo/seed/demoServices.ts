@@ -1,8 +1,6 @@
 // The demo's twelve main services: a shop, authentication, an edge proxy, monitoring and a nightly job.
+import { MIB, SECOND_NS } from '../../shared/util/unitSizes.ts'
 import type { ServicePlan } from './servicePlan.ts'
-
-const SECOND_NS = 1_000_000_000
-const MIB = 1024 ** 2
 
 export const plans: readonly ServicePlan[] = [
   {

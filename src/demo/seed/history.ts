@@ -1,10 +1,10 @@
 // Seeds the demo swarm with past events and the matching changes to its objects.
+import { MINUTE_MS } from '../../shared/util/unitSizes.ts'
+import { STACK_LABEL } from '../../shared/util/dockerLabels.ts'
 import type { DemoSecret, DemoService } from '../swarmObjectSchemas.ts'
 import { digestOf } from '../random.ts'
 import { getEventFields } from '../swarm/emitEvents.ts'
 import type { Cluster } from '../swarm/cluster.ts'
-
-const MINUTE_MS = 60_000
 
 /** Past service updates. Each began `ago` minutes before the simulation starts and lasted `took` minutes. */
 const rollouts = [
@@ -140,5 +140,5 @@ const createObject = (cluster: Cluster, name: string, stamp: string): DemoSecret
   Version: { Index: cluster.nextIndex() },
   CreatedAt: stamp,
   UpdatedAt: stamp,
-  Spec: { Name: name, Labels: { 'com.docker.stack.namespace': name.split('_', 1)[0] ?? '' } },
+  Spec: { Name: name, Labels: { [STACK_LABEL]: name.split('_', 1)[0] ?? '' } },
 })

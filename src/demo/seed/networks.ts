@@ -1,8 +1,8 @@
 // The demo swarm's networks: Docker's built-in networks and the overlay networks of each stack.
+import { DAY_MS } from '../../shared/util/unitSizes.ts'
+import { STACK_LABEL } from '../../shared/util/dockerLabels.ts'
 import type { DemoNetwork } from '../swarmObjectSchemas.ts'
 import type { Cluster } from '../swarm/cluster.ts'
-
-const DAY_MS = 86_400_000
 
 export function addEngineNetworks(cluster: Cluster): void {
   const Created = cluster.clock.stamp(cluster.clock.now() - 40 * DAY_MS)
@@ -22,7 +22,7 @@ export function addStackNetwork(cluster: Cluster, stack: string, name: string, i
     Subnet: `10.${Math.floor(index / 250) % 200}.${(index % 250) + 1}.0/24`,
     Attachable: name === 'public',
     Internal: name === 'data',
-    Labels: { 'com.docker.stack.namespace': stack },
+    Labels: { [STACK_LABEL]: stack },
   })
 }
 

@@ -1,9 +1,9 @@
+import { GIB } from '../../shared/util/unitSizes.ts'
 import type { DemoNode } from '../swarmObjectSchemas.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 import { getCertificateAuthority } from './certificateAuthorities.ts'
 
 export const engineVersion = '28.5.2'
-const GIB = 1024 ** 3
 const NODE_SIZES = [
   { cpus: 4, memory: 8 * GIB },
   { cpus: 8, memory: 16 * GIB },

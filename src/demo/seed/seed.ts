@@ -1,4 +1,6 @@
 // Seeds a simulated swarm with nodes, networks, secrets, services and running tasks.
+import { DAY_MS } from '../../shared/util/unitSizes.ts'
+import { STACK_LABEL } from '../../shared/util/dockerLabels.ts'
 import type { DemoSecret, DemoService } from '../swarmObjectSchemas.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 import { parseConstraints, satisfies } from '../swarm/constraints.ts'
@@ -19,8 +21,6 @@ export const demoIncidents: IncidentConfig = {
   unhealthy: ['auth_keycloak', 'shop_api'],
   repeats: ['jobs_nightly-backup'],
 }
-
-const DAY_MS = 86_400_000
 
 /** The content of the demo's configs. */
 const configText =
@@ -132,7 +132,7 @@ function findOrCreateByName(cluster: Cluster, collection: Map<string, DemoSecret
     UpdatedAt: stamp,
     Spec: {
       Name: name,
-      Labels: { 'com.docker.stack.namespace': name.split('_', 1)[0] ?? '' },
+      Labels: { [STACK_LABEL]: name.split('_', 1)[0] ?? '' },
       ...(collection === cluster.configs ? { Data: Buffer.from(configText).toString('base64') } : {}),
     },
   }

@@ -1,6 +1,6 @@
 // Expands a compact service description into a Docker service spec.
-import { serviceSpec } from '../swarmObjectSchemas.ts'
-import type { ChangePolicy, PortConfig, ServiceSpec } from '../swarmObjectSchemas.ts'
+import { STACK_IMAGE_LABEL, STACK_LABEL } from '../../shared/util/dockerLabels.ts'
+import { serviceSpec, type ChangePolicy, type PortConfig, type ServiceSpec } from '../swarmObjectSchemas.ts'
 import { digestOf } from '../random.ts'
 
 export interface ServicePlan {
@@ -35,7 +35,7 @@ export interface NameResolver {
 /** `names` resolves network, secret and config names to IDs. */
 export function toServiceSpec(plan: ServicePlan, names: NameResolver): ServiceSpec {
   const { stack, replicas } = plan
-  const labels = { 'com.docker.stack.image': plan.image, 'com.docker.stack.namespace': stack }
+  const labels = { [STACK_IMAGE_LABEL]: plan.image, [STACK_LABEL]: stack }
   const file = (name: string): object => ({ Name: name, UID: '0', GID: '0', Mode: 292 })
   const isJob = typeof replicas === 'object'
   return serviceSpec.parse({
@@ -44,7 +44,7 @@ export function toServiceSpec(plan: ServicePlan, names: NameResolver): ServiceSp
     TaskTemplate: {
       ContainerSpec: {
         Image: `${plan.image}@${digestOf(plan.image)}`,
-        Labels: { 'com.docker.stack.namespace': stack },
+        Labels: { [STACK_LABEL]: stack },
         ...(plan.args ? { Args: plan.args } : {}),
         ...(plan.env ? { Env: plan.env } : {}),
         Privileges: { CredentialSpec: null, SELinuxContext: null },

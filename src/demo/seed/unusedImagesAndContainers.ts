@@ -1,4 +1,5 @@
 // Old images and stopped containers on the demo's nodes, left over from earlier versions and builds.
+import { DAY_MS } from '../../shared/util/unitSizes.ts'
 import type { DemoNode } from '../swarmObjectSchemas.ts'
 import { digestOf, hash32 } from '../random.ts'
 import type { Cluster } from '../swarm/cluster.ts'
@@ -43,8 +44,6 @@ const EARLIER_TAGS: Readonly<Record<string, ReadonlyArray<readonly [tag: string,
   auth_keycloak: [['25.0', null]],
   auth_db: [['15.8-alpine', null]],
 }
-
-const DAY_MS = 24 * 3_600_000
 
 export const imageId = (name: string): string => digestOf(`image ${name}`)
 

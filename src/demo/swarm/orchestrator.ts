@@ -1,17 +1,14 @@
 // Reconciles tasks with the desired state: replicas, global services, jobs, restarts, updates and drained nodes.
-import type { DemoNode, DemoService, DemoTask } from '../swarmObjectSchemas.ts'
-import { isPastRunning } from '../swarmObjectSchemas.ts'
+import { NS_PER_MS } from '../../shared/util/unitSizes.ts'
+import { type DemoNode, type DemoService, type DemoTask, isPastRunning } from '../swarmObjectSchemas.ts'
 import { emitServiceEvent, getEventFields } from './emitEvents.ts'
-import type { Cluster } from './cluster.ts'
-import { shouldBeRunning } from './cluster.ts'
+import { type Cluster, shouldBeRunning } from './cluster.ts'
 import { parseConstraints, satisfies } from './constraints.ts'
 import { reconcileGlobalJob, reconcileReplicatedJob } from './jobs.ts'
 import { createTask, releaseTask, rejectTask, retryPending, startTask, stopTask } from './taskLifecycle.ts'
-import type { RolloutEnd } from './rollout.ts'
+import { type RolloutEnd, Rollout } from './rollout.ts'
 import { isDirty } from './isTaskDirty.ts'
-import { Rollout } from './rollout.ts'
 
-const NS_PER_MS = 1_000_000
 const DEFAULT_RESTART_DELAY_MS = 5000
 
 export class Orchestrator {

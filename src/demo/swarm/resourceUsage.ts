@@ -1,11 +1,10 @@
 // Simulates the resource usage of containers and nodes, as the counters and gauges that the kernel reports.
 // Container usage is computed from the current time, so all clients see the same values.
+import { GIB, MIB } from '../../shared/util/unitSizes.ts'
+import { STACK_LABEL } from '../../shared/util/dockerLabels.ts'
 import type { DemoNode, DemoTask } from '../swarmObjectSchemas.ts'
 import { hash32 } from '../random.ts'
 import type { Cluster } from './cluster.ts'
-
-const MIB = 1024 ** 2
-const GIB = 1024 ** 3
 
 export interface ContainerLoad {
   readonly taskId: string
@@ -335,7 +334,7 @@ export function generateMetricsHistory(cluster: Cluster): MetricsHistory {
         bytes * 1.6,
       ].map(Math.round)
     })
-    const owner = Spec.Labels['com.docker.stack.namespace'] ?? ''
+    const owner = Spec.Labels[STACK_LABEL] ?? ''
     return { kind: 'service', name: Spec.Name, owner, nodeId: '', values }
   })
   const tasks = [...uses].map(([task, all]): MetricsHistory['lines'][number] => {

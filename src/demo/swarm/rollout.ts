@@ -1,11 +1,10 @@
 // A rolling update or rollback. It replaces tasks slot by slot, monitors failures and reports the outcome.
-import type { DemoService, DemoTask } from '../swarmObjectSchemas.ts'
-import { isPastRunning } from '../swarmObjectSchemas.ts'
+import { NS_PER_MS } from '../../shared/util/unitSizes.ts'
+import { type DemoService, type DemoTask, isPastRunning } from '../swarmObjectSchemas.ts'
 import type { Cluster } from './cluster.ts'
 import { isDirty } from './isTaskDirty.ts'
 import { createTask, releaseTask, startTask, stopTask } from './taskLifecycle.ts'
 
-const NS_PER_MS = 1_000_000
 const DEFAULT_MONITOR_MS = 5000
 
 export type RolloutEnd = { readonly kind: 'completed' } | { readonly kind: 'failed'; readonly taskId: string }

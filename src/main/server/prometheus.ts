@@ -9,6 +9,7 @@ import {
 import { availability, nodeState, type SwarmNode } from '../../shared/model/swarm/node.ts'
 import type { MountedShare } from '../../shared/model/data/networkShare.ts'
 import type { MonitoredSite } from '../../shared/model/apps/site.ts'
+import { withTimeout } from '../../shared/util/withTimeout.ts'
 import { runInSlices, type SliceableWork } from '../core/jobs/runInSlices.ts'
 import { selectClusters } from '../features/metrics/index.ts'
 import {
@@ -55,7 +56,7 @@ export async function scrape(
     connectionId === null
       ? await client.connections.list(undefined, { signal })
       : [await client.connections.get({ id: connectionId }, { signal })]
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout(SCRAPE_TIMEOUT_MS)])
+  const deadline = withTimeout(signal, SCRAPE_TIMEOUT_MS)
   const summaries = await Promise.all(
     list.map(async ({ id, name, stacks }) => {
       // Ignore errors, so that a connection that was just removed does not fail the whole scrape.

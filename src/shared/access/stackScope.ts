@@ -2,8 +2,6 @@
 // tokens. A stack-scoped token cannot use a call or action that has no such declaration.
 import type { ResourceKind } from './access.ts'
 
-export const stackLabel = 'com.docker.stack.namespace'
-
 /** A resource that belongs to a stack, by ID or name. */
 export interface StackResource {
   readonly kind: 'stack' | 'service' | 'task' | 'secret' | 'config' | 'network' | 'volume' | ResourceKind

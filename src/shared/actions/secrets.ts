@@ -2,10 +2,11 @@
 import { z } from 'zod'
 import { labels } from '../services/serviceSpec.ts'
 import { shellLine } from '../text/shellQuote.ts'
-import { toStackResources, stackLabel } from '../access/stackScope.ts'
+import { toStackResources } from '../access/stackScope.ts'
 import { type ActionLabels, acceptDataLoss, describeAction, labelsFor } from './describeAction.ts'
 import { reference } from '../model/reference.ts'
 import { objectName, keyValueFlags } from './objectName.ts'
+import { STACK_LABEL } from '../util/dockerLabels.ts'
 
 /**
  * The contents of a secret or config. If `from` is `generated`, the backend creates the value. If `from` is
@@ -50,7 +51,7 @@ const references = z.array(reference).min(1).max(500)
 const withoutData = <T extends { readonly data: ObjectData }>(request: T): T =>
   request.data.from === 'version' ? request : { ...request, data: { from: 'hidden' } }
 
-const stackFromLabels = ({ [stackLabel]: stack }: Readonly<Record<string, string>>) =>
+const stackFromLabels = ({ [STACK_LABEL]: stack }: Readonly<Record<string, string>>) =>
   stack === undefined ? [] : toStackResources('stack', stack)
 
 type Kind = 'secret' | 'config'

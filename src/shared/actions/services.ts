@@ -5,9 +5,10 @@ import { imageReference, replicaCount, serviceDraft } from '../services/serviceS
 import { shellLine } from '../text/shellQuote.ts'
 import { isSameValue } from '../services/serviceSettings.ts'
 import { settingFlags } from '../services/settingFlags.ts'
-import { toStackResources, stackLabel } from '../access/stackScope.ts'
+import { toStackResources } from '../access/stackScope.ts'
 import { acceptDataLoss, describeAction, labelsFor, acceptOutage } from './describeAction.ts'
 import { reference } from '../model/reference.ts'
+import { STACK_LABEL } from '../util/dockerLabels.ts'
 
 const onService = labelsFor('service')
 
@@ -135,7 +136,7 @@ const withoutVariables = (changes: readonly ServiceChange[]): ServiceChange[] =>
   )
 
 const movesToOtherStack = (change: z.input<typeof serviceChange>): boolean =>
-  change.field === 'labels' && change.name === stackLabel
+  change.field === 'labels' && change.name === STACK_LABEL
 
 /** Changes several settings of a service in one update. Settings that are not listed stay unchanged. */
 export const editService = describeAction(

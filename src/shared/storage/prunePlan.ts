@@ -8,6 +8,7 @@ import type {
   NodeSpace,
 } from '../model/containers/image.ts'
 import { shellLine } from '../text/shellQuote.ts'
+import { HOUR_MS } from '../util/unitSizes.ts'
 
 export interface PruneOptions {
   /** `untagged` removes only images left over from builds. */
@@ -60,8 +61,6 @@ export const defaultPruneOptions: PruneOptions = {
   volumes: false,
   keepHours: 1,
 }
-
-const HOUR_MS = 3_600_000
 
 /** Returns a plan for each node that responded. `now` is in milliseconds. */
 export function planNodes(

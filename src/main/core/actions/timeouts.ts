@@ -1,7 +1,6 @@
 // Timeouts for Docker operations.
 import { AppError } from '../../../shared/errors.ts'
-
-const MINUTE_MS = 60_000
+import { MINUTE_MS } from '../../../shared/util/unitSizes.ts'
 
 /** By default, an operation fails after making no progress for this long. */
 export const STALL_TIMEOUT_MS = 10 * MINUTE_MS

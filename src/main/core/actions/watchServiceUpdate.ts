@@ -21,6 +21,7 @@ import { readTasks } from './readTasks.ts'
 import { isPausedOrRolledBack, ServiceConvergence } from './serviceConvergence.ts'
 import type { ProgressPoller, Nodes } from './progressPoller.ts'
 import { pause } from '../../../shared/util/pause.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 
 /** Docker's default for UpdateConfig.Monitor. */
 const DEFAULT_MONITOR_NS = 5e9
@@ -181,7 +182,7 @@ export function createBatchReader(): ServiceReader {
         await pause(Math.max(0, requestedAt + BATCH_INTERVAL_MS - Date.now()), signal)
         next = null
         requestedAt = Date.now()
-        const timeoutSignal = AbortSignal.any([signal, AbortSignal.timeout(READ_TIMEOUT_MS)])
+        const timeoutSignal = withTimeout(signal, READ_TIMEOUT_MS)
         const readAll = async (): Promise<ReadonlyMap<string, ServiceWithTasks>> => {
           const found = await listRawServices(engine, [...ids], timeoutSignal)
           return withTasks(

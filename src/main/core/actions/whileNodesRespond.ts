@@ -1,6 +1,7 @@
 // Ends work that keeps services stopped as soon as a node that it needs is lost, so that they can run again.
 import { AppError } from '../../../shared/errors.ts'
 import { pause } from '../../../shared/util/pause.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { StepTools } from './acceptedAction.ts'
 import type { ActionTools } from './actionTools.ts'
 import type { StepProgress } from './steps.ts'
@@ -51,7 +52,7 @@ async function watchNode(
   let silentSince: number | null = null
   for (await pause(POLL_INTERVAL_MS, signal); !signal.aborted; await pause(POLL_INTERVAL_MS, signal)) {
     const startedAt = performance.now()
-    const deadline = AbortSignal.any([signal, AbortSignal.timeout(PING_TIMEOUT_MS)])
+    const deadline = withTimeout(signal, PING_TIMEOUT_MS)
     const responds = await tools
       .nodeHost(id, deadline)
       .then((host) => host.engine(deadline))

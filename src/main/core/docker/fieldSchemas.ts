@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { fastParse } from '../../../shared/util/fastParse.ts'
-import { stackLabel } from '../../../shared/access/stackScope.ts'
+import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
 
 /**
  * Validates a Docker API response against a schema.
@@ -65,9 +65,9 @@ export const oneOf = <const T extends readonly string[]>(known: T, fallback: T[n
     .nullish()
     .transform((value): T[number] => known.find((candidate) => candidate === value) ?? fallback)
 
-export { stackLabel }
+export { STACK_LABEL }
 export const stackOf = (labels: Readonly<Record<string, string>>): string | null => {
-  const name = labels[stackLabel]
+  const name = labels[STACK_LABEL]
   return name === undefined || name === '' ? null : name
 }
 

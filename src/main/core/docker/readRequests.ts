@@ -1,6 +1,7 @@
 // Abortable GET requests to the Docker API that return JSON or a stream.
 import type { IncomingMessage } from 'node:http'
 import { AppError } from '../../../shared/errors.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { JsonArrayParser } from './jsonArrayParser.ts'
 import type { Engine } from './engine.ts'
 import { parseList } from './fieldSchemas.ts'
@@ -35,7 +36,7 @@ export async function requestJson(
   request: ReadRequest,
   signal: AbortSignal,
 ): Promise<unknown> {
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout(request.timeoutMs ?? DEFAULT_TIMEOUT_MS)])
+  const deadline = withTimeout(signal, request.timeoutMs ?? DEFAULT_TIMEOUT_MS)
   try {
     return await retryOnce(() => dial(engine, request, deadline, false), deadline)
   } catch (error) {

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { ConnectionTest, Endpoint } from '../../../shared/model/connection.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Attempt, TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { openEngineTransport } from './openEngineTransport.ts'
@@ -39,7 +40,7 @@ export async function testConnection(
     ask: null,
     isTest: true,
   })
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout(5000)])
+  const deadline = withTimeout(signal, 5000)
   // dockerode's info() takes no signal, so abort it by closing the connection.
   const abort = (): void => link.close(true)
   deadline.addEventListener('abort', abort, { once: true })

@@ -3,6 +3,7 @@ import { mkdtemp, realpath, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { AppError } from '../../../shared/errors.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { isInsideFolder } from '../platform/paths.ts'
 import { fetchSubmodulesAndLfs } from './fetchSubmodulesAndLfs.ts'
 import { redactUrl } from './gitAddress.ts'
@@ -56,7 +57,7 @@ export async function withClone<T>(
   validateRef(location.ref)
   const folder = await mkdtemp(join(tmpdir(), 'swarmdeck-git-'))
   try {
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(CLONE_TIMEOUT_MS)])
+    const limit = withTimeout(signal, CLONE_TIMEOUT_MS)
     const clone = join(folder, 'clone')
     // Skip the Git LFS downloads during checkout, because `fetchSubmodulesAndLfs` fetches those files later.
     const env: RunOptions['env'] = location.withSubmodulesAndLfs === true ? { GIT_LFS_SKIP_SMUDGE: '1' } : {}

@@ -1,6 +1,7 @@
 // Runs the local git executable without prompts, and converts its failures to application errors.
 import { AppError } from '../../../shared/errors.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { isProgramMissing, runProcess } from '../platform/processes.ts'
 import {
   gitServerOf,
@@ -38,7 +39,7 @@ export type Git = (
 export const createGitRunner =
   (folder: string, deps: GitDeps, signal: AbortSignal): Git =>
   (args, options) => {
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(QUERY_TIMEOUT_MS)])
+    const limit = withTimeout(signal, QUERY_TIMEOUT_MS)
     return runGit(args, {
       folder,
       deps,

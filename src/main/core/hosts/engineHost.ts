@@ -6,6 +6,7 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint } from '../../../shared/model/connection.ts'
 import type { TerminalSize } from '../../../shared/model/containers/terminal.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { startProcess, stopProcessTree } from '../platform/processes.ts'
 import { requestJson } from '../docker/readRequests.ts'
 import type { Engine } from '../docker/engine.ts'
@@ -76,7 +77,7 @@ export class EngineHost implements Host {
   /** Whether Docker runs directly on this computer. Docker Desktop has a local socket but runs in a VM. */
   async #runsEngine(signal: AbortSignal): Promise<boolean> {
     if (this.#isEngineNative !== null) return this.#isEngineNative
-    const deadline = AbortSignal.any([signal, AbortSignal.timeout(INFO_TIMEOUT_MS)])
+    const deadline = withTimeout(signal, INFO_TIMEOUT_MS)
     try {
       const response = await requestJson(
         await this.engine(deadline),

@@ -3,6 +3,7 @@ import type { HostPathInfo } from '../../../shared/storage/classifyMount.ts'
 import { isWithin } from '../../../shared/storage/hostPaths.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { listOf } from '../../../shared/util/json.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Host } from './host.ts'
 import { runAsRootIfPossible } from './runAsRootIfPossible.ts'
 
@@ -38,7 +39,7 @@ export async function inspectHostPaths(
   if (paths.length === 0) return new Map()
   if (host.simulated !== undefined)
     return parseHostPaths(paths, listOf(await host.simulated('mounts', signal)).join('\n'))
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)])
+  const deadline = withTimeout(signal, TIMEOUT_MS)
   const script = toScript(paths)
   let output = ''
   try {

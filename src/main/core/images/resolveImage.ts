@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Engine } from '../docker/engine.ts'
 import { engineRequest } from '../docker/engineRequest.ts'
 import { toFamiliarImage, parseImage } from '../docker/imageReference.ts'
@@ -87,7 +88,7 @@ export async function lookUpImage(
   timeoutMs: number,
   signal: AbortSignal,
 ): Promise<ResolvedImage> {
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)])
+  const deadline = withTimeout(signal, timeoutMs)
   try {
     return await resolveImage(engine, image, registryAuth ?? undefined, deadline)
   } catch (error) {

@@ -1,6 +1,7 @@
 // Parses `TIME DETAILS TEXT` frames into lines. Rejoins long lines that Docker split, and truncates them at 1
 // MiB.
 import type { LogLine } from '../../../shared/model/containers/logLine.ts'
+import { NODE_ID_LABEL, SERVICE_ID_LABEL, TASK_ID_LABEL } from '../../../shared/util/dockerLabels.ts'
 import type { Frame } from './frameReader.ts'
 
 export type Line = Omit<LogLine, 'seq'>
@@ -96,7 +97,7 @@ export class LineReader {
   }
 }
 
-/** Parses `com.docker.swarm.node.id=…,com.docker.swarm.service.id=…`. Returns null if there is no task ID. */
+/** Parses `${NODE_ID_LABEL}=…,com.docker.swarm.service.id=…`. Returns null if there is no task ID. */
 function parseOrigin(details: string): LineOrigin | null {
   const attributes = new Map(
     details.split(',').map((pair): [string, string] => {
@@ -104,12 +105,12 @@ function parseOrigin(details: string): LineOrigin | null {
       return [pair.slice(0, cut), pair.slice(cut + 1)]
     }),
   )
-  const taskId = attributes.get('com.docker.swarm.task.id')
+  const taskId = attributes.get(TASK_ID_LABEL)
   if (taskId === undefined) return null
   return {
     taskId,
-    serviceId: attributes.get('com.docker.swarm.service.id') ?? '',
-    nodeId: attributes.get('com.docker.swarm.node.id') ?? '',
+    serviceId: attributes.get(SERVICE_ID_LABEL) ?? '',
+    nodeId: attributes.get(NODE_ID_LABEL) ?? '',
   }
 }
 

@@ -4,10 +4,11 @@ import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
+import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
 import type { Engine } from '../docker/engine.ts'
 import { requestJson } from '../docker/readRequests.ts'
 import { listNodes } from '../state/read/nodes.ts'
-import { parseList, stackLabel } from '../docker/fieldSchemas.ts'
+import { parseList } from '../docker/fieldSchemas.ts'
 import { normalizeService } from '../state/records/serviceRecord.ts'
 import { normalizeTask } from '../state/records/taskRecord.ts'
 import { inspectService } from '../state/read/services.ts'
@@ -109,7 +110,7 @@ async function listTargetServices(
         : target.ids
   if (target.kind === 'node' && ids.length === 0) return []
   const filters: Record<string, string[]> =
-    target.kind === 'stack' ? { label: [`${stackLabel}=${target.name}`] } : { id: [...ids] }
+    target.kind === 'stack' ? { label: [`${STACK_LABEL}=${target.name}`] } : { id: [...ids] }
   const request = { path: '/services', query: { filters }, about: 'the services' }
   return parseList(await requestJson(engine, request, signal), 'the services').map(toLogService)
 }

@@ -2,6 +2,7 @@
 // task is read separately and the results are merged.
 import { AppError } from '../../../shared/errors.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Engine } from '../docker/engine.ts'
 import { hasEnded } from '../state/taskPhase.ts'
 import { MAX_LINE_BYTES, PIECE_BYTES, toSortKey, type Line } from './lineReader.ts'
@@ -139,7 +140,7 @@ async function readTail(
   if (failures.length > 0 && context.getTargetEngine && findNodeEngine(context, task) === null) {
     // Reading through the manager failed, so retry with a direct connection to the node. After an outage, a
     // direct connection recovers much sooner than the route through the manager.
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(RECONNECT_TIMEOUT_MS)])
+    const limit = withTimeout(signal, RECONNECT_TIMEOUT_MS)
     const nodeEngine = await context.getTargetEngine(limit).catch(() => null)
     if (nodeEngine !== null && task.nodeId !== null) {
       const retryContext = { ...context, nodeEngines: new Map([[task.nodeId, nodeEngine]]) }

@@ -1,6 +1,7 @@
 // Reads the logs of services or a task: first the history in time order, then optionally the live lines.
 import type { LogQuery } from '../../../shared/contract/logs.ts'
 import type { LogItem } from '../../../shared/model/containers/logLine.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Engine } from '../docker/engine.ts'
 import { LogFollower, type EngineProvider } from './logFollower.ts'
 import { readHistory, type LogEvent } from './readHistory.ts'
@@ -66,7 +67,7 @@ export async function* readLogs(
       target.kind === 'node' && getNodeEngine
         ? (connectSignal) => getNodeEngine(target.id, connectSignal)
         : null
-    const deadline = AbortSignal.any([signal, AbortSignal.timeout(TARGET_NODE_TIMEOUT_MS)])
+    const deadline = withTimeout(signal, TARGET_NODE_TIMEOUT_MS)
     const [baseContext, now, targetEngine] = await Promise.all([
       readLogContext(engine, target, signal),
       query.follow ? readManagerTime(engine, signal) : 0,
@@ -116,7 +117,7 @@ async function connectToNodes(
 ): Promise<ReadonlyMap<string, Engine>> {
   const engines = new Map<string, Engine>()
   if (context === null || getNodeEngine === undefined) return engines
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout(NODE_TIMEOUT_MS)])
+  const deadline = withTimeout(signal, NODE_TIMEOUT_MS)
   const nodes = new Set(context.tasks.filter((task) => isReachable(context, task)).map((task) => task.nodeId))
   await Promise.all(
     [...nodes].map(async (id) => {

@@ -3,6 +3,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import { isLive, type Endpoint, type SshHop, type UnusableManager } from '../../../shared/model/connection.ts'
 import type { NodeConnectionInfo, NodeConnectionState } from '../../../shared/model/nodeConnection.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { isInconclusiveAuthFailure } from '../docker/backoff.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { Engine } from '../docker/engine.ts'
@@ -175,7 +176,7 @@ export class ClusterNodeConnections {
   async otherManager(signal: AbortSignal): Promise<FallbackManager | null> {
     const others = this.otherManagers()
     if (others.length === 0) return null
-    const deadline = AbortSignal.any([signal, AbortSignal.timeout(FAILOVER_TIMEOUT_MS)])
+    const deadline = withTimeout(signal, FAILOVER_TIMEOUT_MS)
     const failed: UnusableManager[] = []
     const attempts = others.map(async (row) => {
       const { nodeId, hostname: name } = row

@@ -11,6 +11,7 @@ import type { BrokenRoute } from '../../../shared/model/setup/networkTest.ts'
 import type { MountedShare } from '../../../shared/model/data/networkShare.ts'
 import type { MonitoredSite } from '../../../shared/model/apps/site.ts'
 import type { LostAddress } from '../../../shared/model/swarm/swarm.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Host } from '../hosts/host.ts'
 import { watchChanges } from '../jobs/watchChanges.ts'
 import { ConnectionList, type ConnectionPatch } from './connectionList.ts'
@@ -212,7 +213,7 @@ export class Clusters {
     const managers = this.#managers()
     const { endpoint } = this.#list.get(id)
     if (managers === null || endpoint.kind === 'demo' || endpoint.kind === 'tls') return null
-    const timeoutSignal = AbortSignal.any([signal, AbortSignal.timeout(ADDRESS_TIMEOUT_MS)])
+    const timeoutSignal = withTimeout(signal, ADDRESS_TIMEOUT_MS)
     try {
       const host = await managers.connectedHost(id, timeoutSignal)
       return await this.#observers.goneAddress(await this.engine(id, timeoutSignal), host, timeoutSignal)
@@ -410,7 +411,7 @@ export class Clusters {
     const open = this.#open.get(id)
     // The connection may have been removed, disconnected or opened while it was queued.
     if (release !== null && open?.state.state === 'idle' && !this.#disconnected.has(id)) {
-      const slotSignal = AbortSignal.any([this.#closed.signal, AbortSignal.timeout(CONNECT_SLOT_MS)])
+      const slotSignal = withTimeout(this.#closed.signal, CONNECT_SLOT_MS)
       // Errors are reported through the connection state.
       await open.link
         .ready(slotSignal)

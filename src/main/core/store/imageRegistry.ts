@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import type { Duplex } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { z } from 'zod'
+import { DAY_MS } from '../../../shared/util/unitSizes.ts'
 import { tryParseJson } from '../platform/tryParseJson.ts'
 
 /** Must be the same on every node, because it is part of the image name. */
@@ -39,7 +40,6 @@ const manifest = z.object({
 const DIGEST_PATTERN = /^sha256:[0-9a-f]{64}$/
 /** Blobs that go unused for this long are deleted, and uploaded again when needed. */
 const RETENTION_MS = 14 * 24 * 60 * 60_000
-const DAY_MS = 24 * 60 * 60_000
 const NOT_FOUND = { status: 404, code: 'NOT_FOUND' }
 const MAX_MANIFEST_BYTES = 4 * 1024 * 1024
 

@@ -1,6 +1,7 @@
 // Compresses data on the node before it is sent over SSH. The output of the node's Docker CLI is piped into
 // zstd or gzip.
 import { AppError } from '../../../shared/errors.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { execStream } from '../docker/containerExec.ts'
 import type { Host, Shell } from '../hosts/host.ts'
 import { decompressStream, gunzipStream, batchChunks } from './compression.ts'
@@ -24,7 +25,7 @@ const GZIP_BYTES_PER_SECOND = 30e6
  */
 export async function findCompressor(host: Host, signal: AbortSignal): Promise<NodeCompressor | null> {
   if (host.overSsh !== true) return null
-  const options = { signal: AbortSignal.any([signal, AbortSignal.timeout(PROBE_TIMEOUT_MS)]) }
+  const options = { signal: withTimeout(signal, PROBE_TIMEOUT_MS) }
   try {
     const shell = await host.shell(options.signal)
     const script = 'command -v docker >/dev/null && { command -v zstd || command -v gzip; }'

@@ -2,6 +2,7 @@
 // time.
 import type { SwarmEvent } from '../../../shared/state/cluster.ts'
 import type { MetricsHistory } from '../../../shared/model/metrics.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Log } from '../../core/deps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { WakeableTimer } from '../../core/jobs/wakeableTimer.ts'
@@ -79,7 +80,7 @@ export class Activity {
   ): Promise<SwarmEvent[]> {
     const changed = new WakeableTimer()
     const stop = this.#listen(connectionId, () => changed.wake())
-    const deadline = AbortSignal.any([signal, AbortSignal.timeout(CATCH_UP_TIMEOUT_MS)])
+    const deadline = withTimeout(signal, CATCH_UP_TIMEOUT_MS)
     try {
       while (!this.#caughtUp.has(connectionId) && !deadline.aborted)
         await changed.wait(CATCH_UP_TIMEOUT_MS, deadline)

@@ -4,6 +4,7 @@ import type { DatabaseSync, SQLInputValue } from 'node:sqlite'
 import { z } from 'zod'
 import type { MetricsHistory } from '../../../shared/model/metrics.ts'
 import { swarmEvent, type SwarmEvent } from '../../../shared/state/cluster.ts'
+import { DAY_MS } from '../../../shared/util/unitSizes.ts'
 import { MAX_EXITS, noExits, type Exit, type Exits } from '../../core/state/health/restarts.ts'
 import { withStoreErrors } from '../../core/store/database.ts'
 import { toExitEvent } from './exitEvent.ts'
@@ -45,7 +46,6 @@ export interface ActivityStore {
   watchedUntil(swarmId: string): number | null
 }
 
-const DAY_MS = 24 * 3_600_000
 const EVENT_RETENTION_MS = 400 * DAY_MS
 /** The event limit per swarm, which is enough for 50 updates a day for a year. */
 const MAX_EVENTS = 20_000

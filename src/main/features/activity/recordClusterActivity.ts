@@ -3,6 +3,7 @@
 import type { SwarmEvent } from '../../../shared/state/cluster.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { getPath, recordOf, textOf } from '../../../shared/util/json.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Log } from '../../core/deps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterFeed } from '../../core/state/clusterFeed.ts'
@@ -162,10 +163,7 @@ export function recordClusterActivity({
       const last = batch.exits.at(-1)
       if (last === undefined || !last.ran) return batch
       try {
-        const containerExit = await containerEnd(
-          last.taskId,
-          AbortSignal.any([signal, AbortSignal.timeout(INSPECT_TIMEOUT_MS)]),
-        )
+        const containerExit = await containerEnd(last.taskId, withTimeout(signal, INSPECT_TIMEOUT_MS))
         const why = containerExit.outOfMemory ? 'Out of memory' : last.why
         return {
           ...batch,

@@ -10,6 +10,7 @@ import {
   type Alert,
   type AlertRule,
 } from '../../../shared/state/alert.ts'
+import { DAY_MS } from '../../../shared/util/unitSizes.ts'
 import { withStoreErrors } from '../../core/store/database.ts'
 import { FIRST_RELEASE_RULE_IDS, defaultAlertRules, withLegacyName } from './defaultRules.ts'
 
@@ -109,7 +110,6 @@ const row = z
 const OF_CLUSTER = "connection_id IS nullif(?, '')"
 const MAX_RESOLVED_ALERTS = 200
 const RETENTION_DAYS = 30
-const DAY_MS = 24 * 3_600_000
 
 const serializeSettings = (value: AlertSettings): string =>
   JSON.stringify({ ...value, offered: defaultAlertRules.map(({ id }) => id) })

@@ -28,6 +28,7 @@ import {
   type SelfChecks,
 } from './evaluateRules.ts'
 import { pause } from '../../../shared/util/pause.ts'
+import { HOUR_MS } from '../../../shared/util/unitSizes.ts'
 import { pollChanges } from '../../core/jobs/watchChanges.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 
@@ -60,7 +61,6 @@ const POLL_INTERVAL_MS = 5_000
 const RESOLVE_DELAY_MS = 60_000
 /** A paused update often turns out to be a crash loop within this time. Waiting avoids a second alert. */
 const PAUSE_DELAY_MS = 30_000
-const HOUR_MS = 3_600_000
 /** Delays the offline notification, because Wi-Fi takes a few seconds to reconnect after sleep. */
 const OFFLINE_NOTICE_DELAY_MS = 20_000
 

@@ -3,6 +3,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { AppError } from '../../../shared/errors.ts'
 import type { Alert, AlertChannel, AlertRule, QuietHours } from '../../../shared/state/alert.ts'
+import { HOUR_MS } from '../../../shared/util/unitSizes.ts'
 import type { Log } from '../../core/deps.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
@@ -37,7 +38,6 @@ interface Backoff {
 }
 export type Channel = Omit<AlertChannel, 'usable'>
 
-const HOUR_MS = 3_600_000
 /** The delay before the first retry. It doubles after each further failure. */
 const INITIAL_BACKOFF_MS = 60_000
 const MAX_BACKOFF_MS = 15 * 60_000

@@ -2,6 +2,7 @@
 // For other rules, past alerts are counted.
 import { NO_CLUSTER, type AlertRule, type RulePreview } from '../../../shared/state/alert.ts'
 import type { MetricsHistory, MetricsSubject } from '../../../shared/model/metrics.ts'
+import { DAY_MS, MINUTE_MS } from '../../../shared/util/unitSizes.ts'
 import type { AlertStore } from './alertStore.ts'
 import {
   isInRuleScope,
@@ -20,8 +21,6 @@ export interface PreviewDeps {
   readonly readHistory: (subject: MetricsSubject, range: 'twoDays' | 'week') => Promise<History>
 }
 
-const MINUTE_MS = 60_000
-const DAY_MS = 24 * 60 * MINUTE_MS
 /** Limits the services in a preview, because reading the history of thousands of services would be slow. */
 const MAX_SERVICES = 10
 

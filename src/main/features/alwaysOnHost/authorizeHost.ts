@@ -2,6 +2,7 @@
 import type { BackupDestination } from '../../../shared/model/data/backupDestination.ts'
 import type { Connection, Endpoint, SshAuth } from '../../../shared/model/connection.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Core } from '../../core/core.ts'
 import { ADD_KEY_SCRIPT, REMOVE_KEY_SCRIPT } from '../../core/hosts/authorizedKeys.ts'
 import type { Host } from '../../core/hosts/host.ts'
@@ -75,7 +76,7 @@ async function editKeys(
   key: string,
   stop: AbortSignal,
 ): Promise<string[]> {
-  const signal = AbortSignal.any([stop, AbortSignal.timeout(EDIT_TIMEOUT_MS)])
+  const signal = withTimeout(stop, EDIT_TIMEOUT_MS)
   const edit = async (host: Host) => (await host.shell(signal)).runOrThrow(script, { signal, input: key })
   const failures = await Promise.all(
     logins.map((login) =>
@@ -94,7 +95,7 @@ async function listClusterLogins(
   signal: AbortSignal,
 ): Promise<Login[]> {
   if (endpoint.kind !== 'ssh') return []
-  const syncSignal = AbortSignal.any([signal, AbortSignal.timeout(SYNC_TIMEOUT_MS)])
+  const syncSignal = withTimeout(signal, SYNC_TIMEOUT_MS)
   const readNodes = async () => (await deps.clusters.get(id).feed.synced(syncSignal)).nodes.values()
   const nodes = await readNodes().then(
     (all) =>

@@ -4,6 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { AutomationState } from '../../../shared/state/automation.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { pluralize } from '../../core/actions/previewText.ts'
 import type { StepsSummary, Outcome, Step } from '../../core/actions/steps.ts'
 import { forEachConcurrent as several } from '../../core/jobs/forEachConcurrent.ts'
@@ -104,7 +105,7 @@ export async function prepareMove(
       return []
     }
     const secrets = store.secrets.forEndpoint(connection.id, endpoint)
-    const createTimeoutSignal = () => AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
+    const createTimeoutSignal = () => withTimeout(signal, REQUEST_TIMEOUT_MS)
     const problems =
       movePlan.plan.logins.length > 0 ? await authorizeOnCluster(connection, remote, deps, signal) : []
     const draft = { name, readOnly, endpoint: toRemoteEndpoint(endpoint, movePlan.route, secrets) }

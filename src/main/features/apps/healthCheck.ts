@@ -1,6 +1,7 @@
 // Generates health checks, so that Docker knows when a new task is ready. Most images do not define one. Slim
 // images have no HTTP client, so the default check uses a shell to look for the app's port in /proc/net/tcp.
 import { ignoresStartInterval, type SwarmNode } from '../../../shared/model/swarm/node.ts'
+import { SECOND_NS } from '../../../shared/util/unitSizes.ts'
 
 /** A health check in the format of the Docker Engine API. Durations are in nanoseconds. */
 export interface HealthCheck {
@@ -11,8 +12,6 @@ export interface HealthCheck {
   readonly StartPeriod?: number
   readonly StartInterval?: number
 }
-
-const SECOND_NS = 1e9
 
 export function getHealthTiming(nodes: Iterable<Pick<SwarmNode, 'engineVersion'>>): Partial<HealthCheck> {
   const supportsStartInterval = ![...nodes].some(ignoresStartInterval)

@@ -4,6 +4,7 @@
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { contract, type Handlers } from '../../../shared/contract/index.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { DEMO_DESTINATION } from '../backups/index.ts'
 import type { Core } from '../../core/core.ts'
 import type { RunningWork } from '../../core/jobs/runningWork.ts'
@@ -82,7 +83,7 @@ export function openDemoRules({ deps, clusters, self, work }: Core, handlers: Ha
 
   const run = async (connectionId: string, sample: Sample): Promise<void> => {
     const id = idOf(sample)
-    const signal = AbortSignal.any([work.signal, AbortSignal.timeout(RUN_TIMEOUT_MS)])
+    const signal = withTimeout(work.signal, RUN_TIMEOUT_MS)
     for (let count = 0; count < (sample.runs ?? 0) && !signal.aborted; count++) {
       await client.automation.run({ id })
       for await (const { runs } of client.automation.watch({ connectionId, runsOf: id }, { signal }))

@@ -8,6 +8,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { ruleResources, type AutomationRule } from '../../../shared/state/automation.ts'
 import { isLive } from '../../../shared/model/connection.ts'
 import { allStacksRequiredMessage } from '../../../shared/access/stackScope.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import { inspectService } from '../../core/state/read/services.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
@@ -155,7 +156,7 @@ async function rejectMissingServices(
   if (!isLive(state)) return
   const serviceOf = (action: Action): string | undefined => ('service' in action ? action.service : undefined)
   const previousServices = new Set(previous.map(serviceOf))
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout(SERVICE_LOOKUP_TIMEOUT_MS)])
+  const deadline = withTimeout(signal, SERVICE_LOOKUP_TIMEOUT_MS)
   for (const [index, service] of actions.map(serviceOf).entries()) {
     if (service === undefined || previousServices.has(service) || findService(state, service) !== undefined)
       continue

@@ -13,6 +13,8 @@ import type { Operations } from '../operations/index.ts'
 import { tokenStates } from '../accessTokens/index.ts'
 import type { Lease } from '../../core/store/crossProcessLease.ts'
 import { findStoppedStacks } from '../../../shared/model/swarm/stoppedService.ts'
+import { DAY_MS } from '../../../shared/util/unitSizes.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { Automation, type RuleFailure } from './automation.ts'
 import { createRuleStore } from './ruleStore.ts'
 import { proposeCronjobRules } from './cronjobLabels.ts'
@@ -38,7 +40,6 @@ interface AutomationFeatureDeps {
   readonly commits: AutomationDeps['commits']
 }
 
-const DAY_MS = 24 * 3_600_000
 /** Timeout for removing a job's old containers after a run, in case a node is unreachable. */
 const JOB_FINISH_TIMEOUT_MS = 2 * 60_000
 
@@ -52,12 +53,7 @@ export function createAutomationFeature(
     ruleStore,
     run: async (connectionId, action, caller, signal) => {
       const operation = await runOperation(operations, connectionId, action, caller, signal)
-      return jobs.finish(
-        connectionId,
-        action,
-        operation,
-        AbortSignal.any([signal, AbortSignal.timeout(JOB_FINISH_TIMEOUT_MS)]),
-      )
+      return jobs.finish(connectionId, action, operation, withTimeout(signal, JOB_FINISH_TIMEOUT_MS))
     },
     loadOf: (...args) => measureLoad({ clusters, metrics }, ...args),
     listAutoscaled: (connectionId) => {

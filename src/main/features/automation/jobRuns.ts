@@ -4,6 +4,8 @@ import type { Action } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
 import { isJob, runsToCompletion, type Service } from '../../../shared/model/swarm/service.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { SERVICE_ID_LABEL } from '../../../shared/util/dockerLabels.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { pluralize } from '../../core/actions/previewText.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import { removeContainer } from '../../core/containers/createContainer.ts'
@@ -25,7 +27,7 @@ const containers = list(z.object({ Id: z.string(), Created: z.number() }))
  */
 async function pruneJobContainers(node: Engine, serviceId: string, signal: AbortSignal): Promise<number> {
   const about = 'the containers of earlier runs'
-  const filters = { label: [`com.docker.swarm.service.id=${serviceId}`], status: ['exited'] }
+  const filters = { label: [`${SERVICE_ID_LABEL}=${serviceId}`], status: ['exited'] }
   const raw = await requestJson(
     node,
     { path: '/containers/json', query: { all: 'true', filters }, about },
@@ -51,7 +53,7 @@ export function jobRuns({ clusters, nodeConnections }: Pick<Core, 'clusters' | '
    * @returns lines for the run's log
    */
   const cleanUp = async (connectionId: string, job: Service, closing: AbortSignal): Promise<string[]> => {
-    const signal = AbortSignal.any([closing, AbortSignal.timeout(CLEANUP_TIMEOUT_MS)])
+    const signal = withTimeout(closing, CLEANUP_TIMEOUT_MS)
     try {
       const engine = await clusters.engine(connectionId, signal)
       const names = { service: () => job, nodeName: () => undefined }

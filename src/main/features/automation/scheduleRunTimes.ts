@@ -1,10 +1,8 @@
 // Applies a time zone to a schedule and computes its run times. `parseSchedule.ts` parses the text.
 import { Cron } from 'croner'
 import type { Schedule } from '../../../shared/state/automation.ts'
+import { DAY_MS, MINUTE_MS } from '../../../shared/util/unitSizes.ts'
 import { formatTime, invalidSchedule, parseSchedule } from './parseSchedule.ts'
-
-const MINUTE_MS = 60_000
-const DAY_MS = 86_400_000
 
 type Timing = Omit<Schedule, 'words'>
 

@@ -2,6 +2,7 @@
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { BackupOverview, DestinationState } from '../../../shared/storage/backupOverview.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { Log } from '../../core/deps.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
@@ -121,7 +122,7 @@ export function backupsHandlers(deps: BackupHandlerDeps): Omit<Handlers['backups
     definitions: async ({ connectionId, destination }, { signal, caller }) => {
       const swarm = clusters.connection(connectionId)
       const { definitions } = deps.tools(swarm)
-      const deadline = AbortSignal.any([signal, AbortSignal.timeout(LIST_TIMEOUT_MS)])
+      const deadline = withTimeout(signal, LIST_TIMEOUT_MS)
       // When listing all destinations, skip any that fail. `list` stores the error with the destination.
       const lists = await Promise.all(
         destination === undefined

@@ -5,6 +5,7 @@ import { localData, type Service } from '../../../shared/model/swarm/service.ts'
 import { classifyMount } from '../../../shared/storage/classifyMount.ts'
 import { isWithin } from '../../../shared/storage/hostPaths.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
+import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { inspectHostPaths } from '../../core/hosts/inspectHostPaths.ts'
 import type { LostData, LostNodeImpact } from './findLostData.ts'
@@ -50,7 +51,7 @@ export async function planLostData(
     const { backup, risk } = choice
     if (risk !== null) risks.push({ service: services[0] ?? source, volumes: [source], ...risk })
     const stack = users[0]?.stack
-    const labels = backup.volume?.labels ?? (stack ? { 'com.docker.stack.namespace': stack } : {})
+    const labels = backup.volume?.labels ?? (stack ? { [STACK_LABEL]: stack } : {})
     const restore = { from: source, volume: source, backup, node, labels, services }
     if (path === null) {
       restores.push({ ...restore, volume: await findFreeName(restore, users, context) })

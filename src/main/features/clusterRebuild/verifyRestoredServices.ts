@@ -2,6 +2,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { isUpdateInProgress, type Service } from '../../../shared/model/swarm/service.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ProgressPoller } from '../../core/actions/progressPoller.ts'
 import { watch, type Step } from '../../core/actions/steps.ts'
@@ -120,7 +121,7 @@ async function checkLogin(
       ({ serviceId, phase }) => serviceId === id && phase === 'running',
     )
     if (!task?.nodeId || !task.containerId || database === undefined) return false
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(CHECK_TIMEOUT_MS)])
+    const limit = withTimeout(signal, CHECK_TIMEOUT_MS)
     const engine = await (await tools.nodeHost(task.nodeId, limit)).engine(limit)
     return acceptsPassword(engine, { container: task.containerId, kind: database.kind }, login, limit)
   }

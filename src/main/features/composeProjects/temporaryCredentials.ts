@@ -2,6 +2,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { normalizeRegistry } from '../../../shared/model/containers/registry.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { checkCredentials } from '../registries/index.ts'
 import type { RegistryAuthConfig } from '../../core/images/credentials.ts'
@@ -67,12 +68,7 @@ async function isRejected(
   signal: AbortSignal,
 ): Promise<boolean> {
   try {
-    await checkCredentials(
-      engine,
-      server,
-      authConfig,
-      AbortSignal.any([signal, AbortSignal.timeout(CHECK_TIMEOUT_MS)]),
-    )
+    await checkCredentials(engine, server, authConfig, withTimeout(signal, CHECK_TIMEOUT_MS))
     return false
   } catch (error) {
     signal.throwIfAborted()

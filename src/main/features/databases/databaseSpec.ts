@@ -11,6 +11,7 @@ import {
 } from '../../../shared/databases/databaseStateLabels.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { serviceDraft, type ServiceDraft } from '../../../shared/services/serviceSpec.ts'
+import { SECOND_NS } from '../../../shared/util/unitSizes.ts'
 import {
   buildHealthCheck,
   labelsOf,
@@ -23,7 +24,6 @@ import { backupLabel, databaseStorage } from '../backups/index.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { serverConfigs } from './serverConfigs.ts'
 
-const SECOND_NS = 1e9
 /**
  * PostgreSQL's parallel queries need more than the default 64 MiB of /dev/shm. Swarm services do not support
  * `shm_size`, so a larger tmpfs is mounted there instead.

@@ -6,6 +6,7 @@ import { exposureFinding, type ExposureReview } from '../../../shared/state/expo
 import type { Operation } from '../../../shared/state/operation.ts'
 import { byName } from '../../../shared/text/naturalSort.ts'
 import { firstOf } from '../../../shared/util/streams.ts'
+import { DEFAULT_DATA_PATH_PORT } from '../../../shared/model/swarm/swarm.ts'
 import type { Core } from '../../core/core.ts'
 import { storedDocument } from '../../core/store/database.ts'
 import {
@@ -22,7 +23,6 @@ export interface ExposureDeps {
   readonly operations: () => readonly Operation[]
 }
 
-const DEFAULT_DATA_PATH_PORT = 4789
 /** In a swarm with more nodes than this, the node checks run only when the user requests them. */
 const MAX_AUTOMATIC_NODES = 50
 const FIREWALL_ACTIONS = new Set<Operation['action']['kind']>([

@@ -3,6 +3,7 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { consequence, formatList, pluralize } from '../../core/actions/previewText.ts'
 import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
 import { runSteps, type Step } from '../../core/actions/steps.ts'
@@ -117,7 +118,7 @@ export const createSshKeyActions = (homeDir: string) => ({
         needs: [],
         async *run(_tools, signal) {
           yield { detail: `Logging in to ${hostname}` }
-          const deadline = AbortSignal.any([signal, AbortSignal.timeout(NODE_TIMEOUT_MS)])
+          const deadline = withTimeout(signal, NODE_TIMEOUT_MS)
           const host = await context.tools.nodeHost(id, deadline)
           const wasAdded = await installKey(host, action, keyLine, deadline)
           verified += 1

@@ -4,6 +4,7 @@ import { isIPv6, SocketAddress } from 'node:net'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { isWithin } from '../../../shared/network/subnets.ts'
+import { DEFAULT_DATA_PATH_PORT } from '../../../shared/model/swarm/swarm.ts'
 import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
 import { consequence, pluralize } from '../../core/actions/previewText.ts'
 import type { Host } from '../../core/hosts/host.ts'
@@ -86,7 +87,8 @@ export const allowAddress = defineAction<'cluster.allowAddress'>({
   run: async (action, context) => {
     const address = normalizeAddress(action.address)
     const { getHost, nodes, targets, skipped, target } = await findTargets(context)
-    const dataPathPort = (await readClusterInfo(context.engine, context.signal)).dataPathPort || 4789
+    const dataPathPort =
+      (await readClusterInfo(context.engine, context.signal)).dataPathPort || DEFAULT_DATA_PATH_PORT
     const follow = createFirewallPlan(
       'Add and verify the firewall rules',
       async (_, stop) => {

@@ -4,6 +4,7 @@ import { allowedAddress } from '../../../shared/actions/firewall.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
@@ -78,9 +79,9 @@ export async function runOnNodes<N extends Pick<SwarmNode, 'id' | 'hostname'>>(
 ): Promise<NodeFailure[]> {
   const failures: NodeFailure[] = []
   await forEachConcurrent(nodes, MAX_CONCURRENT_NODES, async (node) => {
-    const deadline = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)])
+    const deadline = withTimeout(signal, timeoutMs)
     try {
-      const host = await getHost(node.id, AbortSignal.any([deadline, AbortSignal.timeout(NODE_TIMEOUT_MS)]))
+      const host = await getHost(node.id, withTimeout(deadline, NODE_TIMEOUT_MS))
       await work(host, deadline, node)
     } catch (error) {
       failures.push({ id: node.id, hostname: node.hostname, reason: errorMessage(error) })

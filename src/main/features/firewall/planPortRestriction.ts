@@ -1,6 +1,7 @@
 // Collects the addresses that must reach the swarm ports, and the nodes whose firewall Swarmdeck can change.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import { DEFAULT_DATA_PATH_PORT } from '../../../shared/model/swarm/swarm.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readServerAddresses } from '../../core/hosts/serverAddresses.ts'
 import { readClusterInfo } from '../../core/state/read/clusterInfo.ts'
@@ -93,7 +94,7 @@ export async function planPortRestriction(
   )
   const lines = [...new Set([...nodeLines, ...extras.map(formatExtraLine)])].filter((line) => line !== '')
   return {
-    dataPathPort: info.dataPathPort || 4789,
+    dataPathPort: info.dataPathPort || DEFAULT_DATA_PATH_PORT,
     ready,
     targets,
     skipped,

@@ -2,6 +2,7 @@
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { newerTag, type NewerTag } from '../../../shared/model/containers/image.ts'
+import { DAY_MS } from '../../../shared/util/unitSizes.ts'
 import type { RegistryAuthConfig } from '../../core/images/credentials.ts'
 import { Semaphore } from '../../core/jobs/semaphore.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
@@ -52,7 +53,6 @@ export interface NewerTagDeps {
   readonly now?: () => number
 }
 
-const DAY_MS = 24 * 3_600_000
 /** Retry delay for temporary failures, such as an outage or a rate limit. */
 const RETRY_AFTER_MS = 10 * 60_000
 const CONCURRENCY = 4

@@ -3,6 +3,8 @@ import { z } from 'zod'
 import type { NodeSpace } from '../../../shared/model/containers/image.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
+import { DAY_MS } from '../../../shared/util/unitSizes.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
 import { readDiskUsage, type DockerDiskUsage } from '../../core/docker/diskUsage.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -152,7 +154,7 @@ async function readSpaceUsed(
   signal: AbortSignal,
 ): Promise<DockerDiskUsage> {
   if (measureVolumes) return readDiskUsage(engine, ['image', 'build-cache', 'volume'], signal)
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout(DISK_USAGE_TIMEOUT_MS)])
+  const deadline = withTimeout(signal, DISK_USAGE_TIMEOUT_MS)
   try {
     return await readDiskUsage(engine, ['image', 'build-cache'], deadline)
   } catch (error) {
@@ -177,8 +179,6 @@ function readImage(raw: unknown): EngineImage {
     createdAt: Created ? new Date(Created * 1000).toISOString() : null,
   }
 }
-
-const DAY_MS = 24 * 3_600_000
 
 /** The result's `idle` field covers the entries that `docker builder prune --filter until=24h` would remove. */
 function summarizeBuildCache(raw: readonly unknown[], now: number): NodeSpace['buildCache'] {

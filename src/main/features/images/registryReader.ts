@@ -2,6 +2,7 @@
 // requests count against Docker Hub's pull rate limit.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { RegistryAuthConfig } from '../../core/images/credentials.ts'
 
 export interface Repository {
@@ -61,7 +62,7 @@ export function createRegistryReader(fetchFn: typeof fetch = fetch): RegistryRea
   ) => {
     let authHeader: string | null = null
     return async (url: URL, method: 'GET' | 'HEAD', accept?: string): Promise<Response> => {
-      const deadline = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)])
+      const deadline = withTimeout(signal, TIMEOUT_MS)
       const send = (to: URL, init: RequestInit): Promise<Response> =>
         fetchFn(to, { ...init, signal: deadline })
       const request = (): Promise<Response> =>

@@ -1,5 +1,6 @@
 // Finds what is using a nearly full disk and estimates when it will be full. Refreshed once an hour.
 import type { NodeDisk } from '../../../shared/model/nodeConnection.ts'
+import { HOUR_MS } from '../../../shared/util/unitSizes.ts'
 import type { ResourcePressure } from '../../core/state/health/resourcePressure.ts'
 
 export interface DiskAnalyzerDeps {
@@ -17,7 +18,6 @@ interface DiskAnalysis {
   readonly growth: number
 }
 
-const HOUR_MS = 3_600_000
 /** Docker measures volumes file by file, which is slow. */
 const SCAN_TIMEOUT_MS = 5 * 60_000
 const FORECAST_HORIZON_MS = 24 * HOUR_MS

@@ -1,6 +1,7 @@
 // Checks each node's clock and certificate once an hour. If a node is not ready, checks whether SSH and Docker respond.
 import type { NodeMachine } from '../../../shared/model/nodeConnection.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import { DAY_MS, HOUR_MS } from '../../../shared/util/unitSizes.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { Semaphore } from '../../core/jobs/semaphore.ts'
 import { readSystemDetails } from '../../core/nodeConnections/readSystemDetails.ts'
@@ -16,8 +17,6 @@ interface HostCheck {
   readonly lost: Pick<ResourcePressure, 'probeResult' | 'hasLeft'> | null
 }
 
-const HOUR_MS = 3_600_000
-const DAY_MS = 24 * HOUR_MS
 /** Nodes that are down are checked more often, because they may recover at any time. */
 const LOST_NODE_INTERVAL_MS = 60_000
 const CHECK_TIMEOUT_MS = 30_000

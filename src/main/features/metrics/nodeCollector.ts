@@ -1,5 +1,6 @@
 // Collects one node's metrics. Opens the reader on demand, and reopens it with a backoff after a failure.
 import type { AppError } from '../../../shared/errors.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import type { ReadingPair } from './nodeMetrics.ts'
 import type { TaskContainer, Reader } from './nodeMetricsReader.ts'
@@ -67,11 +68,8 @@ export class NodeCollector {
     if (this.#busy || isTooSoon) return
     this.#busy = true
     try {
-      this.#reader ??= await this.#open(AbortSignal.any([signal, AbortSignal.timeout(OPEN_TIMEOUT_MS)]))
-      const { tasks, ...reading } = await this.#reader.read(
-        containers,
-        AbortSignal.any([signal, AbortSignal.timeout(READ_TIMEOUT_MS)]),
-      )
+      this.#reader ??= await this.#open(withTimeout(signal, OPEN_TIMEOUT_MS))
+      const { tasks, ...reading } = await this.#reader.read(containers, withTimeout(signal, READ_TIMEOUT_MS))
       const last = this.#span?.now ?? null
       if (reading.at === last?.at) return
       this.#span = { before: this.#error === null ? last : null, now: reading }

@@ -1,5 +1,6 @@
 // Detects sustained resource pressure in successive metrics readings. Short peaks are ignored.
 import type { TaskMetrics } from '../../../shared/model/metrics.ts'
+import { MINUTE_MS } from '../../../shared/util/unitSizes.ts'
 import type { ResourcePressure } from '../../core/state/health/resourcePressure.ts'
 import type { MetricsSnapshot } from './clusterCollector.ts'
 
@@ -10,7 +11,6 @@ interface Rule {
   readonly clearBelow: number
   readonly minDurationMs: number
 }
-const MINUTE_MS = 60_000
 const rules: Record<
   Extract<ResourcePressure['kind'], 'diskFull' | 'memoryFull' | 'memoryNearLimit' | 'throttled'>,
   Rule

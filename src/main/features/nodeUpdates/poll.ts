@@ -1,6 +1,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { pause } from '../../../shared/util/pause.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { isTransientError } from '../../core/actions/pollProgress.ts'
 import type { StepProgress } from '../../core/actions/steps.ts'
 import { pollAttempts } from '../../core/jobs/waitUntil.ts'
@@ -12,9 +13,6 @@ const POLL_INTERVAL_MS = 1000
 const ATTEMPT_TIMEOUT_MS = 60_000
 /** The delay after a failed SSH login. It is long because servers block clients that fail repeatedly. */
 const LOGIN_RETRY_DELAY_MS = 60_000
-
-export const withTimeout = (signal: AbortSignal, timeoutMs: number): AbortSignal =>
-  AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)])
 
 /**
  * Whether a reboot could explain the error. For example, a server that is shutting down or starting may

@@ -1,6 +1,7 @@
 // Checks the quorum before a node restarts, and the node's membership and network afterward.
 import { AppError } from '../../../shared/errors.ts'
 import type { BrokenRoute, NetworkTest } from '../../../shared/model/setup/networkTest.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { runToEnd } from '../../core/actions/steps.ts'
 import type { SwarmMembership } from '../../core/docker/swarmMembership.ts'
 import { getNode, listNodes } from '../../core/state/read/nodes.ts'
@@ -12,7 +13,7 @@ import {
 } from '../cluster/index.ts'
 import { BROKEN_ROUTES_LABEL, isAvailableManager, isSimulated } from '../nodes/index.ts'
 import { logProgress, request, type NodeContext } from './nodeUpdateContext.ts'
-import { poll, withTimeout, type Work } from './poll.ts'
+import { poll, type Work } from './poll.ts'
 import { assertNoOtherUpdate, findNode, findQuorumProblem, isUnfinished } from './updatePlan.ts'
 
 const SETTLE_TIMEOUT_MS = 3 * 60_000

@@ -5,6 +5,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { PendingUpdates } from '../../../shared/model/nodeUpdates.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { createCommandFailedError } from '../../core/hosts/scriptFailure.ts'
 import { detachFunction } from '../../core/dockerRestart/dockerRestartScript.ts'
@@ -15,7 +16,7 @@ import {
   parseInspection,
   refreshScript,
 } from './packageScripts.ts'
-import { poll, withTimeout, type Work } from './poll.ts'
+import { poll, type Work } from './poll.ts'
 
 export interface Server {
   /**

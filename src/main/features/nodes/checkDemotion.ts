@@ -2,6 +2,7 @@
 // queried directly, because the leader cannot detect a manager that has lost its peer list.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { isLeaderless } from '../../core/state/leaderElection.ts'
 import { getNode, listNodes } from '../../core/state/read/nodes.ts'
@@ -53,7 +54,7 @@ async function isIsolated(
   { nodeHost }: Pick<ActionTools, 'nodeHost'>,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const timeoutSignal = AbortSignal.any([signal, AbortSignal.timeout(NODE_TIMEOUT_MS)])
+  const timeoutSignal = withTimeout(signal, NODE_TIMEOUT_MS)
   try {
     const host = await nodeHost(id, timeoutSignal)
     await listNodes(await host.engine(timeoutSignal), timeoutSignal)

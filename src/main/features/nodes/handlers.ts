@@ -2,6 +2,7 @@
 // way Swarmdeck connects to a node are written to the audit log.
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
+import { DEFAULT_DATA_PATH_PORT } from '../../../shared/model/swarm/swarm.ts'
 import type { NodeConnections } from '../../core/nodeConnections/nodeConnections.ts'
 import { readNodeDiskUsage } from '../../core/nodeConnections/readNodeDiskUsage.ts'
 import { readSystemDetails } from '../../core/nodeConnections/readSystemDetails.ts'
@@ -72,7 +73,7 @@ export function nodesHandlers(deps: NodesDeps): Handlers['nodes'] {
     ufwCommand: async ({ connectionId }, { signal }) => {
       const engine = await clusters.engine(connectionId, signal)
       const [info, nodes] = await Promise.all([readClusterInfo(engine, signal), listNodes(engine, signal)])
-      return getUfwCommand(nodes.flatMap(getKnownAddresses), info.dataPathPort || 4789)
+      return getUfwCommand(nodes.flatMap(getKnownAddresses), info.dataPathPort || DEFAULT_DATA_PATH_PORT)
     },
     watchLinks: ({ connectionId }, { signal }) => links.watch(connectionId, signal),
     testLink: ({ connectionId, node, ask }, { signal }) => links.test(connectionId, node, signal, ask),

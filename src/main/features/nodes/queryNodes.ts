@@ -3,6 +3,7 @@ import { AppError, type AppErrorData } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { NodeReadStatus } from '../../../shared/model/data/volume.ts'
 import { pause } from '../../../shared/util/pause.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { Semaphore } from '../../core/jobs/semaphore.ts'
@@ -57,7 +58,7 @@ export async function* queryNodes<T>(
   let remaining = nodes.length
   const queryNode = async (node: SwarmNode): Promise<T> => {
     const release = await slots.acquire(stopSignal)
-    const timeoutSignal = AbortSignal.any([stopSignal, AbortSignal.timeout(timeoutMs)])
+    const timeoutSignal = withTimeout(stopSignal, timeoutMs)
     const finished = new AbortController()
     let shareHang: Promise<AppError | null> | null = null
     try {

@@ -5,6 +5,7 @@ import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { readMembership } from '../../core/docker/swarmMembership.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { pause } from '../../../shared/util/pause.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 
 /** `address` is for display, for example `root@10.0.0.13`. */
 export type NodeReachability =
@@ -37,7 +38,7 @@ export async function checkReachability(
   signal: AbortSignal,
   timeoutMs = CONNECT_TIMEOUT_MS,
 ): Promise<NodeReachability> {
-  const timeoutSignal = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)])
+  const timeoutSignal = withTimeout(signal, timeoutMs)
   for (;;) {
     try {
       const host = await tools.nodeHost(nodeId, timeoutSignal)

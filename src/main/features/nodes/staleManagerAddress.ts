@@ -4,6 +4,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { OldAddress } from '../../../shared/model/swarm/swarm.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { hostOf, portOf, joinHostPort } from '../../core/docker/savedSwarmAddresses.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
@@ -56,7 +57,7 @@ export async function findStaleAddresses(
 
   /** Returns an empty string if the node does not respond. */
   async function readAdvertisedAddress(id: string): Promise<string> {
-    const timeoutSignal = AbortSignal.any([signal, AbortSignal.timeout(NODE_TIMEOUT_MS)])
+    const timeoutSignal = withTimeout(signal, NODE_TIMEOUT_MS)
     try {
       return (
         await readMembership(await (await nodeHost(id, timeoutSignal)).engine(timeoutSignal), timeoutSignal)

@@ -1,6 +1,7 @@
 // A demoted node leaves the Raft cluster, and stops reporting that it is a manager, several seconds before it
 // gets its worker certificate. Docker's API does not show the certificate, so it is read from the node's disk.
 import { X509Certificate } from 'node:crypto'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { readDockerRootDir } from '../../core/docker/readDockerRootDir.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { readCertificateFile } from '../../core/nodeConnections/nodeCertificate.ts'
@@ -12,7 +13,7 @@ export async function hasWorkerCertificate(
   getHost: (signal: AbortSignal) => Promise<Host>,
   stop: AbortSignal,
 ): Promise<boolean | null> {
-  const signal = AbortSignal.any([stop, AbortSignal.timeout(READ_TIMEOUT_MS)])
+  const signal = withTimeout(stop, READ_TIMEOUT_MS)
   try {
     const host = await getHost(signal)
     if (host.simulated !== undefined) return true

@@ -10,6 +10,7 @@ import type { Caller, CoalescedSource } from '../../../shared/contract/index.ts'
 import { proxyName } from '../../../shared/network/proxyService.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { Log } from '../../core/deps.ts'
 import { createShutdownError, type WorkTracker } from '../../core/jobs/runningWork.ts'
@@ -119,7 +120,7 @@ export class Operations {
     }
     // Closing a page must not cancel a request that was already sent to Docker. The request is canceled only
     // if it times out or Swarmdeck shuts down.
-    const signal = AbortSignal.any([this.#stopAccepting.signal, AbortSignal.timeout(ACCEPT_TIMEOUT_MS)])
+    const signal = withTimeout(this.#stopAccepting.signal, ACCEPT_TIMEOUT_MS)
     const scaledServices = new ScaledServices()
     let accepted: AcceptedAction
     try {

@@ -1,6 +1,7 @@
 // Swarmdeck adds a temporary placement constraint (a "pin") to keep a restarting service on the node with its
 // data. A crash, a cancellation or a failed start can leave that constraint behind. This module removes it
 // once the service is running again.
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Log } from '../../core/deps.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import { checkPin, removePin, removePinCommand, type PinStore } from '../storage/index.ts'
@@ -71,7 +72,7 @@ export function removeTemporaryConstraints({ store, clusters, isChanging, isHeld
     if (state?.synced !== true || state.problem !== null) return
     const service = state.services.get(pin.id)
     if (service !== undefined && (service.running === 0 || isChanging(connectionId, pin.name))) return
-    const signal = AbortSignal.any([closing.signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
+    const signal = withTimeout(closing.signal, REQUEST_TIMEOUT_MS)
     try {
       if (clusters.connection(connectionId).readOnly || isHeld(pin.id)) return
       const engine = await clusters.engine(connectionId, signal)

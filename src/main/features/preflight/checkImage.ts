@@ -1,4 +1,5 @@
 // Checks that the nodes can get a service's image.
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
@@ -58,7 +59,7 @@ async function isOnAnyNode({ name, after }: ProposedService, image: string, fact
   const nodes = findEligibleNodes(name, after, [...facts.state.nodes.values()]).map(({ id }) => id)
   for (const task of facts.state.tasks.values())
     if (task.image === image && task.phase === 'running' && nodes.includes(task.nodeId ?? '')) return true
-  const signal = AbortSignal.any([facts.signal, AbortSignal.timeout(NODE_TIMEOUT_MS)])
+  const signal = withTimeout(facts.signal, NODE_TIMEOUT_MS)
   const request = { method: 'GET', path: `/images/${image}/json`, about: `image ${image}` } as const
   const inspect = async (id: string) =>
     engineRequest(await (await facts.nodeHost(id, signal)).engine(signal), request, signal)

@@ -6,6 +6,7 @@ import {
   toExposedService,
 } from '../../../shared/state/serviceExposure.ts'
 import { getPath, textOf } from '../../../shared/util/json.ts'
+import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { stripStackPrefix } from '../../core/compose/export/stackFileKeys.ts'
 import { findNodesWithoutMesh, meshCause, meshRemedy } from '../../core/state/health/routingMesh.ts'
@@ -39,7 +40,7 @@ export const checkRoutingMesh = forEachService(({ name, after }, { state }) => {
 export const checkExposure: Check = (services) =>
   services.flatMap(({ name, after }) => {
     const service = toExposedService(name, after)
-    const stack = textOf(getPath(after, 'Labels', 'com.docker.stack.namespace'))
+    const stack = textOf(getPath(after, 'Labels', STACK_LABEL))
     return findServiceExposures(service)
       .filter(({ serious }) => serious)
       .map(({ kind, title, reason, fix }) => ({

@@ -7,6 +7,7 @@ import {
   type MountFacts,
 } from '../../../shared/storage/classifyMount.ts'
 import { recordOf, type Json } from '../../../shared/util/json.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { VolumesByNode } from '../../core/actions/actionTools.ts'
 import { inspectHostPaths } from '../../core/hosts/inspectHostPaths.ts'
 import { toMountFacts, type Mounts } from '../../core/state/records/mountsRecord.ts'
@@ -99,7 +100,7 @@ export function createHostPathReader(
   const read = async (nodeId: string, paths: readonly string[]) => {
     if (state.nodes.get(nodeId)?.state !== 'ready') return null
     try {
-      const host = await nodeHost(nodeId, AbortSignal.any([signal, AbortSignal.timeout(CONNECT_TIMEOUT_MS)]))
+      const host = await nodeHost(nodeId, withTimeout(signal, CONNECT_TIMEOUT_MS))
       return await inspectHostPaths(host, paths, signal)
     } catch {
       signal.throwIfAborted()

@@ -4,8 +4,8 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { ObjectKind, ObjectUser, SwarmObject } from '../../../shared/model/swarm/secretOrConfig.ts'
 import { byVersion, nextVersionName } from '../../../shared/swarm/secretAndConfigVersions.ts'
+import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
 import type { StackFileRotation } from '../../core/actions/actionTools.ts'
-import { stackLabel } from '../../core/docker/fieldSchemas.ts'
 
 export type RotateAction = ActionOf<'secret.rotate' | 'config.rotate'>
 
@@ -54,7 +54,7 @@ export const getOriginalName = ({ name, labels }: SwarmObject): string => labels
  * external to the stack and must not be deleted when the stack is removed.
  */
 export const getInheritedLabels = ({ labels }: SwarmObject): ReadonlyArray<readonly [string, string]> =>
-  Object.entries(labels).filter(([key]) => key !== versionOfLabel && key !== stackLabel)
+  Object.entries(labels).filter(([key]) => key !== versionOfLabel && key !== STACK_LABEL)
 
 /**
  * Plans an update for every service that uses any version of the secret or config. Throws if the object does

@@ -2,10 +2,10 @@
 // fix.
 import { getPath, numberOf } from '../../../shared/util/json.ts'
 import type { ActionPreview } from '../../../shared/state/operation.ts'
+import { SECOND_NS } from '../../../shared/util/unitSizes.ts'
 import type { ServiceContext } from './servicePreviewContext.ts'
 import { summarizeSpec } from './specSummary.ts'
 
-const SECOND_NS = 1e9
 /** The shortest acceptable monitor period after an update. Most broken versions fail within this time. */
 const MIN_MONITOR_NS = 30 * SECOND_NS
 const DEFAULT_MONITOR_NS = 60 * SECOND_NS

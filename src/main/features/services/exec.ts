@@ -5,6 +5,7 @@ import { dockerExecLine, HIDDEN_COMMAND, type ExecAction } from '../../../shared
 import { AppError, assertNever } from '../../../shared/errors.ts'
 import type { CommandResult, OperationStep } from '../../../shared/state/operation.ts'
 import { pause } from '../../../shared/util/pause.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { AcceptedAction, StepStatus } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
@@ -101,7 +102,7 @@ async function findFirstReachable(
     nodeTargets.slice(0, 1),
   )
   for (const target of onePerNode.slice(0, MAX_NODES_TRIED)) {
-    const deadline = AbortSignal.any([signal, AbortSignal.timeout(CONNECT_TIMEOUT_MS)])
+    const deadline = withTimeout(signal, CONNECT_TIMEOUT_MS)
     try {
       await (await tools.nodeHost(target.nodeId, deadline)).engine(deadline)
       return target

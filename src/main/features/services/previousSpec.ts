@@ -3,10 +3,10 @@
 import { AppError } from '../../../shared/errors.ts'
 import { getPath, recordOf } from '../../../shared/util/json.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'
+import { STACK_IMAGE_LABEL } from '../../../shared/util/dockerLabels.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { imageOf, rawSpec, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
-import { imageLabel } from '../../core/compose/convert/conversionContext.ts'
 
 /** No node has this label, so the constraint is always met. */
 const PREFIX = 'node.labels.swarmdeck.previous-task!='
@@ -48,6 +48,6 @@ export async function readPreviousSpec(
   }
   const restored = rawSpec.parse({ ...spec, TaskTemplate: { ...template, Placement } })
   const labels = recordOf(spec['Labels'])
-  if (!(imageLabel in labels) || imageOf(restored) === imageOf(spec)) return restored
-  return { ...restored, Labels: { ...labels, [imageLabel]: withoutDigest(imageOf(restored)) } }
+  if (!(STACK_IMAGE_LABEL in labels) || imageOf(restored) === imageOf(spec)) return restored
+  return { ...restored, Labels: { ...labels, [STACK_IMAGE_LABEL]: withoutDigest(imageOf(restored)) } }
 }

@@ -16,6 +16,7 @@ import {
   stableStringify,
   withPath,
 } from '../../../shared/util/json.ts'
+import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
 
 /**
  * A service's fields by name, such as `update_config.parallelism`. In each value, `shown` is the text to
@@ -159,7 +160,7 @@ export function serviceFields(spec: Json): Fields {
   }
   for (const [path, name] of mapFields) {
     for (const [key, value] of Object.entries(recordOf(take(path)))) {
-      if (key === 'com.docker.stack.namespace') continue
+      if (key === STACK_LABEL) continue
       add(
         `${name}.${key}`,
         mayBeSecret(key, String(value)) ? MASKED_VALUE : formatPlain(value),

@@ -4,11 +4,11 @@ import type { Action, ActionOf } from '../../../shared/actions/index.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionContext, PreviewBody } from '../../core/actions/defineAction.ts'
 import { followUnchanged } from '../../core/actions/watchServiceUpdate.ts'
-import { imageLabel } from '../../core/compose/convert/conversionContext.ts'
 import { imageOf, readService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { updateServiceSpec } from './updateServiceSpec.ts'
 import { previewServiceAction, type ServiceContext } from './servicePreviewContext.ts'
 import { recordOf, stableStringify } from '../../../shared/util/json.ts'
+import { STACK_IMAGE_LABEL } from '../../../shared/util/dockerLabels.ts'
 import type { PreparedImage } from './changeImage.ts'
 import { toSpecChange } from './proposals.ts'
 
@@ -88,9 +88,9 @@ export async function updateServiceAndStackFile(
 function withImageLabel(before: RawSpec, after: RawSpec): RawSpec {
   const labels = recordOf(after['Labels'])
   const [previous, next] = [before, after].map((spec) => imageOf(spec).replace(/(:[^/@]+)@.*/, '$1'))
-  return previous === next || !(imageLabel in labels)
+  return previous === next || !(STACK_IMAGE_LABEL in labels)
     ? after
-    : { ...after, Labels: { ...labels, [imageLabel]: next } }
+    : { ...after, Labels: { ...labels, [STACK_IMAGE_LABEL]: next } }
 }
 
 export const previewServiceAndStackFile = (

@@ -8,6 +8,7 @@ import {
   type SetupStep,
 } from '../../../shared/model/setup/setup.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
+import { DEFAULT_DATA_PATH_PORT } from '../../../shared/model/swarm/swarm.ts'
 import { joinHostPort } from '../../core/docker/savedSwarmAddresses.ts'
 import { allowCommand, restrictCommands } from './firewallPlan.ts'
 import { overlayOptions } from './overlayOptions.ts'
@@ -162,7 +163,6 @@ export function planSteps(
 }
 
 const DEFAULT_SUBNET_BITS = 24
-const DEFAULT_DATA_PATH_PORT = 4789
 
 /**
  * Returns the address pools for `docker swarm init`. Docker applies a custom subnet size only together with a

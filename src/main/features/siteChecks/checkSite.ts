@@ -5,6 +5,7 @@ import { readAppRecord } from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { App, SiteCheck } from '../../../shared/model/apps/app.ts'
 import { isTooOldFor, readProxySettings } from '../../../shared/network/proxyService.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
@@ -111,7 +112,7 @@ export async function checkSite(
     isUnresolved,
     isAnsweredByProxy: isAnsweredByProxy(probe, target, state),
   }
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(DIAGNOSTICS_TIMEOUT_MS)])
+  const limit = withTimeout(signal, DIAGNOSTICS_TIMEOUT_MS)
   const [diagnostics, isProxyBroken] = works
     ? [noDiagnostics, false]
     : await Promise.all([

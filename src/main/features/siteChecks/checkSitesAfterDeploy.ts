@@ -2,6 +2,7 @@
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { pause } from '../../../shared/util/pause.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { SiteGuard, SiteVerdict } from '../../core/actions/siteCheckAfterDeploy.ts'
 import {
@@ -58,8 +59,6 @@ type Outcome = { readonly site: GuardedSite } & (
   { readonly state: 'up' | 'protected' | 'unknown' } | { readonly state: 'down'; readonly probe: ProbeResult }
 )
 
-const withTimeout = (signal: AbortSignal) =>
-  AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
 const urlsOf = (sites: readonly ListedSite[]): string => formatList([...new Set(sites.map(({ url }) => url))])
 
 /**
@@ -70,9 +69,13 @@ export async function guardDeploy(deps: DeployGuardDeps, signal: AbortSignal): P
   const before = await deps.readView(signal)
   const baseline = await Promise.all(
     listOwnSites(before, deps.unchanged).map(async (site) => {
-      const response = await requestSite(site, before.state, deps.tools, withTimeout(signal), null).catch(
-        () => null,
-      )
+      const response = await requestSite(
+        site,
+        before.state,
+        deps.tools,
+        withTimeout(signal, REQUEST_TIMEOUT_MS),
+        null,
+      ).catch(() => null)
       return { ...site, workingAddress: response?.workingAddress ?? null }
     }),
   )
@@ -82,7 +85,7 @@ export async function guardDeploy(deps: DeployGuardDeps, signal: AbortSignal): P
   )
 
   return async function* (stop): AsyncGenerator<string, SiteVerdict | null> {
-    const after = await deps.readView(withTimeout(stop)).catch(() => null)
+    const after = await deps.readView(withTimeout(stop, REQUEST_TIMEOUT_MS)).catch(() => null)
     if (after === null && !stop.aborted)
       return working.length === 0 ? null : summarize(working.map((site) => ({ site, state: 'unknown' })))
     const sites = [
@@ -116,7 +119,7 @@ export async function guardDeploy(deps: DeployGuardDeps, signal: AbortSignal): P
       const rechecked = yield* checkSites(
         failures.map(({ site }) => site),
         after,
-        await deps.readView(withTimeout(stop)),
+        await deps.readView(withTimeout(stop, REQUEST_TIMEOUT_MS)),
         deps,
         stop,
       )
@@ -158,7 +161,9 @@ async function explain(
   signal: AbortSignal,
 ): Promise<string> {
   const history = { workingAddress: site.workingAddress, listKnownSites: () => sites }
-  const result = await checkSite(site, state, tools, withTimeout(signal), history).catch(() => null)
+  const result = await checkSite(site, state, tools, withTimeout(signal, REQUEST_TIMEOUT_MS), history).catch(
+    () => null,
+  )
   if (result?.check.status !== 'bad') return `Check the logs of ${site.service.name}`
   const { text, hint, code } = result.check
   return (text === `Responds with ${code}` ? hint : `${text}. ${hint}`).replace(/\.$/, '')
@@ -172,7 +177,7 @@ async function* checkSites(
   deps: DeployGuardDeps,
   signal: AbortSignal,
 ): AsyncGenerator<string, Outcome[]> {
-  const readView = () => deps.readView(withTimeout(signal)).catch(() => after)
+  const readView = () => deps.readView(withTimeout(signal, REQUEST_TIMEOUT_MS)).catch(() => after)
   const sites = previous.flatMap((site) => {
     const successor = findSuccessor(site, after)
     return successor === undefined ? [] : { ...successor, workingAddress: site.workingAddress }
@@ -180,7 +185,7 @@ async function* checkSites(
   if (sites.length === 0) return []
   const proxies = [...new Set(sites.flatMap(({ proxy }) => proxy ?? []))]
   const delays = await Promise.all(
-    proxies.map((proxy) => deps.readRefreshDelayMs(proxy, withTimeout(signal))),
+    proxies.map((proxy) => deps.readRefreshDelayMs(proxy, withTimeout(signal, REQUEST_TIMEOUT_MS))),
   )
   const refreshMs = Math.max(0, ...delays.map((delay) => delay + REFRESH_MARGIN_MS))
   if (refreshMs > MAX_REFRESH_MS) return sites.map((site) => ({ site, state: 'unknown' }))
@@ -219,7 +224,9 @@ async function waitForSite(
   let successes = 0
   let errors = 0
   while (!signal.aborted && Date.now() < deadlineAfter(STARTUP_GRACE_MS) + ERROR_GRACE_MS) {
-    const probe = await readEvidence(site, view, deps, withTimeout(signal)).catch(() => null)
+    const probe = await readEvidence(site, view, deps, withTimeout(signal, REQUEST_TIMEOUT_MS)).catch(
+      () => null,
+    )
     successes = probe !== null && isWorking(probe) ? successes + 1 : 0
     errors = probe !== null && !isWorking(probe) ? errors + 1 : 0
     // Require two successes in a row, because Traefik may alternate between a working task and a broken one.

@@ -6,6 +6,7 @@ import { formatList } from '../../core/actions/previewText.ts'
 import { isWorking, portOf, type Certificate, type ProbeResult } from './probeSite.ts'
 import type { Listener } from '../../core/hosts/containerListeners.ts'
 import { isPrivateAddress } from '../../../shared/network/subnets.ts'
+import { DAY_MS } from '../../../shared/util/unitSizes.ts'
 import { getPublicAddress, hasAddress, pickPublicNode, type NodeAddress } from './nodeAddress.ts'
 
 export interface Site {
@@ -67,7 +68,6 @@ const isDefaultCertificate = ({ subject }: Pick<Certificate, 'subject'>): boolea
 /** Traefik returns these codes when the app does not respond. */
 export const isGatewayError = (code: number): boolean => code === 502 || code === 504
 
-const DAY_MS = 24 * 60 * 60_000
 /** By default, Traefik renews a 90-day certificate this long before it expires. */
 const RENEW_BEFORE_EXPIRY_MS = 30 * DAY_MS
 const WARN_BEFORE_EXPIRY_MS = 14 * DAY_MS

@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { AppError } from '../../../shared/errors.ts'
 import { runsToCompletion, type Service } from '../../../shared/model/swarm/service.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import { runToEnd, watch } from '../../core/actions/steps.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
@@ -43,7 +44,7 @@ export async function prepareRollback(
   const originals = new Map((await read(prepareSignal)).map(({ ID, Spec }) => [ID, Spec]))
 
   return async (stop) => {
-    const signal = AbortSignal.any([stop, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
+    const signal = withTimeout(stop, REQUEST_TIMEOUT_MS)
     const changes = (await read(signal)).flatMap(
       ({ ID: id, Spec: spec, PreviousSpec: previous }): SpecChange[] => {
         const original = originals.get(id)

@@ -4,6 +4,7 @@ import { isIP } from 'node:net'
 import { duplexPair, type Duplex } from 'node:stream'
 import { z } from 'zod'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { bareHost } from '../../core/dockerEndpoints/endpoint.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { hasResponded, probeSite, resolveLocally, type ProbeOptions, type ProbeResult } from './probeSite.ts'
@@ -24,7 +25,7 @@ export async function probeThroughSsh(
   // Resolve the hostname before connecting, so that the IP address can be validated. If the hostname were
   // passed to SSH port forwarding, Swarmdeck would never see the address.
   const resolve = async (name: string) => {
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(LOOKUP_TIMEOUT_MS)])
+    const limit = withTimeout(signal, LOOKUP_TIMEOUT_MS)
     const output = await host
       .shell(limit)
       .then((shell) => shell.run(shellLine(['getent', 'ahosts', name]), { signal: limit }))

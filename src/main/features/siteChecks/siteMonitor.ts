@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { MonitoredSite } from '../../../shared/model/apps/site.ts'
 import { pause } from '../../../shared/util/pause.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { Semaphore } from '../../core/jobs/semaphore.ts'
 import type { SiteHistory, SiteResult } from './checkSite.ts'
 import { describeProblem } from './diagnoseSite.ts'
@@ -138,7 +139,7 @@ export class SiteMonitor {
         const release = await this.#slots.acquire(signal)
         void pause(MAX_SLOT_TIME_MS, finished.signal).then(release)
         if (this.#records.get(site.key) === record)
-          await this.#check(site, record, AbortSignal.any([signal, AbortSignal.timeout(CHECK_TIMEOUT_MS)]))
+          await this.#check(site, record, withTimeout(signal, CHECK_TIMEOUT_MS))
       } catch {
         markUnknown(record, 'Not checked', 'The connection to the cluster failed during the check.')
       } finally {

@@ -1,7 +1,7 @@
-import { stackLabel } from '../../../shared/access/stackScope.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { byName } from '../../../shared/text/naturalSort.ts'
+import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import { parseList } from '../../core/docker/fieldSchemas.ts'
@@ -25,7 +25,7 @@ export async function readStackServices(
   { engine, tools, signal }: ActionContext,
 ): Promise<StackService[]> {
   const about = 'the services'
-  const filters = { label: [`${stackLabel}=${stack}`] }
+  const filters = { label: [`${STACK_LABEL}=${stack}`] }
   const listed = await requestJson(
     engine,
     { path: '/services', query: { status: true, filters }, about },

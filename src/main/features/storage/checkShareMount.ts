@@ -4,6 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ShareFix } from '../../../shared/model/data/networkShare.ts'
 import { mountOption, shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { runToEnd } from '../../core/actions/steps.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { runContainer } from '../../core/containers/runContainer.ts'
@@ -167,7 +168,7 @@ export const containerRunner =
         Mounts: options === null ? [] : [{ Type: 'volume', Target: mountPoint, VolumeOptions: volume }],
       },
     }
-    const deadline = AbortSignal.any([signal, AbortSignal.timeout(CONTAINER_TIMEOUT_MS)])
+    const deadline = withTimeout(signal, CONTAINER_TIMEOUT_MS)
     try {
       const running = runContainer(
         host,

@@ -1,6 +1,7 @@
 // Checks that no volume already has the name that a migration will use. Otherwise, Docker would mount the
 // existing volume and ignore the requested options.
 import { AppError } from '../../../shared/errors.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { isSameVolume, inspectVolume, type VolumeSpec } from './volumeApi.ts'
@@ -25,7 +26,7 @@ export async function checkVolumeName(
   tools: Pick<ActionTools, 'nodeHost'>,
   signal: AbortSignal,
 ): Promise<VolumeSpec> {
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)])
+  const deadline = withTimeout(signal, TIMEOUT_MS)
   const found = await Promise.all(
     nodes.map(async ({ id, hostname }) => {
       const isCopied = copiedOn.some((each) => each.id === id)

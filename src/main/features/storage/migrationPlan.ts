@@ -3,7 +3,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
-import { stackLabel } from '../../../shared/access/stackScope.ts'
+import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { rawService, type RawSpec } from '../../core/state/read/rawService.ts'
@@ -123,7 +123,7 @@ export async function planMigration(
     const to = withStackLabel(target, spec, action.volume)
     return { id, name: service, image, spec, move: { from: action.volume, to, ...copiedTo } }
   })
-  const stackNames = new Set(services.map(({ move }) => move.to.labels[stackLabel]))
+  const stackNames = new Set(services.map(({ move }) => move.to.labels[STACK_LABEL]))
   const newVolume = stackNames.size === 1 ? (services[0]?.move.to ?? target) : target
   const gainsLocalData = !isShare && copySources.length > 0
   const running = currentServices.flatMap(({ id, name, mode, data }) =>

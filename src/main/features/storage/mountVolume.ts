@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { getPath } from '../../../shared/util/json.ts'
-import { stackLabel } from '../../../shared/access/stackScope.ts'
+import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { labelMap, stackOf } from '../../core/docker/fieldSchemas.ts'
@@ -47,12 +47,12 @@ const isDefaultLocalVolume = ({ driver, options }: VolumeSpec): boolean =>
 export function withStackLabel(volume: VolumeSpec, spec: RawSpec, replaces?: string): VolumeSpec {
   const stack = stackOf(labelMap.parse(spec['Labels']))
   const wasOwned = mountsOf(spec).some(
-    (each) => each.Source === replaces && getPath(each, 'VolumeOptions', 'Labels', stackLabel) === stack,
+    (each) => each.Source === replaces && getPath(each, 'VolumeOptions', 'Labels', STACK_LABEL) === stack,
   )
   const isExternal = isDefaultLocalVolume(volume) && Object.keys(volume.labels).length === 0 && !wasOwned
   return stack === null || isExternal
     ? volume
-    : { ...volume, labels: { ...volume.labels, [stackLabel]: stack } }
+    : { ...volume, labels: { ...volume.labels, [STACK_LABEL]: stack } }
 }
 
 /** Returns the spec with the mount added. Throws AppError `input.invalid` if the target path already has a mount. */

@@ -2,6 +2,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { ExportList } from '../../../shared/model/data/networkShare.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
@@ -25,7 +26,7 @@ export async function listNfsExports(
   let serverError: AppError | null = null
   let nodeError: AppError | null = null
   for (const { id, hostname } of nodes) {
-    const deadline = AbortSignal.any([signal, AbortSignal.timeout(NODE_TIMEOUT_MS)])
+    const deadline = withTimeout(signal, NODE_TIMEOUT_MS)
     try {
       const shell = await (await tools.nodeHost(id, deadline)).shell(deadline)
       const { code, stdout, stderr } = await shell.run(

@@ -3,6 +3,7 @@ import { z } from 'zod'
 import type { NodeVolume } from '../../../shared/model/data/volume.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import { maskOptions } from '../../../shared/storage/volumeOptions.ts'
+import { SERVICE_NAME_LABEL } from '../../../shared/util/dockerLabels.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
 import { readDiskUsage } from '../../core/docker/diskUsage.ts'
@@ -92,7 +93,7 @@ export async function listNodeContainers(
         : { anonymousTargets: new Map(anonymous.map(({ Name, Destination }) => [Name, Destination])) }),
       id: Id,
       name: (Names[0] ?? Id.slice(0, 12)).replace(/^\//, ''),
-      service: Labels['com.docker.swarm.service.name'] ?? null,
+      service: Labels[SERVICE_NAME_LABEL] ?? null,
       running: State === 'running',
       ended: State === 'exited' || State === 'dead',
       image: container.Image,

@@ -4,6 +4,7 @@ import type { MountedShare } from '../../../shared/model/data/networkShare.ts'
 import { volumeNames } from '../../../shared/model/swarm/service.ts'
 import type { HostPathInfo } from '../../../shared/storage/classifyMount.ts'
 import { pause } from '../../../shared/util/pause.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Log } from '../../core/deps.ts'
 import { Semaphore } from '../../core/jobs/semaphore.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
@@ -110,7 +111,7 @@ export class ShareHealthMonitor {
       nodesToCheck.map(async ({ connectionId, nodeId, records, known, tasks, paths }) => {
         const release = await slots.acquire(signal)
         try {
-          const deadline = AbortSignal.any([signal, AbortSignal.timeout(SHARE_CHECK_TIMEOUT_MS)])
+          const deadline = withTimeout(signal, SHARE_CHECK_TIMEOUT_MS)
           const shares = await check(connectionId, nodeId, deadline)
           const last = records.get(nodeId)
           if (paths.length > 0 && (last?.tasks !== tasks || last.failures > 0)) {

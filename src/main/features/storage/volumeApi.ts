@@ -8,6 +8,7 @@ import { finishRequest } from '../../core/docker/finishRequestAfterAbort.ts'
 import { copyLabel } from './copyVolumeData.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { cleanPath, isHostPath } from '../../../shared/storage/hostPaths.ts'
+import { TASK_ID_LABEL } from '../../../shared/util/dockerLabels.ts'
 import { isScratch } from './replaceData/scratchContainers.ts'
 import { listBoundVolumes, usesPath } from './hostMounts.ts'
 
@@ -197,7 +198,7 @@ export async function listVolumeContainers(
   return Promise.all(
     containers.map(async ({ Id, Names, State, Labels, access }) => {
       const copy = Labels?.[copyLabel] !== undefined
-      const taskId = Labels?.['com.docker.swarm.task.id']
+      const taskId = Labels?.[TASK_ID_LABEL]
       const name = (Names[0] ?? Id.slice(0, 12)).replace(/^\//, '')
       // Inspecting a backup's container blocks while Docker reads its files, even for a client that is gone.
       const isBackup = !copy && isScratch({ name })

@@ -4,6 +4,7 @@ import { allNodes } from '../../../shared/actions/images.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { VolumeService } from '../../../shared/model/data/volume.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readServiceMounts } from './serviceMounts.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
@@ -43,7 +44,7 @@ export async function readVolumeUsage(
   tools: Pick<ActionTools, 'nodeHost'>,
   signal: AbortSignal,
 ): Promise<VolumeUsage> {
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)])
+  const deadline = withTimeout(signal, TIMEOUT_MS)
   const nodes = [...state.nodes.values()].sort((a, b) => a.hostname.localeCompare(b.hostname))
   const requests = Promise.all(
     nodes.map(async (node) => {

@@ -4,6 +4,7 @@
 import { Duplex } from 'node:stream'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { createContainer, removeContainer } from '../../core/containers/createContainer.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
@@ -86,7 +87,7 @@ export async function startDebugContainer(
     throw new AppError(error.code, error.message, { hint, cause: error })
   })
   try {
-    return await attachAndStart(engine, id, AbortSignal.any([signal, AbortSignal.timeout(START_TIMEOUT_MS)]))
+    return await attachAndStart(engine, id, withTimeout(signal, START_TIMEOUT_MS))
   } catch (error) {
     // AutoRemove does not apply to a container that never started.
     await removeContainer(engine, id, AbortSignal.timeout(REMOVE_TIMEOUT_MS)).catch(() => {})

@@ -6,6 +6,7 @@ import { z } from 'zod'
 import type { ExecAction } from '../../../shared/actions/exec.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { pause } from '../../../shared/util/pause.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { demultiplex, execInContainer } from '../../core/docker/containerExec.ts'
@@ -58,7 +59,7 @@ const argumentsOf = (command: ExecAction['command']): readonly string[] =>
  */
 export async function runCommand(options: CommandOptions, signal: AbortSignal): Promise<CommandOutcome> {
   const { getHost, container, command, user, workdir, timeoutMs } = options
-  const setupSignal = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
+  const setupSignal = withTimeout(signal, REQUEST_TIMEOUT_MS)
   const engine = await (await getHost(setupSignal)).engine(setupSignal)
   if (engine.hasCapacity?.() === false)
     throw new AppError('terminal.tooMany', 'The node’s SSH server has reached its session limit.')
@@ -111,7 +112,7 @@ async function waitForOutcome(
   }
   if (!interrupt.aborted) started.onDisconnect()
   while (!interrupt.aborted) {
-    const requestSignal = AbortSignal.any([interrupt, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
+    const requestSignal = withTimeout(interrupt, REQUEST_TIMEOUT_MS)
     const state = await inspect(started, requestSignal).catch(() => null)
     if (state?.Running === false) return { kind: 'disconnected', exitCode: state.ExitCode }
     await pause(RECONNECT_INTERVAL_MS, interrupt)

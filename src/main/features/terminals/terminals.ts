@@ -19,6 +19,7 @@ import { createContainerBackend, createNodeBackend, type TerminalBackend } from 
 import type { ScreenItem } from './screen.ts'
 import type { Session } from './session.ts'
 import { pause } from '../../../shared/util/pause.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 
 export interface TerminalsDeps extends SessionRegistryDeps {
   readonly clusters: SessionRegistryDeps['clusters'] & {
@@ -210,7 +211,7 @@ export class Terminals {
     previousTask: Task | null,
     signal: AbortSignal,
   ): Promise<ResolvedTarget> {
-    const deadline = AbortSignal.any([signal, AbortSignal.timeout(RESOLVE_TIMEOUT_MS)])
+    const deadline = withTimeout(signal, RESOLVE_TIMEOUT_MS)
     const { feed } = this.#deps.clusters.get(options.connectionId)
     // Retry briefly, because a task that has just started may not be in the cluster state yet.
     for (let waited = 0; ; waited += RETRY_INTERVAL_MS) {

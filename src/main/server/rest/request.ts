@@ -4,9 +4,8 @@ import { z } from 'zod'
 import type { Client } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { isRecord, type Json } from '../../../shared/util/json.ts'
+import { MIB } from '../../../shared/util/unitSizes.ts'
 import { rejectUnknownFields } from './rejectUnknownFields.ts'
-
-export const MIB = 1024 * 1024
 
 export interface RestRequest {
   /** Calls API methods with the permissions of the request's token. */

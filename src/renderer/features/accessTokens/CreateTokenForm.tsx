@@ -5,6 +5,7 @@ import { useMutation, useQueries, useQueryClient } from '@tanstack/react-query'
 import { role, type Role } from '../../../shared/access/access.ts'
 import { personDraft } from '../../../shared/model/person.ts'
 import { stackName } from '../../../shared/model/swarm/stack.ts'
+import { DAY_MS } from '../../../shared/util/unitSizes.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnections } from '../../api/clusterHooks.ts'
 import { keys } from '../../api/queries.ts'
@@ -18,7 +19,6 @@ import { Panel } from '../../ui/page/Panel.tsx'
 import { roleDescriptions, stackOperatorDescription, formatDay, roleNames } from './roleLabels.ts'
 import classes from './People.module.css'
 
-const DAY_MS = 24 * 3_600_000
 const EXPIRY_OPTIONS_DAYS = [7, 30, 90, 365]
 const inDays = (days: number): Date => new Date(Date.now() + days * DAY_MS)
 

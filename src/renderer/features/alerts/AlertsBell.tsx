@@ -5,6 +5,7 @@ import { IconBell } from '@tabler/icons-react'
 import { useState } from 'react'
 import { Link } from 'react-router'
 import { isOpenAndUnmuted } from '../../../shared/state/alert.ts'
+import { DAY_MS } from '../../../shared/util/unitSizes.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useConnectionId } from '../../api/clusterHooks.ts'
 import { formatPlural } from '../../ui/format.ts'
@@ -15,7 +16,6 @@ import classes from './Alerts.module.css'
 
 const MAX_FIRING_SHOWN = 5
 const MAX_RESOLVED_SHOWN = 3
-const DAY_MS = 86_400_000
 
 export function AlertsBell() {
   const [isOpen, setOpen] = useState(false)

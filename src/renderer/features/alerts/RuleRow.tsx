@@ -1,6 +1,7 @@
 // An alert rule with its status, condition, channels and a timeline of the last week.
 import { Button, Switch } from '@mantine/core'
 import type { Alert, AlertChannel, AlertRule } from '../../../shared/state/alert.ts'
+import { WEEK_MS } from '../../../shared/util/unitSizes.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { formatExact, formatPlural } from '../../ui/format.ts'
 import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
@@ -51,8 +52,6 @@ export function RuleRow({ rule, channels, alerts, onEdit }: RuleRowProps) {
     </li>
   )
 }
-
-const WEEK_MS = 7 * 24 * 3_600_000
 
 /** Draws the last seven days as a bar, with a mark for each alert. */
 function WeekTimeline({ alerts }: Pick<RuleRowProps, 'alerts'>) {

@@ -1,6 +1,6 @@
 // Shows the swarm's Raft and scheduling settings, including those that cannot change after `docker swarm init`.
 import { Button } from '@mantine/core'
-import type { SwarmDetails } from '../../../shared/model/swarm/swarm.ts'
+import { type SwarmDetails, DEFAULT_DATA_PATH_PORT } from '../../../shared/model/swarm/swarm.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { DescriptionList } from '../../ui/DescriptionList.tsx'
 import { formatCount, formatPlural } from '../../ui/format.ts'
@@ -66,7 +66,7 @@ function Facts({ details }: { readonly details: SwarmDetails }) {
           label: 'Data path',
           value: (
             <>
-              {dataPathPort === 0 ? 4789 : dataPathPort}/udp {fixed}
+              {dataPathPort === 0 ? DEFAULT_DATA_PATH_PORT : dataPathPort}/udp {fixed}
             </>
           ),
         },

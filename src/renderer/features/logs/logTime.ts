@@ -1,5 +1,6 @@
 // Formats log timestamps and histogram ticks in the user's time zone. Log timestamps are formatted without
 // Intl, because Intl is ten times slower than formatting by hand.
+import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from '../../../shared/util/unitSizes.ts'
 import { binarySearch } from './binarySearch.ts'
 
 const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec']
@@ -64,10 +65,6 @@ export interface Tick {
   readonly label: string
 }
 
-const SECOND_MS = 1_000
-const MINUTE_MS = 60 * SECOND_MS
-const HOUR_MS = 60 * MINUTE_MS
-const DAY_MS = 24 * HOUR_MS
 const TICK_STEPS_MS = [
   ...[1, 2, 5, 10, 15, 30].map((each) => each * SECOND_MS),
   ...[1, 2, 5, 10, 15, 30].map((each) => each * MINUTE_MS),

@@ -2,6 +2,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 import type { SwarmEvent } from '../../../shared/state/cluster.ts'
+import { MINUTE_MS } from '../../../shared/util/unitSizes.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
 import { errorData } from '../../api/keepStreamOpen.ts'
@@ -14,8 +15,6 @@ import { useExposure } from '../exposureReview/useExposure.ts'
 import { ProblemList } from './ProblemList.tsx'
 import { buildProblemRows, buildSuggestions, type ProblemRow } from './problemRows.ts'
 import classes from './Overview.module.css'
-
-const MINUTE_MS = 60_000
 
 export interface ProblemsProps {
   readonly state: ClusterSnapshot

@@ -1,6 +1,7 @@
 // Formats the triggers, run times and status of automation rules.
 import type { AlertRule } from '../../../shared/state/alert.ts'
 import type { AutomationRule, AutomationState, Schedule } from '../../../shared/state/automation.ts'
+import { MINUTE_MS } from '../../../shared/util/unitSizes.ts'
 import type { LabeledStatus } from '../../ui/status/status.ts'
 
 const DAY_FORMAT = {
@@ -16,8 +17,6 @@ export const formatRunTime = (iso: string, timeZone?: string): string =>
   new Date(iso).toLocaleString('en-GB', { ...DAY_FORMAT, timeZone }).replace(' at ', ', ')
 
 export const formatSchedule = ({ words, timeZone }: Schedule): string => `${words} (${timeZone})`
-
-const MINUTE_MS = 60_000
 
 /** Formats the time remaining until a timestamp, such as `in 15 h`. */
 export function formatTimeUntil(iso: string, now: number): string {

@@ -6,6 +6,7 @@ import type { MetricsHistory } from '../../../shared/model/metrics.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
 import type { PlacementRemedy } from '../../../shared/state/explainPlacement.ts'
+import { MIB } from '../../../shared/util/unitSizes.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
 import { useMetrics, type LiveMetrics } from '../../api/useMetrics.ts'
@@ -80,8 +81,6 @@ const getFreeMemory = (metrics: LiveMetrics, names: ReadonlyMap<string, string>)
         : { name: names.get(nodeId) ?? nodeId, free: memoryTotal - memoryUsed },
     )
     .toSorted((a, b) => b.free - a.free)
-
-const MIB = 2 ** 20
 
 /**
  * Suggests a higher memory limit. If the service once ran with a higher limit, its peak usage shows how much

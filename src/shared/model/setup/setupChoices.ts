@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { assertNever } from '../../errors.ts'
 import { pinnedImage } from '../../imageTags.ts'
 import { endpoint, sshAuth, withoutSecrets, type Endpoint } from '../connection.ts'
+import { DEFAULT_DATA_PATH_PORT } from '../swarm/swarm.ts'
 
 const sshEndpoint = endpoint.options[1]
 const sshFields = sshEndpoint.shape
@@ -83,7 +84,7 @@ export const swarmOptions = z.object({
     .int('Enter a whole number.')
     .min(1024, 'The data path port must be between 1024 and 49151.')
     .max(49151, 'The data path port must be between 1024 and 49151.')
-    .default(4789),
+    .default(DEFAULT_DATA_PATH_PORT),
   autolock: z.boolean().default(false),
 })
 

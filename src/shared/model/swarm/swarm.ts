@@ -2,6 +2,8 @@
 import { z } from 'zod'
 import { appErrorData } from '../../errors.ts'
 
+export const DEFAULT_DATA_PATH_PORT = 4789
+
 /** Docker currently supports only the `cfssl` protocol. */
 export const externalCa = z.object({
   protocol: z.literal('cfssl').default('cfssl'),

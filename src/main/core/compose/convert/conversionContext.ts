@@ -1,4 +1,5 @@
 // Shared context and helpers for converting a stack file to Docker API requests.
+import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import type { ComposeFile } from '../composeFile.ts'
 
 /** A JSON body for the Docker API. */
@@ -28,9 +29,6 @@ export interface ConversionContext {
   report(at: Path, message: string, hint: string): void
 }
 
-export const namespaceLabel = 'com.docker.stack.namespace'
-export const imageLabel = 'com.docker.stack.image'
-
 export const scopedName = (stack: string, key: string): string => `${stack}_${key}`
 
 /**
@@ -46,7 +44,7 @@ export const engineName = (
 export const withStackLabel = (
   labels: Readonly<Record<string, string>> | undefined,
   stack: string,
-): Record<string, string> => ({ ...labels, [namespaceLabel]: stack })
+): Record<string, string> => ({ ...labels, [STACK_LABEL]: stack })
 
 /**
  * Returns `{ [key]: value }`, or `{}` if the value is empty, zero or false. This mirrors Go's `omitempty`,

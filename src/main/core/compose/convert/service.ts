@@ -18,7 +18,6 @@ import {
   fieldIfNotEmpty,
   sortedBy,
   isApiAtLeast,
-  imageLabel,
   scopedName,
 } from './conversionContext.ts'
 import {
@@ -32,13 +31,14 @@ import {
 import { credentialSpec, convertObjectReferences } from './secretsAndConfigs.ts'
 import { convertAttachments } from './networks.ts'
 import { capitalize } from '../../../../shared/text/strings.ts'
+import { STACK_IMAGE_LABEL } from '../../../../shared/util/dockerLabels.ts'
 
 /** The spec has the image as written in the file. The digest is looked up later, during the deploy. */
 export function serviceSpec(context: ConversionContext, service: ComposeService): Json {
   const { deploy } = service
   return {
     Name: scopedName(context.stack, service.name),
-    Labels: { ...withStackLabel(deploy?.labels, context.stack), [imageLabel]: service.image },
+    Labels: { ...withStackLabel(deploy?.labels, context.stack), [STACK_IMAGE_LABEL]: service.image },
     TaskTemplate: {
       ContainerSpec: containerSpec(context, service),
       Resources: resourcesOf(context, service),

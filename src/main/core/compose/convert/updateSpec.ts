@@ -6,8 +6,8 @@
 // Pruning never removes networks, secrets or configs. `docker stack rm` removes services in name order, then
 // secrets, configs and networks.
 import { assertNever } from '../../../../shared/errors.ts'
+import { STACK_IMAGE_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import type { Json } from './conversionContext.ts'
-import { imageLabel } from './conversionContext.ts'
 
 export type ResolveImage = 'always' | 'changed' | 'never'
 
@@ -135,7 +135,7 @@ const objectAt = (value: Json, key: string): Json => {
 }
 
 /** The image as written in the stack file at the last deploy. Empty if the service is not part of a stack. */
-const getImageLabel = (spec: Json): string => asString(objectAt(spec, 'Labels')[imageLabel])
+const getImageLabel = (spec: Json): string => asString(objectAt(spec, 'Labels')[STACK_IMAGE_LABEL])
 export const imageOf = (spec: Json): string =>
   asString(objectAt(objectAt(spec, 'TaskTemplate'), 'ContainerSpec')['Image'])
 function forceUpdateOf(spec: Json): number {

@@ -1,7 +1,7 @@
 // Exports a service's mounts, in the short syntax if possible, and declares their volumes.
 import { passwordVariable } from '../../../../shared/storage/shareOptions.ts'
 import { maskOptions } from '../../../../shared/storage/volumeOptions.ts'
-import { namespaceLabel } from '../convert/conversionContext.ts'
+import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import {
   type ExportContext,
   omitEmpty,
@@ -69,9 +69,9 @@ function declareVolume(context: ExportContext, mount: LiveMount): string {
   const { stack } = context.live
   const { Labels = {}, DriverConfig } = mount.VolumeOptions ?? {}
   const driver = omitDefault(DriverConfig?.Name ?? '', '')
-  const labels = omitEmpty(omitKeys(Labels, namespaceLabel))
+  const labels = omitEmpty(omitKeys(Labels, STACK_LABEL))
   const driverOpts = omitEmpty(withoutPassword(context, mount.Source, DriverConfig?.Options ?? {}))
-  const belongsToStack = stack !== null && Labels[namespaceLabel] === stack
+  const belongsToStack = stack !== null && Labels[STACK_LABEL] === stack
   // An external volume cannot have a driver, options or labels. Exporting a volume as external would lose
   // those settings, which Docker needs to create it on a node.
   const external = !belongsToStack && driver === undefined && driverOpts === undefined && labels === undefined

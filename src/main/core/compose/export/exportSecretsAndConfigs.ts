@@ -1,5 +1,5 @@
 // Exports a service's secret and config references and their top-level declarations.
-import { namespaceLabel } from '../convert/conversionContext.ts'
+import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import {
   type ExportContext,
   omitEmpty,
@@ -72,11 +72,11 @@ function exportObject(
 ): Tree {
   const { stack } = context.live
   const external = { external: true, name: key === name ? undefined : name }
-  if (object === undefined || stack === null || object.Spec.Labels[namespaceLabel] !== stack) return external
+  if (object === undefined || stack === null || object.Spec.Labels[STACK_LABEL] !== stack) return external
   const { Driver, Templating, Labels, Data } = object.Spec
   const commonFields = {
     name: stripStackPrefix(stack, name) === key ? undefined : name,
-    labels: omitEmpty(omitKeys(Labels, namespaceLabel)),
+    labels: omitEmpty(omitKeys(Labels, STACK_LABEL)),
     template_driver: omitDefault(Templating?.Name ?? '', ''),
   }
   if (Driver !== null && Driver !== undefined && Driver.Name !== '') {

@@ -1,8 +1,8 @@
 // Converts one deployed service to its entry in a stack file. Keys are written in the order that most files
 // use.
 import { isWithin, parseSubnet } from '../../../../shared/network/subnets.ts'
+import { STACK_IMAGE_LABEL, STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import { toFamiliarImage } from '../../docker/imageReference.ts'
-import { namespaceLabel, imageLabel } from '../convert/conversionContext.ts'
 import {
   type ExportContext,
   omitEmpty,
@@ -38,7 +38,7 @@ export function exportService(context: ExportContext, service: LiveService, key:
     image: exportImage(context, service, container),
     ...containerFields.fromEngine(container),
     environment: exportEnvironment(container.Env),
-    labels: omitEmpty(omitKeys(container.Labels, namespaceLabel)),
+    labels: omitEmpty(omitKeys(container.Labels, STACK_LABEL)),
     ports: exportPorts(service),
     volumes: exportMounts(context, service),
     networks: exportNetworks(context, service, key),
@@ -70,7 +70,7 @@ export function exportService(context: ExportContext, service: LiveService, key:
  */
 function exportImage({ notes, live }: ExportContext, service: LiveService, container: LiveContainer): string {
   const [runningImage = ''] = container.Image.split('@')
-  const declaredImage = service.Spec.Labels[imageLabel] ?? ''
+  const declaredImage = service.Spec.Labels[STACK_IMAGE_LABEL] ?? ''
   if (
     declaredImage !== '' &&
     (declaredImage === container.Image || toFamiliarImage(declaredImage).split('@')[0] === runningImage)
@@ -170,7 +170,7 @@ function exportDeploy(context: ExportContext, service: LiveService): Tree | unde
   const template = Spec.TaskTemplate
   return omitIfUnset({
     ...exportMode(context, service),
-    labels: omitEmpty(omitKeys(Spec.Labels, namespaceLabel, imageLabel)),
+    labels: omitEmpty(omitKeys(Spec.Labels, STACK_LABEL, STACK_IMAGE_LABEL)),
     endpoint_mode:
       Spec.EndpointSpec?.Mode === 'vip' ? undefined : omitDefault(Spec.EndpointSpec?.Mode ?? '', ''),
     placement: omitIfUnset({
@@ -307,7 +307,7 @@ function exportAliases(aliases: readonly string[], key: string): readonly string
 
 function declareNetwork(context: ExportContext, name: string, network: LiveNetwork | undefined): string {
   const { stack } = context.live
-  const belongsToStack = network !== undefined && stack !== null && network.Labels[namespaceLabel] === stack
+  const belongsToStack = network !== undefined && stack !== null && network.Labels[STACK_LABEL] === stack
   const key = context.keys.networks.keyFor(name)
   if (Object.hasOwn(context.networks, key)) return key
   const explicitName = stripStackPrefix(stack, name) === key ? undefined : name
@@ -322,7 +322,7 @@ function declareNetwork(context: ExportContext, name: string, network: LiveNetwo
     attachable: omitDefault(network.Attachable ?? false, false),
     internal: omitDefault(network.Internal ?? false, false),
     ipam: exportIpam(context, network),
-    labels: omitEmpty(omitKeys(network.Labels, namespaceLabel)),
+    labels: omitEmpty(omitKeys(network.Labels, STACK_LABEL)),
   }
   if (network.EnableIPv6 === true) {
     context.notes.push(`The network ${name} has IPv6 enabled, which stack files do not support.`)

@@ -1,6 +1,6 @@
 // Converts deployed services, networks, secrets and configs to a stack file that reproduces them.
 import type { StackFile, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { namespaceLabel } from '../convert/conversionContext.ts'
+import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import { createExportContext, omitEmpty, type Tree } from './exportContext.ts'
 import type { LiveStack } from './deployedObjectSchemas.ts'
 import { KeyAllocator } from './stackFileKeys.ts'
@@ -32,7 +32,7 @@ export function exportStack(live: LiveStack): {
   // Also export the stack's unused secrets and configs.
   for (const kind of ['secrets', 'configs'] as const) {
     for (const { ID, Spec } of live[kind]) {
-      if (live.stack !== null && Spec.Labels[namespaceLabel] === live.stack) {
+      if (live.stack !== null && Spec.Labels[STACK_LABEL] === live.stack) {
         declareObject(context, kind, ID, Spec.Name)
       }
     }

@@ -4,11 +4,12 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { requestJson } from '../../docker/readRequests.ts'
-import { parseList, parseRecord, stackLabel, stackOf } from '../../docker/fieldSchemas.ts'
+import { parseList, parseRecord, stackOf } from '../../docker/fieldSchemas.ts'
 import { inspectService } from '../../state/read/services.ts'
 import { readUnlistedNetworks } from '../../state/read/unlistedNetworks.ts'
 import { toStartedSpec } from '../../state/read/stoppedSpec.ts'
 import { getPath, recordOf } from '../../../../shared/util/json.ts'
+import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import { exportStack } from './exportStack.ts'
 import {
   liveFileObject,
@@ -107,7 +108,7 @@ async function readServices(
     throw new AppError('input.invalid', 'Specify a stack or a service.', { field: 'stack' })
   }
   const labeledServices = await listObjects(engine, '/services', startedService, signal, {
-    label: [`${stackLabel}=${stack}`],
+    label: [`${STACK_LABEL}=${stack}`],
   })
   const services = labeledServices.filter(({ Spec }) => stackOf(Spec.Labels) === stack)
   if (services.length === 0)

@@ -1,5 +1,6 @@
 // Renders the deployed stack and the stack files through the same exporter, so that a diff shows only real
 // differences and no formatting changes.
+import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import type { StackRequests } from '../buildDeployRequests.ts'
 import { exportStack } from './exportStack.ts'
 import { liveFileObject, liveNetwork, liveService, type LiveStack } from './deployedObjectSchemas.ts'
@@ -36,6 +37,6 @@ export function renderForDiff(
 }
 
 const belongsToStack = (labels: Readonly<Record<string, string>>, { stack }: LiveStack): boolean =>
-  labels['com.docker.stack.namespace'] === stack
+  labels[STACK_LABEL] === stack
 
 const textOf = (stack: LiveStack): string => exportStack(stack).source.files[0]?.text ?? ''

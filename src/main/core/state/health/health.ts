@@ -14,6 +14,7 @@ import { shareFindings } from './shareFindings.ts'
 import { siteFindings } from './siteFindings.ts'
 import { describeExpiry, describePressure } from './resourcePressure.ts'
 import { nonDatabasePorts } from '../../../../shared/databases/databasePorts.ts'
+import { DAY_MS } from '../../../../shared/util/unitSizes.ts'
 
 /** Snapshots are immutable, so health is computed once per snapshot. */
 const healthCache = new WeakMap<ClusterState, ClusterHealth>()
@@ -136,7 +137,6 @@ function checkBackups({ backups, services }: ClusterState): Finding[] {
   ]
 }
 
-const DAY_MS = 86_400_000
 const CERTIFICATE_WARNING_DAYS = 14
 
 /** Warns before a TLS connection's certificate expires, because it is not renewed automatically. */

@@ -3,6 +3,7 @@ import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import type { HealthReason } from '../../../../shared/state/cluster.ts'
 import type { NodeDisk } from '../../../../shared/model/nodeConnection.ts'
 import { defaultPruneOptions } from '../../../../shared/storage/prunePlan.ts'
+import { HOUR_MS } from '../../../../shared/util/unitSizes.ts'
 import type { ClusterState } from '../clusterState.ts'
 
 export interface ResourcePressure {
@@ -40,7 +41,6 @@ export interface ResourcePressure {
 
 type Description = Pick<HealthReason, 'text' | 'because' | 'remedy'> & Partial<Pick<HealthReason, 'action'>>
 
-const HOUR_MS = 3_600_000
 /** Returns text such as `2 h` or `40 min`. */
 const formatDuration = (ms: number): string =>
   ms >= HOUR_MS ? `${Math.round(ms / HOUR_MS)} h` : `${Math.max(1, Math.round(ms / 60_000))} min`

@@ -3,6 +3,7 @@
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { isJob, type CrashLoop, type Service } from '../../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'
+import { MINUTE_MS } from '../../../../shared/util/unitSizes.ts'
 import { describeTaskFailure, isUnhealthy } from './taskFailure.ts'
 import { getSlotKey } from '../taskOrder.ts'
 
@@ -265,7 +266,6 @@ export const countRestarts = (slots: ReturnType<typeof getCurrentExits>): Count 
   atLeast: slots.some(([{ count }]) => count.atLeast),
 })
 
-const MINUTE_MS = 60_000
 /** A service is crash looping if it exits `MIN_LOOP_EXITS` times within this period. */
 const LOOP_WINDOW_MS = 10 * MINUTE_MS
 const MIN_LOOP_EXITS = 3

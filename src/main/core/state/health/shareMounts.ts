@@ -4,6 +4,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { MountedShare } from '../../../../shared/model/data/networkShare.ts'
 import { mountOption } from '../../../../shared/storage/shareOptions.ts'
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { Host, Shell } from '../../hosts/host.ts'
 import { hungShareRemedy, listNames } from './shareFindings.ts'
 import { runAsRootIfPossible } from '../../hosts/runAsRootIfPossible.ts'
@@ -59,7 +60,7 @@ export async function findShareHang(
   hostname: string,
   signal: AbortSignal,
 ): Promise<AppError | null> {
-  const timeoutSignal = AbortSignal.any([signal, AbortSignal.timeout(SHARE_CHECK_TIMEOUT_MS)])
+  const timeoutSignal = withTimeout(signal, SHARE_CHECK_TIMEOUT_MS)
   const hung = (await checkShareMounts(host, timeoutSignal).catch(() => [])).filter(
     ({ problem }) => problem !== null,
   )

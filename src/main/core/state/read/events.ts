@@ -1,6 +1,7 @@
 // Reads past and live Docker events.
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmEvent } from '../../../../shared/state/cluster.ts'
+import { SERVICE_ID_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { requestStream } from '../../docker/readRequests.ts'
 import { jsonLines } from './jsonLines.ts'
@@ -11,7 +12,6 @@ export type ScopedEvent = SwarmEvent & { readonly scope: string }
 const types = ['service', 'node', 'secret', 'config', 'network'] as const
 /** Docker keeps only a few hundred events, so it is safe to request all of them. */
 const EPOCH_START = '1'
-const SERVICE_ID_LABEL = 'com.docker.swarm.service.id'
 
 export interface PastEvents {
   /** Swarm-scoped events, oldest first. */

@@ -3,6 +3,7 @@ import { byName } from '../../../../shared/text/naturalSort.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { NetworkDetails } from '../../../../shared/model/swarm/network.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../docker/engine.ts'
 import type { Host } from '../../hosts/host.ts'
 import { requestJson } from '../../docker/readRequests.ts'
@@ -60,7 +61,7 @@ export async function readNetworkDetails(
     nodes
       .filter(({ state }) => state === 'ready')
       .map(async ({ id: nodeId, hostname }) => {
-        const timeoutSignal = AbortSignal.any([signal, AbortSignal.timeout(NODE_TIMEOUT_MS)])
+        const timeoutSignal = withTimeout(signal, NODE_TIMEOUT_MS)
         try {
           const host = await withAbort(nodeHost(nodeId, timeoutSignal), timeoutSignal)
           const onNode = await requestJson(

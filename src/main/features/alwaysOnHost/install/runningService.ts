@@ -1,6 +1,7 @@
 // Questions to a service that may be stopped, or may run another build.
 import { AppError } from '../../../../shared/errors.ts'
 import { firstOf } from '../../../../shared/util/streams.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 import { connectRemoteHost, withDeadline, type RemoteHost } from '../remoteHost.ts'
@@ -15,7 +16,7 @@ export async function askService<T>(
   ask: (remote: RemoteHost) => Promise<T>,
 ): Promise<T | null> {
   if (!lines.has('command')) return null
-  const connecting = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
+  const connecting = withTimeout(signal, REQUEST_TIMEOUT_MS)
   const remote = await connectRemoteHost(host, connecting).catch((cause: unknown) => {
     if (cause instanceof AppError && ['port.closed', 'host.commandFailed'].includes(cause.code)) return null
     if (signal.aborted || !connecting.aborted) throw cause

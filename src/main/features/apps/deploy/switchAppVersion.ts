@@ -3,6 +3,7 @@ import type { ActionOf } from '../../../../shared/actions/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { meetsConstraints } from '../../../../shared/swarm/constraintMatch.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { consequence } from '../../../core/actions/previewText.ts'
@@ -94,7 +95,7 @@ async function isImageOnAnyNode(
   tools: Pick<ActionTools, 'nodeHost'>,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout(IMAGE_CHECK_TIMEOUT_MS)])
+  const deadline = withTimeout(signal, IMAGE_CHECK_TIMEOUT_MS)
   const request = { method: 'GET', path: `/images/${image}/json`, about: `image ${image}` } as const
   const found = await Promise.all(
     nodes.map(async ({ id }) => {

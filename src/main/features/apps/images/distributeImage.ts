@@ -2,6 +2,7 @@
 // the image by digest, so Docker uses the node's local copy and does not pull it again.
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { pluralize, formatList } from '../../../core/actions/previewText.ts'
 import type { StepProgress } from '../../../core/actions/steps.ts'
@@ -99,7 +100,7 @@ export async function copyImage(
   const missing: string[] = []
   await forEachConcurrent(nodes, MAX_PARALLEL_COPIES, async (node) => {
     try {
-      await delivery.sendTo(node, AbortSignal.any([signal, AbortSignal.timeout(COPY_TIMEOUT_MS)]))
+      await delivery.sendTo(node, withTimeout(signal, COPY_TIMEOUT_MS))
       await setImageLabel(manager, node, label, true, signal)
       nodeIds.add(node.id)
       log(`${node.hostname} has the image`)

@@ -3,6 +3,7 @@
 // Swarmdeck processes share a data folder, only the one that runs background jobs copies images.
 import { appsOf } from '../../../../shared/apps/appStateLabels.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { Log } from '../../../core/deps.ts'
@@ -64,7 +65,7 @@ export async function syncImages(
       (node) => !nodesWithImage.includes(node) && node.availability === 'active' && isCompatible(node),
     )
     if (nodesWithoutImage.length === 0) continue
-    const deadline = AbortSignal.any([signal, AbortSignal.timeout(COPY_TIMEOUT_MS)])
+    const deadline = withTimeout(signal, COPY_TIMEOUT_MS)
     const { missing } = await copyImage(
       { image, from: nodesWithImage, nodes: nodesWithoutImage, label },
       tools,
@@ -85,6 +86,6 @@ async function listDigests(
   { nodeHost }: Pick<ActionTools, 'nodeHost'>,
   signal: AbortSignal,
 ): Promise<ReadonlySet<string>> {
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout(LIST_TIMEOUT_MS)])
+  const deadline = withTimeout(signal, LIST_TIMEOUT_MS)
   return new Set(await listImageDigests(await (await nodeHost(node.id, deadline)).engine(deadline), deadline))
 }

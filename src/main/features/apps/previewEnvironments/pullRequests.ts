@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { PullRequest } from '../../../../shared/model/apps/appPreview.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
 import type { GitDeps } from '../../../core/git/runGit.ts'
 import { parseRepositoryUrl, redactUrl } from '../../../core/git/gitAddress.ts'
@@ -191,7 +192,7 @@ function rateLimitEnd({ status, headers, text }: Awaited<ReturnType<typeof get>>
 async function get(address: string, authorization: string | null, git: GitDeps, signal: AbortSignal) {
   const response = await (git.fetch ?? fetch)(address, {
     headers: { accept: 'application/json', ...(authorization ? { authorization } : {}) },
-    signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]),
+    signal: withTimeout(signal, TIMEOUT_MS),
   })
   return { status: response.status, headers: response.headers, text: await response.text() }
 }

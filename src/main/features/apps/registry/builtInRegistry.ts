@@ -9,6 +9,8 @@ import {
   storeService,
   swarmRegistry,
 } from '../../../../shared/apps/swarmRegistry.ts'
+import { SERVICE_NAME_LABEL } from '../../../../shared/util/dockerLabels.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import { execInContainer } from '../../../core/docker/containerExec.ts'
@@ -53,7 +55,7 @@ export async function readRegistryAuth(tools: Tools, signal: AbortSignal): Promi
   for (const location of locations
     .toSorted((a, b) => isConnected(b) - isConnected(a))
     .slice(0, MAX_CONTAINERS_TRIED)) {
-    const deadline = AbortSignal.any([signal, AbortSignal.timeout(READ_TIMEOUT_MS)])
+    const deadline = withTimeout(signal, READ_TIMEOUT_MS)
     const password = await execInTask(location, ['cat', passwordFile], tools, deadline).catch(() => null)
     if (password !== null)
       return encodeRegistryAuth({ username: registryUser, password, serveraddress: swarmRegistry })
@@ -150,7 +152,7 @@ async function execInTask(
   signal: AbortSignal,
 ): Promise<string> {
   const engine = await (await tools.nodeHost(node, signal)).engine(signal)
-  const query = { filters: JSON.stringify({ label: [`com.docker.swarm.service.name=${service}`] }) }
+  const query = { filters: JSON.stringify({ label: [`${SERVICE_NAME_LABEL}=${service}`] }) }
   const request = { method: 'GET', path: '/containers/json', query, about: 'the containers' } as const
   const [container] = containers.parse(await engineRequest(engine, request, signal))
   if (container === undefined)

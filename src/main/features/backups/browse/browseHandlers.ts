@@ -6,6 +6,7 @@ import type { Connection } from '../../../../shared/model/connection.ts'
 import { baseNameOf, normalizePath } from '../../../../shared/model/containers/containerFile.ts'
 import type { DownloadItem } from '../../../../shared/model/containers/download.ts'
 import { shellLine } from '../../../../shared/text/shellQuote.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import { toPieces } from '../../../core/downloads/toPieces.ts'
 import { trackDownload, type TransferDeps } from '../../../core/downloads/trackTransfer.ts'
@@ -63,7 +64,7 @@ export function createBrowseHandlers(deps: BrowseDeps): Pick<Handlers['backups']
         field: 'copy',
       })
     const session = await sessions.acquire(connectionId, async () => {
-      const deadline = AbortSignal.any([work.signal, AbortSignal.timeout(START_TIMEOUT_MS)])
+      const deadline = withTimeout(work.signal, START_TIMEOUT_MS)
       return ResticContainer.start(
         { node: await findReachableNode(tools, backup.node, deadline), tools },
         deadline,

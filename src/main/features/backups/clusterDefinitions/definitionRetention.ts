@@ -1,7 +1,8 @@
 import type { RetentionPolicy } from '../../../../shared/storage/backup.ts'
+import { DAY_MS } from '../../../../shared/util/unitSizes.ts'
 import { seriesIdOf } from '../inventory/backupIdentity.ts'
 import type { StoredBackup } from '../backupTypes.ts'
-import { DAY_MS, findProtectedBackups } from '../maintenance/retention.ts'
+import { findProtectedBackups } from '../maintenance/retention.ts'
 import type { StoredDefinition } from './definitionStore.ts'
 
 const missingCountOf = ({ tested, missingCount }: StoredDefinition): number =>

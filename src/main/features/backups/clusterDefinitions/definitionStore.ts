@@ -9,6 +9,7 @@ import type {
   DefinitionManifest,
   DefinitionSummary,
 } from '../../../../shared/storage/clusterDefinitionManifest.ts'
+import { DAY_MS } from '../../../../shared/util/unitSizes.ts'
 import type { Log } from '../../../core/deps.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import { withPeriodicGc } from '../../../core/platform/garbageCollector.ts'
@@ -17,7 +18,7 @@ import { seriesIdOf } from '../inventory/backupIdentity.ts'
 import type { BackupRef, BackupStore } from '../backupTypes.ts'
 import { StreamMonitor } from '../../../core/transfer/compression.ts'
 import { folderOf, writeManifest } from '../manifests.ts'
-import { DAY_MS, findUndersizedBackups } from '../maintenance/retention.ts'
+import { findUndersizedBackups } from '../maintenance/retention.ts'
 import { PARTIAL_FILE_SUFFIX } from '../storage/storage.ts'
 import {
   damagedError,

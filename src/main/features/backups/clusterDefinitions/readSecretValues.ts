@@ -4,6 +4,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { SavedObject } from '../../../../shared/state/clusterDefinition.ts'
 import { pathInContainer } from '../../../../shared/model/swarm/secretOrConfig.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
 import { execStream } from '../../../core/docker/containerExec.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
@@ -95,7 +96,7 @@ async function readFile(
   target: string,
   context: ActionContext,
 ): Promise<string | null> {
-  const signal = AbortSignal.any([context.signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
+  const signal = withTimeout(context.signal, REQUEST_TIMEOUT_MS)
   const engine = await (await context.tools.nodeHost(NodeID, signal)).engine(signal)
   const command = ['cat', pathInContainer('secret', { target, mode: 0 })]
   const output = execStream(engine, Status.ContainerStatus?.ContainerID ?? '', command, { signal, user: '0' })
@@ -156,7 +157,7 @@ async function withReader(
   try {
     const request = { method: 'POST', path: '/services/create', body, about: `service ${name}` } as const
     await finishRequest(signal, (limit) =>
-      engineRequest(engine, request, AbortSignal.any([limit, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])),
+      engineRequest(engine, request, withTimeout(limit, REQUEST_TIMEOUT_MS)),
     )
     const [task] = await waitUntil({
       read: () => listTasks({ service: [name] }, context),

@@ -5,6 +5,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { ClusterDefinition, SavedImage } from '../../../../shared/state/clusterDefinition.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { textOf } from '../../../../shared/util/json.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
@@ -31,7 +32,7 @@ export async function findImage(
 ): Promise<FoundImage | null> {
   const subject = `image ${image}`
   for (const nodeId of nodeIds) {
-    const signal = AbortSignal.any([context.signal, AbortSignal.timeout(LOOKUP_TIMEOUT_MS)])
+    const signal = withTimeout(context.signal, LOOKUP_TIMEOUT_MS)
     try {
       const engine = await (await context.tools.nodeHost(nodeId, signal)).engine(signal)
       const raw = await requestJson(engine, { path: `/images/${image}/json`, about: subject }, signal)
@@ -51,7 +52,7 @@ async function isFromRegistry(
   const repository = repositoryOf(toFamiliarImage(image))
   const digests = RepoDigests.filter((each) => each.startsWith(`${repository}@`))
   if (!isInContainerdStore({ id: Id, digests })) return digests.length > 0
-  const signal = AbortSignal.any([context.signal, AbortSignal.timeout(LOOKUP_TIMEOUT_MS)])
+  const signal = withTimeout(context.signal, LOOKUP_TIMEOUT_MS)
   const auth = (await context.tools.logins(image)) ?? undefined
   // The registry's tag can name another image, if a local build has replaced that tag on the node.
   return resolveImage(context.engine, `${repository}@${Id}`, auth, signal).then(
@@ -61,7 +62,7 @@ async function isFromRegistry(
 }
 
 async function* exportImage({ engine, Id }: FoundImage, signal: AbortSignal): AsyncGenerator<Uint8Array> {
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout(EXPORT_TIMEOUT_MS)])
+  const deadline = withTimeout(signal, EXPORT_TIMEOUT_MS)
   const request = { path: `/images/${Id}/get`, about: 'the image' }
   for await (const chunk of await requestStream(engine, request, deadline))
     if (Buffer.isBuffer(chunk)) yield chunk

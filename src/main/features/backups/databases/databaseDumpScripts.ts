@@ -2,6 +2,7 @@
 // They read the credentials from the environment variables of the official images, so Swarmdeck does not
 // need to know the credentials.
 import { randomBytes } from 'node:crypto'
+import { MINUTE_MS } from '../../../../shared/util/unitSizes.ts'
 import type { DatabaseKind } from './databaseImages.ts'
 
 export interface DatabaseTools {
@@ -65,7 +66,6 @@ const FIRST_VALUE_FUNCTION = [
 
 const buildScript = (...all: string[]): string => [FIRST_VALUE_FUNCTION, ...all].join('\n')
 
-const MINUTE_MS = 60_000
 const LOCK_TIMEOUT_MS = MINUTE_MS
 /** The highest `max_allowed_packet` that MariaDB and MySQL accept. */
 const MAX_PACKET_BYTES = 2 ** 30

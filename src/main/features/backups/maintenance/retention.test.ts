@@ -1,17 +1,12 @@
 import { describe, expect, test, vi } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
+import { DAY_MS } from '../../../../shared/util/unitSizes.ts'
 import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
 import { emptyClusterState } from '../../../core/state/clusterState.ts'
 import type { ScopedBackups, StoredBackup } from '../backupTypes.ts'
 import { backupAt, LEGACY } from '../../../../testing/backups/backupFixture.ts'
 import { fitsOnDisk, testAndPruneBackups, isTestDue } from './testAndPruneBackups.ts'
-import {
-  getInheritedFields,
-  DAY_MS,
-  findExpiredBackups,
-  findProtectedBackups,
-  findSizeDrops,
-} from './retention.ts'
+import { getInheritedFields, findExpiredBackups, findProtectedBackups, findSizeDrops } from './retention.ts'
 
 const timeOf = (day: number): string => new Date(Date.UTC(2026, 0, day)).toISOString()
 const days = (copies: Iterable<StoredBackup>): number[] =>

@@ -6,10 +6,10 @@ import {
   type RestoreTest,
   type RetentionPolicy,
 } from '../../../../shared/storage/backup.ts'
+import { DAY_MS } from '../../../../shared/util/unitSizes.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { isLegacy, seriesIdOf } from '../inventory/backupIdentity.ts'
 
-export const DAY_MS = 24 * 60 * 60_000
 /**
  * A size drop is reported if a backup shrinks below this fraction of its previous size, and by at least
  * `MIN_DROP_BYTES`.

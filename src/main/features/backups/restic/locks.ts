@@ -2,6 +2,7 @@
 // all locks would let a prune delete the data of a running backup, so each lock's owner is checked.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import { requestJson } from '../../../core/docker/readRequests.ts'
 import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
 import type { Repository } from './repository.ts'
@@ -35,7 +36,7 @@ export async function removeDeadLocks(
 async function hasEnded(owner: string, tools: ResticTools, outer: AbortSignal): Promise<boolean> {
   const [, name, nodeId] = /^(swarmdeck-backup-[0-9a-f]+)\.(\w+)$/.exec(owner) ?? []
   if (name === undefined || nodeId === undefined) return false
-  const signal = AbortSignal.any([outer, AbortSignal.timeout(CHECK_TIMEOUT_MS)])
+  const signal = withTimeout(outer, CHECK_TIMEOUT_MS)
   const engine = await tools
     .nodeHost(nodeId, signal)
     .then((host) => host.engine(signal))

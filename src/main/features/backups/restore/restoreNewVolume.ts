@@ -1,5 +1,6 @@
 // Restores a backup into a new volume, an empty share or a host path as a single step of a larger operation.
 import { AppError } from '../../../../shared/errors.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import type { Outcome, StepProgress } from '../../../core/actions/steps.ts'
 import type { BackupTools } from '../backupTools.ts'
@@ -46,9 +47,7 @@ export async function* restoreIntoNewVolume(
   if (target.share !== null) {
     const { address } = target.share
     yield { detail: `Checking whether the share ${address} is empty` }
-    const result = await restore.checkShareEmpty(
-      AbortSignal.any([signal, AbortSignal.timeout(SHARE_CHECK_TIMEOUT_MS)]),
-    )
+    const result = await restore.checkShareEmpty(withTimeout(signal, SHARE_CHECK_TIMEOUT_MS))
     if (result.status === EXIT_SHARE_HAS_FILES)
       return { state: 'skipped', detail: `${address} is not empty, so its backup was not loaded` }
     // This is not a failure: with root_squash on an NFS export, root can be denied access to a share that

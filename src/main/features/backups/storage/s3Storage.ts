@@ -5,12 +5,12 @@ import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 import type { BackupLocation } from '../../../../shared/model/data/backupDestination.ts'
+import { MIB } from '../../../../shared/util/unitSizes.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import { REPOSITORIES_FOLDER, type BackupStorage, type StoredFile } from './storage.ts'
 
 type Bucket = Extract<BackupLocation, { kind: 's3' }>
 
-const MIB = 2 ** 20
 const MAX_PARTS = 10_000
 /**
  * S3 allows 10,000 parts per upload, so this part size allows 312 GiB. Only one part at a time is held in

@@ -3,6 +3,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Backup } from '../../../../shared/model/swarm/swarm.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import type { StepsSummary, StepProgress, Outcome, Step } from '../../../core/actions/steps.ts'
@@ -292,7 +293,7 @@ async function isParticipating(
   { nodeHost }: Pick<ActionTools, 'nodeHost'>,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout(PROBE_TIMEOUT_MS)])
+  const deadline = withTimeout(signal, PROBE_TIMEOUT_MS)
   try {
     const host = await nodeHost(id, deadline)
     return isActiveManager(await readMembership(await host.engine(deadline), deadline))

@@ -3,6 +3,7 @@
 // break the swarm, because the other managers would keep contacting that node.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Backup } from '../../../../shared/model/swarm/swarm.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { hostOf } from '../../../core/docker/savedSwarmAddresses.ts'
 import { readMembership, type SwarmMembership } from '../../../core/docker/swarmMembership.ts'
@@ -59,7 +60,7 @@ export async function findRunningSwarm(
 /** Returns null if Docker does not respond. */
 async function tryReadMembership(engine: Engine, signal: AbortSignal): Promise<SwarmMembership | null> {
   try {
-    return await readMembership(engine, AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]))
+    return await readMembership(engine, withTimeout(signal, REQUEST_TIMEOUT_MS))
   } catch {
     signal.throwIfAborted()
     return null

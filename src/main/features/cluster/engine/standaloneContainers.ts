@@ -1,6 +1,8 @@
 // Previews the effect of a Docker restart on standalone containers, which Swarm does not restart.
 import { z } from 'zod'
 import type { Consequence } from '../../../../shared/state/operation.ts'
+import { TASK_ID_LABEL } from '../../../../shared/util/dockerLabels.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { requestJson } from '../../../core/docker/readRequests.ts'
 import { flag, labelMap, list, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
@@ -27,7 +29,7 @@ export async function previewStandaloneContainers(
   signal: AbortSignal,
 ): Promise<Consequence[]> {
   try {
-    const deadline = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
+    const deadline = withTimeout(signal, REQUEST_TIMEOUT_MS)
     return toConsequences(await listStandaloneContainers(await engine(deadline), deadline), name)
   } catch {
     signal.throwIfAborted()
@@ -48,7 +50,7 @@ async function listStandaloneContainers(engine: Engine, signal: AbortSignal): Pr
     await requestJson(engine, { path: '/containers/json', about }, signal),
     about,
   )
-  const standalone = all.filter(({ Labels }) => Labels['com.docker.swarm.task.id'] === undefined)
+  const standalone = all.filter(({ Labels }) => Labels[TASK_ID_LABEL] === undefined)
   return Promise.all(
     standalone.map(async ({ Id, Names }) => {
       const raw = await requestJson(engine, { path: `/containers/${Id}/json`, about }, signal)

@@ -18,6 +18,7 @@ import { stopOnAbort, waitForMembership } from './restartChecks.ts'
 import { checkRestartable, createRestartStep, restartPreview, type StartStep } from './restartEngine.ts'
 import type { PreviewBody } from '../../../core/actions/defineAction.ts'
 import { pause } from '../../../../shared/util/pause.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 
 export type StartEngineAction = ActionOf<'swarm.startEngine'>
 
@@ -178,7 +179,7 @@ async function staysUp(shell: Shell, signal: AbortSignal): Promise<boolean> {
 
 /** Returns no lines if the log cannot be read. */
 async function readLogTail(shell: Shell, service: EngineService, signal: AbortSignal): Promise<string[]> {
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout(LOG_TIMEOUT_MS)])
+  const deadline = withTimeout(signal, LOG_TIMEOUT_MS)
   try {
     const output = await shell.runOrThrow(logCommand(service, 20), { signal: deadline, asRoot: true })
     return output.split('\n').filter((line) => line.trim() !== '')

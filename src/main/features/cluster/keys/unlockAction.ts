@@ -13,6 +13,7 @@ import type { AcceptedAction, StepStatus, StepTools } from '../../../core/action
 import { getDockerMessage, rawRequest } from '../../../core/docker/engineRequest.ts'
 import { assertNotRedacted } from '../../../core/docker/redactSecrets.ts'
 import { pause } from '../../../../shared/util/pause.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { ClusterTools } from '../clusterTools.ts'
 import { pollAttempts } from '../../../core/jobs/waitUntil.ts'
 
@@ -153,7 +154,7 @@ async function requestUnlock(
   const unlockRequest = rawRequest(
     engine,
     { method: 'POST', path: '/swarm/unlock', body: { UnlockKey: key }, about: 'unlocking' },
-    AbortSignal.any([controller.signal, AbortSignal.timeout(UNLOCK_TIMEOUT_MS)]),
+    withTimeout(controller.signal, UNLOCK_TIMEOUT_MS),
   )
     .catch((error: unknown) => {
       attempt.error = toUnlockError(error, saved)

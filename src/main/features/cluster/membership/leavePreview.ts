@@ -1,6 +1,7 @@
 // Previews what happens to a node's tasks, the quorum and the swarm when the node leaves the swarm.
 import { assertNever } from '../../../../shared/errors.ts'
 import type { Consequence } from '../../../../shared/state/operation.ts'
+import { TASK_ID_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { requestJson } from '../../../core/docker/readRequests.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
@@ -166,7 +167,7 @@ async function taskConsequences(
   deletesSwarm: boolean,
   signal: AbortSignal,
 ): Promise<Consequence[]> {
-  const query = { filters: { label: ['com.docker.swarm.task.id'] } }
+  const query = { filters: { label: [TASK_ID_LABEL] } }
   const raw = await requestJson(engine, { path: '/containers/json', query, about: 'its containers' }, signal)
   const count = parseList(raw, 'its containers').length
   if (count === 0) return [consequence('idle', 'No tasks are running on this node.')]

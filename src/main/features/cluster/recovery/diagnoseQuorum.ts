@@ -4,6 +4,7 @@ import { AppError, assertNever } from '../../../../shared/errors.ts'
 import { majority } from '../../../../shared/swarm/majority.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Backup, ManagerDiagnosis, Recovery } from '../../../../shared/model/swarm/swarm.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import { isInconclusiveAuthFailure } from '../../../core/docker/backoff.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { NodeConnections } from '../../../core/nodeConnections/nodeConnections.ts'
@@ -253,7 +254,7 @@ export async function probeManager(
   swarmId: string,
   signal: AbortSignal,
 ): Promise<ProbedManager> {
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout(CONNECT_TIMEOUT_MS)])
+  const deadline = withTimeout(signal, CONNECT_TIMEOUT_MS)
   try {
     // This check runs every few seconds, so it must not keep retrying credentials that the node has rejected.
     const host = await links.hostUnlessRefused(connectionId, manager.nodeId, deadline)

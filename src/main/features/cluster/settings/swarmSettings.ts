@@ -1,19 +1,18 @@
 // Converts between `SwarmSettings` and the raw swarm spec, which stores durations in nanoseconds.
 import { isDeepStrictEqual } from 'node:util'
 import type { SwarmSettings } from '../../../../shared/model/swarm/swarm.ts'
+import { SECOND_NS } from '../../../../shared/util/unitSizes.ts'
 import { staleValueError } from '../../services/index.ts'
 import type { RawSwarmSpec } from '../rawSwarm.ts'
-
-const NS_PER_SECOND = 1e9
 
 /** Missing values get Docker's defaults. */
 export function settingsOf(spec: RawSwarmSpec): SwarmSettings {
   return {
     taskHistory: spec.Orchestration?.TaskHistoryRetentionLimit ?? 5,
-    heartbeatSeconds: (spec.Dispatcher?.HeartbeatPeriod ?? 5 * NS_PER_SECOND) / NS_PER_SECOND,
+    heartbeatSeconds: (spec.Dispatcher?.HeartbeatPeriod ?? 5 * SECOND_NS) / SECOND_NS,
     snapshotInterval: spec.Raft?.SnapshotInterval ?? 10_000,
     keepOldSnapshots: spec.Raft?.KeepOldSnapshots ?? 0,
-    certificateSeconds: (spec.CAConfig?.NodeCertExpiry ?? 90 * 86_400 * NS_PER_SECOND) / NS_PER_SECOND,
+    certificateSeconds: (spec.CAConfig?.NodeCertExpiry ?? 90 * 86_400 * SECOND_NS) / SECOND_NS,
     externalCas: (spec.CAConfig?.ExternalCAs ?? []).map(({ URL, CACert }) => ({
       protocol: 'cfssl',
       url: URL ?? '',
@@ -79,7 +78,7 @@ export function withSettings(spec: RawSwarmSpec, to: SwarmSettings): RawSwarmSpe
   }
   const ca = {
     ...(differs('certificateSeconds')
-      ? { NodeCertExpiry: Math.round(to.certificateSeconds * NS_PER_SECOND) }
+      ? { NodeCertExpiry: Math.round(to.certificateSeconds * SECOND_NS) }
       : {}),
     ...(differs('externalCas') ? { ExternalCAs: externalCas(spec, to) } : {}),
   }
@@ -92,7 +91,7 @@ export function withSettings(spec: RawSwarmSpec, to: SwarmSettings): RawSwarmSpe
       ? {
           Dispatcher: {
             ...spec.Dispatcher,
-            HeartbeatPeriod: Math.round(to.heartbeatSeconds * NS_PER_SECOND),
+            HeartbeatPeriod: Math.round(to.heartbeatSeconds * SECOND_NS),
           },
         }
       : {}),

@@ -1,11 +1,7 @@
 // Defines the resolutions of the metrics history. 10-second samples are kept for an hour, 1-minute samples
 // for two days, and 15-minute samples for a month.
 import type { MetricsRange } from '../../../../shared/model/metrics.ts'
-
-const SECOND_MS = 1000
-const MINUTE_MS = 60 * SECOND_MS
-const HOUR_MS = 60 * MINUTE_MS
-const DAY_MS = 24 * HOUR_MS
+import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from '../../../../shared/util/unitSizes.ts'
 
 export interface Resolution {
   /** Each value is the mean over this interval. */

@@ -13,6 +13,8 @@ import {
   type OverlayTest,
 } from '../../../../shared/model/setup/networkTest.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
+import { DEFAULT_DATA_PATH_PORT } from '../../../../shared/model/swarm/swarm.ts'
 import type { Log } from '../../../core/deps.ts'
 import { getNodeAddress } from '../../../core/nodeConnections/knownNodes.ts'
 import type { NodeConnections } from '../../../core/nodeConnections/nodeConnections.ts'
@@ -206,13 +208,13 @@ export class NetworkMonitor {
     const options: NetworkTestOptions = {
       nodes,
       host: (nodeId, signal) => nodeConnections.hostUnlessRefused(connectionId, nodeId, signal),
-      dataPathPort: state?.info?.dataPathPort || 4789,
+      dataPathPort: state?.info?.dataPathPort || DEFAULT_DATA_PATH_PORT,
       hasEncryptedNetwork: [...(state?.networks.values() ?? [])].some(({ encrypted }) => encrypted),
       isFull,
       previous: store.get(connectionId).latest,
       round,
     }
-    const signal = AbortSignal.any([this.#closed.signal, AbortSignal.timeout(TEST_TIMEOUT_MS)])
+    const signal = withTimeout(this.#closed.signal, TEST_TIMEOUT_MS)
     const simulated = [...(state?.nodes.values() ?? [])].find(isSimulated)
     const test = await (simulated === undefined
       ? runNetworkTest(options, signal)

@@ -2,6 +2,8 @@
 // alternates between ready and down, and cannot be demoted.
 import { isIP } from 'node:net'
 import { AppError } from '../../../../shared/errors.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
+import { DEFAULT_DATA_PATH_PORT } from '../../../../shared/model/swarm/swarm.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
@@ -46,12 +48,12 @@ export async function preparePromotion(
   if (target === undefined) return added
   const swarm = {
     members: nodes.map(toSwarmMember),
-    dataPathPort: info?.dataPathPort || 4789,
+    dataPathPort: info?.dataPathPort || DEFAULT_DATA_PATH_PORT,
     hasEncryptedNetwork: [...networks.values()].some(({ encrypted }) => encrypted),
   }
   const connected = new Set<string>()
   const getHost: GetNodeHost = async (id, deadline) => {
-    const timeout = AbortSignal.any([deadline, AbortSignal.timeout(CONNECT_TIMEOUT_MS)])
+    const timeout = withTimeout(deadline, CONNECT_TIMEOUT_MS)
     const host = await tools.nodeHost(id, timeout)
     await host.shell(timeout)
     connected.add(id)

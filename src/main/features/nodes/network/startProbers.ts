@@ -1,4 +1,5 @@
 // Connects to each node in a network test and starts its probe script.
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { Semaphore } from '../../../core/jobs/semaphore.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
@@ -28,7 +29,7 @@ export async function startProbers(
   await Promise.all(
     ids.map(async (id) => {
       const release = await slots.acquire(signal)
-      const connectSignal = AbortSignal.any([signal, AbortSignal.timeout(CONNECT_TIMEOUT_MS)])
+      const connectSignal = withTimeout(signal, CONNECT_TIMEOUT_MS)
       try {
         const host = await hostOf(id, connectSignal)
         probers.set(id, await startProber(host, connectSignal, signal, proto))

@@ -5,6 +5,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import { reachPort } from '../../../../shared/model/setup/machineCheck.ts'
 import { getRouteState, type NetworkTest } from '../../../../shared/model/setup/networkTest.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import { formatList, pluralize } from '../../../core/actions/previewText.ts'
 import type { ReportProgress } from '../../../core/actions/withProgress.ts'
 import { getNodeAddress } from '../../../core/nodeConnections/knownNodes.ts'
@@ -39,7 +40,7 @@ export async function applyPortRestriction(
   // rules after the `undo` command has finished.
   const runOnTargets = (...command: ScriptCommand) =>
     runOnNodes(targets, getHost, (host, deadline) => runFirewallScript(host, command, deadline))
-  const test = () => runTest(plan, getHost, AbortSignal.any([signal, AbortSignal.timeout(seconds * 1000)]))
+  const test = () => runTest(plan, getHost, withTimeout(signal, seconds * 1000))
 
   log('Testing the network before the change')
   const before = await test()

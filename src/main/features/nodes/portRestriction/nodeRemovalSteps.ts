@@ -1,6 +1,7 @@
 // Steps that update the firewall rules for the swarm ports when a node is removed from the swarm.
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import { retryRequest, type Step } from '../../../core/actions/steps.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
@@ -30,7 +31,7 @@ export async function mayHaveFirewallRules(
   tools: Pick<ActionTools, 'nodeHost' | 'connectedHost'>,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout(CHECK_TIMEOUT_MS)])
+  const deadline = withTimeout(signal, CHECK_TIMEOUT_MS)
   const getters = [() => tools.connectedHost(deadline)]
   if (node.state === 'ready' && reachability?.kind === 'reached')
     getters.push(() => tools.nodeHost(node.id, deadline))

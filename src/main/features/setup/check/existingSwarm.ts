@@ -1,5 +1,6 @@
 // Reads the existing swarm and its nodes, so that new servers can be tested against them.
 import type { MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
+import { DEFAULT_DATA_PATH_PORT } from '../../../../shared/model/swarm/swarm.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { getNodeAddress } from '../../../core/nodeConnections/knownNodes.ts'
@@ -77,7 +78,7 @@ export async function readExistingSwarm(
   )
   return {
     swarmId: info.swarmId,
-    dataPathPort: info.dataPathPort || 4789,
+    dataPathPort: info.dataPathPort || DEFAULT_DATA_PATH_PORT,
     pools: { addressPools: info.defaultAddressPool, subnetSize: info.subnetSize || 24 },
     nodeIds: nodes.map(({ id }) => id),
     addresses: others.map(getNodeAddress).filter((address) => address !== ''),

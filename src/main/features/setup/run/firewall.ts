@@ -1,5 +1,6 @@
 // The setup steps that add, update and remove the firewall rules for the swarm ports.
 import { AppError } from '../../../../shared/errors.ts'
+import { DEFAULT_DATA_PATH_PORT } from '../../../../shared/model/swarm/swarm.ts'
 import { pluralize } from '../../../core/actions/previewText.ts'
 import { readServerAddresses } from '../../../core/hosts/serverAddresses.ts'
 import { readClusterInfo } from '../../../core/state/read/clusterInfo.ts'
@@ -61,7 +62,7 @@ export const addSwarmRules: StepHandler = {
     ]
     const { dataPathPort } =
       spec.kind === 'new' ? spec.options : await readClusterInfo(await selectManager(context), context.signal)
-    const swarm = { members, dataPathPort: dataPathPort || 4789 }
+    const swarm = { members, dataPathPort: dataPathPort || DEFAULT_DATA_PATH_PORT }
     const except = spec.firewall?.swarmRules?.except ?? []
     let count = 0
     // A failure does not stop the setup, because the later steps test whether the nodes reach each other.

@@ -4,6 +4,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import { labelMap, parseList, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import { watchDrain } from '../../../core/actions/watchDrain.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
@@ -87,7 +88,7 @@ export const checkSwarmUsage: StepHandler = {
       await removeTestServices(await selectManager(context), spec.setupId, signal)
       return 'The existing nodes are not affected'
     }
-    const deadline = AbortSignal.any([signal, AbortSignal.timeout(USAGE_CHECK_TIMEOUT_MS)])
+    const deadline = withTimeout(signal, USAGE_CHECK_TIMEOUT_MS)
     let names: string[]
     let otherNodes: string[]
     try {

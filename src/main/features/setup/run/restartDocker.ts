@@ -2,6 +2,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import { TASK_ID_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import { DockerRestartJob } from '../../../core/dockerRestart/dockerRestartJob.ts'
 import {
   inspectRaftNode,
@@ -115,8 +116,7 @@ async function inspectForRestart(
     await engineRequest(engine, { method: 'GET', path: '/containers/json', about }, signal),
     about,
   ).map((each) => parseRecord(container, each, 'a container'))
-  const isTask = ({ Labels }: z.infer<typeof container>): boolean =>
-    Labels?.['com.docker.swarm.task.id'] !== undefined
+  const isTask = ({ Labels }: z.infer<typeof container>): boolean => Labels?.[TASK_ID_LABEL] !== undefined
   const affectedCount = running.filter((each) => !mayStopTasks || !isTask(each)).length
   if (affectedCount > 0) {
     throw new AppError(

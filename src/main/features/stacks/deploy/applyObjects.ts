@@ -11,6 +11,7 @@ import { toSwarmError } from '../../../core/docker/swarmError.ts'
 import { isNameTaken } from './applyService.ts'
 import type { DesiredObject } from '../plan/pendingPlans.ts'
 import { getPath } from '../../../../shared/util/json.ts'
+import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import { parseLiveObject } from '../plan/readLiveSwarm.ts'
 
 const createResponse = z.looseObject({ ID: z.string().nullish(), Id: z.string().nullish() })
@@ -42,7 +43,7 @@ export async function createNetwork(
       const isLocal = lookupError instanceof AppError && lookupError.code === 'engine.notFound'
       throw isLocal ? toSwarmError(error, about) : lookupError
     })
-    if (getPath(existing, 'Labels', 'com.docker.stack.namespace') === stack) return false
+    if (getPath(existing, 'Labels', STACK_LABEL) === stack) return false
     throw new AppError(
       'engine.conflict',
       `The network ${name} was created by someone else during the deploy.`,

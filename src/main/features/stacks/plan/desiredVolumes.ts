@@ -3,6 +3,7 @@ import { maskOptions } from '../../../../shared/storage/volumeOptions.ts'
 import type { Json } from '../../../core/compose/buildDeployRequests.ts'
 import { passwordFingerprint } from '../../storage/index.ts'
 import { getPath, listOf, recordOf, textOf } from '../../../../shared/util/json.ts'
+import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
 
 type Options = Readonly<Record<string, string>>
 
@@ -57,7 +58,7 @@ function getCreateOptions(mount: unknown): Pick<DesiredVolume, 'asked' | 'passwo
   const options = Object.fromEntries(
     Object.entries(recordOf(getPath(config, 'Options'))).map(([key, value]) => [key, String(value)]),
   )
-  const isOwnedByStack = config !== undefined || 'com.docker.stack.namespace' in labels
+  const isOwnedByStack = config !== undefined || STACK_LABEL in labels
   return {
     asked: isOwnedByStack ? optionsWithDriver(textOf(getPath(config, 'Name')), options) : null,
     passwordMark: passwordFingerprint(options),

@@ -8,6 +8,7 @@ import { MAX_OBJECT_BYTES } from '../../secrets/index.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { DesiredObject } from './pendingPlans.ts'
 import { recordOf, textOf } from '../../../../shared/util/json.ts'
+import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import type { LiveObject, LiveSwarm } from './readLiveSwarm.ts'
 import { MASKED_VALUE } from '../../services/index.ts'
 
@@ -200,7 +201,7 @@ function labelFields(now: Json, after: Json): PlanItem['fields'] {
   const formatLabel = (name: string, value: unknown): string | null =>
     typeof value === 'string' ? (mayBeSecret(name, value) ? MASKED_VALUE : value) : null
   return names
-    .filter((name) => now[name] !== after[name] && name !== 'com.docker.stack.namespace')
+    .filter((name) => now[name] !== after[name] && name !== STACK_LABEL)
     .map((name) => ({
       name: `labels.${name}`,
       now: formatLabel(name, now[name]),

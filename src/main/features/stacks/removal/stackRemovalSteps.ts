@@ -1,4 +1,6 @@
 import { AppError } from '../../../../shared/errors.ts'
+import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import { readTasks } from '../../../core/actions/readTasks.ts'
 import { getRemovalStatus } from '../../../core/actions/watchRemoval.ts'
 import { onNodes } from '../../../core/actions/taskProblems.ts'
@@ -110,7 +112,7 @@ export function waitForTasksStep(
         poll: async (engine, nodes, each): Promise<PollStatus> => {
           const tasks = await readTasks(
             engine,
-            { label: [`com.docker.stack.namespace=${stack}`] },
+            { label: [`${STACK_LABEL}=${stack}`] },
             { service: () => undefined, nodeName: (id) => nodes.get(id)?.hostname },
             each,
           )
@@ -256,11 +258,7 @@ export function removeVolumesStep(
         title: titleOf(volume),
         run: async (stepSignal: AbortSignal) => {
           const manager = await tools.engine(stepSignal)
-          await assertNotMounted(
-            manager,
-            [volume.name],
-            AbortSignal.any([stepSignal, AbortSignal.timeout(VOLUME_TIMEOUT_MS)]),
-          )
+          await assertNotMounted(manager, [volume.name], withTimeout(stepSignal, VOLUME_TIMEOUT_MS))
           return removeVolume(volume, deps, report, stepSignal)
         },
       }))
@@ -284,7 +282,7 @@ async function removeVolume(
   signal: AbortSignal,
 ): Promise<{ readonly state: 'done' | 'skipped'; readonly detail: string }> {
   const remove = async (): Promise<void> => {
-    const requestSignal = AbortSignal.any([signal, AbortSignal.timeout(VOLUME_TIMEOUT_MS)])
+    const requestSignal = withTimeout(signal, VOLUME_TIMEOUT_MS)
     const engine = await (await deps.nodeHost(node, requestSignal)).engine(requestSignal)
     const path = `/volumes/${encodeURIComponent(name)}`
     await engineRequest(engine, { method: 'DELETE', path, about: `volume ${name}` }, requestSignal)

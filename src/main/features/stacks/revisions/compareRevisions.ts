@@ -12,6 +12,7 @@ import {
   type FieldValue,
 } from '../../services/index.ts'
 import { recordOf, stableStringify, textOf } from '../../../../shared/util/json.ts'
+import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import { networkFields } from '../plan/planNetworks.ts'
 import { findDesiredVolumes } from '../plan/desiredVolumes.ts'
 
@@ -102,7 +103,7 @@ const toFieldValue = (shown: string): FieldValue => ({ shown, compare: shown })
 function objectFields(kind: 'secret' | 'config', body: Json): Fields {
   const fields = new Map<string, FieldValue>(
     Object.entries(recordOf(body['Labels']))
-      .filter(([key]) => key !== 'com.docker.stack.namespace')
+      .filter(([key]) => key !== STACK_LABEL)
       .map(([key, value]) => [`labels.${key}`, toFieldValue(String(value))]),
   )
   const data = textOf(body['Data'])

@@ -1,6 +1,7 @@
 // Provides the `service.move` action. Also finishes moves that were interrupted by a crash or an
 // unreachable node.
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import { bindTools, defineAction } from '../../../core/actions/defineAction.ts'
 import { runToEnd } from '../../../core/actions/steps.ts'
 import type { ActionTools, GetTools } from '../../../core/actions/actionTools.ts'
@@ -107,9 +108,7 @@ export function createMoveFeature(
       engine: (signal: AbortSignal) => clusters.engine(id, signal),
       state: () => clusters.snapshot(id) ?? state,
     }
-    await runToEnd(
-      finishMove(move, steps, AbortSignal.any([work.signal, AbortSignal.timeout(RECOVERY_TIMEOUT_MS)])),
-    )
+    await runToEnd(finishMove(move, steps, withTimeout(work.signal, RECOVERY_TIMEOUT_MS)))
     if (move.result !== null)
       deps.log('info', 'Recovered an interrupted move', {
         node: record.nodes[move.result].hostname,

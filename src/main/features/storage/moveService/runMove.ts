@@ -4,6 +4,7 @@ import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import { awaitAll } from '../../../../shared/util/awaitAll.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { stableStringify } from '../../../../shared/util/json.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { AcceptedAction, StepTools } from '../../../core/actions/acceptedAction.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
@@ -168,7 +169,7 @@ async function* prepare(
       yield* requestOrThrow(tools, signal, (engine, each) =>
         pinService(engine, id, [plan.nodes.source.id], { nodes: tools.state().nodes, journal }, each),
       )
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout(PULL_ALLOWANCE_MS)])
+  const deadline = withTimeout(signal, PULL_ALLOWANCE_MS)
   yield { detail: 'Getting the images' }
   const manager = await tools.engine(deadline)
   yield* streamOutput((log) => preloadImages(move, plan, manager, log, deadline))

@@ -14,6 +14,7 @@ import { requestStop } from '../stopServices.ts'
 import { listVolumeContainers } from '../volumeApi.ts'
 import { specForSide, type Move, type MovedService, type Side } from './moveJournalEntry.ts'
 import { isImageConstraint } from '../../../../shared/apps/appStateLabels.ts'
+import { SERVICE_ID_LABEL } from '../../../../shared/util/dockerLabels.ts'
 
 /** The services are down while Swarmdeck polls, so a short interval keeps the downtime low. */
 const POLL_INTERVAL_MS = 20
@@ -93,7 +94,7 @@ export async function isInUse(
   // Other services may keep reading a host path, so look for the containers of the moved services instead.
   for (const { id } of move.record.paths?.length ? move.record.services : []) {
     const about = 'the containers'
-    const query = { filters: { label: [`com.docker.swarm.service.id=${id}`] } }
+    const query = { filters: { label: [`${SERVICE_ID_LABEL}=${id}`] } }
     if (
       parseList(await requestJson(engine, { path: '/containers/json', query, about }, signal), about).length >
       0

@@ -1,6 +1,7 @@
 // Creates, polls and removes the temporary global jobs that test a share.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import { requestStream } from '../../../core/docker/readRequests.ts'
@@ -147,7 +148,7 @@ const MAX_OUTPUT_BYTES = 64 * 1024
 
 /** If the node does not end the log stream in time, returns the output received so far. */
 export async function readTaskOutput(engine: Engine, taskId: string, signal: AbortSignal): Promise<string> {
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout(LOG_TIMEOUT_MS)])
+  const deadline = withTimeout(signal, LOG_TIMEOUT_MS)
   const chunks: Buffer[] = []
   let size = 0
   try {

@@ -3,6 +3,7 @@ import { AppError, type ErrorCode } from '../../../../shared/errors.ts'
 import { connectionDraft, type ConnectionDraft } from '../../../../shared/model/connection.ts'
 import { splitAddresses } from '../../../../shared/text/sshAddress.ts'
 import type { Json } from '../../../../shared/util/json.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import { parseInput, type RestRequest } from '../request.ts'
 import { data } from '../response.ts'
 import type { Handler } from '../route.ts'
@@ -41,7 +42,7 @@ const expandEndpoint = (body: Json): Json =>
  */
 async function verifyHostKey(request: RestRequest, draft: ConnectionDraft): Promise<void> {
   if (draft.endpoint.kind !== 'ssh') return
-  const signal = AbortSignal.any([request.signal, AbortSignal.timeout(HOST_KEY_TIMEOUT_MS)])
+  const signal = withTimeout(request.signal, HOST_KEY_TIMEOUT_MS)
   try {
     await request.client.connections.test(draft, { signal })
   } catch (error) {

@@ -3,7 +3,7 @@ import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useState, type ReactNode } from 'react'
 import type { ActionInput } from '../../../../shared/actions/index.ts'
-import type { JoinRole } from '../../../../shared/model/swarm/swarm.ts'
+import { type JoinRole, DEFAULT_DATA_PATH_PORT } from '../../../../shared/model/swarm/swarm.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useClusterSelect, useConnectionId } from '../../../api/clusterHooks.ts'
 import { errorData } from '../../../api/keepStreamOpen.ts'
@@ -83,8 +83,8 @@ export function JoinInstructions({ role, allowedAddress, onBack, onClose, childr
       <Details>
         <p className={dialog.intro}>
           Any other firewall on the server or at your provider must allow 2377/tcp, 7946/tcp, 7946/udp and{' '}
-          {details?.dataPathPort ?? 4789}/udp between the nodes. Anyone who has the token and can reach a
-          manager can join.
+          {details?.dataPathPort ?? DEFAULT_DATA_PATH_PORT}/udp between the nodes. Anyone who has the token
+          and can reach a manager can join.
         </p>
         <div>
           <Button size="xs" variant="default" onClick={() => switchTo({ kind: 'swarm.rotateToken', role })}>

@@ -1,6 +1,7 @@
 // Checks a server's disk space, memory and kernel modules.
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
 import { formatPreciseBytes } from '../../../../../shared/text/units.ts'
+import { GIB } from '../../../../../shared/util/unitSizes.ts'
 import {
   rootRemedy,
   blocking,
@@ -14,7 +15,6 @@ import {
 import type { DiskSpace } from '../../../../core/hosts/dockerDisks.ts'
 import { getExtraModulesCommand } from './kernelModules.ts'
 
-const GIB = 1024 ** 3
 const MIN_FREE_BYTES = 2 * GIB
 const RECOMMENDED_FREE_BYTES = 10 * GIB
 const RECOMMENDED_FREE_RATIO = 0.1

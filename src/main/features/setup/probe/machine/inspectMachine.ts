@@ -1,6 +1,8 @@
 // Collects a server's details over a single connection, and runs the checks that involve only that server.
 import { AppError } from '../../../../../shared/errors.ts'
 import type { Finding } from '../../../../../shared/model/setup/setup.ts'
+import { withTimeout } from '../../../../../shared/util/withTimeout.ts'
+import { DEFAULT_DATA_PATH_PORT } from '../../../../../shared/model/swarm/swarm.ts'
 import type { Host, Shell } from '../../../../core/hosts/host.ts'
 import { measureClockOffset } from '../../../../core/hosts/clockOffset.ts'
 import { containerdRootFunction } from '../../../../core/hosts/dockerDisks.ts'
@@ -25,7 +27,6 @@ import { packageFindings } from '../findings/dockerPackages.ts'
 
 /** Includes 30 s for slow login scripts, which delay the first command. */
 const INSPECT_TIMEOUT_MS = 55_000
-const DEFAULT_DATA_PATH_PORT = 4789
 
 /** Returns failures as part of the result. Throws only if the signal aborts. */
 export async function inspectMachine(
@@ -39,7 +40,7 @@ export async function inspectMachine(
     onStep('Logging in')
     // The login has its own timeout, which allows for an SSH agent that waits for approval.
     const shell = await host.shell(signal)
-    deadline = AbortSignal.any([signal, AbortSignal.timeout(INSPECT_TIMEOUT_MS)])
+    deadline = withTimeout(signal, INSPECT_TIMEOUT_MS)
     onStep('Checking the system, Docker and the clock')
     const [scriptReading, engine] = await Promise.all([
       readMachine(shell, deadline),

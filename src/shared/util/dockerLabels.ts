@@ -1,0 +1,8 @@
+// The labels that Docker itself sets.
+
+export const STACK_LABEL = 'com.docker.stack.namespace'
+export const STACK_IMAGE_LABEL = 'com.docker.stack.image'
+export const TASK_ID_LABEL = 'com.docker.swarm.task.id'
+export const SERVICE_ID_LABEL = 'com.docker.swarm.service.id'
+export const SERVICE_NAME_LABEL = 'com.docker.swarm.service.name'
+export const NODE_ID_LABEL = 'com.docker.swarm.node.id'
