@@ -20,10 +20,14 @@ export interface EngineRequest {
   readonly method: 'GET' | 'POST' | 'DELETE'
   /** URL-encoded and without the version prefix, for example `/services/web/update`. */
   readonly path: string
-  readonly query?: Readonly<Record<string, string | number>>
+  /** Objects are sent as JSON. */
+  readonly query?: Readonly<Record<string, QueryValue>>
   readonly body?: unknown
   /** The value of X-Registry-Auth. Never logged. */
   readonly registryAuth?: string | undefined
   /** Names the object in error messages, for example `service web`. */
   readonly about: string
 }
+
+export type QueryValue =
+  string | number | boolean | readonly string[] | Readonly<Record<string, readonly string[]>>

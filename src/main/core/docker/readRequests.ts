@@ -3,14 +3,12 @@ import type { IncomingMessage } from 'node:http'
 import { AppError } from '../../../shared/errors.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { JsonArrayParser } from './jsonArrayParser.ts'
-import type { Engine } from './engine.ts'
+import type { Engine, QueryValue } from './engine.ts'
 import { parseList } from './fieldSchemas.ts'
 import { retryOnce } from './retryOnce.ts'
 import type { ResponseComparer } from './responseComparer.ts'
 import { toSwarmError } from './swarmError.ts'
 
-export type QueryValue =
-  string | number | boolean | readonly string[] | Readonly<Record<string, readonly string[]>>
 export interface ReadRequest {
   /** For example `/services`. */
   readonly path: string
