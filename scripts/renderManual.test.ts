@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { describe, expect, it } from 'vitest'
@@ -6,26 +6,55 @@ import { renderManual } from './renderManual.ts'
 import { root } from './nodeVersion.mjs'
 import { searchManual, type ManualSection } from './manualSearch.ts'
 import { clusterPages } from '../src/renderer/api/clusterPages.ts'
+import { getManualUrl } from '../src/renderer/ui/navigation/openManual.ts'
 
 const manual = await renderManual(root)
 
-it('has a target for every link, heading anchor and image in the docs', () => {
-  const broken: string[] = []
-  for (const [page, html] of manual) {
-    if (typeof html !== 'string' || !page.endsWith('.html')) continue
-    for (const [, link = ''] of html.matchAll(/ (?:href|src)="(?!\w+:|\/)([^"]+)"/g)) {
-      const [file = '', anchor] = link.split('#')
-      const target = manual.get(file || page)
-      if (target === undefined || (anchor !== undefined && !target.includes(` id="${anchor}"`)))
-        broken.push(`${page}: ${link}`)
-    }
-  }
-  expect(broken).toEqual([])
-  expect(manual.get('index.html')).toMatch(/<main>.*href="clusters\.html/s)
-})
+/** @param link a path below /manual, with an optional anchor */
+function isInManual(link: string): boolean {
+  const [file = '', anchor] = link.split('#')
+  const target = manual.get(file)
+  return target !== undefined && (anchor === undefined || target.includes(` id="${anchor}"`))
+}
 
-it('has the topic of every page of the app', () => {
-  expect(clusterPages.filter((page) => !manual.has(`${page.manual}.html`))).toEqual([])
+/** Returns the first group of each match in the files, with the file that contains it. */
+const findInFiles = (globs: string[], pattern: RegExp) =>
+  globSync(globs, { cwd: root }).flatMap((file) =>
+    [...readFileSync(join(root, file), 'utf8').matchAll(pattern)].map(([, link = '']) => ({ file, link })),
+  )
+
+describe('links', () => {
+  it('has a target for every link, heading anchor and image in the rendered pages', () => {
+    const broken: string[] = []
+    for (const [page, html] of manual) {
+      if (typeof html !== 'string' || !page.endsWith('.html')) continue
+      for (const [, link = ''] of html.matchAll(/ (?:href|src)="(?!\w+:|\/)([^"]+)"/g))
+        if (!isInManual(link.startsWith('#') ? page + link : link)) broken.push(`${page}: ${link}`)
+    }
+    expect(broken).toEqual([])
+    expect(manual.get('index.html')).toMatch(/<main>.*href="clusters\.html/s)
+  })
+
+  // The renderer turns a link to a file outside the manual into plain text, so the test above misses it.
+  it('has a file for every link in the Markdown sources', () => {
+    const links = findInFiles(['*.md', 'docs/*.md', 'bench/**/*.md'], /\]\((?!\w+:)([^)#\s]+)/g)
+    expect(links).not.toEqual([])
+    expect(links.filter(({ file, link }) => !existsSync(join(root, dirname(file), link)))).toEqual([])
+  })
+
+  it('has the topic of every page of the app', () => {
+    const links = clusterPages.map((page) => getManualUrl(page.manual).replace('/manual/', ''))
+    expect(links.filter((link) => !isInManual(link))).toEqual([])
+  })
+
+  it('has every page that the interface and error messages name', () => {
+    const links = findInFiles(
+      ['src/**/!(*.test).{ts,tsx}'],
+      /(?:\/manual|(?<![/\w])docs)\/([\w-]+\.(?:html|md)(?:#[\w-]+)?)/g,
+    )
+    expect(links).not.toEqual([])
+    expect(links.filter(({ link }) => !isInManual(link.replace('.md', '.html')))).toEqual([])
+  })
 })
 
 describe('search', () => {
@@ -34,7 +63,7 @@ describe('search', () => {
   it.each([
     ['backups', 'backups.html'],
     ['Slack', 'alerts.html'],
-    ['rotate secret', 'secrets.html'],
+    ['rotate secret', 'services.html'],
     ['lost quorum', 'recovery.html'],
   ])('ranks first for "%s": %s', (query, page) => {
     expect(searchManual(index, query)[0]?.url.split('#')[0]).toBe(page)

@@ -19,7 +19,7 @@ test('the manual opens at the topic of the page, and can be searched', async ({ 
   const reopened = app.waitForEvent('window')
   await native.clickMenuItem('Manual')
   const topic = await reopened
-  await expect(topic.getByRole('heading', { level: 1 })).toHaveText('Secrets and configs')
+  await expect(topic.getByRole('heading', { name: 'Secrets and configs' })).toBeInViewport()
 
   await topic.keyboard.press('/')
   await topic.keyboard.type('slack')

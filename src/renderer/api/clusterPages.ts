@@ -24,7 +24,7 @@ export interface ClusterPage {
   readonly path: string
   /** `:name` stands for the first parameter of the path. */
   readonly title: string
-  /** The page's topic, as a file name in `docs` without the extension. */
+  /** The page's topic, as a file name in `docs` without the extension, and optionally `#anchor`. */
   readonly manual: string
   /** Lists the page in the sidebar. */
   readonly icon?: TablerIcon
@@ -69,7 +69,7 @@ export const clusterPages: readonly ClusterPage[] = [
   {
     path: 'nodes/network-test',
     title: 'Network test',
-    manual: 'networks',
+    manual: 'clusters#network-test',
     keywords: 'overlay connectivity ping packets open blocked ports firewall mtu',
   },
   { path: 'nodes/:node', title: ':name', manual: 'nodes' },
@@ -91,7 +91,7 @@ export const clusterPages: readonly ClusterPage[] = [
   { path: 'services/:service/edit', title: 'Edit :name', manual: 'services', ...scoped },
   { path: 'services/:service/tasks/:task/:tab?', title: 'Task of :name', manual: 'services', ...scoped },
   { path: 'services/:service/:tab?', title: ':name', manual: 'services', ...scoped },
-  { path: 'logs', title: 'Logs', manual: 'logs', ...scoped },
+  { path: 'logs', title: 'Logs', manual: 'monitoring#logs', ...scoped },
   { path: 'stacks', title: 'Stacks', manual: 'stacks', icon: IconStack2, keywords: 'projects', ...scoped },
   {
     path: 'stacks/+new',
@@ -104,7 +104,7 @@ export const clusterPages: readonly ClusterPage[] = [
   {
     path: 'stacks/+templates',
     title: 'Templates',
-    manual: 'templates',
+    manual: 'stacks#templates',
     keywords: 'catalog marketplace store install',
     ...scoped,
   },
@@ -146,22 +146,22 @@ export const clusterPages: readonly ClusterPage[] = [
   {
     path: 'secrets',
     title: 'Secrets & configs',
-    manual: 'secrets',
+    manual: 'services#secrets-and-configs',
     icon: IconKey,
     keywords: 'passwords',
     ...scoped,
   },
-  { path: 'secrets/secret/:name', title: ':name', manual: 'secrets', ...scoped },
-  { path: 'secrets/config/:name', title: ':name', manual: 'secrets', ...scoped },
+  { path: 'secrets/secret/:name', title: ':name', manual: 'services#secrets-and-configs', ...scoped },
+  { path: 'secrets/config/:name', title: ':name', manual: 'services#secrets-and-configs', ...scoped },
   {
     path: 'networks',
     title: 'Networks',
-    manual: 'networks',
+    manual: 'clusters#networks',
     icon: IconNetwork,
     keywords: 'overlay subnets ingress',
     ...scoped,
   },
-  { path: 'networks/:network', title: ':name', manual: 'networks', ...scoped },
+  { path: 'networks/:network', title: ':name', manual: 'clusters#networks', ...scoped },
   {
     path: 'images',
     title: 'Images',
@@ -172,7 +172,7 @@ export const clusterPages: readonly ClusterPage[] = [
   {
     path: 'activity',
     title: 'Activity',
-    manual: 'activity',
+    manual: 'monitoring#activity',
     icon: IconHistory,
     startsGroup: true,
     keywords: 'events audit history timeline changes',

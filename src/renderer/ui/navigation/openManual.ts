@@ -5,7 +5,9 @@ function getManualTopic(pathname: string): string {
   return matchClusterPage(pathname)?.page.manual ?? 'getting-started'
 }
 
+export const getManualUrl = (topic: string): string => `/manual/${topic.replace(/#|$/, '.html$&')}`
+
 /** Opens the manual at the topic of the current page. */
 export function openManual(): void {
-  window.open(`/manual/${getManualTopic(location.hash.slice(1))}.html`, '_blank', 'noopener')
+  window.open(getManualUrl(getManualTopic(location.hash.slice(1))), '_blank', 'noopener')
 }
