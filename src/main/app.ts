@@ -4,7 +4,6 @@ import { contract, type Handlers } from '../shared/contract/index.ts'
 import { NO_CLUSTER } from '../shared/state/alert.ts'
 import type { Volume } from '../shared/model/data/volume.ts'
 import { localClient } from '../shared/rpc/localClient.ts'
-import { pause } from '../shared/util/pause.ts'
 import type { RunAction } from './core/actions/acceptedAction.ts'
 import type { ActionTable } from './core/actions/defineAction.ts'
 import type { GetTools } from './core/actions/actionTools.ts'
@@ -54,6 +53,7 @@ import { createStandaloneFeature } from './features/composeProjects/index.ts'
 import { createMoveFeature, createStorageFeature } from './features/storage/index.ts'
 import { createTasksFeature } from './features/tasks/index.ts'
 import { createTerminalsFeature } from './features/terminals/index.ts'
+import { waitAtMost } from '../shared/util/withTimeout.ts'
 
 export interface App {
   readonly handlers: Handlers
@@ -386,10 +386,8 @@ export async function createApp(deps: AppDeps): Promise<App> {
     for (const problem of unfinished)
       deps.log('error', 'Swarmdeck is quitting without reverting a temporary change', { problem })
     finished.abort()
-    const timeout = new AbortController()
     const closing = features.close().then(() => Promise.all([metrics.stop(), core.close()]))
-    await Promise.race([closing, pause(CLOSE_TIMEOUT_MS, timeout.signal)])
-    timeout.abort()
+    await waitAtMost(closing, CLOSE_TIMEOUT_MS)
     store.close()
     return { unfinished }
   }

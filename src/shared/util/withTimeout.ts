@@ -1,3 +1,45 @@
+import { AppError } from '../errors.ts'
+import { pause } from './pause.ts'
+
 /** Returns a signal that aborts when `signal` does, or after the timeout. */
-export const withTimeout = (signal: AbortSignal, timeoutMs: number): AbortSignal =>
-  AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)])
+export const withTimeout = (signal: AbortSignal | undefined, timeoutMs: number): AbortSignal =>
+  signal ? AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]) : AbortSignal.timeout(timeoutMs)
+
+/**
+ * Runs `work` with a time limit. If `signal` aborts, the error from `work` is thrown unchanged.
+ * @param work must honor its signal
+ * @param onTimeout returns a fallback or throws. The default throws AppError `timeout`.
+ */
+export async function runWithTimeout<T, Fallback = never>(
+  signal: AbortSignal | undefined,
+  timeoutMs: number,
+  work: (deadline: AbortSignal) => Promise<T>,
+  onTimeout?: (cause: unknown) => Fallback | Promise<Fallback>,
+): Promise<T | Fallback> {
+  const deadline = withTimeout(signal, timeoutMs)
+  try {
+    return await work(deadline)
+  } catch (cause) {
+    if (!deadline.aborted || signal?.aborted === true) throw cause
+    if (onTimeout !== undefined) return onTimeout(cause)
+    throw new AppError('timeout', `No response within ${timeoutMs / 1000} s.`, { cause })
+  }
+}
+
+/**
+ * Waits for work that cannot be canceled, and leaves no timer behind.
+ * @returns undefined if the time runs out or `signal` aborts first
+ */
+export async function waitAtMost<T>(
+  work: Promise<T>,
+  timeoutMs: number,
+  signal?: AbortSignal,
+): Promise<T | undefined> {
+  const finished = new AbortController()
+  const timeout = pause(timeoutMs, signal ? AbortSignal.any([signal, finished.signal]) : finished.signal)
+  try {
+    return await Promise.race([work, timeout.then(() => undefined)])
+  } finally {
+    finished.abort()
+  }
+}

@@ -1,5 +1,5 @@
 // Polls the progress of an action once a second until it finishes. Retries if the connection is lost.
-import { AppError, assertNever, type ErrorCode } from '../../../shared/errors.ts'
+import { assertNever } from '../../../shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { FeedHistory } from '../state/read/services.ts'
 import type { FollowPlan } from './acceptedAction.ts'
@@ -12,6 +12,7 @@ import { watchServiceUpdate } from './watchServiceUpdate.ts'
 import { StallTimer, type ProgressPoller, type Nodes, type PollStatus } from './progressPoller.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { isTransientError } from '../jobs/retryPolicy.ts'
 
 export interface ProgressPollerDeps {
   /** Rejects with the connection error while disconnected. */
@@ -82,29 +83,6 @@ export async function* runPoller(
     await pause(POLL_INTERVAL_MS, signal)
   }
 }
-
-/**
- * Temporary errors that clear when the connection is restored. Docker keeps applying the change in the
- * meantime.
- */
-const TRANSIENT_CODES: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
-  'connection.notConnected',
-  'link.lost',
-  'timeout',
-])
-/** Swarm errors that mean the request was rejected, so a retry would not help. */
-const PERMANENT_CODES: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
-  'swarm.already',
-  'swarm.quorumAtRisk',
-  'swarm.lastManager',
-  'swarm.tokenRefused',
-  'swarm.unlockKeyWrong',
-])
-/** Whether a retry may succeed: the connection is down, or the swarm is temporarily unavailable. */
-export const isTransientError = (error: unknown): boolean =>
-  error instanceof AppError &&
-  !PERMANENT_CODES.has(error.code) &&
-  (error.retryable || TRANSIENT_CODES.has(error.code) || /^(?:ssh|docker|tls|swarm)\./.test(error.code))
 
 function createProgressPoller(plan: PolledPlan, name: string): ProgressPoller {
   switch (plan.kind) {

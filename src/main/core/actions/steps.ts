@@ -3,13 +3,14 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { OperationStep } from '../../../shared/state/operation.ts'
 import { RETRY_TIMEOUT_MS, unreachableError } from './timeouts.ts'
-import { isTransientError, runPoller } from './pollProgress.ts'
+import { runPoller } from './pollProgress.ts'
 import type { ProgressPoller, PollStatus } from './progressPoller.ts'
 import type { Engine } from '../docker/engine.ts'
 import { delayAbort } from '../platform/delayAbort.ts'
 import type { StepStatus, StepTools } from './acceptedAction.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { pollAttempts } from '../jobs/waitUntil.ts'
+import { isTransientError } from '../jobs/retryPolicy.ts'
 
 export interface StepProgress {
   readonly detail: string

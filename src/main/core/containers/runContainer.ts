@@ -4,7 +4,6 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { formatTimeout, RETRY_TIMEOUT_MS } from '../actions/timeouts.ts'
-import { isTransientError } from '../actions/pollProgress.ts'
 import type { StepProgress } from '../actions/steps.ts'
 import { engineRequest } from '../docker/engineRequest.ts'
 import { parseRecord, text } from '../docker/fieldSchemas.ts'
@@ -12,6 +11,7 @@ import type { Host } from '../hosts/host.ts'
 import type { RegistryAuthProvider } from '../images/credentials.ts'
 import { removeContainer, createContainer } from './createContainer.ts'
 import { pollAttempts } from '../jobs/waitUntil.ts'
+import { isTransientError } from '../jobs/retryPolicy.ts'
 
 interface Job {
   /** Names the job in error messages. */

@@ -1,5 +1,3 @@
-import type { AppError, AppErrorData, ErrorCode } from '../../../shared/errors.ts'
-
 const INITIAL_DELAY_MS = 500
 const MAX_DELAY_MS = 5000
 
@@ -12,27 +10,3 @@ export function backoffMs(attempt: number, random: () => number = Math.random): 
   const full = Math.min(MAX_DELAY_MS, INITIAL_DELAY_MS * 2 ** Math.min(attempt - 1, 20))
   return Math.round(full * (1 - random() / 3))
 }
-
-/**
- * These errors can be temporary while a server boots. They are retried only if the connection has worked
- * before.
- */
-const startupErrorCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
-  'ssh.protocol',
-  'docker.notFound',
-  'docker.notAnEngine',
-])
-
-export const isWorthRetrying = (error: AppError, connectedBefore: boolean): boolean =>
-  error.retryable ||
-  (connectedBefore && (startupErrorCodes.has(error.code) || isInconclusiveAuthFailure(error)))
-
-/**
- * Whether the SSH server disconnected without rejecting the credentials, which may therefore be valid. For
- * example, pam_nologin disconnects non-root users while a server boots or shuts down.
- */
-export const isInconclusiveAuthFailure = ({
-  code,
-  details,
-}: Pick<AppErrorData, 'code' | 'details'>): boolean =>
-  code === 'ssh.authFailed' && details?.['undecided'] === true

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint, LinkState } from '../../../shared/model/connection.ts'
-import { backoffMs, isWorthRetrying } from './backoff.ts'
+import { backoffMs } from './backoff.ts'
 import { addressOf } from '../dockerEndpoints/endpoint.ts'
 import type { Engine } from './engine.ts'
 import type { EngineLink } from './engineTransport.ts'
@@ -14,6 +14,7 @@ import { attributeToOffline } from './offlineError.ts'
 import { openEngineTransport } from './openEngineTransport.ts'
 import { waitUntilReady } from './waitUntilReady.ts'
 import { getSshPool } from '../ssh/sshPool.ts'
+import { shouldReconnect } from '../jobs/retryPolicy.ts'
 
 export type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 
@@ -235,7 +236,7 @@ export class EngineConnection {
     const lastLiveAt = this.#lastSeenAt
     // Do not repeat an unanswered prompt automatically: each attempt may send a 2FA request to a phone.
     const isUnanswered = this.#state.state === 'asking'
-    const retry = !isUnanswered && isWorthRetrying(error, this.#connectedBefore || lastLiveAt !== null)
+    const retry = !isUnanswered && shouldReconnect(error, this.#connectedBefore || lastLiveAt !== null)
     const budgetDelayMs = cause.code.startsWith('ssh.')
       ? getSshPool(this.#deps).getDelayMs(this.#endpoint)
       : 0

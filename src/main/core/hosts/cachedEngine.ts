@@ -4,6 +4,7 @@ import type { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { EngineLink } from '../docker/engineTransport.ts'
 import { LazyResource } from './lazyResource.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 
 const PING_TIMEOUT_MS = 4000
 const POLL_INTERVAL_MS = 1000
@@ -81,9 +82,9 @@ export class CachedEngine {
  */
 async function isResponding(link: EngineLink, signal: AbortSignal): Promise<boolean> {
   const bytesBefore = link.bytesRead()
-  const timeoutSignal = AbortSignal.timeout(PING_TIMEOUT_MS)
+  const timeoutSignal = withTimeout(signal, PING_TIMEOUT_MS)
   try {
-    await link.ping(AbortSignal.any([signal, timeoutSignal]))
+    await link.ping(timeoutSignal)
     return true
   } catch {
     signal.throwIfAborted()

@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { runWithTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Engine } from '../docker/engine.ts'
 import { engineRequest } from '../docker/engineRequest.ts'
 import { toFamiliarImage, parseImage } from '../docker/imageReference.ts'
@@ -88,14 +88,11 @@ export async function lookUpImage(
   timeoutMs: number,
   signal: AbortSignal,
 ): Promise<ResolvedImage> {
-  const deadline = withTimeout(signal, timeoutMs)
-  try {
-    return await resolveImage(engine, image, registryAuth ?? undefined, deadline)
-  } catch (error) {
-    if (signal.aborted || !deadline.aborted) throw error
+  const lookUp = (deadline: AbortSignal) => resolveImage(engine, image, registryAuth ?? undefined, deadline)
+  return runWithTimeout(signal, timeoutMs, lookUp, () => {
     const reason = `The registry did not respond within ${timeoutMs / 1000} s.`
     return unresolvedImage(toFamiliarImage(image), 'unreachable', reason)
-  }
+  })
 }
 
 const unresolvedImage = (image: string, kind: 'unreachable' | 'refused', reason: string): ResolvedImage => ({

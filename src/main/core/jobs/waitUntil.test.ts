@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { pollAttempts, retry, waitUntil } from './waitUntil.ts'
+import { pollAttempts, retry, waitUntil, retryWithProgress } from './waitUntil.ts'
 
 beforeEach(() => void vi.useFakeTimers({ now: 0 }))
 afterEach(() => void vi.useRealTimers())
@@ -75,6 +75,24 @@ describe('retry', () => {
 
   it('throws the last error after the deadline', async () => {
     await expect(finish(retry(fail, always))).rejects.toThrow('failed at 300')
+  })
+
+  it('yields the progress of each attempt and each retry, up to the last attempt', async () => {
+    async function* work(attempt: number): AsyncGenerator<string, string> {
+      yield `attempt ${attempt}`
+      return await fail()
+    }
+    const options = {
+      isRetryable: () => true,
+      intervalMs: (attempt: number) => 10 ** attempt,
+      maxAttempts: 3,
+    }
+    const seen: string[] = []
+    const collect = async (): Promise<void> => {
+      for await (const each of retryWithProgress(work, { ...options, toProgress: String })) seen.push(each)
+    }
+    await expect(finish(collect())).rejects.toThrow('failed at 110')
+    expect(seen).toEqual(['attempt 1', 'Error: failed at 0', 'attempt 2', 'Error: failed at 10', 'attempt 3'])
   })
 
   it.each([

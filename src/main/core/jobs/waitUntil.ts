@@ -50,29 +50,48 @@ export async function waitUntil<T>(options: WaitOptions<T>): Promise<T> {
   }
 }
 
+interface RetryOptions extends Omit<Schedule, 'intervalMs'> {
+  /** The delay between attempts, or a function that returns the delay after a given attempt. */
+  readonly intervalMs: number | ((attempt: number) => number)
+  /** For connection and swarm errors, use a function from `retryPolicy.ts`. */
+  readonly isRetryable: (error: unknown) => boolean
+}
+
 /**
  * Retries `work` until it succeeds. An error that is not retryable is rethrown immediately. When a retry
  * limit is reached, the last error is rethrown.
  */
-export async function retry<T>(
-  work: () => Promise<T>,
-  { isRetryable, ...schedule }: Schedule & { readonly isRetryable: (error: unknown) => boolean },
-): Promise<T> {
-  const read = async (): Promise<{ value: T } | { error: unknown }> => {
-    try {
-      return { value: await work() }
-    } catch (error) {
-      const isLast = schedule.attemptAfterAbort === true && schedule.signal?.aborted === true
-      if (isLast || !isRetryable(error)) throw error
-      return { error }
-    }
+export async function retry<T>(work: () => Promise<T>, options: RetryOptions): Promise<T> {
+  const attempts = retryWithProgress(work, { ...options, toProgress: () => null })
+  for (;;) {
+    const next = await attempts.next()
+    if (next.done === true) return next.value
   }
-  const last = await waitUntil({ ...schedule, read, isDone: (result) => 'value' in result })
-  if ('error' in last) throw last.error
-  return last.value
 }
 
-interface AttemptOptions extends Pick<Schedule, 'intervalMs' | 'attemptAfterAbort'> {
+/** Like `retry`, but yields the progress of `work`, and the result of `toProgress` before each delay. */
+export async function* retryWithProgress<T, Progress>(
+  work: (attempt: number) => Promise<T> | AsyncGenerator<Progress, T>,
+  options: RetryOptions & { readonly toProgress: (error: unknown) => Progress },
+): AsyncGenerator<Progress, T> {
+  const { intervalMs, timeoutMs = Infinity, maxAttempts, signal = new AbortController().signal } = options
+  const { attemptAfterAbort = false } = options
+  // The first attempt is always made, even if the signal has already aborted.
+  for await (const attempt of pollAttempts({ intervalMs, signal, attemptAfterAbort: true })) {
+    if (attempt.number > 1 && !attemptAfterAbort) signal.throwIfAborted()
+    try {
+      const running = work(attempt.number)
+      return Symbol.asyncIterator in running ? yield* running : await running
+    } catch (error) {
+      if ((attemptAfterAbort && signal.aborted) || !options.isRetryable(error)) throw error
+      if (timeoutMs === 0 || attempt.elapsedMs() > timeoutMs || attempt.number === maxAttempts) throw error
+      yield options.toProgress(error)
+    }
+  }
+  throw signal.reason
+}
+
+interface AttemptOptions extends Pick<RetryOptions, 'intervalMs' | 'attemptAfterAbort'> {
   readonly signal: AbortSignal
   /** The time from which `elapsedMs` counts. The default is the time of the call. */
   readonly startedAt?: number
@@ -88,11 +107,12 @@ export async function* pollAttempts({
   signal,
   attemptAfterAbort = false,
   startedAt = Date.now(),
-}: AttemptOptions): AsyncGenerator<{ elapsedMs(): number }, void> {
-  const attempt = { elapsedMs: () => Date.now() - startedAt }
-  while (!signal.aborted) {
-    yield attempt
-    await pause(intervalMs, signal)
+}: AttemptOptions): AsyncGenerator<{ readonly number: number; elapsedMs(): number }, void> {
+  const elapsedMs = (): number => Date.now() - startedAt
+  let number = 1
+  for (; !signal.aborted; number += 1) {
+    yield { number, elapsedMs }
+    await pause(typeof intervalMs === 'number' ? intervalMs : intervalMs(number), signal)
   }
-  if (attemptAfterAbort) yield attempt
+  if (attemptAfterAbort) yield { number, elapsedMs }
 }

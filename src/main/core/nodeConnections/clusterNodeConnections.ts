@@ -3,8 +3,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import { isLive, type Endpoint, type SshHop, type UnusableManager } from '../../../shared/model/connection.ts'
 import type { NodeConnectionInfo, NodeConnectionState } from '../../../shared/model/nodeConnection.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
-import { isInconclusiveAuthFailure } from '../docker/backoff.ts'
+import { withTimeout, runWithTimeout } from '../../../shared/util/withTimeout.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
@@ -29,6 +28,7 @@ import { NodeConnection } from './nodeConnection.ts'
 import { connectToNode, type ReachNodeDeps } from './connectToNode.ts'
 import { fillMissingSecrets, CustomRoutes } from './customRoutes.ts'
 import { simulatedHost } from './simulatedHost.ts'
+import { isInconclusiveAuthFailure } from '../jobs/retryPolicy.ts'
 
 export interface ClusterNodeConnectionsDeps {
   readonly connectionId: string
@@ -226,13 +226,8 @@ export class ClusterNodeConnections {
     const host = this.#deps.openHost(way.endpoint, way.secrets)
     try {
       const engine = await host.engine(signal)
-      const checkTimeout = AbortSignal.timeout(MEMBERSHIP_CHECK_TIMEOUT_MS)
-      const membership = await readMembership(engine, AbortSignal.any([signal, checkTimeout])).catch(
-        (error: unknown) => {
-          if (checkTimeout.aborted) return null
-          throw error
-        },
-      )
+      const read = (deadline: AbortSignal) => readMembership(engine, deadline)
+      const membership = await runWithTimeout(signal, MEMBERSHIP_CHECK_TIMEOUT_MS, read, () => null)
       if (membership !== null) assertActiveManager(row.hostname, membership)
       return way
     } finally {

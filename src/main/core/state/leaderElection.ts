@@ -1,6 +1,7 @@
 // Managers do not respond during a leader election. These helpers detect that and wait for it.
 import { AppError } from '../../../shared/errors.ts'
 import { retry } from '../jobs/waitUntil.ts'
+import { runWithTimeout } from '../../../shared/util/withTimeout.ts'
 
 /** This is long because managers can stall for 90 s after a new manager joins (Docker 20.10, busy host). */
 const ELECTION_TIMEOUT_MS = 120_000
@@ -26,19 +27,13 @@ const ATTEMPT_TIMEOUTS_MS = [2_500, 2_500, 3_000, 4_000]
  * 20 s to fail. Retrying is faster, because a new leader may be elected after 10 s.
  * @param request must be read-only and must honor its signal
  */
-export async function retryIfStalled<T>(
+export function retryIfStalled<T>(
   request: (signal: AbortSignal) => Promise<T>,
   signal: AbortSignal,
 ): Promise<T> {
-  for (const ms of ATTEMPT_TIMEOUTS_MS) {
-    const limit = AbortSignal.timeout(ms)
-    try {
-      return await request(AbortSignal.any([signal, limit]))
-    } catch (error) {
-      if (signal.aborted || !limit.aborted) throw error
-    }
-  }
-  return request(signal)
+  const attempt = ([ms, ...rest]: readonly number[]): Promise<T> =>
+    ms === undefined ? request(signal) : runWithTimeout(signal, ms, request, () => attempt(rest))
+  return attempt(ATTEMPT_TIMEOUTS_MS)
 }
 
 /**

@@ -1,6 +1,7 @@
 // Encrypts secrets with the OS keychain, if a secure keychain is available. Electron's `safeStorage` is
 // injected, so that this module can be tested without Electron.
 import type { AppDeps, SecretStore } from '../deps.ts'
+import { waitAtMost } from '../../../shared/util/withTimeout.ts'
 
 /** These calls work only after the app is ready, and on Linux they wait until the keyring is unlocked. */
 interface AsyncSafeStorage {
@@ -30,11 +31,8 @@ export async function keychainSecrets(
   timeoutMs = 1500,
 ): Promise<Pick<AppDeps, 'secrets' | 'lateSecrets'>> {
   const opening = openKeychain(withAsyncCalls(safeStorage), platform)
-  let timer: NodeJS.Timeout | undefined
-  const timeout = new Promise<null>((resolve) => (timer = setTimeout(resolve, timeoutMs, null)))
-  const secrets = await Promise.race([opening, timeout])
-  clearTimeout(timer)
-  if (secrets !== null) return { secrets }
+  const secrets = await waitAtMost(opening, timeoutMs)
+  if (secrets !== undefined) return { secrets }
   return { secrets: sessionSecrets('The keyring is locked or is not responding.'), lateSecrets: opening }
 }
 

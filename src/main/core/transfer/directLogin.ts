@@ -7,6 +7,7 @@ import type { Shell, ShellOptions } from '../hosts/host.ts'
 import type { HostKey } from '../ssh/hostKeys.ts'
 import type { NodeCli } from './nodeCli.ts'
 import { onExit, readerCommand, TEMP_PREFIX, WAITING_LINE, type NodePipe } from './nodePipe.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 
 const KEY_LIFETIME_SECONDS = 120
 /** An unused login ends after this time, for example if Swarmdeck has crashed. */
@@ -121,8 +122,7 @@ echo $result`
 /** Returns null on success. Tries the key only once, because repeated failures can get the target banned. */
 export async function logIn(options: LoginOptions, callerSignal: AbortSignal): Promise<LoginFailure | null> {
   const { transferId, source, target } = options
-  const timeout = AbortSignal.timeout(LOGIN_TIMEOUT_MS)
-  const signal = AbortSignal.any([callerSignal, timeout])
+  const signal = withTimeout(callerSignal, LOGIN_TIMEOUT_MS)
   const login = startScript(target.shell, loginScript(options), { signal, asRoot: target.asRoot })
   const authorization = startScript(source.shell, authorizeScript(transferId), { signal })
   try {
@@ -135,7 +135,7 @@ export async function logIn(options: LoginOptions, callerSignal: AbortSignal): P
     if (result === 'ok') return null
     return result === 'unreachable' || result === 'hostKey' || result === 'refused' ? result : 'failed'
   } catch (error) {
-    if (timeout.aborted && !callerSignal.aborted) return 'failed'
+    if (signal.aborted && !callerSignal.aborted) return 'failed'
     throw error
   } finally {
     await Promise.allSettled([login.finish(), authorization.finish()])

@@ -7,7 +7,6 @@ import type {
   AutomationState,
   RuleProblem,
 } from '../../../shared/state/automation.ts'
-import { pause } from '../../../shared/util/pause.ts'
 import { pollChanges } from '../../core/jobs/watchChanges.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import { checkAlerts } from './alertTrigger.ts'
@@ -21,6 +20,7 @@ import { disableOrphanedRules, expiryWarning } from './ruleOwners.ts'
 import { Rules } from './rules.ts'
 import { Runner } from './ruleRunner.ts'
 import { checkSchedule } from './scheduleTrigger.ts'
+import { waitAtMost } from '../../../shared/util/withTimeout.ts'
 
 const POLL_INTERVAL_MS = 2_000
 const LABEL_INTERVAL_MS = 10_000
@@ -123,10 +123,7 @@ export class Automation {
     if (waitMs === 0 || result === undefined) return run
     // Take the result from the runner instead of the database. When a one-time rule succeeds, the rule and
     // its run history are deleted from the database.
-    const finished = new AbortController()
-    const timeout = pause(waitMs, AbortSignal.any([finished.signal, signal]))
-    const outcome = await Promise.race([result, timeout])
-    finished.abort()
+    const outcome = await waitAtMost(result, waitMs, signal)
     return outcome ? { ...run, ...outcome, endedAt: new Date().toISOString() } : run
   }
 

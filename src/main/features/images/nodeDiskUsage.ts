@@ -4,7 +4,7 @@ import type { NodeSpace } from '../../../shared/model/containers/image.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
 import { DAY_MS } from '../../../shared/util/unitSizes.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { runWithTimeout } from '../../../shared/util/withTimeout.ts'
 import { requestJson } from '../../core/docker/readRequests.ts'
 import { readDiskUsage, type DockerDiskUsage } from '../../core/docker/diskUsage.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -154,16 +154,13 @@ async function readSpaceUsed(
   signal: AbortSignal,
 ): Promise<DockerDiskUsage> {
   if (measureVolumes) return readDiskUsage(engine, ['image', 'build-cache', 'volume'], signal)
-  const deadline = withTimeout(signal, DISK_USAGE_TIMEOUT_MS)
-  try {
-    return await readDiskUsage(engine, ['image', 'build-cache'], deadline)
-  } catch (error) {
-    if (signal.aborted || !deadline.aborted) throw error
+  const read = (deadline: AbortSignal) => readDiskUsage(engine, ['image', 'build-cache'], deadline)
+  return runWithTimeout(signal, DISK_USAGE_TIMEOUT_MS, read, async () => {
     const about = 'the images'
     const images = parseList(await requestJson(engine, { path: '/images/json', about }, signal), about)
     const imageBytes = images.map(readImage).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
     return { imageBytes, images, containers: [], volumes: [], buildCache: [] }
-  }
+  })
 }
 
 function readImage(raw: unknown): EngineImage {

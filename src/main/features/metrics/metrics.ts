@@ -28,6 +28,7 @@ import { HostMonitor } from './hostMonitor.ts'
 import { buildMarkers } from './chartMarkers.ts'
 import { openReader } from './nodeMetricsReader.ts'
 import { OOM_REPORT_MS, PressureMonitor } from './pressureMonitor.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 
 export interface MetricsDeps {
   /** Connects if needed. */
@@ -89,9 +90,8 @@ export class Metrics {
   async now(connectionId: string, signal: AbortSignal): Promise<MetricsSnapshot> {
     await this.#deps.waitForState(connectionId, signal)
     const requested = Date.now()
-    const timeout = AbortSignal.timeout(READ_TIMEOUT_MS)
     let latest: MetricsSnapshot | null = null
-    for await (const metrics of this.watch(connectionId, AbortSignal.any([signal, timeout]))) {
+    for await (const metrics of this.watch(connectionId, withTimeout(signal, READ_TIMEOUT_MS))) {
       latest = metrics
       const { nodes, missing, paceMs } = metrics
       const since = new Date(requested - MAX_AGE_POLLS * paceMs).toISOString()

@@ -2,10 +2,9 @@ import { AppError } from '../../../shared/errors.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
-import { isTransientError } from '../../core/actions/pollProgress.ts'
 import type { StepProgress } from '../../core/actions/steps.ts'
 import { pollAttempts } from '../../core/jobs/waitUntil.ts'
-import { isInconclusiveAuthFailure } from '../../core/docker/backoff.ts'
+import { isRebootError, isRejectedLogin } from '../../core/jobs/retryPolicy.ts'
 
 export type Work<Result = void> = AsyncGenerator<StepProgress, Result>
 
@@ -13,14 +12,6 @@ const POLL_INTERVAL_MS = 1000
 const ATTEMPT_TIMEOUT_MS = 60_000
 /** The delay after a failed SSH login. It is long because servers block clients that fail repeatedly. */
 const LOGIN_RETRY_DELAY_MS = 60_000
-
-/**
- * Whether a reboot could explain the error. For example, a server that is shutting down or starting may
- * accept an SSH login but refuse to run commands.
- */
-const isRestartError = (error: unknown): boolean =>
-  isTransientError(error) ||
-  (error instanceof AppError && /^(?:nodeLink\.|host\.noShell|cancelled)/.test(error.code))
 
 /**
  * Calls `check` every second and yields its status as progress. Polling continues if the connection is lost.
@@ -37,9 +28,8 @@ export async function* poll(
     const attemptSignal = withTimeout(signal, ATTEMPT_TIMEOUT_MS)
     const status = await check(attemptSignal).catch(async (error: unknown) => {
       if (attemptSignal.aborted) return 'no response'
-      if (!isRestartError(error)) throw error
-      if (error instanceof AppError && error.code === 'ssh.authFailed' && !isInconclusiveAuthFailure(error))
-        await pause(LOGIN_RETRY_DELAY_MS, signal)
+      if (!isRebootError(error)) throw error
+      if (isRejectedLogin(error)) await pause(LOGIN_RETRY_DELAY_MS, signal)
       return errorMessage(error).replace(/\.$/, '')
     })
     if (status === null) return

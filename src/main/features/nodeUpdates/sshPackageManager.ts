@@ -5,7 +5,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { PendingUpdates } from '../../../shared/model/nodeUpdates.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { withTimeout, runWithTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { createCommandFailedError } from '../../core/hosts/scriptFailure.ts'
 import { detachFunction } from '../../core/dockerRestart/dockerRestartScript.ts'
@@ -157,8 +157,8 @@ tail -n 15 $dir/log`
 
   return {
     async inspect(mode, signal) {
-      const limit = withTimeout(signal, mode === 'refresh' ? REFRESH_TIMEOUT_MS : INSPECT_TIMEOUT_MS)
-      try {
+      const timeoutMs = mode === 'refresh' ? REFRESH_TIMEOUT_MS : INSPECT_TIMEOUT_MS
+      const read = async (limit: AbortSignal) => {
         if (!(await isOverSsh(limit))) return null
         if (mode === 'refresh') await run(refreshScript, limit)
         const localBootId = await readFile(BOOT_ID_PATH, 'utf8').catch(() => null)
@@ -167,10 +167,10 @@ tail -n 15 $dir/log`
           engineVersion,
           localBootId?.trim() ?? null,
         )
-      } catch (error) {
-        if (signal.aborted || !limit.aborted) throw error
-        throw new AppError('timeout', `The check for updates on ${hostname} timed out.`, { cause: error })
       }
+      return runWithTimeout(signal, timeoutMs, read, (cause) => {
+        throw new AppError('timeout', `The check for updates on ${hostname} timed out.`, { cause })
+      })
     },
 
     async *waitUntilIdle(signal) {

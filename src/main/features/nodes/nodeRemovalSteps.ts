@@ -1,8 +1,6 @@
 // The steps that remove a node from the swarm. Each step can safely run again after an interruption.
 import { AppError } from '../../../shared/errors.ts'
 import type { Availability, SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { isInconclusiveAuthFailure } from '../../core/docker/backoff.ts'
-import { isTransientError } from '../../core/actions/pollProgress.ts'
 import { watchRoleChange } from '../../core/actions/watchRoleChange.ts'
 import type { ProgressPoller, PollStatus } from '../../core/actions/progressPoller.ts'
 import { leaveSwarm, readMembership } from '../../core/docker/swarmMembership.ts'
@@ -19,6 +17,7 @@ import { isDifferentNode } from './reachability.ts'
 import type { RemovePlan } from './nodeRemovalPlan.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { pollAttempts } from '../../core/jobs/waitUntil.ts'
+import { isTransientLeaveError } from '../../core/jobs/retryPolicy.ts'
 
 /** Rechecks the quorum, demotes the node and waits until it is no longer a manager. */
 export function demoteStep(node: SwarmNode, force: boolean, status: NodeOperationStatus): Step {
@@ -114,7 +113,7 @@ export function leaveStep(
           if (signal.aborted) break
           if (error instanceof AppError && isDifferentNode(error)) status.replaced = true
           lastMessage = errorMessage(error)
-          if (!isRetryable(error)) {
+          if (!isTransientLeaveError(error)) {
             if (wasDown || force) return leaveSkipped(`Could not send the leave command: ${lastMessage}`)
             throw error
           }
@@ -147,17 +146,6 @@ export function leaveStep(
     return { state: 'skipped', detail }
   }
 }
-
-/**
- * Connection errors are retried, because they are expected while the node restarts or changes role. Rejected
- * credentials are not retried, because one attempt per second could lock the user out.
- */
-const isRetryable = (error: unknown): boolean =>
-  error instanceof AppError &&
-  (error.code === 'ssh.authFailed'
-    ? isInconclusiveAuthFailure(error)
-    : isTransientError(error) ||
-      ['swarm.quorumAtRisk', 'swarm.lastManager', 'nodeLink.otherMachine', 'cancelled'].includes(error.code))
 
 /** The managers mark a node as down after about 15 seconds without a heartbeat. */
 export function waitUntilDownStep({ id, hostname }: SwarmNode, status: NodeOperationStatus): Step {

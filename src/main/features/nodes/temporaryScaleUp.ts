@@ -1,7 +1,6 @@
 // Avoids downtime during a drain. Each service that runs only on the drained node gets an extra task on
 // another node first, and is scaled back down afterward.
 import { AppError } from '../../../shared/errors.ts'
-import { isTransientError } from '../../core/actions/pollProgress.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import { updateServiceSpec, staleValueError } from '../services/index.ts'
@@ -11,6 +10,7 @@ import { retryRequest, watch, type StepProgress, type Outcome, type Step } from 
 import type { ReplicaJournal } from '../../core/actions/actionTools.ts'
 import type { ScaleUp } from './drainPlan.ts'
 import { watchServiceUpdates } from './watchServiceUpdates.ts'
+import { isTransientError } from '../../core/jobs/retryPolicy.ts'
 
 export interface TemporaryScaleUp {
   /** The steps to run before the node is drained. */

@@ -5,12 +5,12 @@ import type { Operation } from '../../../shared/state/operation.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import { isTransientError } from '../../core/actions/pollProgress.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService, replicasOf } from '../../core/state/read/rawService.ts'
 import type { ReplicaJournal } from '../../core/actions/actionTools.ts'
 import type { ReplicaChange } from './replicaChangeStore.ts'
+import { isTransientError } from '../../core/jobs/retryPolicy.ts'
 
 const POLL_INTERVAL_MS = 500
 

@@ -77,16 +77,13 @@ export async function runCommand(options: CommandOptions, signal: AbortSignal): 
   signal.throwIfAborted()
 
   const started = { ...options, mark: marker, execId: z.object({ Id: z.string() }).parse(created).Id }
-  const timeout = new AbortController()
-  const timer = setTimeout(() => timeout.abort(), timeoutMs)
   const detach = new AbortController()
   try {
-    const interrupt = AbortSignal.any([signal, timeout.signal])
+    const interrupt = withTimeout(signal, timeoutMs)
     const result = await waitForOutcome(engine, started, interrupt, detach.signal)
     if (result !== null) return result
     return { kind: signal.aborted ? 'canceled' : 'timedOut', isStopped: await stopCommand(started) }
   } finally {
-    clearTimeout(timer)
     detach.abort()
   }
 }

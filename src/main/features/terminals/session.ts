@@ -11,6 +11,7 @@ import type { TerminalBackend, Pty } from './terminalBackend.ts'
 import { Screen, type ScreenItem } from './screen.ts'
 import { parseHandshake, type ShellInfo } from './shellScripts.ts'
 import { pause } from '../../../shared/util/pause.ts'
+import { waitAtMost } from '../../../shared/util/withTimeout.ts'
 
 /** The remote stream is paused when more UTF-16 code units than this are waiting to be rendered. */
 const MAX_UNRENDERED_CHARS = 256 * 1024
@@ -172,11 +173,8 @@ export class Session {
       const handshakeReceived = new Promise<void>((resolve) => {
         run.onShell = resolve
       })
-      await Promise.race([
-        handshakeReceived,
-        pty.ended.catch(() => null),
-        pause(SCRIPT_TIMEOUT_MS, this.#events.lifetime),
-      ])
+      const received = Promise.race([handshakeReceived, pty.ended.catch(() => null)])
+      await waitAtMost(received, SCRIPT_TIMEOUT_MS, this.#events.lifetime)
     }
     const { shell } = run
     if (shell !== null && !hasEnded)

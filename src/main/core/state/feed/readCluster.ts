@@ -2,7 +2,6 @@
 // events. In a large swarm, loading all tasks takes seconds. The services are therefore published first, and
 // the tasks are loaded on demand.
 import type { Service } from '../../../../shared/model/swarm/service.ts'
-import { pause } from '../../../../shared/util/pause.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { runInSlices, type SliceableWork } from '../../jobs/runInSlices.ts'
 import type { ClusterState } from '../clusterState.ts'
@@ -21,6 +20,7 @@ import {
   tasksByService,
 } from '../read/tasksByService.ts'
 import { withNetworks, withNodes, withServices, withTasks, type FeedSnapshot } from './feedSnapshot.ts'
+import { waitAtMost } from '../../../../shared/util/withTimeout.ts'
 
 export interface SyncResult {
   readonly snapshot: FeedSnapshot
@@ -94,10 +94,7 @@ export async function readCluster(
   const tasksResponse = earlyTasks ?? requestAllTasks(engine, signal)
   const reading = tasksResponse.then((items) => tasksByService(items, base.state.services, base.state.nodes))
   reading.catch(() => {})
-  const isLate = await Promise.race([
-    reading.then(() => false),
-    pause(PREVIEW_DELAY_MS, signal).then(() => true),
-  ])
+  const isLate = (await waitAtMost(reading, PREVIEW_DELAY_MS, signal)) === undefined
   if (isLate && !isSlow && !signal.aborted) await publishPreview()
   return { snapshot: await runInSlices(withAllTasks(base, await reading, now)), marks: fingerprints }
 }

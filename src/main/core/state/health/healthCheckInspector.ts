@@ -9,6 +9,7 @@ import { list, numberOrZero, text } from '../../docker/fieldSchemas.ts'
 import { requestJson } from '../../docker/readRequests.ts'
 import { newestPerSlot } from '../taskOrder.ts'
 import { isUnhealthy, PROBABLY_UNHEALTHY, UNHEALTHY } from './taskFailure.ts'
+import { waitAtMost } from '../../../../shared/util/withTimeout.ts'
 
 export const INSPECT_TIMEOUT_MS = 8_000
 const RETRY_DELAY_MS = 60_000
@@ -62,13 +63,7 @@ export class HealthCheckInspector {
     const stopped = findTasksToInspect(service, tasks)
     if (stopped.length === 0) return tasks
     const pending = stopped.flatMap((task) => this.#start(service, task).pending ?? [])
-    if (pending.length > 0)
-      await new Promise((resolve) => {
-        const timer = setTimeout(resolve, waitMs)
-        void Promise.all(pending)
-          .then(resolve)
-          .finally(() => clearTimeout(timer))
-      })
+    if (pending.length > 0) await waitAtMost(Promise.all(pending), waitMs)
     return tasks.map((task) => {
       const correction = this.#inspections.get(task.id)?.correction
       return correction ? { ...task, ...correction } : task

@@ -3,6 +3,7 @@
 import { joinPath } from '../../../../shared/model/containers/containerFile.ts'
 import type { ResticContainer } from '../restic/resticContainer.ts'
 import { listPaths, type Listing, type SnapshotRef } from './listPaths.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 
 const MAX_PREFETCHED_FOLDERS = 100
 const MAX_CACHED_ENTRIES = 50_000
@@ -50,7 +51,7 @@ export class FolderReader {
     paths: readonly string[],
     signal?: AbortSignal,
   ): Promise<Map<string, Listing>> {
-    const deadline = AbortSignal.any([AbortSignal.timeout(LIST_TIMEOUT_MS), ...(signal ? [signal] : [])])
+    const deadline = withTimeout(signal, LIST_TIMEOUT_MS)
     const listings = await listPaths(this.#container, snapshot, paths, deadline)
     for (const [path, listing] of listings) {
       // A folder that shared the limit with others may fit when it is listed alone.

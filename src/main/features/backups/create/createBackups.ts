@@ -2,17 +2,15 @@
 import { AppError } from '../../../../shared/errors.ts'
 import type { Consequence } from '../../../../shared/state/operation.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'
-import { pause } from '../../../../shared/util/pause.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import type { AcceptedAction, StepTools } from '../../../core/actions/acceptedAction.ts'
 import { pluralize, formatList } from '../../../core/actions/previewText.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
-import { isTransientError } from '../../../core/actions/pollProgress.ts'
 import type { StepProgress } from '../../../core/actions/steps.ts'
 import { runBatch, type BatchItem } from '../../../core/actions/runBatch.ts'
 import { execStream } from '../../../core/docker/containerExec.ts'
-import { waitUntil } from '../../../core/jobs/waitUntil.ts'
+import { waitUntil, retryWithProgress } from '../../../core/jobs/waitUntil.ts'
 import { findStoppedStacks } from '../../../../shared/model/swarm/stoppedService.ts'
 import { toStackResources } from '../../../../shared/access/stackScope.ts'
 import { assertNotStopped } from '../../preflight/index.ts'
@@ -30,6 +28,7 @@ import { withTransferProgress, type TransferProgress } from '../transferProgress
 import type { BackupTools } from '../backupTools.ts'
 import { withSnapshotWriter } from '../restic/createSnapshot.ts'
 import { snapshotDump } from '../restic/snapshotDump.ts'
+import { isTransientError } from '../../../core/jobs/retryPolicy.ts'
 
 type ReadableItem = Extract<BackupItem, { kind: 'database' | 'volume' }>
 
@@ -207,28 +206,28 @@ async function* backUp(
   // Track the start explicitly. The byte count can stay at 0 after a dump has started, because the node's
   // compressor buffers its output.
   const onStart = (): void => void (hasStarted = true)
-  for (let attempt = 1; ; attempt += 1) {
-    const dump = { timeoutMs: attempt === 1 ? 0 : TASK_RESTART_TIMEOUT_MS, onStart }
-    try {
-      return yield* withTransferProgress(`Reading ${item.data.name}`, null, async (progress) => {
-        try {
-          return await (item.kind === 'database'
-            ? backUpDatabase(item.data, context, progress, signal, dump)
-            : backUpVolume(item, context, progress, signal))
-        } finally {
-          hasStarted ||= progress.bytes > 0
-        }
-      })
-    } catch (error) {
-      if (signal.aborted || !hasStarted || attempt === MAX_ATTEMPTS || !isTransientError(error)) throw error
-      const reason = errorMessage(error)
-      yield {
-        detail: `Waiting to retry the backup of ${item.data.name}`,
-        log: [`The backup of ${item.data.name} was interrupted: ${reason}`],
+  const read = (attempt: number) =>
+    withTransferProgress(`Reading ${item.data.name}`, null, async (progress) => {
+      const dump = { timeoutMs: attempt === 1 ? 0 : TASK_RESTART_TIMEOUT_MS, onStart }
+      try {
+        return await (item.kind === 'database'
+          ? backUpDatabase(item.data, context, progress, signal, dump)
+          : backUpVolume(item, context, progress, signal))
+      } finally {
+        hasStarted ||= progress.bytes > 0
       }
-      await pause(RETRY_DELAY_MS, signal)
-    }
-  }
+    })
+  return yield* retryWithProgress<StoredBackup, StepProgress>(read, {
+    isRetryable: (error) => hasStarted && isTransientError(error),
+    intervalMs: RETRY_DELAY_MS,
+    maxAttempts: MAX_ATTEMPTS,
+    signal,
+    attemptAfterAbort: true,
+    toProgress: (error) => ({
+      detail: `Waiting to retry the backup of ${item.data.name}`,
+      log: [`The backup of ${item.data.name} was interrupted: ${errorMessage(error)}`],
+    }),
+  })
 }
 
 async function backUpDatabase(

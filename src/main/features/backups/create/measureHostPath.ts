@@ -10,6 +10,7 @@ import { inspectHostPaths } from '../../../core/hosts/inspectHostPaths.ts'
 import { runAsRootIfPossible } from '../../../core/hosts/runAsRootIfPossible.ts'
 import { Semaphore } from '../../../core/jobs/semaphore.ts'
 import { listBoundVolumes } from '../../storage/index.ts'
+import { runWithTimeout } from '../../../../shared/util/withTimeout.ts'
 
 const DU_TIMEOUT_SECONDS = 20
 const TIMEOUT_MS = 30_000
@@ -48,17 +49,13 @@ export async function measureHostPath(
     if (!isData) throw notMountedError()
     if (info.kind !== 'folder' && info.kind !== 'file') return UNKNOWN
     const script = info.kind === 'file' ? fileScript(info.realPath) : folderScript(info.realPath)
-    const timeout = AbortSignal.timeout(TIMEOUT_MS)
-    const deadline = AbortSignal.any([signal, timeout])
-    try {
+    const measure = async (deadline: AbortSignal) => {
       const { stdout, stderr } =
         (await runAsRootIfPossible(host, script, deadline)) ??
         (await (await host.shell(deadline)).run(script, { signal: deadline }))
       return parseSizes(stdout, !stderr.includes('Permission denied'))
-    } catch (error) {
-      if (timeout.aborted) return UNKNOWN
-      throw error
     }
+    return await runWithTimeout(signal, TIMEOUT_MS, measure, () => UNKNOWN)
   } finally {
     release()
   }

@@ -6,7 +6,6 @@ import { AppError } from '../../../../shared/errors.ts'
 import { runsToCompletion, type Service } from '../../../../shared/model/swarm/service.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import { isTransientError } from '../../../core/actions/pollProgress.ts'
 import { readTasks } from '../../../core/actions/readTasks.ts'
 import { retryRequest, type StepProgress, type Outcome, type Step } from '../../../core/actions/steps.ts'
 import { requestJson } from '../../../core/docker/readRequests.ts'
@@ -24,6 +23,7 @@ import type { RestorePlan, VolumeUse } from './restorePlan.ts'
 import { createHelperContainer } from '../volumeFiles.ts'
 import { pollAttempts } from '../../../core/jobs/waitUntil.ts'
 import { cleanPath, isHostPath } from '../../../../shared/storage/hostPaths.ts'
+import { isTransientError } from '../../../core/jobs/retryPolicy.ts'
 
 const START_TIMEOUT_MS = 90_000
 const POLL_INTERVAL_MS = 500

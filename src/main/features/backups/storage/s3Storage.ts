@@ -3,11 +3,11 @@ import { createHash } from 'node:crypto'
 import { S3mini, S3NetworkError, S3ServiceError } from 's3mini'
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
-import { pause } from '../../../../shared/util/pause.ts'
 import type { BackupLocation } from '../../../../shared/model/data/backupDestination.ts'
 import { MIB } from '../../../../shared/util/unitSizes.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import { REPOSITORIES_FOLDER, type BackupStorage, type StoredFile } from './storage.ts'
+import { retry } from '../../../core/jobs/waitUntil.ts'
 
 type Bucket = Extract<BackupLocation, { kind: 's3' }>
 
@@ -71,17 +71,16 @@ export function createS3Storage(
         return typeof input === 'string' && /[?&]prefix=/.test(input) ? withNamedEntities(response) : response
       },
     })
-  const withRetries = async <T>(signal: AbortSignal, work: (s3: S3mini) => Promise<T>): Promise<T> => {
-    for (let attempt = 1; ; attempt += 1) {
-      try {
-        return await work(client(signal))
-      } catch (error) {
-        signal.throwIfAborted()
-        if (attempt >= maxAttempts || !isTransient(error)) throw toStorageError(error, bucket)
-        await pause(retryDelayMs * 4 ** (attempt - 1), signal)
-      }
-    }
-  }
+  const withRetries = <T>(signal: AbortSignal, work: (s3: S3mini) => Promise<T>): Promise<T> =>
+    retry(() => work(client(signal)), {
+      isRetryable: isTransient,
+      intervalMs: (attempt) => retryDelayMs * 4 ** (attempt - 1),
+      maxAttempts,
+      signal,
+    }).catch((error: unknown) => {
+      signal.throwIfAborted()
+      throw toStorageError(error, bucket)
+    })
   /**
    * Deletes an object and all its versions. In a versioned bucket, as on Backblaze B2, a plain delete only
    * hides the object and frees no space.

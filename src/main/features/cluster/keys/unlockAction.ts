@@ -16,6 +16,7 @@ import { pause } from '../../../../shared/util/pause.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { ClusterTools } from '../clusterTools.ts'
 import { pollAttempts } from '../../../core/jobs/waitUntil.ts'
+import { retryOnce } from '../../../core/docker/retryOnce.ts'
 
 export type UnlockAction = ActionOf<'swarm.unlock'>
 
@@ -35,7 +36,8 @@ export async function runUnlock(
   { connection, unlockKeys }: Pick<ClusterTools, 'connection' | 'unlockKeys'>,
   signal: AbortSignal,
 ): Promise<AcceptedAction> {
-  const membership = await readMembershipWithRetry(engine, signal)
+  // Retry once, because a connection opened before Docker restarted fails on first use.
+  const membership = await retryOnce(() => readMembership(engine, signal), signal)
   if (membership.state !== 'locked') throw notLockedError(membership)
   const swarmId = unlockKeys.lastSwarm(connection.id)
   const saved = swarmId === null ? [] : unlockKeys.all(swarmId)
@@ -61,16 +63,6 @@ export const notLockedError = ({ name, state }: SwarmMembership): AppError =>
   state === 'inactive'
     ? new AppError('swarm.none', `${name} is not part of a swarm.`)
     : new AppError('engine.conflict', `${name} is not locked.`, { hint: 'There is nothing to unlock.' })
-
-/** Retries once, because a connection opened before Docker restarted fails on first use. */
-async function readMembershipWithRetry(engine: Engine, signal: AbortSignal): Promise<SwarmMembership> {
-  try {
-    return await readMembership(engine, signal)
-  } catch (error) {
-    if (!(error instanceof AppError) || error.code !== 'link.lost' || signal.aborted) throw error
-    return await readMembership(engine, signal)
-  }
-}
 
 /** Timeout for Docker to finish processing the previous unlock attempt. */
 const BUSY_TIMEOUT_MS = 20_000
@@ -189,9 +181,9 @@ async function waitUntilUnlocked(engine: Engine, signal: AbortSignal): Promise<v
  * for a leader.
  */
 async function readLockState(engine: Engine, signal: AbortSignal): Promise<'locked' | 'open' | 'silent'> {
-  const limit = AbortSignal.timeout(POLL_TIMEOUT_MS)
+  const limit = withTimeout(signal, POLL_TIMEOUT_MS)
   try {
-    const { state } = await readMembership(engine, AbortSignal.any([signal, limit]))
+    const { state } = await readMembership(engine, limit)
     return state === 'locked' ? 'locked' : 'open'
   } catch (error) {
     const isBroken = error instanceof AppError && error.code === 'link.lost'

@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, it, vi } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import type { ActionInput } from '../../../../shared/actions/index.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { sampleService, sampleState } from '../../../../testing/state/samples.ts'
@@ -10,9 +10,8 @@ import {
   run,
   texts,
 } from '../../../../testing/cluster/swarmActionFixture.ts'
+import { startFastClock } from '../../../../testing/fastClock.ts'
 import { managerNode, workerNode } from '../../../../testing/engine/swarmObjects.ts'
-
-afterEach(() => void vi.useRealTimers())
 
 function trackRetiredKeys() {
   const forgotten: string[] = []
@@ -164,14 +163,12 @@ describe('leaving a swarm', () => {
             respond = () => resolve({ body: '' })
           })
         : undefined
-    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
-    const leaving = expect(run(swarm, leave(true))).rejects.toMatchObject({
+    onTestFinished(startFastClock())
+    await expect(run(swarm, leave(true))).rejects.toMatchObject({
       code: 'timeout',
       hint: expect.stringContaining('restart Docker on this node'),
     })
-    await vi.waitFor(() => expect(swarm.postsTo('/swarm/leave')).toHaveLength(1), 20_000)
-    await vi.advanceTimersByTimeAsync(25_000)
-    await leaving
+    expect(swarm.postsTo('/swarm/leave')).toHaveLength(1)
     respond()
   })
 

@@ -9,6 +9,7 @@ import { listNodes } from '../../../core/state/read/nodes.ts'
 import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
 import { isAvailableManager, forcible } from '../../nodes/index.ts'
 import type { ClusterTools } from '../clusterTools.ts'
+import { runWithTimeout } from '../../../../shared/util/withTimeout.ts'
 
 /** Leaving normally takes a second or two. */
 const LEAVE_TIMEOUT_MS = 25_000
@@ -107,19 +108,13 @@ async function leaveWithTimeout(
   { name }: SwarmMembership,
   signal: AbortSignal,
 ): Promise<void> {
-  const timeout = new AbortController()
-  const timer = setTimeout(() => timeout.abort(), LEAVE_TIMEOUT_MS)
-  try {
-    await leaveSwarm(engine, { force }, AbortSignal.any([signal, timeout.signal]))
-  } catch (error) {
-    if (!timeout.signal.aborted || signal.aborted) throw error
+  const leave = (deadline: AbortSignal) => leaveSwarm(engine, { force }, deadline)
+  await runWithTimeout(signal, LEAVE_TIMEOUT_MS, leave, (cause) => {
     throw new AppError('timeout', `${name} is not responding because it is waiting for a swarm leader.`, {
       hint: 'Bring the other managers back online. Or restart Docker on this node and leave the swarm while the node is still locked.',
-      cause: error,
+      cause,
     })
-  } finally {
-    clearTimeout(timer)
-  }
+  })
 }
 
 export const notInSwarmError = ({ name }: SwarmMembership): AppError =>

@@ -3,9 +3,11 @@ import { createHash } from 'node:crypto'
 import { AppError } from '../../../../shared/errors.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import type { StepProgress } from '../../../core/actions/steps.ts'
+import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { retryTransient } from '../../../core/dockerRestart/retryTransient.ts'
 import type { WorkDir } from '../../../core/dockerRestart/workDir.ts'
 import { pause } from '../../../../shared/util/pause.ts'
+import { isRebootError } from '../../../core/jobs/retryPolicy.ts'
 
 const BLOCK_BYTES = 1024 * 1024
 /** The number of blocks that each `dd` command downloads. */
@@ -56,8 +58,8 @@ export async function* downloadArchive(
       if (counter.done === startOffset) throw damagedError('the file on the node is shorter than expected')
     } catch (error) {
       signal.throwIfAborted()
-      if (!isConnectionError(error) || Date.now() - lastProgressAt > limitMs) throw error
-      counter.waiting = error.message
+      if (!isRebootError(error) || Date.now() - lastProgressAt > limitMs) throw error
+      counter.waiting = errorMessage(error)
       await pause(1000, signal)
     }
   }
@@ -69,13 +71,6 @@ const damagedError = (reason: string): AppError =>
   new AppError('backup.damaged', `The downloaded backup is damaged: ${reason}.`, {
     hint: 'The file was discarded. Run the backup again.',
   })
-
-const isConnectionError = (error: unknown): error is AppError =>
-  error instanceof AppError &&
-  (error.code === 'link.lost' ||
-    error.code === 'timeout' ||
-    error.code === 'cancelled' ||
-    error.code.startsWith('ssh.'))
 
 export async function* reportProgress<T>(
   work: Promise<T>,

@@ -4,8 +4,7 @@ import { AppError, assertNever } from '../../../../shared/errors.ts'
 import { majority } from '../../../../shared/swarm/majority.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Backup, ManagerDiagnosis, Recovery } from '../../../../shared/model/swarm/swarm.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import { isInconclusiveAuthFailure } from '../../../core/docker/backoff.ts'
+import { withTimeout, runWithTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { NodeConnections } from '../../../core/nodeConnections/nodeConnections.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
@@ -16,6 +15,7 @@ import { listNodes } from '../../../core/state/read/nodes.ts'
 import type { ClusterTools } from '../clusterTools.ts'
 import { type ProbedManager, isUp, type ConnectedNodeState } from './recoveryContext.ts'
 import { recoverySteps } from './recoverySteps.ts'
+import { isInconclusiveAuthFailure } from '../../../core/jobs/retryPolicy.ts'
 
 export interface RecoveryDeps {
   readonly connection: { readonly id: string; readonly name: string }
@@ -115,13 +115,12 @@ async function listNodesIfQuorum(
   signal: AbortSignal,
 ): Promise<SwarmNode[] | null> {
   if (!manager || state !== 'active' || error !== '') return null
-  const deadline = AbortSignal.timeout(QUORUM_TIMEOUT_MS)
   try {
-    const nodes = await listNodes(engine, AbortSignal.any([signal, deadline]))
-    return hasMajority(nodes) ? nodes : null
+    const list = (deadline: AbortSignal) => listNodes(engine, deadline)
+    const nodes = await runWithTimeout(signal, QUORUM_TIMEOUT_MS, list, () => null)
+    return nodes !== null && hasMajority(nodes) ? nodes : null
   } catch (listError) {
-    if (deadline.aborted || (listError instanceof AppError && listError.code.startsWith('swarm.')))
-      return null
+    if (listError instanceof AppError && listError.code.startsWith('swarm.')) return null
     throw listError
   }
 }
@@ -278,13 +277,10 @@ async function readManagerStatus(
   swarmId: string,
   signal: AbortSignal,
 ): Promise<ProbeResult> {
-  const deadline = AbortSignal.timeout(RESPONSE_TIMEOUT_MS)
-  try {
-    return toProbeResult(await readMembership(engine, AbortSignal.any([signal, deadline])), swarmId)
-  } catch (error) {
-    if (signal.aborted || !deadline.aborted) throw error
-    return { state: 'running', detail: 'Running and looking for a leader', error: null, seesLeader: false }
-  }
+  const read = (deadline: AbortSignal) => readMembership(engine, deadline)
+  const membership = await runWithTimeout(signal, RESPONSE_TIMEOUT_MS, read, () => null)
+  if (membership !== null) return toProbeResult(membership, swarmId)
+  return { state: 'running', detail: 'Running and looking for a leader', error: null, seesLeader: false }
 }
 
 /** @param swarmId the expected swarm ID, or empty if unknown */

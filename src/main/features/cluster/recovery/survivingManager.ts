@@ -10,6 +10,7 @@ import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { readDockerRootDir } from '../../../core/docker/readDockerRootDir.ts'
 import { assertNotRedacted } from '../../../core/docker/redactSecrets.ts'
 import type { ClusterTools } from '../clusterTools.ts'
+import { runWithTimeout } from '../../../../shared/util/withTimeout.ts'
 
 export type ForceNewAction = ActionOf<'swarm.forceNew'>
 
@@ -99,12 +100,11 @@ async function hasLeader(
   signal: AbortSignal,
 ): Promise<boolean> {
   if (state !== 'active' || error !== '') return false
-  const deadline = AbortSignal.timeout(QUORUM_TIMEOUT_MS)
   try {
-    await listNodes(engine, AbortSignal.any([signal, deadline]))
-    return true
+    const list = (deadline: AbortSignal) => listNodes(engine, deadline)
+    return (await runWithTimeout(signal, QUORUM_TIMEOUT_MS, list, () => null)) !== null
   } catch (failure) {
-    if (deadline.aborted || (failure instanceof AppError && failure.code === 'swarm.noQuorum')) return false
+    if (failure instanceof AppError && failure.code === 'swarm.noQuorum') return false
     throw failure
   }
 }

@@ -1,5 +1,6 @@
 // Updates a manager's address in the Raft state. This is needed after a manager is restored on another
 // server, because the Raft state still contains the old server's address.
+import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { StepTools, AcceptedAction } from '../../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
@@ -29,7 +30,9 @@ import {
   REDIRECT_TTL_SECONDS,
 } from './redirectOldManagerAddress.ts'
 import { type RenewContext, readRenewContext, type RenewAction } from './updateManagerAddressContext.ts'
-import { pollAttempts } from '../../../core/jobs/waitUntil.ts'
+import { pollAttempts, retryWithProgress } from '../../../core/jobs/waitUntil.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
+import { isRoleChangePending } from '../../../core/jobs/retryPolicy.ts'
 
 /**
  * Validates the action and returns its steps without running them. Errors from `readRenewContext` are passed
@@ -306,30 +309,20 @@ async function* changeRole(
   role: 'manager' | 'worker',
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, Outcome> {
-  let firstFailureMs: number | null = null
-  const schedule = { intervalMs: POLL_INTERVAL_MS, signal, attemptAfterAbort: true }
-  for await (const attempt of pollAttempts(schedule)) {
-    try {
-      // Forcing the role change is safe. Earlier steps ensured that another manager exists, and Docker still
-      // runs its own quorum check.
-      const requested = yield* changeRoleWithRetry(tools, node, role, true, signal)
-      if (requested === null) return { state: 'stopped' }
-      break
-    } catch (error) {
-      const isTransient =
-        error instanceof AppError &&
-        ['engine.failed', 'engine.conflict', 'swarm.quorumAtRisk'].includes(error.code)
-      firstFailureMs ??= attempt.elapsedMs()
-      if (!isTransient || attempt.elapsedMs() - firstFailureMs > ROLE_RETRY_MS || signal.aborted) throw error
-      yield { detail: error.message }
-    }
-  }
-  const limit = AbortSignal.timeout(ROLE_TIMEOUT_MS)
-  const finalStatus = yield* watch(
-    tools,
-    AbortSignal.any([signal, limit]),
-    watchRoleChange(node.id, role, false),
-  )
+  let retryUntil: number | null = null
+  // Forcing the role change is safe. Earlier steps ensured that another manager exists, and Docker still
+  // runs its own quorum check.
+  const requested = yield* retryWithProgress(() => changeRoleWithRetry(tools, node, role, true, signal), {
+    isRetryable: (error) =>
+      isRoleChangePending(error) && Date.now() <= (retryUntil ??= Date.now() + ROLE_RETRY_MS),
+    intervalMs: POLL_INTERVAL_MS,
+    signal,
+    attemptAfterAbort: true,
+    toProgress: (error): StepProgress => ({ detail: errorMessage(error) }),
+  })
+  if (requested === null) return { state: 'stopped' }
+  const limit = withTimeout(signal, ROLE_TIMEOUT_MS)
+  const finalStatus = yield* watch(tools, limit, watchRoleChange(node.id, role, false))
   if (finalStatus === null && !signal.aborted) {
     throw new AppError(
       'timeout',

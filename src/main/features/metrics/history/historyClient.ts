@@ -9,7 +9,7 @@ import type { HistoryRange } from './resolutions.ts'
 import { HistoryStore, type HistoryData } from './historyStore.ts'
 import type { Batch, Subject } from './series.ts'
 import type { FromHistory, HistoryWorkerData, ToHistory } from './workerMessages.ts'
-import { pause } from '../../../../shared/util/pause.ts'
+import { waitAtMost } from '../../../../shared/util/withTimeout.ts'
 
 export interface History {
   add(batch: Batch): void
@@ -106,9 +106,7 @@ class HistoryThread implements History {
     if (worker === null) return
     const exited = new Promise<void>((resolve) => worker.once('exit', () => resolve()))
     post(worker, { kind: 'close' })
-    const timeout = new AbortController()
-    await Promise.race([exited, pause(CLOSE_TIMEOUT_MS, timeout.signal)])
-    timeout.abort()
+    await waitAtMost(exited, CLOSE_TIMEOUT_MS)
     await worker.terminate()
   }
 

@@ -16,9 +16,10 @@ import type { SwarmMembership } from '../../../core/docker/swarmMembership.ts'
 import { retryIfStalled, isLeaderless } from '../../../core/state/leaderElection.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { identifyLockedSwarm } from './identifyLockedSwarm.ts'
-import { selectManager, managerEngines, runWithTimeout } from './selectManager.ts'
+import { selectManager, managerEngines } from './selectManager.ts'
 import { assertUnlocked } from './swarmOwnership.ts'
 import type { RunContext, StepHandler } from './stepHandler.ts'
+import { runWithTimeout } from '../../../../shared/util/withTimeout.ts'
 
 const REQUEST_TIMEOUT_MS = 30_000
 /** Timeout for a manager to find the leader after it is unlocked. */
@@ -81,7 +82,7 @@ export async function withoutAutolock<T>(context: RunContext, work: () => Promis
  */
 async function findUnlockKey({ tools, spec, signal }: RunContext): Promise<string> {
   try {
-    return await runWithTimeout(REQUEST_TIMEOUT_MS, signal, (deadline) =>
+    return await runWithTimeout(signal, REQUEST_TIMEOUT_MS, (deadline) =>
       Promise.any(
         managerEngines({ tools, spec, signal: deadline }).map(async (engine) => {
           const manager = await engine

@@ -5,6 +5,7 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import type { RunSpec, MachineSpec } from '../setupDocument.ts'
 import type { RunContext } from './stepHandler.ts'
+import { runWithTimeout } from '../../../../shared/util/withTimeout.ts'
 
 const PING_TIMEOUT_MS = 5000
 
@@ -29,7 +30,7 @@ export async function selectManager(
     }
     try {
       // Ping the last manager without a timeout, because there is no manager left to try.
-      return await (id === inOrder.at(-1)?.id ? ping(signal) : runWithTimeout(PING_TIMEOUT_MS, signal, ping))
+      return await (id === inOrder.at(-1)?.id ? ping(signal) : runWithTimeout(signal, PING_TIMEOUT_MS, ping))
     } catch (error) {
       if (signal.aborted) throw error
       if (!failed) failure = error
@@ -59,22 +60,4 @@ export function joinedManagers(spec: RunSpec): readonly MachineSpec[] {
   const joined = spec.machines.filter(({ id, role }) => role === 'manager' && spec.nodeIds[id] !== undefined)
   const first = joined.find(({ id }) => id === spec.first)
   return [...(first === undefined ? [] : [first]), ...joined.filter((each) => each !== first)]
-}
-
-/**
- * Throws AppError `timeout` if `work` takes too long. Without a time limit, a request on a dead
- * connection would hang.
- */
-export async function runWithTimeout<T>(
-  timeoutMs: number,
-  signal: AbortSignal,
-  work: (deadline: AbortSignal) => Promise<T>,
-): Promise<T> {
-  const deadline = AbortSignal.timeout(timeoutMs)
-  try {
-    return await work(AbortSignal.any([signal, deadline]))
-  } catch (error) {
-    if (!deadline.aborted || signal.aborted) throw error
-    throw new AppError('timeout', `No response within ${timeoutMs / 1000} s.`, { cause: error })
-  }
 }

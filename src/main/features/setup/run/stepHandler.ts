@@ -9,7 +9,7 @@ import { isLeaderless } from '../../../core/state/leaderElection.ts'
 import type { Repair } from '../../../../shared/model/setup/setup.ts'
 import type { PlannedStep } from '../plan.ts'
 import type { RunSpec, MachineSpec } from '../setupDocument.ts'
-import { pause } from '../../../../shared/util/pause.ts'
+import { retry } from '../../../core/jobs/waitUntil.ts'
 
 /** Dependencies that setup steps use to reach the servers and the swarm. */
 export interface RunTools {
@@ -143,29 +143,27 @@ export function toStep(
  * Retries the step after a lost connection. Also retries it for a limited time while the swarm has no
  * leader.
  */
-async function runWithRetry(context: RunContext, handler: StepHandler): Promise<string> {
+function runWithRetry(context: RunContext, handler: StepHandler): Promise<string> {
   let attempts = 1
   let leaderDeadline: number | null = null
-  for (;;) {
-    try {
-      return (await handler.checkDone?.(context)) ?? (await handler.run(context))
-    } catch (error) {
-      if (context.signal.aborted) throw error
-      if (isLeaderless(error)) {
-        leaderDeadline ??= Date.now() + leaderTimeoutMs(context)
-        if (Date.now() >= leaderDeadline) throw error
-        context.report('Waiting for the managers to elect a leader')
-      } else {
-        const isConnectionLost = error instanceof AppError && error.code === 'link.lost'
-        if (!isConnectionLost || attempts === MAX_CONNECTION_ATTEMPTS) throw error
-        attempts += 1
-        context.report('Connection lost; retrying')
-      }
-      // No request is running during this delay, so the user can safely stop even a non-cancelable step.
-      await pause(RETRY_DELAY_MS, AbortSignal.any([context.signal, context.stop]))
-      context.stop.throwIfAborted()
+  const isRetryable = (error: unknown): boolean => {
+    if (context.signal.aborted) return false
+    if (isLeaderless(error)) {
+      leaderDeadline ??= Date.now() + leaderTimeoutMs(context)
+      if (Date.now() >= leaderDeadline) return false
+      context.report('Waiting for the managers to elect a leader')
+    } else {
+      const isConnectionLost = error instanceof AppError && error.code === 'link.lost'
+      if (!isConnectionLost || attempts === MAX_CONNECTION_ATTEMPTS) return false
+      attempts += 1
+      context.report('Connection lost; retrying')
     }
+    return true
   }
+  const run = async () => (await handler.checkDone?.(context)) ?? handler.run(context)
+  // No request is running during the delay, so the user can safely stop even a non-cancelable step.
+  const signal = AbortSignal.any([context.signal, context.stop])
+  return retry(run, { isRetryable, intervalMs: RETRY_DELAY_MS, signal })
 }
 
 /**

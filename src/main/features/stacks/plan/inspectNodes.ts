@@ -6,6 +6,7 @@ import { stackOf } from '../../../core/docker/fieldSchemas.ts'
 import { listNodeContainers, listNodeVolumes, type EngineContainer } from '../../storage/index.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import { optionsWithDriver } from './desiredVolumes.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 
 /** Total timeout for inspecting all nodes. */
 const TIMEOUT_MS = 4000
@@ -48,8 +49,7 @@ export async function inspectNodes(
   const volumes = new Map<string, readonly FoundVolume[]>()
   const holders = new Map<string, readonly PortBinding[]>()
   if (names.size === 0 && ports.size === 0) return { volumes, holders }
-  const timeout = AbortSignal.timeout(names.size === 0 ? PORTS_ONLY_TIMEOUT_MS : TIMEOUT_MS)
-  const deadline = AbortSignal.any([signal, timeout])
+  const deadline = withTimeout(signal, names.size === 0 ? PORTS_ONLY_TIMEOUT_MS : TIMEOUT_MS)
   const nodes = [...state.nodes.values()].filter(
     (node) => node.state === 'ready' && (nodeIds?.includes(node.id) ?? true),
   )

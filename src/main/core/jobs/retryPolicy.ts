@@ -1,0 +1,86 @@
+// Defines which errors are temporary. `AppError.retryable` marks the errors that a retry can fix in any
+// situation, and is public. Each function here adds the errors that are also expected in one situation.
+// A temporary error does not prove that the request had no effect, so retry only idempotent requests.
+import { AppError, type AppErrorData, type ErrorCode } from '../../../shared/errors.ts'
+
+/** An error code, or a group of codes such as `ssh.*`. */
+type CodePattern = ErrorCode | `${'ssh' | 'docker' | 'tls' | 'swarm' | 'nodeLink'}.*`
+
+const hasCode = (error: unknown, ...patterns: CodePattern[]): boolean =>
+  error instanceof AppError &&
+  patterns.some((pattern) => pattern === error.code || pattern === error.code.replace(/\..*/, '.*'))
+
+/** Swarm errors that mean the request was rejected, so a retry would not help. */
+const SWARM_REJECTIONS: readonly ErrorCode[] = [
+  'swarm.already',
+  'swarm.quorumAtRisk',
+  'swarm.lastManager',
+  'swarm.tokenRefused',
+  'swarm.unlockKeyWrong',
+]
+
+/** The default for a running operation: the connection is down, or the swarm is temporarily unavailable. */
+export const isTransientError = (error: unknown): boolean =>
+  error instanceof AppError &&
+  !SWARM_REJECTIONS.includes(error.code) &&
+  (error.retryable || hasCode(error, 'ssh.*', 'docker.*', 'tls.*', 'swarm.*'))
+
+/**
+ * For a node whose Docker daemon restarts. Docker's own responses (`engine.failed`, `swarm.*`) are excluded,
+ * because the caller must evaluate them. A restart also cannot explain a changed host key or a TLS error.
+ */
+export const isNodeUnreachable = (error: unknown): boolean =>
+  !hasCode(error, 'ssh.hostKeyChanged') &&
+  hasCode(
+    error,
+    'ssh.*',
+    'docker.*',
+    'nodeLink.*',
+    'link.lost',
+    'timeout',
+    'cancelled',
+    'connection.notConnected',
+  )
+
+/**
+ * Whether a reboot could explain the error. For example, a server that is shutting down or starting may
+ * accept an SSH login but refuse to run commands.
+ */
+export const isRebootError = (error: unknown): boolean =>
+  isTransientError(error) || hasCode(error, 'nodeLink.*', 'host.noShell', 'cancelled')
+
+/**
+ * For a node that is told to leave the swarm, and may still be restarting or changing its role. Rejected
+ * credentials are not retried, because one attempt per second could lock the user out.
+ */
+export const isTransientLeaveError = (error: unknown): boolean =>
+  !isRejectedLogin(error) &&
+  (isTransientError(error) ||
+    hasCode(error, 'swarm.quorumAtRisk', 'swarm.lastManager', 'nodeLink.otherMachine', 'cancelled'))
+
+/** For a role change that directly follows another. Docker rejects it until the first change is committed. */
+export const isRoleChangePending = (error: unknown): boolean =>
+  hasCode(error, 'engine.failed', 'engine.conflict', 'swarm.quorumAtRisk')
+
+/**
+ * For a saved connection, which reconnects without a time limit. Errors that can occur while a server boots
+ * are retried only if the connection has worked before.
+ */
+export const shouldReconnect = (error: AppError, connectedBefore: boolean): boolean =>
+  error.retryable ||
+  (connectedBefore &&
+    (hasCode(error, 'ssh.protocol', 'docker.notFound', 'docker.notAnEngine') ||
+      isInconclusiveAuthFailure(error)))
+
+/**
+ * Whether the SSH server disconnected without rejecting the credentials, which may therefore be valid. For
+ * example, pam_nologin disconnects non-root users while a server boots or shuts down.
+ */
+export const isInconclusiveAuthFailure = ({
+  code,
+  details,
+}: Pick<AppErrorData, 'code' | 'details'>): boolean =>
+  code === 'ssh.authFailed' && details?.['undecided'] === true
+
+export const isRejectedLogin = (error: unknown): boolean =>
+  error instanceof AppError && error.code === 'ssh.authFailed' && !isInconclusiveAuthFailure(error)
