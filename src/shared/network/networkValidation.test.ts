@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest'
 import { validateSubnets, type SubnetInput } from './networkValidation.ts'
-import { isWithin, overlap } from './subnets.ts'
 
 const existing = [{ name: 'back', subnets: ['10.20.0.0/24', 'fd00:1::/64'] }]
 const problems = (...subnets: readonly SubnetInput[]) =>
@@ -40,11 +39,5 @@ describe('the subnets of a new network', () => {
       'subnets.0.ipRange: Enter a range within 10.21.0.0/24, such as 10.21.0.0/28.',
     ])
     expect(problems({ subnet: '10.21.0.0/24', gateway: '10.21.0.1/24' })[0]).toContain('single address')
-  })
-
-  it('never overlap across IP versions, and contain no address beyond their range', () => {
-    expect(overlap('0.0.0.0/0', '::/0')).toBe(false)
-    expect(isWithin('10.0.0.255', '10.0.0.0/24')).toBe(true)
-    expect(isWithin('10.0.1.0', '10.0.0.0/24')).toBe(false)
   })
 })

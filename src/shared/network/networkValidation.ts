@@ -1,5 +1,5 @@
 // Validates a new network field by field before it is sent to Docker.
-import { isAddress, isNetworkAddress, isWithin, overlap, parseSubnet } from './subnets.ts'
+import { isAddress, isNetworkAddress, isWithin, overlap, parseSubnet } from './addresses.ts'
 
 export interface SubnetInput {
   readonly subnet: string

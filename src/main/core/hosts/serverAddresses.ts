@@ -1,6 +1,7 @@
 // Reads only a server's network addresses, for forms that ask which address to advertise.
 import { AppError } from '../../../shared/errors.ts'
 import type { MachineFacts } from '../../../shared/model/setup/setup.ts'
+import { isInRange } from '../../../shared/network/addresses.ts'
 import type { Host } from './host.ts'
 import { ScriptLines } from './scriptOutputLines.ts'
 
@@ -88,7 +89,7 @@ function parseIpOutput(lines: readonly string[]): InterfaceAddress[] {
     if (/\b(temporary|deprecated|tentative|dadfailed)\b/.test(rest)) return []
     const flags = Number.parseInt(/\bflags ([0-9a-f]+)/.exec(rest)?.[1] ?? '0', 16)
     const temporary = address.includes(':') && (flags & 0x21) !== 0
-    if (temporary || /^(127\.|169\.254\.)/.test(address)) return []
+    if (temporary || isInRange(address, 'loopback', 'linkLocal')) return []
     return [{ address, interface: name, secondary: /\bsecondary\b/.test(rest) }]
   })
 }

@@ -2,6 +2,7 @@
 // connecting: a custom endpoint, the cluster connection itself, direct SSH, or SSH through a manager.
 import type { Endpoint, SshEndpoint, SshHop } from '../../../shared/model/connection.ts'
 import type { NodeRoute } from '../../../shared/model/nodeConnection.ts'
+import { isLoopbackOrUnspecified } from '../../../shared/network/addresses.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { hopName } from '../dockerEndpoints/endpoint.ts'
 
@@ -154,12 +155,7 @@ const createDefaultHop = (user: string): SshHop => ({
 })
 
 /** Loopback and unspecified addresses do not identify a remote node. */
-const isUsableAddress = (address: string): boolean =>
-  address !== '' &&
-  address !== '0.0.0.0' &&
-  address !== '::' &&
-  address !== '::1' &&
-  !address.startsWith('127.')
+const isUsableAddress = (address: string): boolean => address !== '' && !isLoopbackOrUnspecified(address)
 
 /**
  * Identifies the network path to a node by the host and port of each hop. Later attempts skip a path that has

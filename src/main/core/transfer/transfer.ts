@@ -1,6 +1,7 @@
 // Pipes data from a command on one node to a command on another. The target pulls the data over SSH if it can.
 // Otherwise, Swarmdeck relays it.
 import { isIP } from 'node:net'
+import { isLoopbackOrUnspecified } from '../../../shared/network/addresses.ts'
 import { stallError, STALL_TIMEOUT_MS } from '../actions/timeouts.ts'
 import type { Host } from '../hosts/host.ts'
 import { logIn, loginCommands, logoutScript, type LoginFailure, type LoginOptions } from './directLogin.ts'
@@ -237,7 +238,7 @@ function chooseRoute(ends: TransferEnds, [source, target]: Ends): TransferRoute 
 /** Swarm can report a manager's address as 0.0.0.0. */
 const listAddresses = ({ source }: TransferEnds, { sshd }: NodeCli): string[] =>
   [...new Set([source.address, sshd?.address ?? ''])].filter(
-    (address) => isIP(address) !== 0 && !/^(?:0\.|127\.|::1?$)/.test(address),
+    (address) => isIP(address) !== 0 && !isLoopbackOrUnspecified(address),
   )
 
 function findRecentFailure({ target }: TransferEnds, [{ host }]: Ends): LoginFailure | null {

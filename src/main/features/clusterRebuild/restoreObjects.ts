@@ -1,12 +1,12 @@
 // Recreates node labels, networks, configs and secrets, as well as the volumes that have driver options.
 // Objects that already exist are never overwritten.
-import { BlockList, isIPv6 } from 'node:net'
 import { imageLabelPrefix } from '../../../shared/apps/appStateLabels.ts'
 import type { ClusterDefinition, SavedObject } from '../../../shared/state/clusterDefinition.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import { labelKeyOf, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { getPath, listOf, recordOf, textOf, withPath, type Json } from '../../../shared/util/json.ts'
+import { overlap } from '../../../shared/network/addresses.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
@@ -39,7 +39,7 @@ export function planObjects(input: ObjectsInput, tools: RebuildTools) {
   const usedSubnets = live.networks.flatMap(({ subnets }) => subnets)
   const hasConflict = ({ spec }: SavedObject): boolean =>
     listOf(getPath(spec, 'IPAM', 'Config')).some((each) =>
-      usedSubnets.some((used) => overlaps(used, textOf(getPath(each, 'Subnet')))),
+      usedSubnets.some((used) => overlap(used, textOf(getPath(each, 'Subnet')))),
     )
   // First create the networks that keep their original subnets, before Docker can assign those subnets to
   // other networks.
@@ -212,13 +212,4 @@ function planLabels({ definition, pending, state, mapping }: ObjectsInput) {
     else labels.set(to.id, { ...labels.get(to.id), [key]: value })
   }
   return { labels, skipped, conflicts }
-}
-
-function overlaps(first: string, second: string): boolean {
-  const [[a = '', aBits], [b = '', bBits]] = [first.split('/'), second.split('/')]
-  if (aBits === undefined || bBits === undefined || isIPv6(a) !== isIPv6(b)) return false
-  const family = isIPv6(a) ? 'ipv6' : 'ipv4'
-  const larger = new BlockList()
-  larger.addSubnet(a, Math.min(Number(aBits), Number(bBits)), family)
-  return larger.check(b, family)
 }

@@ -3,7 +3,7 @@
 import { isIP } from 'node:net'
 import type { ExposureFinding, ExposureReview } from '../../../shared/state/exposure.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { isPrivateAddress, isWithin } from '../../../shared/network/subnets.ts'
+import { isLoopbackOrUnspecified, isNonPublicAddress, isWithin } from '../../../shared/network/addresses.ts'
 import type { Exposure } from '../../../shared/state/serviceExposure.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { getNodeAddress } from '../../core/nodeConnections/knownNodes.ts'
@@ -64,7 +64,9 @@ const NODE_RULES: readonly NodeRule[] = [
       const subnets = ports.allowed.filter((each) => each.includes('/'))
       return nodes
         .map(getNodeAddress)
-        .filter((address) => !allowed.has(address) && isIP(address) !== 0 && !/^(?:0|127)\./.test(address))
+        .filter(
+          (address) => !allowed.has(address) && isIP(address) !== 0 && !isLoopbackOrUnspecified(address),
+        )
         .filter((address) => !subnets.some((subnet) => isWithin(address, subnet)))
     },
     title: (nodes, addresses) => `The firewall on ${nodes} may block swarm traffic from ${addresses}`,
@@ -139,7 +141,7 @@ export function summarizeSwarmPorts(
 }
 
 const isPublic = (address: string): boolean =>
-  isIP(address) !== 0 && address !== '0.0.0.0' && !isPrivateAddress(address)
+  isIP(address) !== 0 && address !== '0.0.0.0' && !isNonPublicAddress(address)
 
 export function findUnencryptedOverlays({
   nodes,

@@ -3,7 +3,7 @@
 import { isIPv6, SocketAddress } from 'node:net'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { isWithin } from '../../../shared/network/subnets.ts'
+import { isWithin } from '../../../shared/network/addresses.ts'
 import { DEFAULT_DATA_PATH_PORT } from '../../../shared/model/swarm/swarm.ts'
 import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
 import { consequence, pluralize } from '../../core/actions/previewText.ts'

@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { isLoopbackHost } from '../../../shared/util/loopback.ts'
 import type { RegistryAuthConfig } from '../../core/images/credentials.ts'
 
 export interface Repository {
@@ -143,7 +144,7 @@ export function createRegistryReader(fetchFn: typeof fetch = fetch): RegistryRea
 
 function addressOf({ registry, path }: Repository): string {
   const host = registry === 'docker.io' ? 'registry-1.docker.io' : registry
-  if (/^(?:localhost|127\.[\d.]+|\[::1\])(?::\d+)?$/.test(host))
+  if (isLoopbackHost(host.replace(/:\d+$/, '')))
     throw new AppError(
       'registry.unreachable',
       `${registry} is a loopback address that only the nodes can reach.`,

@@ -1,6 +1,6 @@
 // Finds an address pool for the swarm's networks that does not overlap the servers' own networks.
 import type { MachineFacts } from '../../../shared/model/setup/setup.ts'
-import { overlap, parseSubnet } from '../../../shared/network/subnets.ts'
+import { overlap, parseSubnet } from '../../../shared/network/addresses.ts'
 
 type UsedSubnets = NonNullable<MachineFacts['subnets']>
 

@@ -7,6 +7,7 @@ import type {
   MachinePlan,
   Setup,
 } from '../../../shared/model/setup/setup.ts'
+import { getNetworkAddress, isLanAddress } from '../../../shared/network/addresses.ts'
 import { planFirewall } from './firewallPlan.ts'
 import { findReducedMtu } from './overlayOptions.ts'
 import { hostOf, notReadyError, validateAssignments, assertReady, type ReadinessInput } from './readiness.ts'
@@ -264,7 +265,8 @@ function createProximityScore(fixed: readonly string[]): (address: string) => nu
  * share no network, the filter accepts every address.
  */
 function createNetworkFilter(machines: readonly Machine[]): (address: string) => boolean {
-  const publicOf = (addresses: Addresses): Addresses => addresses.filter((each) => !isPrivate(each.address))
+  const publicOf = (addresses: Addresses): Addresses =>
+    addresses.filter((each) => !isLanAddress(each.address))
   const kinds = [
     // Private addresses count as one network only if at least their first two octets match, because many
     // unrelated cloud networks use 10.0.0.0/8.
@@ -293,7 +295,7 @@ function createNetworkFilter(machines: readonly Machine[]): (address: string) =>
 function arePrivateNetworksRouted(machines: readonly Machine[]): boolean {
   const blocks = machines.map(({ addresses }) => {
     const defaultAddress = addresses.find(
-      (each) => each.defaultRoute && isPrivate(each.address) && !isOnPublicInterface(each, addresses),
+      (each) => each.defaultRoute && isLanAddress(each.address) && !isOnPublicInterface(each, addresses),
     )
     return defaultAddress === undefined ? null : networkOf(defaultAddress.address, 1)
   })
@@ -326,7 +328,7 @@ function findCommonNetwork(machines: readonly Addresses[], width: PrefixOctets):
  * addresses.
  */
 function privateOf(addresses: Addresses): Addresses {
-  const all = addresses.filter(({ address }) => isPrivate(address))
+  const all = addresses.filter(({ address }) => isLanAddress(address))
   const dedicated = all.filter((each) => !isOnPublicInterface(each, addresses))
   return dedicated.length > 0 ? dedicated : all
 }
@@ -337,23 +339,18 @@ function privateOf(addresses: Addresses): Addresses {
  */
 const isOnPublicInterface = (candidate: Address, addresses: Addresses): boolean =>
   candidate.defaultRoute &&
-  isPrivate(candidate.address) &&
-  addresses.some((each) => each.interface === candidate.interface && !isPrivate(each.address))
+  isLanAddress(candidate.address) &&
+  addresses.some((each) => each.interface === candidate.interface && !isLanAddress(each.address))
 
 const networksOf = (address: string): string[] => PREFIX_OCTETS.map((width) => networkOf(address, width))
 
 function networkOf(address: string, width: PrefixOctets): string {
-  if (isIpv4(address)) {
-    const network = address.split('.').slice(0, width).join('.')
-    // Without the `private` prefix, 172.16.0.1 (private) and 172.105.0.1 (public) could count as one network.
-    return isPrivate(address) ? `private ${network}` : network
-  }
   // The first three or four groups identify an IPv6 site. Shorter prefixes are meaningless.
-  const groups = address.toLowerCase().split(':')
-  return `${groups.slice(0, width === 3 ? 4 : 3).join(':')}:`
+  const prefix = isIpv4(address) ? width * 8 : width === 3 ? 64 : 48
+  const network = `${getNetworkAddress(`${address}/${prefix}`) ?? address}/${prefix}`
+  // Without the `private` prefix, 172.16.0.1 (private) and 172.105.0.1 (public) could count as one network.
+  return isLanAddress(address) ? `private ${network}` : network
 }
 
 const isIpv6 = (address: string): boolean => address.includes(':')
 const isIpv4 = (address: string): boolean => !isIpv6(address)
-const isPrivate = (address: string): boolean =>
-  /^(?:10\.|192\.168\.|172\.(?:1[6-9]|2\d|3[01])\.|f[cd])/i.test(address)

@@ -5,7 +5,7 @@ import type { RouteProblem } from '../../../shared/network/routeProblems.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { isWorking, portOf, type Certificate, type ProbeResult } from './probeSite.ts'
 import type { Listener } from '../../core/hosts/containerListeners.ts'
-import { isPrivateAddress } from '../../../shared/network/subnets.ts'
+import { isNonPublicAddress } from '../../../shared/network/addresses.ts'
 import { DAY_MS } from '../../../shared/util/unitSizes.ts'
 import { getPublicAddress, hasAddress, pickPublicNode, type NodeAddress } from './nodeAddress.ts'
 
@@ -149,7 +149,7 @@ export function diagnoseSite(
       ? null
       : `${hostname} ${isIP(targetAddress) === 6 ? 'AAAA' : 'A'} ${targetAddress}`
   const privateAddressHint =
-    targetAddress !== undefined && isPrivateAddress(targetAddress)
+    targetAddress !== undefined && isNonPublicAddress(targetAddress)
       ? ` ${targetAddress} is a private address. Point the DNS record to the public address that forwards traffic to this address.`
       : ''
   if (probe.kind === 'blocked')
@@ -214,7 +214,7 @@ export function diagnoseSite(
     isOtherAddress &&
     !site.workingAddress &&
     node === undefined &&
-    !isPrivateAddress(address) &&
+    !isNonPublicAddress(address) &&
     proxy.nodes.some((proxyNode) => getPublicAddress(proxyNode) === undefined)
   const isFirstStart = site.isStarting === true && !site.workingAddress
   const wrongDnsResult = (): SiteCheck =>
@@ -280,7 +280,7 @@ export function diagnoseSite(
       'bad',
       listener,
       `No response on port ${port}`,
-      isPrivateAddress(address) && publicAddress !== address
+      isNonPublicAddress(address) && publicAddress !== address
         ? `${address} is the private address of ${destination}. From outside its network, use ${publicAddress}.`
         : `${destination} ${probe.kind === 'silent' ? 'is not responding' : 'is unreachable'}. Check whether a firewall blocks the port.`,
     )

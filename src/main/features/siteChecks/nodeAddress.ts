@@ -1,4 +1,4 @@
-import { isPrivateAddress } from '../../../shared/network/subnets.ts'
+import { isNonPublicAddress } from '../../../shared/network/addresses.ts'
 
 export interface NodeAddress {
   readonly hostname: string
@@ -11,7 +11,7 @@ export const hasAddress = (node: NodeAddress, address: string): boolean =>
   node.address === address || node.sshAddress === address
 
 export const getPublicAddress = ({ address, sshAddress = address }: NodeAddress): string | undefined =>
-  [address, sshAddress].find((each) => each !== '0.0.0.0' && !isPrivateAddress(each))
+  [address, sshAddress].find((each) => each !== '0.0.0.0' && !isNonPublicAddress(each))
 
 /** Returns the first node with a known public address, or else the first node. */
 export const pickPublicNode = (nodes: readonly NodeAddress[]): NodeAddress | undefined =>

@@ -6,6 +6,7 @@ import { role, type Role } from '../../../shared/access/access.ts'
 import { personDraft } from '../../../shared/model/person.ts'
 import { stackName } from '../../../shared/model/swarm/stack.ts'
 import { DAY_MS } from '../../../shared/util/unitSizes.ts'
+import { isLoopbackHost } from '../../../shared/util/loopback.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnections } from '../../api/clusterHooks.ts'
 import { keys } from '../../api/queries.ts'
@@ -166,7 +167,7 @@ interface CreatedTokenProps {
 
 function CreatedToken({ name, token, onClose }: CreatedTokenProps) {
   const { origin, pathname, hostname } = location
-  const isLocal = /^(?:localhost|127\.[\d.]+|\[::1\])$/.test(hostname)
+  const isLocal = isLoopbackHost(hostname)
   return (
     <Panel title={`Token for ${name}`}>
       <div className={classes.form}>

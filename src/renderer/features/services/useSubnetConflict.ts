@@ -3,7 +3,7 @@
 import { useQuery } from '@tanstack/react-query'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
-import { isPoolOverlapError, overlap } from '../../../shared/network/subnets.ts'
+import { isPoolOverlapError, overlap } from '../../../shared/network/addresses.ts'
 import type { PlacementRemedy } from '../../../shared/state/explainPlacement.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { useClient } from '../../api/ApiProvider.tsx'

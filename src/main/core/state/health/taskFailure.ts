@@ -3,7 +3,7 @@ import type { PublishedPort } from '../../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'
 import { parseMountFailure, mountRemedy } from './mountFailure.ts'
 import { withoutDigest } from '../../../../shared/text/strings.ts'
-import { isPoolOverlapError } from '../../../../shared/network/subnets.ts'
+import { isPoolOverlapError } from '../../../../shared/network/addresses.ts'
 import { classifyPullFailure, isPullFailure } from '../../images/pullFailure.ts'
 
 export interface FailureContext {

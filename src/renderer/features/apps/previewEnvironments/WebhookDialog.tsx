@@ -4,6 +4,7 @@ import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState, type ReactNode } from 'react'
 import { allStacksRequiredMessage } from '../../../../shared/access/stackScope.ts'
 import { publicAddress, type Webhook, type WebhookDelivery } from '../../../../shared/model/apps/webhook.ts'
+import { isLoopbackUrl } from '../../../../shared/util/loopback.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useClusterSelect } from '../../../api/clusterHooks.ts'
 import { errorData } from '../../../api/keepStreamOpen.ts'
@@ -240,7 +241,7 @@ function AddressField({
   const saveIfChanged = (): void => {
     if (publicAddress.safeParse(addressInput).data !== webhook.address) save.mutate(addressInput)
   }
-  const isLocal = /^https?:\/\/(?:localhost|127\.[\d.]+|\[::1\])[:/]/.test(getWebhookUrl(webhook))
+  const isLocal = isLoopbackUrl(getWebhookUrl(webhook))
   return (
     <TextInput
       label="Address that the Git server uses to reach this host"

@@ -1,4 +1,5 @@
 import type { Connection } from '../../../../shared/model/connection.ts'
+import { isLoopbackHost } from '../../../../shared/util/loopback.ts'
 
 /**
  * Suggests the address that a node should advertise to the swarm. The first choice is the address that
@@ -13,13 +14,12 @@ export function suggestAdvertiseAddress(
   const connectionHost = endpoint.kind === 'ssh' || endpoint.kind === 'tls' ? endpoint.host : ''
   if (hostAddresses.length > 0)
     return hostAddresses.includes(connectionHost) ? connectionHost : (hostAddresses[0] ?? '')
-  return isIpAddress(connectionHost) && !isLoopback(connectionHost) ? connectionHost : ''
+  return isIpAddress(connectionHost) && !isLoopbackHost(connectionHost) ? connectionHost : ''
 }
 
 /** Matches an IPv4 or IPv6 address. An IPv6 address may be enclosed in brackets. */
 const isIpAddress = (host: string): boolean =>
   /^\d{1,3}(\.\d{1,3}){3}$/.test(host) || /^\[?[0-9a-f:]*:[0-9a-f:.]*\]?$/i.test(host)
-const isLoopback = (host: string): boolean => host.startsWith('127.') || host === '::1'
 
 /** Strips the port from `10.0.0.11:2377` or `[fd00::1]:2377`. */
 export function hostOf(address: string): string {

@@ -7,7 +7,7 @@ import { explainOverlayError } from '../../../../core/state/overlayCheck.ts'
 import { list, parseList, parseRecord, text } from '../../../../core/docker/fieldSchemas.ts'
 import { serveScript } from './overlayTestScript.ts'
 import { retry, waitUntil } from '../../../../core/jobs/waitUntil.ts'
-import { isPoolOverlapError } from '../../../../../shared/network/subnets.ts'
+import { isPoolOverlapError } from '../../../../../shared/network/addresses.ts'
 import { classifyPullFailure, isPullFailure } from '../../../../core/images/pullFailure.ts'
 
 /** Label used to find services and networks left behind by an interrupted test. */
