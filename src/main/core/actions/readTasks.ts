@@ -1,8 +1,7 @@
 // Reads the tasks that an operation is waiting for. Requests are filtered, because the full list can be huge.
 import type { Task } from '../../../shared/model/swarm/task.ts'
 import type { Engine } from '../docker/engine.ts'
-import { requestJson } from '../docker/readRequests.ts'
-import { parseList } from '../docker/fieldSchemas.ts'
+import { listTasks } from '../docker/api/services.ts'
 import { normalizeTask, type TaskNames } from '../state/records/taskRecord.ts'
 
 /** GET /tasks with these filters. `keep` is an additional client-side filter. */
@@ -13,8 +12,7 @@ export async function readTasks(
   signal: AbortSignal,
   keep: (raw: unknown) => boolean = () => true,
 ): Promise<Task[]> {
-  const raw = await requestJson(engine, { path: '/tasks', query: { filters }, about: 'the tasks' }, signal)
-  return parseList(raw, 'the tasks')
+  return (await listTasks(engine, signal, { filters }))
     .filter(keep)
     .flatMap((each) => normalizeTask(each, names) ?? [])
 }

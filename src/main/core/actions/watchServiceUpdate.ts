@@ -1,5 +1,4 @@
 // Polls a service and its up-to-date tasks until the change has converged or the job has finished.
-import { AppError } from '../../../shared/errors.ts'
 import { getPath, numberOf } from '../../../shared/util/json.ts'
 import {
   isJob,
@@ -10,6 +9,7 @@ import {
 } from '../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
 import type { Engine } from '../docker/engine.ts'
+import { isNotFound } from '../docker/notFound.ts'
 import { normalizeService } from '../state/records/serviceRecord.ts'
 import type { TaskNames } from '../state/records/taskRecord.ts'
 import { rawService, readService, type RawService } from '../state/read/rawService.ts'
@@ -159,7 +159,7 @@ const readSingleService: ServiceReader = async (engine, id, nodes, signal) => {
     const raw = await readService(engine, id, signal)
     return (await withTasks(engine, [raw], nodes, signal)).get(raw.ID)
   } catch (error) {
-    if (error instanceof AppError && error.code === 'engine.notFound') return undefined
+    if (isNotFound(error)) return undefined
     throw error
   }
 }
@@ -195,7 +195,7 @@ export function createBatchReader(): ServiceReader {
         // Docker rejects the whole task query if one service was removed after the services were listed. Retry
         // once with a fresh list.
         return readAll().catch((error: unknown) => {
-          if (error instanceof AppError && error.code === 'engine.notFound') return readAll()
+          if (isNotFound(error)) return readAll()
           throw error
         })
       }

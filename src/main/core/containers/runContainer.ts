@@ -5,8 +5,8 @@ import { AppError } from '../../../shared/errors.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { formatTimeout, RETRY_TIMEOUT_MS } from '../actions/timeouts.ts'
 import type { StepProgress } from '../actions/steps.ts'
-import { engineRequest } from '../docker/engineRequest.ts'
 import { parseRecord, text } from '../docker/fieldSchemas.ts'
+import { inspectContainer, controlContainer, readContainerLogs } from '../docker/api/containers.ts'
 import type { Host } from '../hosts/host.ts'
 import type { RegistryAuthProvider } from '../images/credentials.ts'
 import { removeContainer, createContainer } from './createContainer.ts'
@@ -44,16 +44,14 @@ export async function* runContainer(
 ): AsyncGenerator<StepProgress, { readonly status: number; readonly output: string }> {
   const id = await createContainer(await host.engine(signal), body, { about, logins }, signal)
   try {
-    const start = { method: 'POST', path: `/containers/${id}/start`, about } as const
-    await engineRequest(await host.engine(signal), start, signal)
+    await controlContainer(await host.engine(signal), id, 'start', signal, { about })
     let unreachableSince: number | null = null
     const startedAt = Date.now()
     await pause(POLL_INTERVAL_MS, signal)
     for await (const attempt of pollAttempts({ intervalMs: POLL_INTERVAL_MS, signal, startedAt })) {
-      const request = { method: 'GET', path: `/containers/${id}/json`, about } as const
       let response: unknown
       try {
-        response = await engineRequest(await host.engine(signal), request, signal)
+        response = await inspectContainer(await host.engine(signal), id, signal, { about, noTimeout: true })
       } catch (error) {
         signal.throwIfAborted()
         // Keep polling after a connection error, because the container continues to run on the node.
@@ -90,13 +88,8 @@ export async function* runContainer(
 }
 
 async function readLogTail(host: Host, id: string, signal: AbortSignal): Promise<string> {
-  const request = {
-    method: 'GET',
-    path: `/containers/${id}/logs`,
-    query: { stdout: 'true', stderr: 'true', tail: '3' },
-    about: 'the container logs',
-  } as const
-  const output = await engineRequest(await host.engine(signal), request, signal).catch(() => '')
+  const options = { tail: 3, about: 'the container logs' }
+  const output = await readContainerLogs(await host.engine(signal), id, signal, options).catch(() => '')
   return Buffer.isBuffer(output)
     ? output
         .toString('utf8')

@@ -2,8 +2,8 @@
 import type { Duplex } from 'node:stream'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from './engine.ts'
-import { engineRequest } from './engineRequest.ts'
 import { waitUntil } from '../jobs/waitUntil.ts'
+import { inspectRawExec, createExec } from './api/containers.ts'
 
 export interface ExecOptions {
   readonly signal: AbortSignal
@@ -54,28 +54,15 @@ export async function* execStream(
   command: readonly string[],
   { signal, user, env, input, onStderr }: ExecOptions,
 ): AsyncGenerator<Buffer, Omit<ExecResult, 'stdout'>> {
-  const about = 'container'
-  const exec = engine.docker.getExec(
-    getExecId(
-      await engineRequest(
-        engine,
-        {
-          method: 'POST',
-          path: `/containers/${encodeURIComponent(container)}/exec`,
-          body: {
-            AttachStdout: true,
-            AttachStderr: true,
-            Cmd: command,
-            ...(user === undefined ? {} : { User: user }),
-            ...(env === undefined ? {} : { Env: env }),
-            ...(input === undefined ? {} : { AttachStdin: true }),
-          },
-          about,
-        },
-        signal,
-      ),
-    ),
-  )
+  const body = {
+    AttachStdout: true,
+    AttachStderr: true,
+    Cmd: command,
+    ...(user === undefined ? {} : { User: user }),
+    ...(env === undefined ? {} : { Env: env }),
+    ...(input === undefined ? {} : { AttachStdin: true }),
+  }
+  const exec = engine.docker.getExec(await createExec(engine, container, body, signal))
   const stream = await exec.start({
     abortSignal: signal,
     ...(input === undefined ? {} : { hijack: true, stdin: true }),
@@ -150,17 +137,13 @@ const execFailedPrefix = 'OCI runtime exec failed'
 
 const MAX_STDERR_CHARS = 4000
 
-const getExecId = (response: unknown): string =>
-  typeof response === 'object' && response !== null && 'Id' in response ? String(response.Id) : ''
-
 const isRunning = (exec: unknown): boolean =>
   typeof exec === 'object' && exec !== null && 'Running' in exec && exec.Running === true
 
 /** Polls for the exit code, because Docker closes the output stream shortly before it records the code. */
 async function waitForExitCode(engine: Engine, id: string, signal: AbortSignal): Promise<number | null> {
-  const request = { method: 'GET', path: `/exec/${id}/json`, about: 'this command' } as const
   const exec = await waitUntil({
-    read: () => engineRequest(engine, request, signal),
+    read: () => inspectRawExec(engine, id, signal, { noTimeout: true }),
     isDone: (state) => !isRunning(state),
     intervalMs: 50,
     maxAttempts: 20,

@@ -1,5 +1,5 @@
-// Sends raw Docker API requests. Use this if dockerode's method cannot pass the query, credentials or abort
-// signal.
+// Sends raw Docker API requests. Features use the typed calls in `api` instead.
+import { AppError } from '../../../shared/errors.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { tryParseJson } from '../platform/tryParseJson.ts'
 import { retryOnce } from './retryOnce.ts'
@@ -56,8 +56,10 @@ function dial(engine: Engine, request: EngineRequest, signal: AbortSignal): Prom
 export const parseJsonMessages = (response: unknown): unknown[] =>
   response instanceof Uint8Array ? Buffer.from(response).toString().split('\n').map(tryParseJson) : [response]
 
-/** Extracts Docker's message from an error thrown by `rawRequest`. */
+/** Extracts Docker's message from a request error. */
 export function getDockerMessage(error: unknown): string {
+  if (error instanceof AppError && typeof error.details?.['engine'] === 'string')
+    return error.details['engine']
   if (typeof error === 'object' && error !== null && 'json' in error) {
     const { json } = error
     if (typeof json === 'object' && json !== null && 'message' in json && typeof json.message === 'string') {

@@ -1,12 +1,16 @@
 import { z } from 'zod'
 import type { Engine } from './engine.ts'
 import { parseRecord, text } from './fieldSchemas.ts'
-import { requestJson } from './readRequests.ts'
+import { readInfo } from './api/system.ts'
 
 const rootRecord = z.object({ DockerRootDir: text })
 
 /** Returns Docker's data directory, such as `/var/lib/docker`. */
-export async function readDockerRootDir(engine: Engine, signal: AbortSignal): Promise<string> {
-  const raw = await requestJson(engine, { path: '/info', about: 'Docker' }, signal)
+export async function readDockerRootDir(
+  engine: Engine,
+  signal: AbortSignal,
+  about = 'Docker',
+): Promise<string> {
+  const raw = await readInfo(engine, signal, { about })
   return parseRecord(rootRecord, raw, 'the system info').DockerRootDir || '/var/lib/docker'
 }

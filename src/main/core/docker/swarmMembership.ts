@@ -7,10 +7,10 @@ import type { JoinRole } from '../../../shared/model/swarm/swarm.ts'
 import type { Engine } from './engine.ts'
 import { redactSwarmSecrets } from './redactSecrets.ts'
 import { rawRequest } from './engineRequest.ts'
-import { requestJson } from './readRequests.ts'
 import { toJoinError, toLeaveError, toMembershipError, isStillJoining } from './membershipError.ts'
 import { flag, labelMap, list, oneOf, parseRecord, text } from './fieldSchemas.ts'
 import { waitUntil } from '../jobs/waitUntil.ts'
+import { readInfo, inspectSwarm } from './api/system.ts'
 import { withPort } from './savedSwarmAddresses.ts'
 
 export interface InitOptions {
@@ -88,7 +88,7 @@ const joinTokensSchema = z.object({ JoinTokens: z.object({ Worker: text, Manager
  * @throws AppError `link.lost`, `docker.*`, `timeout`, `cancelled`
  */
 export async function readMembership(engine: Engine, signal: AbortSignal): Promise<SwarmMembership> {
-  const raw = await requestJson(engine, { path: '/info', about: 'system information' }, signal)
+  const raw = await readInfo(engine, signal)
   const { ID, Name, Swarm } = parseRecord(infoSchema, raw, 'system information')
   return {
     name: Name,
@@ -235,7 +235,7 @@ export async function leaveSwarm(
  * @throws AppError `swarm.*`
  */
 export async function readJoinToken(engine: Engine, role: JoinRole, signal: AbortSignal): Promise<string> {
-  const raw = await requestJson(engine, { path: '/swarm', about: 'the swarm' }, signal)
+  const raw = await inspectSwarm(engine, signal)
   const tokens = parseRecord(joinTokensSchema, raw, 'the swarm').JoinTokens
   const token = role === 'manager' ? tokens?.Manager : tokens?.Worker
   if (!token) throw new AppError('engine.failed', `The swarm did not return a ${role} join token.`)

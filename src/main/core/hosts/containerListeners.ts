@@ -1,7 +1,7 @@
 // Reads from /proc on a node which ports a container listens on.
 import { z } from 'zod'
-import { engineRequest } from '../docker/engineRequest.ts'
 import type { Host } from './host.ts'
+import { inspectContainer } from '../docker/api/containers.ts'
 
 export interface Listener {
   readonly port: number
@@ -53,8 +53,12 @@ export async function readContainerState(
   container: string,
   signal: AbortSignal,
 ): Promise<ContainerState> {
-  const request = { method: 'GET', path: `/containers/${container}/json`, about: 'container' } as const
-  return inspectResponse.parse(await engineRequest(await host.engine(signal), request, signal)).State
+  return inspectResponse.parse(
+    await inspectContainer(await host.engine(signal), container, signal, {
+      about: 'container',
+      noTimeout: true,
+    }),
+  ).State
 }
 
 export async function readPorts(

@@ -8,11 +8,11 @@ import type { Endpoint } from '../../../shared/model/connection.ts'
 import type { TerminalSize } from '../../../shared/model/containers/terminal.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { startProcess, stopProcessTree } from '../platform/processes.ts'
-import { requestJson } from '../docker/readRequests.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { openEngineTransport } from '../docker/openEngineTransport.ts'
+import { readInfo } from '../docker/api/system.ts'
 import { hostAddress } from './address.ts'
 import type { Host, HostTerminal, Shell } from './host.ts'
 import type { ShellCommand } from './shellCommand.ts'
@@ -79,11 +79,7 @@ export class EngineHost implements Host {
     if (this.#isEngineNative !== null) return this.#isEngineNative
     const deadline = withTimeout(signal, INFO_TIMEOUT_MS)
     try {
-      const response = await requestJson(
-        await this.engine(deadline),
-        { path: '/info', about: 'system information' },
-        deadline,
-      )
+      const response = await readInfo(await this.engine(deadline), deadline)
       const { Name, KernelVersion } = engineInfoSchema.parse(response)
       this.#isEngineNative = Name === hostname() && KernelVersion === release()
       return this.#isEngineNative

@@ -2,8 +2,8 @@
 // image that the swarm already has.
 import { z } from 'zod'
 import type { Engine } from '../docker/engine.ts'
-import { list, parseList, parseRecord } from '../docker/fieldSchemas.ts'
-import { requestJson } from '../docker/readRequests.ts'
+import { list, parseRecord } from '../docker/fieldSchemas.ts'
+import { listImages } from '../docker/api/images.ts'
 
 const imageRecord = z.object({ RepoTags: list(z.string()) })
 const SMALL_IMAGE = /(?:^|\/)(?:busybox|alpine)(?::|@|$)/
@@ -11,8 +11,7 @@ const OFFICIAL_SMALL_IMAGE = /^(?:busybox|alpine):/
 const FALLBACK_IMAGE = 'busybox:stable'
 
 async function findOnNode(engine: Engine, pattern: RegExp, signal: AbortSignal): Promise<string> {
-  const about = 'the images'
-  const images = parseList(await requestJson(engine, { path: '/images/json', about }, signal), about)
+  const images = await listImages(engine, signal)
   const tags = images.flatMap((raw) => parseRecord(imageRecord, raw, 'an image').RepoTags)
   return tags.find((tag) => pattern.test(tag)) ?? FALLBACK_IMAGE
 }

@@ -1,12 +1,12 @@
 // Resolves an image to its digest and platforms through the engine, so that every node runs the same image.
 // The Docker CLI does the same before it creates or updates a service.
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { runWithTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Engine } from '../docker/engine.ts'
 import { engineRequest } from '../docker/engineRequest.ts'
 import { toFamiliarImage, parseImage } from '../docker/imageReference.ts'
+import { isNotFound } from '../docker/notFound.ts'
 import { classifyPullFailure } from './pullFailure.ts'
 
 export interface ResolvedImage {
@@ -67,7 +67,7 @@ export async function resolveImage(
         ? { ...unresolvedImage(image, 'refused', `${reason}: ${errorMessage(error)}`), isLoginRefused: true }
         : { ...anonymous, isLoginRefused: true, warning: `${reason}, so ${image} was looked up anonymously.` }
     }
-    const isMissing = (error instanceof AppError && error.code === 'engine.notFound') || kind === 'missing'
+    const isMissing = isNotFound(error) || kind === 'missing'
     if (isMissing || isRefused) {
       const missing = isMissing
         ? `${registry} has no image ${image}`

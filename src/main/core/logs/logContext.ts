@@ -6,9 +6,8 @@ import type { Service } from '../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
 import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
 import type { Engine } from '../docker/engine.ts'
-import { requestJson } from '../docker/readRequests.ts'
+import { listServices, listTasks, inspectTask } from '../docker/api/services.ts'
 import { listNodes } from '../state/read/nodes.ts'
-import { parseList } from '../docker/fieldSchemas.ts'
 import { normalizeService } from '../state/records/serviceRecord.ts'
 import { normalizeTask } from '../state/records/taskRecord.ts'
 import { inspectService } from '../state/read/services.ts'
@@ -111,13 +110,11 @@ async function listTargetServices(
   if (target.kind === 'node' && ids.length === 0) return []
   const filters: Record<string, string[]> =
     target.kind === 'stack' ? { label: [`${STACK_LABEL}=${target.name}`] } : { id: [...ids] }
-  const request = { path: '/services', query: { filters }, about: 'the services' }
-  return parseList(await requestJson(engine, request, signal), 'the services').map(toLogService)
+  return (await listServices(engine, signal, { filters })).map(toLogService)
 }
 
 async function listServiceIdsOnNode(engine: Engine, node: string, signal: AbortSignal): Promise<string[]> {
-  const request = { path: '/tasks', query: { filters: { node: [node] } }, about: 'the tasks' }
-  const tasks = parseList(await requestJson(engine, request, signal), 'the tasks')
+  const tasks = await listTasks(engine, signal, { filters: { node: [node] } })
   return [...new Set(tasks.flatMap((raw) => normalizeTask(raw, NO_NAME_LOOKUP)?.serviceId ?? []))]
 }
 
@@ -125,9 +122,6 @@ function toLogService(raw: unknown): LogService {
   const { id, name, mode, stack } = normalizeService(raw)
   return { id, name, mode, stack, driver: driverOfService(raw) }
 }
-
-const inspectTask = (engine: Engine, id: string, signal: AbortSignal): Promise<unknown> =>
-  requestJson(engine, { path: `/tasks/${encodeURIComponent(id)}`, about: `task ${id}` }, signal)
 
 const NO_NAME_LOOKUP = { service: () => undefined, nodeName: () => undefined }
 

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { Engine } from '../docker/engine.ts'
-import { requestJson } from '../docker/readRequests.ts'
+import { readInfo, inspectSwarm } from '../docker/api/system.ts'
 import type { LogContext } from './logContext.ts'
 
 export interface LogDriver {
@@ -51,12 +51,10 @@ export async function getDefaultDriver(
   context: LogContext,
   signal: AbortSignal,
 ): Promise<LogDriver | null> {
-  const swarm = await requestJson(engine, { path: '/swarm', about: 'the swarm' }, signal)
+  const swarm = await inspectSwarm(engine, signal)
   const swarmDefault = swarmSchema.safeParse(swarm).data?.Spec.TaskDefaults.LogDriver ?? null
   if (swarmDefault !== null) return swarmDefault
-  const info = infoSchema.safeParse(
-    await requestJson(engine, { path: '/info', about: 'system information' }, signal),
-  ).data
+  const info = infoSchema.safeParse(await readInfo(engine, signal)).data
   const runsOnConnectedNode =
     context.tasks.length > 0 && context.tasks.every((task) => task.nodeId === info?.Swarm.NodeID)
   return info !== undefined && runsOnConnectedNode ? { name: info.LoggingDriver, options: {} } : null

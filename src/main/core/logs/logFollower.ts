@@ -7,6 +7,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
 import type { Engine } from '../docker/engine.ts'
+import { isNotFound } from '../docker/notFound.ts'
 import { Semaphore } from '../jobs/semaphore.ts'
 import { hasEnded } from '../state/taskPhase.ts'
 import { ReorderBuffer } from './reorderBuffer.ts'
@@ -193,7 +194,7 @@ export class LogFollower {
       } catch (error) {
         if (!shouldContinue()) break
         if (attempt.signal.aborted) continue
-        if (isGone(error)) {
+        if (isNotFound(error)) {
           this.#streams.delete(stream.id)
           if (this.#streams.size === 0 && this.#getNodeEngine === null) this.#endAsRemoved()
           break
@@ -277,7 +278,7 @@ export class LogFollower {
         }
       } catch (error) {
         if (signal.aborted) return
-        if (isGone(error)) this.#endAsRemoved()
+        if (isNotFound(error)) this.#endAsRemoved()
       }
     }
   }
@@ -455,8 +456,6 @@ export class LogFollower {
 /** Log streams may use only half of the connection's sockets, so that other requests are not blocked. */
 const maxStreams = ({ maxSockets }: Engine): number =>
   maxSockets === undefined ? Infinity : Math.max(1, Math.floor(maxSockets / 2))
-
-const isGone = (error: unknown): boolean => error instanceof AppError && error.code === 'engine.notFound'
 
 function reopenStream(stream: FollowedStream, from: number): void {
   stream.reopenFrom = Math.min(from, stream.reopenFrom ?? Infinity)

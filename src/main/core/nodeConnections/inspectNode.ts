@@ -4,8 +4,8 @@ import { z } from 'zod'
 import type { Engine } from '../docker/engine.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { Host } from '../hosts/host.ts'
-import { requestJson } from '../docker/readRequests.ts'
 import { parseRecord, text } from '../docker/fieldSchemas.ts'
+import { readInfo } from '../docker/api/system.ts'
 
 export interface NodeFacts {
   readonly latencyMs: number | null
@@ -71,7 +71,7 @@ export async function confirmNode(
   signal: AbortSignal,
 ): Promise<Engine> {
   const engine = await host.engine(signal)
-  const response = await requestJson(engine, { path: '/info', about: 'system information' }, signal)
+  const response = await readInfo(engine, signal)
   const { Name: name, Swarm: swarm } = parseRecord(infoSchema, response, 'system information')
   const reportedNodeId = swarm?.NodeID ?? ''
   // A node does not report its ID while it is locked, pending or in an error state.

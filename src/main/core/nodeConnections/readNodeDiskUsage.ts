@@ -3,11 +3,11 @@
 import { z } from 'zod'
 import type { NodeDisk } from '../../../shared/model/nodeConnection.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
-import { requestJson } from '../docker/readRequests.ts'
 import { readDiskUsage } from '../docker/diskUsage.ts'
-import { list, parseRecord, text, numberOrZero } from '../docker/fieldSchemas.ts'
+import { list, parseRecord, numberOrZero } from '../docker/fieldSchemas.ts'
 import type { Host } from '../hosts/host.ts'
 import { toAppError } from '../docker/toAppError.ts'
+import { readDockerRootDir } from '../docker/readDockerRootDir.ts'
 
 type DiskCategory = NodeDisk['parts'][number]
 interface SizedItem {
@@ -15,7 +15,6 @@ interface SizedItem {
   readonly bytes: number
 }
 
-const infoSchema = z.object({ DockerRootDir: text })
 const containerSchema = z.object({ Id: z.string(), Names: list(z.string()), SizeRw: numberOrZero })
 const volumeSchema = z.object({
   Name: z.string(),
@@ -81,12 +80,7 @@ async function readLogSizes(
   signal: AbortSignal,
 ): Promise<SizedItem[]> {
   const shell = await host.shell(signal)
-  const response = await requestJson(
-    await host.engine(signal),
-    { path: '/info', about: 'system information' },
-    signal,
-  )
-  const folder = `${parseRecord(infoSchema, response, 'system information').DockerRootDir || '/var/lib/docker'}/containers`
+  const folder = `${await readDockerRootDir(await host.engine(signal), signal, 'system information')}/containers`
   const output = await shell.runOrThrow(`cd ${shellQuote(folder)} && du -sk ./* 2>/dev/null; :`, {
     signal,
     asRoot: true,

@@ -14,8 +14,8 @@ import {
   usesContainerdStore,
 } from '../hosts/dockerDisks.ts'
 import type { Host, Shell } from '../hosts/host.ts'
-import { requestJson } from '../docker/readRequests.ts'
 import { parseRecord, text } from '../docker/fieldSchemas.ts'
+import { readInfo, readVersion } from '../docker/api/system.ts'
 import { readNodeCertificate } from './nodeCertificate.ts'
 
 const count = z.number().int().nullish().catch(null)
@@ -86,9 +86,9 @@ async function readInfoAndClockOffset(
   engine: Engine,
   signal: AbortSignal,
 ): Promise<{ readonly info: Info; readonly clockOffsetMs: number | null }> {
-  await requestJson(engine, { path: '/version', about: 'version information' }, signal) // Connect first, so that the timing below excludes connecting.
+  await readVersion(engine, signal) // Connect first, so that the timing below excludes connecting.
   const sentAt = Date.now()
-  const response = await requestJson(engine, { path: '/info', about: 'system information' }, signal)
+  const response = await readInfo(engine, signal)
   const receivedAt = Date.now()
   const info = parseRecord(infoSchema, response, 'system information')
   const hostTime = Date.parse(info.SystemTime)

@@ -7,9 +7,11 @@ import type { Engine } from '../docker/engine.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { Host } from '../hosts/host.ts'
 import { Semaphore } from '../jobs/semaphore.ts'
-import { requestJson } from '../docker/readRequests.ts'
 import { WakeableTimer } from '../jobs/wakeableTimer.ts'
 import { list, parseRecord, text } from '../docker/fieldSchemas.ts'
+import { listRawNodes } from '../docker/api/nodes.ts'
+import { inspectSwarm } from '../docker/api/system.ts'
+import { readDockerRootDir } from '../docker/readDockerRootDir.ts'
 import { readNodeCertificate } from './nodeCertificate.ts'
 import type { NodeConnections } from './nodeConnections.ts'
 
@@ -22,7 +24,6 @@ const nodesRecord = list(
   }),
 )
 const swarmRecord = z.object({ TLSInfo: tlsInfo })
-const infoRecord = z.object({ DockerRootDir: text })
 
 const defaultIntervals = {
   /**
@@ -120,7 +121,7 @@ async function readCertificate(
     try {
       const host = await links.hostUnlessRefused(connectionId, nodeId, signal)
       const shell = await host.shell(signal)
-      const rootDir = await readDockerRootDir(host, signal)
+      const rootDir = await readRootDirOrDefault(host, signal)
       return { ...(await readNodeCertificate(shell, rootDir, signal)), error: null }
     } finally {
       release()
@@ -131,14 +132,9 @@ async function readCertificate(
 }
 
 /** Returns Docker's data directory on the host, or the default directory if Docker is not responding. */
-async function readDockerRootDir(host: Host, signal: AbortSignal): Promise<string> {
+async function readRootDirOrDefault(host: Host, signal: AbortSignal): Promise<string> {
   try {
-    const response = await requestJson(
-      await host.engine(signal),
-      { path: '/info', about: 'system information' },
-      signal,
-    )
-    return parseRecord(infoRecord, response, 'system information').DockerRootDir || DEFAULT_ROOT_DIR
+    return await readDockerRootDir(await host.engine(signal), signal)
   } catch (error) {
     if (signal.aborted) throw error
     return DEFAULT_ROOT_DIR
@@ -150,10 +146,7 @@ async function readDockerRootDir(host: Host, signal: AbortSignal): Promise<strin
  * checked, because a CA rotation changes the issuer first and the trusted root later.
  */
 async function readIssuers(engine: Engine, signal: AbortSignal): Promise<NodeIssuer[]> {
-  const [rawNodes, rawSwarm] = await Promise.all([
-    requestJson(engine, { path: '/nodes', about: 'the nodes' }, signal),
-    requestJson(engine, { path: '/swarm', about: 'the swarm' }, signal),
-  ])
+  const [rawNodes, rawSwarm] = await Promise.all([listRawNodes(engine, signal), inspectSwarm(engine, signal)])
   const swarm = parseRecord(swarmRecord, rawSwarm, 'the swarm').TLSInfo
   return parseRecord(nodesRecord, rawNodes, 'the nodes')
     .map(({ ID: nodeId, Description: description, Status: status }) => {

@@ -8,6 +8,7 @@ import type { ActionTools } from '../actions/actionTools.ts'
 import { parseGoDuration } from '../compose/load/units.ts'
 import type { Engine } from '../docker/engine.ts'
 import { execInContainer } from '../docker/containerExec.ts'
+import { orNull } from '../docker/notFound.ts'
 import type { ClusterState } from '../state/clusterState.ts'
 import { readService } from '../state/read/rawService.ts'
 import { parseProxyConfig, type Proxy } from './traefikLabels.ts'
@@ -48,11 +49,8 @@ export async function findProxy(
 ): Promise<Proxy | null> {
   for (const service of state.services.values()) {
     if (!isTraefik(service.image)) continue
-    const inspected = await readService(engine, service.id, signal).catch((error: unknown) => {
-      // The service was removed after the snapshot was taken.
-      if (error instanceof AppError && error.code === 'engine.notFound') return null
-      throw error
-    })
+    // The service was removed after the snapshot was taken.
+    const inspected = await orNull(readService(engine, service.id, signal))
     if (inspected === null) continue
     const { Spec: spec } = inspected
     const container = containerSpecSchema.parse(spec.TaskTemplate.ContainerSpec ?? {})

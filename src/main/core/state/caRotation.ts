@@ -1,8 +1,9 @@
 // Reads the progress of a root CA rotation: which nodes have a certificate from the new CA.
 import { z } from 'zod'
 import type { Engine } from '../docker/engine.ts'
-import { requestJson } from '../docker/readRequests.ts'
-import { flag, parseList, parseRecord, text, numberOrZero } from '../docker/fieldSchemas.ts'
+import { flag, parseRecord, text, numberOrZero } from '../docker/fieldSchemas.ts'
+import { listRawNodes } from '../docker/api/nodes.ts'
+import { inspectSwarm } from '../docker/api/system.ts'
 
 export interface CaRotation {
   readonly rotating: boolean
@@ -38,17 +39,14 @@ const nodeRecord = z.object({
  * Reads GET /swarm and GET /nodes. Throws a `swarm.*` error if the swarm cannot be read.
  */
 export async function readCaRotation(engine: Engine, signal: AbortSignal): Promise<CaRotation> {
-  const [rawSwarm, rawNodes] = await Promise.all([
-    requestJson(engine, { path: '/swarm', about: 'the swarm' }, signal),
-    requestJson(engine, { path: '/nodes', about: 'the nodes' }, signal),
-  ])
+  const [rawSwarm, rawNodes] = await Promise.all([inspectSwarm(engine, signal), listRawNodes(engine, signal)])
   const swarm = parseRecord(swarmRecord, rawSwarm, 'the swarm')
   return {
     rotating: swarm.RootRotationInProgress,
     round: swarm.Spec?.CAConfig?.ForceRotate ?? 0,
     trustRoot: swarm.TLSInfo?.TrustRoot ?? '',
     issuer: swarm.TLSInfo?.CertIssuerPublicKey ?? '',
-    nodes: parseList(rawNodes, 'the nodes').map((raw) => {
+    nodes: rawNodes.map((raw) => {
       const node = parseRecord(nodeRecord, raw, 'a node')
       return {
         id: node.ID,

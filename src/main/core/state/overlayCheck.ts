@@ -7,10 +7,11 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
-import { requestJson } from '../docker/readRequests.ts'
 import { readMembership } from '../docker/swarmMembership.ts'
 import { listNetworks } from './read/networks.ts'
 import { list, parseRecord } from '../docker/fieldSchemas.ts'
+import { inspectNetworkById } from '../docker/api/networks.ts'
+import { orNull } from '../docker/notFound.ts'
 import { waitUntil } from '../jobs/waitUntil.ts'
 
 /** A node normally joins the overlay networks 100 ms after an unlock, but later on a busy host. */
@@ -54,17 +55,8 @@ async function isIngressPeer(engine: Engine, signal: AbortSignal): Promise<boole
   const ingressNetwork = (await listNetworks(engine, signal)).find(({ ingress }) => ingress)
   if (ingressNetwork === undefined) return null
   const subject = 'the ingress network'
-  try {
-    const raw = await requestJson(
-      engine,
-      { path: `/networks/${encodeURIComponent(ingressNetwork.id)}`, about: subject },
-      signal,
-    )
-    return parseRecord(peersRecord, raw, subject).Peers.length > 0
-  } catch (error) {
-    if (error instanceof AppError && error.code === 'engine.notFound') return null
-    throw error
-  }
+  const raw = await orNull(inspectNetworkById(engine, ingressNetwork.id, signal, { about: subject }))
+  return raw === null ? null : parseRecord(peersRecord, raw, subject).Peers.length > 0
 }
 
 export const overlaysHint =

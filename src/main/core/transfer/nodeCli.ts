@@ -4,10 +4,10 @@ import { gzipSync } from 'node:zlib'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { shellLine, shellQuote } from '../../../shared/text/shellQuote.ts'
-import { requestJson } from '../docker/readRequests.ts'
 import type { Host, Shell, ShellOptions } from '../hosts/host.ts'
 import { runAsRootIfPossible } from '../hosts/runAsRootIfPossible.ts'
 import { ScriptLines } from '../hosts/scriptOutputLines.ts'
+import { readInfo } from '../docker/api/system.ts'
 import type { CommandExit, PipeCommand } from './pipe.ts'
 
 export interface NodeCli {
@@ -58,7 +58,7 @@ async function probe(host: Host, signal: AbortSignal): Promise<NodeCli | null> {
   const shell = await host.shell(signal)
   const [{ stdout }, info] = await Promise.all([
     shell.run(PROBE_SCRIPT, { signal }),
-    host.engine(signal).then((engine) => requestJson(engine, { path: '/info', about: 'the engine' }, signal)),
+    host.engine(signal).then((engine) => readInfo(engine, signal, { about: 'the engine' })),
   ])
   const lines = new ScriptLines(stdout)
   const [user] = lines.all('user')

@@ -19,7 +19,8 @@ import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { normalizeTask } from '../../core/state/records/taskRecord.ts'
 import { inspectService } from '../../core/state/read/services.ts'
 import { listObjects } from '../../core/state/read/secretsAndConfigs.ts'
-import { inspectTask } from '../tasks/index.ts'
+import { readRawTask } from '../tasks/index.ts'
+import { orNull } from '../../core/docker/notFound.ts'
 
 export interface StackScopeDeps {
   readonly clusters: Pick<Clusters, 'engine' | 'get' | 'snapshot'>
@@ -113,7 +114,7 @@ export function createStackScope(
       }
       case 'task': {
         const unnamed = { service: () => undefined, nodeName: () => undefined }
-        const task = normalizeTask(await inspectTask(engine, id, signal), unnamed)
+        const task = normalizeTask(await readRawTask(engine, id, signal), unnamed)
         return task && readOwners(connectionId, 'service', task.serviceId, signal)
       }
       case 'secret':
@@ -153,10 +154,7 @@ export function createStackScope(
       }
       if (connectionId === null) throw missing
       // An object in another stack is reported as missing, so that the caller cannot tell whether it exists.
-      const found = await readOwners(connectionId, kind, id, signal).catch((error: unknown) => {
-        if (error instanceof AppError && error.code === 'engine.notFound') return null
-        throw error
-      })
+      const found = await orNull(readOwners(connectionId, kind, id, signal))
       if (found === null || !canUseResource(scope, found.owners, 'see')) throw missing
       if (!canUseResource(scope, found.owners, intent))
         throw new AppError(

@@ -12,9 +12,9 @@ import { consequence, pluralize, formatList } from '../../core/actions/previewTe
 import type { PreviewBody } from '../../core/actions/defineAction.ts'
 import { watchRemoval } from '../../core/actions/watchRemoval.ts'
 import { runSteps, watch, type Step } from '../../core/actions/steps.ts'
-import { engineRequest } from '../../core/docker/engineRequest.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { removeVolumesStep } from '../stacks/index.ts'
+import { removeService } from '../../core/docker/api/services.ts'
 import { pruneVersions, imageRepositoriesOf } from './images/pruneVersions.ts'
 import { createDismissStep, findPreviewVolumes } from './previewEnvironments/previewEnvironmentCleanup.ts'
 import type { AppTools } from './appTools.ts'
@@ -115,8 +115,7 @@ function removalSteps(app: string, state: ClusterState, tools: AppTools): Step[]
   const removal = ({ id, name }: Service): Step => ({
     title: `Remove the service ${name}`,
     async *run(stepTools, stopSignal) {
-      const request = { method: 'DELETE', path: `/services/${id}`, about: `service ${name}` } as const
-      await engineRequest(await stepTools.engine(stopSignal), request, stopSignal)
+      await removeService(await stepTools.engine(stopSignal), id, stopSignal, { about: `service ${name}` })
       const outcome = yield* watch(stepTools, stopSignal, watchRemoval(id, name))
       return outcome === null ? { state: 'stopped' } : { state: 'done', detail: outcome.detail }
     },

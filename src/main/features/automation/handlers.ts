@@ -12,6 +12,7 @@ import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import { inspectService } from '../../core/state/read/services.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
+import { isNotFound } from '../../core/docker/notFound.ts'
 import type { Automation } from './automation.ts'
 import type { RuleStore } from './ruleStore.ts'
 import { findService } from './findService.ts'
@@ -165,7 +166,7 @@ async function rejectMissingServices(
       await inspectService(await clusters.engine(connectionId, deadline), service, deadline)
     } catch (error) {
       signal.throwIfAborted()
-      if (!(error instanceof AppError) || error.code !== 'engine.notFound') return
+      if (!isNotFound(error)) return
       throw new AppError('input.invalid', `There is no service named ${service}.`, {
         field: `actions.${index}.service`,
         hint: 'Check the name, or deploy the service before you add its rule.',

@@ -12,7 +12,7 @@ import { removeContainer } from '../../core/containers/createContainer.ts'
 import type { Core } from '../../core/core.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { list, parseRecord } from '../../core/docker/fieldSchemas.ts'
-import { requestJson } from '../../core/docker/readRequests.ts'
+import { listContainers } from '../../core/docker/api/containers.ts'
 import { findService } from './findService.ts'
 
 const CLEANUP_TIMEOUT_MS = 60_000
@@ -28,11 +28,7 @@ const containers = list(z.object({ Id: z.string(), Created: z.number() }))
 async function pruneJobContainers(node: Engine, serviceId: string, signal: AbortSignal): Promise<number> {
   const about = 'the containers of earlier runs'
   const filters = { label: [`${SERVICE_ID_LABEL}=${serviceId}`], status: ['exited'] }
-  const raw = await requestJson(
-    node,
-    { path: '/containers/json', query: { all: 'true', filters }, about },
-    signal,
-  )
+  const raw = await listContainers(node, signal, { all: true, filters, about })
   const old = parseRecord(containers, raw, about)
     .toSorted((a, b) => b.Created - a.Created)
     .slice(CONTAINERS_TO_KEEP)

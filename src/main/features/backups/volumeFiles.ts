@@ -4,11 +4,13 @@ import { Readable } from 'node:stream'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
-import { requestJson, requestStream } from '../../core/docker/readRequests.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { parseList, parseRecord, numberOrZero } from '../../core/docker/fieldSchemas.ts'
+import { parseRecord, numberOrZero } from '../../core/docker/fieldSchemas.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
+import { listImages } from '../../core/docker/api/images.ts'
+import { isNotFound } from '../../core/docker/notFound.ts'
+import { readContainerArchive } from '../../core/docker/api/containers.ts'
 import { removeContainer, createContainer } from '../../core/containers/createContainer.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { pause } from '../../../shared/util/pause.ts'
@@ -152,12 +154,10 @@ async function* requestArchive(
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
   const subject = `the files of ${volume}`
-  const query = { path: `/${ARCHIVE_ROOT}` }
-  const archive = await requestStream(
-    engine,
-    { path: `/containers/${helperId}/archive`, query, about: subject },
-    signal,
-  )
+  const archive = await readContainerArchive(engine, helperId, signal, {
+    path: `/${ARCHIVE_ROOT}`,
+    about: subject,
+  })
   try {
     for await (const chunk of archive) if (Buffer.isBuffer(chunk)) yield chunk
   } catch (error) {
@@ -311,7 +311,7 @@ export async function createHelperContainer(
       const explained = explainMissingPath(error, volume ?? '')
       if (explained !== error) throw explained
       // The containerd store also lists images that have no layers for the node's platform.
-      if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+      if (!isNotFound(error)) throw error
     }
   }
   return create('busybox:stable')
@@ -321,12 +321,7 @@ const imageRecord = z.object({ Id: z.string(), Size: numberOrZero })
 
 /** Returns the IDs of the node's images, smallest first. */
 async function listImagesBySize(engine: Engine, signal: AbortSignal): Promise<string[]> {
-  const subject = 'the images'
-  const images = parseList(
-    await requestJson(engine, { path: '/images/json', about: subject }, signal),
-    subject,
-  )
-  return images
+  return (await listImages(engine, signal))
     .map((raw) => parseRecord(imageRecord, raw, 'an image'))
     .sort((a, b) => a.Size - b.Size)
     .map(({ Id }) => Id)

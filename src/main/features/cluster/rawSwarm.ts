@@ -3,10 +3,8 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { requestJson } from '../../core/docker/readRequests.ts'
-import { toSwarmError } from '../../core/docker/swarmError.ts'
 import { isOutOfSequence } from '../services/index.ts'
-import { rawRequest } from '../../core/docker/engineRequest.ts'
+import { inspectSwarm, updateSwarm } from '../../core/docker/api/system.ts'
 
 const integer = z.number()
 /** Lists only the fields that actions change. All others pass through untouched. */
@@ -52,7 +50,7 @@ const MAX_ATTEMPTS = 6
 
 /** Throws a `swarm.*` error if the node is locked or not a manager, or if the swarm has no leader. */
 export async function readSwarm(engine: Engine, signal: AbortSignal): Promise<RawSwarm> {
-  const response = await requestJson(engine, { path: '/swarm', about: 'the swarm' }, signal)
+  const response = await inspectSwarm(engine, signal)
   const parsed = rawSwarm.safeParse(response)
   if (parsed.success) return parsed.data
   throw new AppError('docker.notAnEngine', 'The host returned an invalid Docker API response.')
@@ -69,16 +67,14 @@ export async function changeSwarm(
   rotations: Rotations,
   signal: AbortSignal,
 ): Promise<RawSwarm> {
-  const subject = 'the swarm'
   for (let attempt = 1; ; attempt += 1) {
     const before = await readSwarm(engine, signal)
     const body = apply(before)
     try {
-      const query = { version: before.Version.Index, ...rotations }
-      await rawRequest(engine, { method: 'POST', path: '/swarm/update', query, body, about: subject }, signal)
+      await updateSwarm(engine, body, signal, { version: before.Version.Index, ...rotations })
       return before
     } catch (error) {
-      if (!isOutOfSequence(error)) throw toSwarmError(error, subject)
+      if (!isOutOfSequence(error)) throw error
       if (attempt === MAX_ATTEMPTS) {
         throw new AppError(
           'engine.conflict',

@@ -6,8 +6,8 @@ import { joinCommand } from '../../../shared/actions/cluster.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { joinHostPort } from '../../core/docker/savedSwarmAddresses.ts'
 import type { UnlockKeys } from './backups/unlockKeyStore.ts'
-import { requestJson } from '../../core/docker/readRequests.ts'
 import { readJoinToken, readMembership } from '../../core/docker/swarmMembership.ts'
+import { readInfo, inspectSwarm } from '../../core/docker/api/system.ts'
 import { getNode } from '../../core/state/read/nodes.ts'
 import { findStaleAddress } from '../nodes/index.ts'
 import { checkManager } from '../../core/state/records/clusterRecord.ts'
@@ -35,7 +35,7 @@ export async function readSwarmDetails(
 ): Promise<SwarmDetails> {
   await assertManager(engine, signal)
   const [raw, { address: joinAddress, old: oldAddress }] = await Promise.all([
-    requestJson(engine, { path: '/swarm', about: 'the swarm' }, signal),
+    inspectSwarm(engine, signal),
     readJoinAddress(engine, signal),
   ])
   const details = normalizeSwarmDetails(raw, { joinAddress, oldAddress, unlockKeyKept: false })
@@ -85,5 +85,5 @@ async function readJoinAddress(
 
 /** Throws if the node is not a manager, with a clearer message than Docker's. */
 async function assertManager(engine: Engine, signal: AbortSignal): Promise<void> {
-  checkManager(await requestJson(engine, { path: '/info', about: 'Docker' }, signal))
+  checkManager(await readInfo(engine, signal, { about: 'Docker' }))
 }

@@ -4,10 +4,10 @@ import type { ClusterDefinition } from '../../../shared/state/clusterDefinition.
 import { getPath, listOf, recordOf, textOf } from '../../../shared/util/json.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import { withObjectIds } from '../../core/compose/convert/secretsAndConfigs.ts'
-import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { imageOf, readService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { prepareStackFileChange, readLiveSwarm, saveChangedFile, type LiveSwarm } from '../stacks/index.ts'
 import { constraintsOf, withConstraints } from '../storage/index.ts'
+import { createService } from '../../core/docker/api/services.ts'
 import { journalKey } from './rebuildJournal.ts'
 import type { RebuildTools } from './rebuildTools.ts'
 import type { VolumeRestore } from './restoreVolumes.ts'
@@ -47,11 +47,7 @@ export function createServiceSteps(
       const ids = { secrets: idsByName(secrets), configs: idsByName(configs) }
       const body = withObjectIds({ ...spec, TaskTemplate: { ...spec.TaskTemplate, Networks } }, ids)
       const registryAuth = (await tools.logins(imageOf(spec))) ?? undefined
-      await engineRequest(
-        engine,
-        { method: 'POST', path: '/services/create', body, registryAuth, about: `service ${spec.Name}` },
-        signal,
-      )
+      await createService(engine, body, signal, { registryAuth, about: `service ${spec.Name}` })
       created.add(spec.Name)
       // The journal lists this volume as an exact copy of the backup, which stops being true when services
       // write to it. Remove the entry once all services that use the volume are created.

@@ -34,6 +34,7 @@ import { restoreImageStep } from './restoreImages.ts'
 import { describeRestores, listBackups, restoreVolumeStep } from './restoreVolumes.ts'
 import { checkServiceStep } from './verifyRestoredServices.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
+import { orNull } from '../../core/docker/notFound.ts'
 
 interface Replacement {
   readonly impact: LostNodeImpact
@@ -96,11 +97,8 @@ async function planMoves({ impact, state, node, options }: Replacement, context:
     impact.services
       .toSorted((a, b) => Number(b.database !== undefined) - Number(a.database !== undefined))
       .map(async (service) => {
-        const raw = await readService(context.engine, service.id, context.signal).catch((error: unknown) => {
-          // The cluster state can still list a service that was just removed.
-          if (error instanceof AppError && error.code === 'engine.notFound') return null
-          throw error
-        })
+        // The cluster state can still list a service that was just removed.
+        const raw = await orNull(readService(context.engine, service.id, context.signal))
         if (raw === null) return []
         const { Spec: before } = raw
         return {

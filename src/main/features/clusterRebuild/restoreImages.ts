@@ -8,10 +8,10 @@ import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { getPath, textOf } from '../../../shared/util/json.ts'
 import { PULL_ALLOWANCE_MS } from '../../core/actions/timeouts.ts'
 import type { Step } from '../../core/actions/steps.ts'
-import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { tryParseJson } from '../../core/platform/tryParseJson.ts'
 import { imageOf, type RawSpec } from '../../core/state/read/rawService.ts'
 import { labelsOf, restoreAppImage, withContainer } from '../apps/index.ts'
+import { tagImage } from '../../core/docker/api/images.ts'
 import type { RebuildTools } from './rebuildTools.ts'
 
 type Archive = NonNullable<SavedImage['archive']> & { readonly destination: string }
@@ -87,9 +87,5 @@ async function loadImage(
   // Prefer the image ID that Docker reports. It can differ from the saved ID if this node uses a different
   // image store (classic or containerd).
   const id = /Loaded image ID: (sha256:\w+)/.exec(output)?.[1] ?? imageId
-  await engineRequest(
-    engine,
-    { method: 'POST', path: `/images/${id}/tag`, query: { repo: tag }, about: `image ${tag}` },
-    signal,
-  )
+  await tagImage(engine, id, signal, { repo: tag, about: `image ${tag}` })
 }

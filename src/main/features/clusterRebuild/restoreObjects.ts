@@ -8,12 +8,12 @@ import { labelKeyOf, meetsConstraints } from '../../../shared/swarm/constraintMa
 import { getPath, listOf, recordOf, textOf, withPath, type Json } from '../../../shared/util/json.ts'
 import { overlap } from '../../../shared/network/addresses.ts'
 import type { Step } from '../../core/actions/steps.ts'
-import { engineRequest } from '../../core/docker/engineRequest.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { changeNode, isUpdateLabel } from '../nodes/index.ts'
 import { createNetwork, type LiveSwarm } from '../stacks/index.ts'
 import { createVolume } from '../storage/index.ts'
+import { createRawObject } from '../../core/docker/api/objects.ts'
 import { placementOf, type NodeMapping } from './nodeMapping.ts'
 import { describeList } from './rebuildPlan.ts'
 import type { RebuildTools } from './rebuildTools.ts'
@@ -66,12 +66,8 @@ export function planObjects(input: ObjectsInput, tools: RebuildTools) {
     title: 'Restore node labels, networks, configs and secrets',
     async *run(steps, signal) {
       const engine = await steps.engine(signal)
-      const create = (kind: string, name: string, body: Json) =>
-        engineRequest(
-          engine,
-          { method: 'POST', path: `/${kind}s/create`, body, about: `${kind} ${name}` },
-          signal,
-        )
+      const create = (kind: 'secret' | 'config', name: string, body: Json) =>
+        createRawObject(engine, kind, body, signal, { about: `${kind} ${name}` })
       await tools.adoptCredentials(definition)
       for (const [id, added] of labels)
         await changeNode(

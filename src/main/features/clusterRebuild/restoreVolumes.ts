@@ -8,7 +8,6 @@ import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { getPath } from '../../../shared/util/json.ts'
 import { consequence } from '../../core/actions/previewText.ts'
 import type { Step } from '../../core/actions/steps.ts'
-import { requestJson } from '../../core/docker/readRequests.ts'
 import { pullImage } from '../../core/images/pullImage.ts'
 import { imageOf, type RawSpec } from '../../core/state/read/rawService.ts'
 import {
@@ -24,6 +23,8 @@ import { journalKey } from './rebuildJournal.ts'
 import { formatTime } from './rebuildPlan.ts'
 import type { RebuildContext, RebuildTools } from './rebuildTools.ts'
 import { bindOptions } from '../../../shared/storage/hostPaths.ts'
+import { inspectRawVolume } from '../../core/docker/api/volumes.ts'
+import { orNull } from '../../core/docker/notFound.ts'
 
 const REBUILD_LABEL = 'swarmdeck.rebuild'
 
@@ -70,20 +71,12 @@ export async function readVolumeState(
   { tools, signal }: Pick<RebuildContext, 'tools' | 'signal'>,
 ): Promise<'absent' | 'restored' | 'incomplete' | 'foreign'> {
   const engine = await (await tools.nodeHost(node.id, signal)).engine(signal)
-  try {
-    const found = await requestJson(
-      engine,
-      { path: `/volumes/${encodeURIComponent(volume)}`, about: `volume ${volume}` },
-      signal,
-    )
-    const entry = tools.rebuildJournal().read().volumes[journalKey({ node, volume })]
-    if (entry === undefined || getPath(found, 'Labels', REBUILD_LABEL) !== entry.id) return 'foreign'
-    if (!entry.isComplete) return 'incomplete'
-    return entry.backup === backup?.sha256 ? 'restored' : 'foreign'
-  } catch (error) {
-    if (error instanceof AppError && error.code === 'engine.notFound') return 'absent'
-    throw error
-  }
+  const found = await orNull(inspectRawVolume(engine, volume, signal))
+  if (found === null) return 'absent'
+  const entry = tools.rebuildJournal().read().volumes[journalKey({ node, volume })]
+  if (entry === undefined || getPath(found, 'Labels', REBUILD_LABEL) !== entry.id) return 'foreign'
+  if (!entry.isComplete) return 'incomplete'
+  return entry.backup === backup?.sha256 ? 'restored' : 'foreign'
 }
 
 /**

@@ -3,8 +3,8 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import type { Engine } from '../../core/docker/engine.ts'
+import { readInfo } from '../../core/docker/api/system.ts'
 import type { Host, Shell } from '../../core/hosts/host.ts'
-import { requestJson } from '../../core/docker/readRequests.ts'
 
 export interface ComposeCli {
   readonly shell: Shell
@@ -59,7 +59,7 @@ export async function findCompose(
     )
   const info = z
     .looseObject({ ID: z.string() })
-    .parse(await requestJson(engine, { path: '/info', about: 'the engine' }, signal))
+    .parse(await readInfo(engine, signal, { about: 'the engine' }))
   if (info.ID !== detection.id)
     throw new AppError(
       'nodeLink.otherMachine',

@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import type { ComposeProject, ProjectContainer } from '../../../shared/contract/standalone.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { requestJson } from '../../core/docker/readRequests.ts'
+import { listContainers } from '../../core/docker/api/containers.ts'
 
 const containerRecord = z.looseObject({
   Id: z.string(),
@@ -38,12 +38,8 @@ export async function listProjects(
 ): Promise<ComposeProject[]> {
   const labelFilter =
     projectName === undefined ? composeLabel('project') : `${composeLabel('project')}=${projectName}`
-  const query = { all: true, filters: { label: [labelFilter] } }
-  const response = await requestJson(
-    engine,
-    { path: '/containers/json', query, about: 'the projects' },
-    signal,
-  )
+  const filters = { label: [labelFilter] }
+  const response = await listContainers(engine, signal, { all: true, filters, about: 'the projects' })
   const byProject = new Map<string, ContainerRecord[]>()
   for (const each of z.array(containerRecord).parse(response)) {
     const project = each.Labels?.[composeLabel('project')]

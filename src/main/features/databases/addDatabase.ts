@@ -29,6 +29,7 @@ import { resolveImage } from '../../core/images/resolveImage.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { readService } from '../../core/state/read/rawService.ts'
 import { finishRequest } from '../../core/docker/finishRequestAfterAbort.ts'
+import { orNull } from '../../core/docker/notFound.ts'
 import { createNetwork } from '../networks/index.ts'
 import { labelSecretOrConfig, postObject, readObject } from '../secrets/index.ts'
 import { createService } from '../services/index.ts'
@@ -38,7 +39,6 @@ import {
   describeAccess,
   networkIdOf,
   assertVariablesUnused,
-  ignoreNotFound,
 } from './connectAppToDatabase.ts'
 import { readPassword } from './attachDatabase.ts'
 import { databaseDraft } from './databaseSpec.ts'
@@ -86,10 +86,10 @@ async function findRetainedDatabase(
   { engine, signal }: ActionContext,
 ): Promise<RetainedDatabase | null> {
   const hint = 'Choose another name.'
-  if ((await ignoreNotFound(readService(engine, name, signal))) !== undefined)
+  if ((await orNull(readService(engine, name, signal))) !== null)
     throw invalidInputError('name', `There is already a service named ${name}.`, hint)
-  const secret = await ignoreNotFound(readObject(engine, 'secret', passwordSecretName(name), signal))
-  if (secret === undefined) return null
+  const secret = await orNull(readObject(engine, 'secret', passwordSecretName(name), signal))
+  if (secret === null) return null
   const retained = readRetainedDatabase(secret.Spec.Labels ?? {})
   if (retained?.engine !== action.engine)
     throw invalidInputError('name', `There is already a secret named ${passwordSecretName(name)}.`, hint)
@@ -122,8 +122,8 @@ async function planAdd(action: AddDatabase, context: ActionContext) {
     others: retained?.others ?? [],
   }
   assertVariablesUnused(app.Spec, record)
-  const network = await ignoreNotFound(networkIdOf(manager, name, signal))
-  if (network !== undefined && state.networks.get(network)?.labels[networkLabel] === undefined)
+  const network = await orNull(networkIdOf(manager, name, signal))
+  if (network !== null && state.networks.get(network)?.labels[networkLabel] === undefined)
     throw invalidInputError('name', `There is already a network named ${name}.`, 'Choose another name.')
   const node = chooseNode(
     action.node ?? (retained === null ? undefined : findDataNode(retained.data, state).id),
@@ -159,7 +159,7 @@ async function planAdd(action: AddDatabase, context: ActionContext) {
     )
   const draft = databaseDraft({ name, record, image, volume, node }, [...state.nodes.values()])
   const newNetwork =
-    network === undefined
+    network === null
       ? networkAction.schema.parse({ kind: 'network.create', name, labels: { [networkLabel]: name } })
       : null
   const commands = [

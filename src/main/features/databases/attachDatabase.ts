@@ -45,7 +45,7 @@ async function planAttach(action: ActionOf<'database.attach'>, context: ActionCo
     })
   const { prefix = currentRecord.prefix, passwordAs = currentRecord.passwordAs } = action
   const record: DatabaseRecord = { ...currentRecord, app: action.app, prefix, passwordAs }
-  assertVariablesUnused(withoutAccess(app.Spec, name, former ?? record, undefined), record)
+  assertVariablesUnused(withoutAccess(app.Spec, name, former ?? record, null), record)
   const database = { id: service.id, name }
   if (passwordAs === 'variable')
     await findRunningContainer(context.engine, database, context.tools, context.signal)

@@ -27,6 +27,7 @@ import {
   withSecrets,
 } from '../apps/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
+import { orNull } from '../../core/docker/notFound.ts'
 import { inspectNetwork } from '../../core/state/read/networkDetails.ts'
 import { readService, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { normalizeNetwork } from '../../core/state/records/networkRecord.ts'
@@ -35,19 +36,13 @@ import { updateServiceSpec } from '../services/index.ts'
 import { updateAndWait } from './databaseSteps.ts'
 import type { FoundDatabase } from './findDatabase.ts'
 
-export const ignoreNotFound = <T>(request: Promise<T>): Promise<T | undefined> =>
-  request.catch((error: unknown) => {
-    if (error instanceof AppError && error.code === 'engine.notFound') return undefined
-    throw error
-  })
-
 export const networkIdOf = async (engine: Engine, database: string, signal: AbortSignal): Promise<string> =>
   normalizeNetwork(await inspectNetwork(engine, database, signal)).id
 
 /** Throws AppError `engine.notFound` if the app does not exist, and `engine.conflict` while the app has a canary. */
 export async function findApp(app: string, { engine, tools, signal }: ActionContext): Promise<RawService> {
-  const found = await ignoreNotFound(readService(engine, app, signal))
-  if (found === undefined || !isApp(labelsOf(found.Spec)))
+  const found = await orNull(readService(engine, app, signal))
+  if (found === null || !isApp(labelsOf(found.Spec)))
     throw new AppError('engine.notFound', `There is no app named ${app}.`)
   if (hasCanary(await tools.clusterState(signal), app)) throw canaryConflictError(app)
   return found
@@ -61,19 +56,19 @@ function pointsTo(spec: RawSpec, name: string, { prefix }: DatabaseRecord): bool
 
 /**
  * Removes the database's network, secret and variables from the app. Keeps variables that point to another host.
- * @param network The ID of the database's network. If undefined, the app's networks are left unchanged.
+ * @param network The ID of the database's network. If null, the app's networks are left unchanged.
  */
 export function withoutAccess(
   spec: RawSpec,
   name: string,
   record: DatabaseRecord,
-  network: string | undefined,
+  network: string | null,
 ): RawSpec {
   const databaseVariables = pointsTo(spec, name, record) ? variableNames(record) : []
   const env = Object.entries(variablesOf(spec))
   const secrets = secretsOf(spec)
   const others = secrets.filter((each) => each.name !== passwordSecretName(name))
-  let next = network === undefined ? spec : detachNetwork(spec, network)
+  let next = network === null ? spec : detachNetwork(spec, network)
   if (databaseVariables.length > 0)
     next = withEnv(next, Object.fromEntries(env.filter(([key]) => !databaseVariables.includes(key))))
   return others.length === secrets.length ? next : withSecrets(next, others)
@@ -108,7 +103,7 @@ export const attachStep = ({ app, name, record, former, password }: AttachOption
     const variables = connectionVariables(name, record, isFile ? '' : await password(engine, signal))
     const apply = ({ Spec }: RawService): RawSpec => {
       const detachedSpec = [former ?? record, record].reduce(
-        (spec, each) => withoutAccess(spec, name, each, undefined),
+        (spec, each) => withoutAccess(spec, name, each, null),
         Spec,
       )
       assertVariablesUnused(detachedSpec, record)
@@ -169,9 +164,9 @@ export async function planAppDetach(
   { name, record }: FoundDatabase,
   context: ActionContext,
 ): Promise<DetachPlan | null> {
-  const app = await ignoreNotFound(findApp(record.app, context))
-  if (app === undefined) return null
-  const network = await ignoreNotFound(networkIdOf(context.engine, name, context.signal))
+  const app = await orNull(findApp(record.app, context))
+  if (app === null) return null
+  const network = await orNull(networkIdOf(context.engine, name, context.signal))
   const apply = ({ Spec }: RawService): RawSpec => withoutAccess(Spec, name, record, network)
   const after = apply(app)
   const removedVariables = Object.keys(variablesOf(app.Spec)).filter(

@@ -6,8 +6,8 @@ import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { consequence } from '../../core/actions/previewText.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
-import { requestJson } from '../../core/docker/readRequests.ts'
 import { parseRecord, text } from '../../core/docker/fieldSchemas.ts'
+import { readInfo } from '../../core/docker/api/system.ts'
 import { engineOn } from './findDatabase.ts'
 
 const infoRecord = z.object({ KernelVersion: text })
@@ -22,7 +22,7 @@ export async function nodeWarnings(
   let kernel = ''
   try {
     const about = `node ${node.hostname}`
-    const info = await requestJson(await engineOn(node.id, tools, signal), { path: '/info', about }, signal)
+    const info = await readInfo(await engineOn(node.id, tools, signal), signal, { about })
     kernel = parseRecord(infoRecord, info, about).KernelVersion
   } catch (error) {
     // Ignore an unreachable node here, because the caller already reports it.

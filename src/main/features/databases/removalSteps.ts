@@ -6,12 +6,12 @@ import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { watchRemoval } from '../../core/actions/watchRemoval.ts'
 import { watch, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { engineRequest } from '../../core/docker/engineRequest.ts'
+import { removeService } from '../../core/docker/api/services.ts'
+import { orNull } from '../../core/docker/notFound.ts'
 import { retry } from '../../core/jobs/waitUntil.ts'
 import { removeNetwork } from '../networks/index.ts'
 import { deleteObject } from '../secrets/index.ts'
 import { assertNotMounted, removeVolume } from '../storage/index.ts'
-import { ignoreNotFound } from './connectAppToDatabase.ts'
 import { engineOn } from './findDatabase.ts'
 
 /** Containers release a volume or network some time after their task has stopped. */
@@ -38,7 +38,7 @@ const removeIfUnusedStep = (
   async *run(tools, signal) {
     yield { detail: '' }
     try {
-      await ignoreNotFound(remove(await tools.engine(signal), signal))
+      await orNull(remove(await tools.engine(signal), signal))
       return { state: 'done', detail: 'Removed' }
     } catch (error) {
       if (!(error instanceof AppError) || error.code !== 'object.inUse') throw error
@@ -50,8 +50,7 @@ const removeIfUnusedStep = (
 export const removeServiceStep = ({ id, name }: { readonly id: string; readonly name: string }): Step => ({
   title: `Remove the service ${name}`,
   async *run(tools, signal) {
-    const request = { method: 'DELETE', path: `/services/${id}`, about: `service ${name}` } as const
-    await ignoreNotFound(engineRequest(await tools.engine(signal), request, signal))
+    await orNull(removeService(await tools.engine(signal), id, signal, { about: `service ${name}` }))
     const result = yield* watch(tools, signal, watchRemoval(id, name))
     return result === null ? { state: 'stopped' } : { state: 'done', detail: result.detail }
   },

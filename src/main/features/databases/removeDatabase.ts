@@ -6,7 +6,8 @@ import { consequence, formatList } from '../../core/actions/previewText.ts'
 import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import { labelSecretOrConfig } from '../secrets/index.ts'
-import { planAppDetach, ignoreNotFound } from './connectAppToDatabase.ts'
+import { orNull } from '../../core/docker/notFound.ts'
+import { planAppDetach } from './connectAppToDatabase.ts'
 import { clientsOf } from './databaseClients.ts'
 import { acceptWithSteps } from './databaseSteps.ts'
 import { engineOn, findDatabase, findDataNode, getCurrentData, unknownLocationError } from './findDatabase.ts'
@@ -75,7 +76,7 @@ export const remove = defineAction<'database.remove'>({
         if (data === null) return { state: 'skipped', detail: 'The data location is unknown' }
         const labels = toRetainedLabel({ name, engine, data, others })
         const label = { kind: 'secret.labels', secret: passwordSecretName(name), labels } as const
-        await ignoreNotFound(labelSecretOrConfig(await tools.engine(signal), label, signal))
+        await orNull(labelSecretOrConfig(await tools.engine(signal), label, signal))
         return { state: 'done', detail: `${data.volume} on ${data.node}` }
       },
     }

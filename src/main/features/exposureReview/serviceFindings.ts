@@ -5,7 +5,7 @@ import { findServiceExposures, listExposedTargets } from '../../../shared/state/
 import { readPorts } from '../../../shared/services/serviceSettings.ts'
 import { getPath, recordOf } from '../../../shared/util/json.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { requestJson } from '../../core/docker/readRequests.ts'
+import { inspectServiceById } from '../../core/docker/api/services.ts'
 import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
 import type { Finding } from './clusterFindings.ts'
 
@@ -54,7 +54,7 @@ async function createUnpublishAction(
   engine: Engine,
   signal: AbortSignal,
 ): Promise<Finding['action']> {
-  const raw = await requestJson(engine, { path: `/services/${service.id}`, about: service.name }, signal)
+  const raw = await inspectServiceById(engine, service.id, signal, { about: service.name })
   const from = readPorts(recordOf(getPath(raw, 'Spec')))
   const to = from.filter(({ target }) => !targets.includes(target))
   return {

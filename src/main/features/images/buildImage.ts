@@ -1,7 +1,6 @@
 // Builds an image on one node and pushes it, so that every node can pull it. Output goes to the operation's log.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { tryParseJson } from '../../core/platform/tryParseJson.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -10,6 +9,8 @@ import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { applyIgnoreFile } from './buildContext.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
+import { readInfo } from '../../core/docker/api/system.ts'
+import { inspectImage } from '../../core/docker/api/images.ts'
 import { runSteps, type Step } from '../../core/actions/steps.ts'
 import { runBuild, pushImage, type BuildOptions } from './buildStream.ts'
 import { pullImage } from '../../core/images/pullImage.ts'
@@ -163,7 +164,7 @@ async function pullBases(
   getRegistryAuth: ActionTools['logins'],
   signal: AbortSignal,
 ): Promise<void> {
-  const response = await engineRequest(engine, { method: 'GET', path: '/info', about: 'the engine' }, signal)
+  const response = await readInfo(engine, signal, { about: 'the engine', noTimeout: true })
   const { data: info } = infoRecord.safeParse(response)
   const configs = info?.RegistryConfig.IndexConfigs ?? {}
   const isBeforeDocker23 = Number.parseInt(info?.ServerVersion ?? '', 10) < 23
@@ -171,9 +172,8 @@ async function pullBases(
     const { registry } = parseImage(image)
     // Before Docker 23, pull from a secure registry only if the image is missing locally. This matches later
     // versions, which prefer a local base image.
-    const inspectRequest = { method: 'GET', path: `/images/${image}/json`, about: `image ${image}` } as const
     const isMissing = (): Promise<boolean> =>
-      engineRequest(engine, inspectRequest, signal).then(
+      inspectImage(engine, image, signal, { noTimeout: true }).then(
         () => false,
         () => true,
       )

@@ -1,7 +1,6 @@
 // Reads a node's disk usage: images, stopped containers, build cache, local networks and volumes.
 import { z } from 'zod'
 import type { NodeSpace } from '../../../shared/model/containers/image.ts'
-import { AppError } from '../../../shared/errors.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
 import { DAY_MS } from '../../../shared/util/unitSizes.ts'
 import { runWithTimeout } from '../../../shared/util/withTimeout.ts'
@@ -9,15 +8,13 @@ import { requestJson } from '../../core/docker/readRequests.ts'
 import { readDiskUsage, type DockerDiskUsage } from '../../core/docker/diskUsage.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { Semaphore } from '../../core/jobs/semaphore.ts'
-import {
-  flag,
-  list,
-  parseList,
-  parseRecord,
-  text,
-  time,
-  numberOrZero,
-} from '../../core/docker/fieldSchemas.ts'
+import { flag, list, parseRecord, text, time, numberOrZero } from '../../core/docker/fieldSchemas.ts'
+import { listRawNetworks } from '../../core/docker/api/networks.ts'
+import { listTasks } from '../../core/docker/api/services.ts'
+import { listVolumes } from '../../core/docker/api/volumes.ts'
+import { listImages } from '../../core/docker/api/images.ts'
+import { inspectContainer } from '../../core/docker/api/containers.ts'
+import { isNotFound } from '../../core/docker/notFound.ts'
 import { normalizeTask, type TaskNames } from '../../core/state/records/taskRecord.ts'
 import { listNodeContainers, type EngineContainer } from '../storage/index.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
@@ -88,16 +85,8 @@ export async function readNodeContents(
   const [usage, containers, networks, volumes, tasks] = await Promise.all([
     readSpaceUsed(engine, measureVolumes, signal),
     listNodeContainers(engine, signal, true),
-    requestJson(
-      engine,
-      {
-        path: '/networks',
-        query: { filters: { dangling: ['true'], type: ['custom'] } },
-        about: 'the networks',
-      },
-      signal,
-    ),
-    requestJson(engine, { path: '/volumes', about: 'the volumes' }, signal),
+    listRawNetworks(engine, signal, { filters: { dangling: ['true'], type: ['custom'] } }),
+    listVolumes(engine, signal),
     readNodeTasks(manager, node.id, signal),
   ])
   const attached = new Set(containers.flatMap((each) => each.networks))
@@ -120,7 +109,7 @@ export async function readNodeContents(
     imageBytes: usage.imageBytes,
     containers,
     buildCache: summarizeBuildCache(usage.buildCache, Date.now()),
-    networks: parseList(networks, 'the networks')
+    networks: networks
       .map((each) => parseRecord(networkRecord, each, 'a network'))
       .filter(
         ({ Id, Name, Scope, ConfigOnly }) =>
@@ -131,9 +120,9 @@ export async function readNodeContents(
           !attached.has(Name),
       )
       .map(({ Id, Name, Created }) => ({ id: Id, name: Name, createdAt: Created })),
-    volumes: parseRecord(z.object({ Volumes: list(volumeRecord) }), volumes, 'the volumes')
+    volumes: parseRecord(list(volumeRecord), volumes, 'the volumes')
       // Skip cluster (CSI) volumes, because they do not belong to any one node.
-      .Volumes.filter(({ Name, ClusterVolume }) => !mounted.has(Name) && !ClusterVolume)
+      .filter(({ Name, ClusterVolume }) => !mounted.has(Name) && !ClusterVolume)
       .map(({ Name }) => {
         const size = sizes.get(Name) ?? -1
         return { name: Name, sizeBytes: size < 0 ? null : size }
@@ -212,11 +201,11 @@ async function readExitTimes(
     .map(async ({ id, name }) => {
       const release = await slots.acquire(signal)
       try {
-        const response = await requestJson(engine, { path: `/containers/${id}/json`, about: name }, signal)
+        const response = await inspectContainer(engine, id, signal, { about: name })
         return [id, parseRecord(stateRecord, response, name).State.FinishedAt] as const
       } catch (error) {
         // The container was removed after it was listed.
-        if (error instanceof AppError && error.code === 'engine.notFound') return [id, null] as const
+        if (isNotFound(error)) return [id, null] as const
         throw error
       } finally {
         release()
@@ -232,8 +221,7 @@ async function readNodeTasks(
   nodeId: string,
   signal: AbortSignal,
 ): Promise<Task[]> {
-  const request = { path: '/tasks', query: { filters: { node: [nodeId] } }, about: 'the tasks' }
-  return parseList(await requestJson(engine, request, signal), 'the tasks').flatMap(
+  return (await listTasks(engine, signal, { filters: { node: [nodeId] } })).flatMap(
     (each) => normalizeTask(each, names) ?? [],
   )
 }

@@ -10,7 +10,10 @@ import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { pluralize, formatList } from '../../core/actions/previewText.ts'
 import { withErrorPrefix, runBatch } from '../../core/actions/runBatch.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { engineRequest } from '../../core/docker/engineRequest.ts'
+import { removeNetwork } from '../../core/docker/api/networks.ts'
+import { removeImage, pruneBuildCache } from '../../core/docker/api/images.ts'
+import { deleteContainer } from '../../core/docker/api/containers.ts'
+import { orNull } from '../../core/docker/notFound.ts'
 import { removeVolume } from '../storage/index.ts'
 import { readImages, type ReadImagesDeps } from './readImages.ts'
 
@@ -98,20 +101,13 @@ async function cleanNode(
 
 /** Returns the bytes freed, or 0 if the object was already gone. */
 async function remove(engine: Engine, item: SpaceItem, signal: AbortSignal): Promise<number> {
-  const { kind, id, name, bytes, references = [] } = item
-  const deletePath = (path: string): Promise<boolean> =>
-    engineRequest(engine, { method: 'DELETE', path, about: name }, signal).then(
-      () => true,
-      (error: unknown) => {
-        if (error instanceof AppError && error.code === 'engine.notFound') return false
-        throw error
-      },
-    )
+  const { kind, id, name: about, bytes, references = [] } = item
+  const wasFound = async (removal: Promise<void>): Promise<boolean> => (await orNull(removal)) !== null
   switch (kind) {
     case 'container':
-      return (await deletePath(`/containers/${id}`)) ? bytes : 0
+      return (await wasFound(deleteContainer(engine, id, signal, { about }))) ? bytes : 0
     case 'network':
-      return (await deletePath(`/networks/${id}`)) ? bytes : 0
+      return (await wasFound(removeNetwork(engine, id, signal, { about }))) ? bytes : 0
     case 'volume':
       return (await removeVolume(engine, id, false, signal)) ? bytes : 0
     case 'image': {
@@ -119,17 +115,11 @@ async function remove(engine: Engine, item: SpaceItem, signal: AbortSignal): Pro
       let wasRemoved = false
       // The ID comes last in the list, so that an image without tags is also removed.
       for (const reference of [...references, id])
-        wasRemoved = (await deletePath(`/images/${reference}`)) || wasRemoved
+        wasRemoved = (await wasFound(removeImage(engine, reference, signal, { about }))) || wasRemoved
       return wasRemoved ? bytes : 0
     }
-    case 'buildCache': {
-      const response = await engineRequest(
-        engine,
-        { method: 'POST', path: '/build/prune', query: { filters: '{"until":["24h"]}' }, about: name },
-        signal,
-      )
-      return spaceReclaimed(response)
-    }
+    case 'buildCache':
+      return spaceReclaimed(await pruneBuildCache(engine, signal, { until: '24h', about }))
     default:
       return assertNever(kind)
   }

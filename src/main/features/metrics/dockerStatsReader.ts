@@ -1,9 +1,10 @@
 // Fallback for nodes without shell access. Docker's stats API has container metrics, but almost no host metrics.
 import { z } from 'zod'
 import type { AppError } from '../../../shared/errors.ts'
-import { requestJson } from '../../core/docker/readRequests.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { list, parseRecord } from '../../core/docker/fieldSchemas.ts'
+import { readInfo } from '../../core/docker/api/system.ts'
+import { readContainerSample } from '../../core/docker/api/containers.ts'
 import type { HostCounters, Reading, TaskCounters } from './counters.ts'
 import type { TaskContainer, Reader } from './nodeMetricsReader.ts'
 
@@ -50,11 +51,7 @@ export class DockerStatsReader implements Reader {
   async read(containers: readonly TaskContainer[], signal: AbortSignal): Promise<Reading> {
     if (this.#latest !== null && performance.now() < this.#cooldownUntil) return this.#latest
     const startedAt = performance.now()
-    const response = await requestJson(
-      this.#engine,
-      { path: '/info', about: 'the system information' },
-      signal,
-    )
+    const response = await readInfo(this.#engine, signal, { about: 'the system information' })
     const { NCPU: cores, MemTotal: memoryTotal } = parseRecord(infoRecord, response, 'the system information')
     const tasks = await readContainerStats(this.#engine, containers, signal, memoryTotal)
     const now = performance.now()
@@ -101,16 +98,14 @@ export async function readContainerStats(
   const work = async (): Promise<void> => {
     for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
       const { containerId, id: taskId, serviceId } = next
-      const request = {
-        path: `/containers/${containerId}/stats`,
-        query: { stream: false, 'one-shot': true },
-        about: `the metrics of container ${containerId.slice(0, 12)}`,
-      }
-      const response = await requestJson(engine, request, signal).catch((error: unknown) => {
-        if (isGone(error)) return null
-        throw error
-      })
-      const stats = response === null ? null : parseRecord(statsRecord, response, request.about)
+      const about = `the metrics of container ${containerId.slice(0, 12)}`
+      const response = await readContainerSample(engine, containerId, signal, { about }).catch(
+        (error: unknown) => {
+          if (isGone(error)) return null
+          throw error
+        },
+      )
+      const stats = response === null ? null : parseRecord(statsRecord, response, about)
       if (stats !== null) found.push({ taskId, serviceId, ...countersOf(stats, memoryTotal) })
     }
   }

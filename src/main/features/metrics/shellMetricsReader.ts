@@ -1,11 +1,13 @@
 // Reads a node's counters through its shell, with one long-running script that responds to each request.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { requestJson } from '../../core/docker/readRequests.ts'
 import { parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import { driverStatus, usesContainerdStore } from '../../core/hosts/dockerDisks.ts'
 import type { Host, Shell } from '../../core/hosts/host.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
+import { readInfo } from '../../core/docker/api/system.ts'
+import { inspectContainer } from '../../core/docker/api/containers.ts'
+import { orNull } from '../../core/docker/notFound.ts'
 import type { Reading } from './counters.ts'
 import { readContainerStats } from './dockerStatsReader.ts'
 import type { TaskContainer, Reader } from './nodeMetricsReader.ts'
@@ -54,11 +56,7 @@ export async function openShellReader(host: Host, signal: AbortSignal): Promise<
 }
 
 async function infoOf(host: Host, signal: AbortSignal): Promise<z.infer<typeof infoRecord>> {
-  const response = await requestJson(
-    await host.engine(signal),
-    { path: '/info', about: 'the system information' },
-    signal,
-  )
+  const response = await readInfo(await host.engine(signal), signal, { about: 'the system information' })
   return parseRecord(infoRecord, response, 'the system information')
 }
 
@@ -149,12 +147,9 @@ class ShellReader implements Reader {
   ): Promise<{ id: string; pid: number } | null> {
     const engine = await this.#host.engine(signal)
     for (const id of ids) {
-      const request = { path: `/containers/${id}/json`, about: `container ${id.slice(0, 12)}` }
-      const response = await requestJson(engine, request, signal).catch((error: unknown) => {
-        if (error instanceof AppError && error.code === 'engine.notFound') return null
-        throw error
-      })
-      const pid = response === null ? 0 : parseRecord(containerRecord, response, request.about).State.Pid
+      const about = `container ${id.slice(0, 12)}`
+      const response = await orNull(inspectContainer(engine, id, signal, { about }))
+      const pid = response === null ? 0 : parseRecord(containerRecord, response, about).State.Pid
       if (pid > 0) return { id, pid }
     }
     return null

@@ -10,7 +10,10 @@ import { explainOverlayError } from '../../core/state/overlayCheck.ts'
 import { normalizeNetwork } from '../../core/state/records/networkRecord.ts'
 import { hasUnsupportedSettings, parseNetworkDetails } from '../../core/state/records/networkDetailsRecord.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
-import { engineRequest } from '../../core/docker/engineRequest.ts'
+import {
+  removeNetwork as removeDockerNetwork,
+  createNetwork as createDockerNetwork,
+} from '../../core/docker/api/networks.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { nameTakenError } from '../secrets/index.ts'
 
@@ -50,32 +53,27 @@ export async function createNetwork(
   checkNetwork(action, await listNetworks(engine, signal))
   const { name } = action
   const response = createResponse.parse(
-    await engineRequest(
+    await createDockerNetwork(
       engine,
       {
-        method: 'POST',
-        path: '/networks/create',
-        body: {
-          Name: name,
-          CheckDuplicate: true,
-          Driver: action.driver,
-          Internal: action.internal,
-          Attachable: action.attachable,
-          Ingress: action.ingress,
-          EnableIPv6: action.subnets.some(({ subnet }) => subnet.includes(':')),
-          IPAM: {
-            Driver: 'default',
-            Options: {},
-            Config: action.subnets.map(({ subnet, gateway, ipRange }) => ({
-              Subnet: subnet,
-              ...(gateway ? { Gateway: gateway } : {}),
-              ...(ipRange ? { IPRange: ipRange } : {}),
-            })),
-          },
-          Options: { ...action.options, ...(action.encrypted ? { encrypted: '' } : {}) },
-          Labels: action.labels,
+        Name: name,
+        CheckDuplicate: true,
+        Driver: action.driver,
+        Internal: action.internal,
+        Attachable: action.attachable,
+        Ingress: action.ingress,
+        EnableIPv6: action.subnets.some(({ subnet }) => subnet.includes(':')),
+        IPAM: {
+          Driver: 'default',
+          Options: {},
+          Config: action.subnets.map(({ subnet, gateway, ipRange }) => ({
+            Subnet: subnet,
+            ...(gateway ? { Gateway: gateway } : {}),
+            ...(ipRange ? { IPRange: ipRange } : {}),
+          })),
         },
-        about: `network ${name}`,
+        Options: { ...action.options, ...(action.encrypted ? { encrypted: '' } : {}) },
+        Labels: action.labels,
       },
       signal,
     ).catch(async (error: unknown) => {
@@ -183,11 +181,7 @@ export async function removeNetwork(
   assertRemovable(context)
   const { id, name } = context.network
   try {
-    await engineRequest(
-      engine,
-      { method: 'DELETE', path: `/networks/${encodeURIComponent(id)}`, about: `network ${name}` },
-      signal,
-    )
+    await removeDockerNetwork(engine, id, signal, { about: `network ${name}` })
   } catch (error) {
     if (error instanceof AppError && /in use|active endpoints/i.test(error.message)) {
       throw new AppError('object.inUse', `${name} is still in use: ${error.message}`, {

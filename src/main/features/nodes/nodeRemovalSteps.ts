@@ -4,11 +4,12 @@ import type { Availability, SwarmNode } from '../../../shared/model/swarm/node.t
 import { watchRoleChange } from '../../core/actions/watchRoleChange.ts'
 import type { ProgressPoller, PollStatus } from '../../core/actions/progressPoller.ts'
 import { leaveSwarm, readMembership } from '../../core/docker/swarmMembership.ts'
+import { deleteNode } from '../../core/docker/api/nodes.ts'
+import { isNotFound, orNull } from '../../core/docker/notFound.ts'
 import { getNode } from '../../core/state/read/nodes.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
-import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { changeNode } from './nodeRequests.ts'
 import { retryRequest, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import { changeRoleWithRetry } from './changeRole.ts'
@@ -187,7 +188,7 @@ function watchUntilDown(id: string, hostname: string): ProgressPoller {
               log: [],
             }
       } catch (error) {
-        if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+        if (!isNotFound(error)) throw error
         return finalStatus('superseded', `Someone else removed ${hostname}`)
       }
     },
@@ -204,17 +205,11 @@ export function removeStep(
     title: `Remove ${hostname} from the list`,
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       const result = yield* retryRequest(tools, signal, (engine, timeoutSignal) =>
-        ignoreNotFound(
-          engineRequest(
-            engine,
-            {
-              method: 'DELETE',
-              path: `/nodes/${encodeURIComponent(id)}`,
-              query: force ? { force: 1 } : {},
-              about: `node ${hostname}`,
-            },
-            timeoutSignal,
-          ),
+        orNull(
+          deleteNode(engine, id, timeoutSignal, {
+            force,
+            about: `node ${hostname}`,
+          }),
         ),
       )
       if (result === null) return { state: 'stopped' }
@@ -232,12 +227,4 @@ function describeRemoval(
   if (leave === 'told' && leaveSkipped !== true) return `${hostname} left the swarm and was removed`
   if (leave === 'replaced' || replaced === true) return `Removed the node entry for ${hostname}`
   return `${hostname} was removed. When the server is reachable, run docker swarm leave --force ${leaveLocation}`
-}
-
-async function ignoreNotFound(request: Promise<unknown>): Promise<void> {
-  try {
-    await request
-  } catch (error) {
-    if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
-  }
 }

@@ -4,11 +4,10 @@ import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { isManagerTimeout, retryDuringElection } from '../../core/state/leaderElection.ts'
-import { toSwarmError } from '../../core/docker/swarmError.ts'
 import type { Engine } from '../../core/docker/engine.ts'
+import { updateObject } from '../../core/docker/api/objects.ts'
 import { isOutOfSequence } from '../services/index.ts'
 import { inspectNode } from '../../core/state/read/nodes.ts'
-import { rawRequest } from '../../core/docker/engineRequest.ts'
 
 /**
  * A custom schema is needed because `z.record` drops a label named `__proto__`. The next node update would
@@ -74,17 +73,7 @@ export async function changeNode(
     const spec = apply(before)
     const about = `node ${hostnameOf(before)}`
     try {
-      await rawRequest(
-        engine,
-        {
-          method: 'POST',
-          path: `/nodes/${encodeURIComponent(before.ID)}/update`,
-          query: { version: before.Version.Index },
-          body: spec,
-          about,
-        },
-        signal,
-      )
+      await updateObject(engine, 'node', before.ID, spec, signal, { version: before.Version.Index, about })
       return before
     } catch (error) {
       // While the managers reconnect, an update can time out but still be applied. Remember the spec that was
@@ -95,7 +84,7 @@ export async function changeNode(
         await wait(500, undefined, { signal })
         continue
       }
-      if (!isOutOfSequence(error)) throw toSwarmError(error, about)
+      if (!isOutOfSequence(error)) throw error
       if (attempt === MAX_ATTEMPTS) {
         throw new AppError(
           'engine.conflict',

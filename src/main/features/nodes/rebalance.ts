@@ -3,6 +3,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
 import type { Engine } from '../../core/docker/engine.ts'
+import { isNotFound } from '../../core/docker/notFound.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
@@ -71,7 +72,7 @@ function restartStep(service: Service, onDone: () => void): Step {
         if (started === null) return { state: 'stopped' }
         if (started.value !== null) return { state: 'skipped', detail: started.value }
       } catch (error) {
-        if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+        if (!isNotFound(error)) throw error
         return { state: 'skipped', detail: 'Someone else removed the service' }
       }
       const result = yield* watch(tools, signal, watchServiceUpdate(id, false))

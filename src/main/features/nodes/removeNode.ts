@@ -1,7 +1,7 @@
 // Removes a node from the swarm: demotes it, drains it, makes it leave and deletes its entry.
-import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readMembership } from '../../core/docker/swarmMembership.ts'
+import { isNotFound } from '../../core/docker/notFound.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { getNodeReference } from './nodeCommands.ts'
@@ -90,7 +90,7 @@ const tolerateRemovedNode = (step: Step, hostname: string, status: NodeOperation
     try {
       return yield* step.run(tools, signal)
     } catch (error) {
-      if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+      if (!isNotFound(error)) throw error
       status.summary = `Someone else removed ${hostname}`
       status.demoted = false
       return { state: 'superseded', detail: status.summary }

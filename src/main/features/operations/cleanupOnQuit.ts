@@ -1,12 +1,12 @@
 // Tracks the temporary changes that a multi-step operation makes. On shutdown, Swarmdeck verifies that
 // they were reverted and reports any that remain.
-import { AppError } from '../../../shared/errors.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import type { Engine } from '../../core/docker/engine.ts'
+import { orNull } from '../../core/docker/notFound.ts'
 import { readService, replicasOf } from '../../core/state/read/rawService.ts'
 import type { ReplicaJournal } from '../../core/actions/actionTools.ts'
 import type { ReplicaChange } from './replicaChangeStore.ts'
@@ -80,12 +80,8 @@ export async function finishCleanup(
  * will start.
  */
 async function hasStarted(engine: Engine, serviceId: string, signal: AbortSignal): Promise<boolean> {
-  try {
-    if (replicasOf((await readService(engine, serviceId, signal)).Spec) === 0) return true
-  } catch (error) {
-    if (error instanceof AppError && error.code === 'engine.notFound') return true
-    throw error
-  }
+  const service = await orNull(readService(engine, serviceId, signal))
+  if (service === null || replicasOf(service.Spec) === 0) return true
   const filters = { service: [serviceId], 'desired-state': ['running'] }
   const tasks = await readTasks(
     engine,

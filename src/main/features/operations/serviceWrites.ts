@@ -6,7 +6,7 @@ import type { PinJournal } from '../../core/actions/actionTools.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import type { PreflightPass, Proposal } from '../../core/actions/proposal.ts'
 import type { Engine, EngineRequest } from '../../core/docker/engine.ts'
-import { rawRequest } from '../../core/docker/engineRequest.ts'
+import { updateService } from '../../core/docker/api/services.ts'
 import {
   rawSpec,
   readService,
@@ -132,7 +132,7 @@ export class ServiceWrites {
     // An update that changes nothing would resume a paused rollout.
     if (hasSameNodes(service.Spec, body)) return { ...request, body: withPin(after) }
     const query = { version: service.Version.Index, registryAuthFrom: 'spec' }
-    await rawRequest(engine, { ...request, query, body, registryAuth: undefined }, signal)
+    await updateService(engine, id, body, signal, { query, about: request.about })
     const { Version } = await readService(engine, id, signal)
     return { ...request, query: { ...request.query, version: Version.Index }, body: withPin(after) }
   }

@@ -2,9 +2,10 @@
 // the host, but Docker gives containers on an overlay a second address on docker_gwbridge.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { requestJson } from '../../core/docker/readRequests.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { parseRecord, text } from '../../core/docker/fieldSchemas.ts'
+import { inspectContainer } from '../../core/docker/api/containers.ts'
+import { inspectNetworkById } from '../../core/docker/api/networks.ts'
 
 const containerSchema = z.object({
   Id: text,
@@ -21,11 +22,7 @@ const networkSchema = z.object({
 const inspect = async (engine: Engine, id: string, signal: AbortSignal) =>
   parseRecord(
     containerSchema,
-    await requestJson(
-      engine,
-      { path: `/containers/${encodeURIComponent(id)}/json`, about: 'this container' },
-      signal,
-    ),
+    await inspectContainer(engine, id, signal, { about: 'this container' }),
     'this container',
   )
 
@@ -49,7 +46,7 @@ export async function readContainerAddress(engine: Engine, id: string, signal: A
   const about = 'the network docker_gwbridge'
   const bridge = parseRecord(
     networkSchema,
-    await requestJson(engine, { path: '/networks/docker_gwbridge', about }, signal),
+    await inspectNetworkById(engine, 'docker_gwbridge', signal, { about }),
     about,
   )
   const address = bridge.Containers?.[found.Id]?.IPv4Address.split('/')[0]

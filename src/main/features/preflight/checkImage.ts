@@ -1,8 +1,8 @@
 // Checks that the nodes can get a service's image.
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
-import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
+import { inspectImage } from '../../core/docker/api/images.ts'
 import type { ProposedService } from '../../core/actions/proposal.ts'
 import { classifyPullFailure } from '../../core/images/pullFailure.ts'
 import { findEligibleNodes, replicaCount } from '../services/index.ts'
@@ -60,9 +60,8 @@ async function isOnAnyNode({ name, after }: ProposedService, image: string, fact
   for (const task of facts.state.tasks.values())
     if (task.image === image && task.phase === 'running' && nodes.includes(task.nodeId ?? '')) return true
   const signal = withTimeout(facts.signal, NODE_TIMEOUT_MS)
-  const request = { method: 'GET', path: `/images/${image}/json`, about: `image ${image}` } as const
   const inspect = async (id: string) =>
-    engineRequest(await (await facts.nodeHost(id, signal)).engine(signal), request, signal)
+    inspectImage(await (await facts.nodeHost(id, signal)).engine(signal), image, signal, { noTimeout: true })
   return Promise.any(nodes.slice(0, MAX_NODES).map(inspect)).then(
     () => true,
     () => false,

@@ -3,9 +3,10 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { getDockerMessage, rawRequest } from '../../core/docker/engineRequest.ts'
+import { getDockerMessage } from '../../core/docker/engineRequest.ts'
 import type { RegistryAuthConfig } from '../../core/images/credentials.ts'
 import { toSwarmError } from '../../core/docker/swarmError.ts'
+import { checkRegistryAuth } from '../../core/docker/api/system.ts'
 
 const authResponse = z.looseObject({ Status: z.string().nullish(), IdentityToken: z.string().nullish() })
 const httpError = z.looseObject({ statusCode: z.number() })
@@ -22,13 +23,7 @@ export async function checkCredentials(
   signal: AbortSignal,
 ): Promise<{ readonly identityToken: string | null; readonly detail: string }> {
   try {
-    const response = authResponse.safeParse(
-      await rawRequest(
-        engine,
-        { method: 'POST', path: '/auth', body: credentials, about: `registry ${server}` },
-        signal,
-      ),
-    ).data
+    const response = authResponse.safeParse(await checkRegistryAuth(engine, credentials, signal)).data
     return { identityToken: response?.IdentityToken || null, detail: response?.Status || 'Login Succeeded' }
   } catch (error) {
     const { data: status } = httpError.safeParse(error)

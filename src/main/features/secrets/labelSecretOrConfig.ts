@@ -4,10 +4,9 @@ import { labelChanges } from '../../../shared/swarm/labelChanges.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { toSwarmError } from '../../core/docker/swarmError.ts'
+import { updateObject } from '../../core/docker/api/objects.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import { isOutOfSequence, staleValueError } from '../services/index.ts'
-import { rawRequest } from '../../core/docker/engineRequest.ts'
 import { readObject } from './secretAndConfigRequests.ts'
 
 export type LabelObjectAction = ActionOf<'secret.labels' | 'config.labels'>
@@ -34,19 +33,12 @@ export async function labelSecretOrConfig(
       throw staleValueError(`The labels of ${name}`, action.from, previous, (value) => JSON.stringify(value))
     }
     try {
-      await rawRequest(
-        engine,
-        {
-          method: 'POST',
-          path: `/${kind}s/${encodeURIComponent(id)}/update`,
-          query: { version: version.Index },
-          body: { ...spec, Labels: action.labels },
-          about: `${kind} ${name}`,
-        },
-        signal,
-      )
+      await updateObject(engine, kind, id, { ...spec, Labels: action.labels }, signal, {
+        version: version.Index,
+        about: `${kind} ${name}`,
+      })
     } catch (error) {
-      if (!isOutOfSequence(error)) throw toSwarmError(error, `${kind} ${name}`)
+      if (!isOutOfSequence(error)) throw error
       if (attempt === MAX_ATTEMPTS) {
         throw new AppError(
           'engine.conflict',

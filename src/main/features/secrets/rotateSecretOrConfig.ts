@@ -18,6 +18,7 @@ import {
   runSteps,
 } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
+import { isNotFound } from '../../core/docker/notFound.ts'
 import { type RawSpec, readService } from '../../core/state/read/rawService.ts'
 import { listObjects } from '../../core/state/read/secretsAndConfigs.ts'
 import { updateServiceSpec } from '../services/index.ts'
@@ -247,7 +248,7 @@ function moveServiceStep(
           }
         }
       } catch (error) {
-        if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+        if (!isNotFound(error)) throw error
         return { state: 'skipped', detail: 'Someone else removed the service' }
       }
     },

@@ -4,8 +4,8 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ObjectKind } from '../../../shared/model/swarm/secretOrConfig.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { parseRecord } from '../../core/docker/fieldSchemas.ts'
+import { createRawObject, removeObjectById } from '../../core/docker/api/objects.ts'
 import { inspectObject } from '../../core/state/read/secretsAndConfigs.ts'
-import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { redactValue } from './secretOrConfigValue.ts'
 
 const rawObject = z.looseObject({
@@ -54,11 +54,7 @@ export async function postObject(
     ...(template ? { Templating: { Name: 'golang' } } : {}),
   }
   try {
-    const response = await engineRequest(
-      engine,
-      { method: 'POST', path: `/${kind}s/create`, body, about: `${kind} ${name}` },
-      signal,
-    )
+    const response = await createRawObject(engine, kind, body, signal, { about: `${kind} ${name}` })
     return createResponse.parse(response).ID
   } catch (error) {
     if (error instanceof AppError && /already exists|name conflicts/i.test(error.message))
@@ -86,11 +82,7 @@ export async function deleteObject(
   signal: AbortSignal,
 ): Promise<void> {
   try {
-    await engineRequest(
-      engine,
-      { method: 'DELETE', path: `/${kind}s/${encodeURIComponent(id)}`, about: `${kind} ${name}` },
-      signal,
-    )
+    await removeObjectById(engine, kind, id, signal, { about: `${kind} ${name}` })
   } catch (error) {
     if (error instanceof AppError && /is in use by/i.test(error.message)) {
       throw new AppError('object.inUse', error.message, { cause: error })

@@ -7,8 +7,10 @@ import type { ServiceDraft, UpdatePolicy } from '../../../shared/services/servic
 import { withSetting } from '../../../shared/services/serviceSettings.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { toFamiliarImage } from '../../core/docker/imageReference.ts'
+import { inspectNetworkById } from '../../core/docker/api/networks.ts'
+import { isNotFound } from '../../core/docker/notFound.ts'
+import { createService as createDockerService } from '../../core/docker/api/services.ts'
 import { resolveImage, type ResolvedImage } from '../../core/images/resolveImage.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
@@ -19,11 +21,6 @@ import { toNewService } from './proposals.ts'
 
 export type CreateAction = ActionOf<'service.create'>
 
-const createResponse = z.looseObject({
-  ID: z.string(),
-  Warning: z.string().nullish(),
-  Warnings: z.array(z.string()).nullish(),
-})
 const network = z.looseObject({ Id: z.string() })
 
 /**
@@ -47,34 +44,25 @@ export async function createService(
   const storedCredentials = await getRegistryAuth(draft.image)
   const resolved = await resolveImage(engine, draft.image, storedCredentials ?? undefined, signal)
   const registryAuth = draft.withRegistryAuth && resolved.isLoginRefused !== true ? storedCredentials : null
-  const response = createResponse.parse(
-    await engineRequest(
-      engine,
-      {
-        method: 'POST',
-        path: '/services/create',
-        body: settings.reduce(
-          (spec, setting) => withSetting(spec, setting, names),
-          draftToSpec(draft, resolved, networks),
-        ),
-        registryAuth: registryAuth ?? undefined,
-        about: `service ${draft.name}`,
-      },
-      signal,
-    ).catch((error: unknown) => {
+  const spec = settings.reduce(
+    (each, setting) => withSetting(each, setting, names),
+    draftToSpec(draft, resolved, networks),
+  )
+  const options = { registryAuth: registryAuth ?? undefined, about: `service ${draft.name}` }
+  const { id, warnings } = await createDockerService(engine, spec, signal, options).catch(
+    (error: unknown) => {
       throw mapNameConflict(error, draft.name)
-    }),
+    },
   )
   return {
-    target: { kind: 'service', id: response.ID, name: draft.name },
-    follow: { kind: 'serviceConverges', serviceId: response.ID, rollback: false },
+    target: { kind: 'service', id, name: draft.name },
+    follow: { kind: 'serviceConverges', serviceId: id, rollback: false },
     warnings: [
       ...(draft.withRegistryAuth && storedCredentials === null
         ? ['This computer has no credentials for that registry.']
         : []),
       ...(resolved.warning === null ? [] : [resolved.warning]),
-      ...(response.Warnings ?? []),
-      ...(response.Warning ? [response.Warning] : []),
+      ...warnings,
     ],
     undo: { kind: 'service.remove', service: draft.name },
     action,
@@ -88,16 +76,11 @@ async function resolveNetworkId(
   field: string,
   signal: AbortSignal,
 ): Promise<string> {
-  const path = `/networks/${encodeURIComponent(name)}`
   try {
-    const response = await engineRequest(
-      engine,
-      { method: 'GET', path, query: { scope: 'swarm' }, about: `network ${name}` },
-      signal,
-    )
+    const response = await inspectNetworkById(engine, name, signal, { scope: 'swarm', noTimeout: true })
     return network.parse(response).Id
   } catch (error) {
-    if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+    if (!isNotFound(error)) throw error
     throw new AppError('input.invalid', `There is no network named ${name} in the swarm.`, {
       field,
       cause: error,

@@ -1,8 +1,8 @@
 // Finds the nodes that hold a service's current data: the nodes on which its tasks last ran.
 import { z } from 'zod'
-import { requestJson } from '../../core/docker/readRequests.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { parseList, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
+import { parseRecord, text } from '../../core/docker/fieldSchemas.ts'
+import { listTasks } from '../../core/docker/api/services.ts'
 import { mountsRecord, type Mounts } from '../../core/state/records/mountsRecord.ts'
 
 const taskRecord = z
@@ -50,9 +50,8 @@ export async function readMountedTasks(
   filters: Readonly<Record<string, readonly string[]>>,
   signal: AbortSignal,
 ): Promise<MountedTask[]> {
-  const about = 'the tasks'
-  const raw = await requestJson(engine, { path: '/tasks', query: { filters }, about }, signal)
-  return parseList(raw, about).map((each) => parseRecord(taskRecord, each, 'a task'))
+  const raw = await listTasks(engine, signal, { filters })
+  return raw.map((each) => parseRecord(taskRecord, each, 'a task'))
 }
 
 const STARTED_STATES = new Set(['starting', 'running', 'complete', 'shutdown', 'failed', 'orphaned'])

@@ -1,11 +1,11 @@
 // Finds the version that a rollback restores. Removing a temporary placement constraint is an update, so it
 // overwrites Docker's previous spec. Such a constraint therefore includes the ID of a task that ran before.
-import { AppError } from '../../../shared/errors.ts'
 import { getPath, recordOf } from '../../../shared/util/json.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'
 import { STACK_IMAGE_LABEL } from '../../../shared/util/dockerLabels.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { engineRequest } from '../../core/docker/engineRequest.ts'
+import { inspectTask } from '../../core/docker/api/services.ts'
+import { orNull } from '../../core/docker/notFound.ts'
 import { imageOf, rawSpec, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 
 /** No node has this label, so the constraint is always met. */
@@ -35,11 +35,7 @@ export async function readPreviousSpec(
 ): Promise<RawSpec | null> {
   const taskId = previous && findTaskId(spec) === undefined ? findTaskId(previous) : undefined
   if (taskId === undefined) return previous ?? null
-  const request = { method: 'GET', path: `/tasks/${encodeURIComponent(taskId)}`, about: 'a task' } as const
-  const task = await engineRequest(engine, request, signal).catch((error: unknown) => {
-    if (error instanceof AppError && error.code === 'engine.notFound') return null
-    throw error
-  })
+  const task = await orNull(inspectTask(engine, taskId, signal, { about: 'a task', noTimeout: true }))
   if (task === null) return null
   const template = recordOf(getPath(task, 'Spec'))
   const Placement = {

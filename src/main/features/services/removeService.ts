@@ -3,7 +3,7 @@ import { readDatabaseRecord } from '../../../shared/databases/databaseStateLabel
 import type { ActionPreview } from '../../../shared/state/operation.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { engineRequest } from '../../core/docker/engineRequest.ts'
+import { removeService as removeDockerService } from '../../core/docker/api/services.ts'
 import { readService } from '../../core/state/read/rawService.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import {
@@ -26,11 +26,7 @@ export async function removeService(
 ): Promise<AcceptedAction> {
   const service = await readService(engine, action.service, signal)
   const { Name: name } = service.Spec
-  await engineRequest(
-    engine,
-    { method: 'DELETE', path: `/services/${encodeURIComponent(service.ID)}`, about: `service ${name}` },
-    signal,
-  )
+  await removeDockerService(engine, service.ID, signal, { about: `service ${name}` })
   return {
     target: { kind: 'service', id: service.ID, name },
     follow: { kind: 'tasksGone', serviceId: service.ID },

@@ -1,11 +1,10 @@
 // Reads a service spec, modifies it and writes it back. If someone else updates the service in between,
 // Docker reports "update out of sequence". The spec is then read again and the change is reapplied.
 import { setTimeout as wait } from 'node:timers/promises'
-import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { toSwarmError } from '../../core/docker/swarmError.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { getDockerMessage, rawRequest } from '../../core/docker/engineRequest.ts'
+import { getDockerMessage } from '../../core/docker/engineRequest.ts'
+import { updateService } from '../../core/docker/api/services.ts'
 import { getUpdateAuth, registryAuthSourceOf } from '../registries/index.ts'
 import { imageOf, readService, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { recordOf } from '../../../shared/util/json.ts'
@@ -31,7 +30,6 @@ export interface ChangedService {
 }
 
 const MAX_ATTEMPTS = 6
-const updateResponse = z.looseObject({ Warnings: z.array(z.string()).nullish() })
 
 /**
  * Throws AppError `engine.notFound` if the service does not exist, and `engine.conflict` if
@@ -49,24 +47,16 @@ export async function updateServiceSpec(
     const spec = dropUnusableSwapLimit(requested)
     const auth = getUpdateAuth(change.registryAuth, registryAuthSourceOf(before, imageOf(spec)))
     try {
-      const result = await rawRequest(
-        engine,
-        {
-          method: 'POST',
-          path: `/services/${encodeURIComponent(before.ID)}/update`,
-          query: { version: before.Version.Index, ...auth.query, ...change.query },
-          body: spec,
-          registryAuth: auth.registryAuth,
-          about: `service ${before.Spec.Name}`,
-        },
-        signal,
-      )
-      const warnings = updateResponse.safeParse(result).data?.Warnings ?? []
+      const warnings = await updateService(engine, before.ID, spec, signal, {
+        query: { version: before.Version.Index, ...auth.query, ...change.query },
+        registryAuth: auth.registryAuth,
+        about: `service ${before.Spec.Name}`,
+      })
       if (spec !== requested)
         warnings.push('The swap limit was also removed, because it requires a memory limit.')
       return { before, warnings }
     } catch (error) {
-      if (!isOutOfSequence(error)) throw toSwarmError(error, `service ${before.Spec.Name}`)
+      if (!isOutOfSequence(error)) throw error
       if (attempt === MAX_ATTEMPTS) {
         throw new AppError(
           'engine.conflict',

@@ -8,13 +8,13 @@ import type { MonitoredSite } from '../../../shared/model/apps/site.ts'
 import type { GuardedDeploy } from '../../core/actions/siteCheckAfterDeploy.ts'
 import type { ActionTools, GetTools } from '../../core/actions/actionTools.ts'
 import type { Core } from '../../core/core.ts'
-import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import { readRefreshDelayMs } from '../../core/proxy/findProxy.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { listRawServices } from '../../core/state/read/rawServices.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { storedDocument } from '../../core/store/database.ts'
+import { readVersion } from '../../core/docker/api/system.ts'
 import type { DeployView } from './affectedSites.ts'
 import { checkSite, findAppSite } from './checkSite.ts'
 import { createCheckTools } from './siteCheckTransport.ts'
@@ -50,8 +50,10 @@ export function createSiteChecksFeature(core: Core, getTools: GetTools) {
     if (deps.isOnline?.() === false && !clusters.connection(id).demo) return false
     // Test the connection with a real request, because the cached connection state takes a while to reflect a
     // network failure.
-    const request = { method: 'GET', path: '/version', about: 'the Docker version' } as const
-    await engineRequest(await clusters.engine(id, signal), request, signal)
+    await readVersion(await clusters.engine(id, signal), signal, {
+      about: 'the Docker version',
+      noTimeout: true,
+    })
     return true
   }
 

@@ -4,12 +4,11 @@ import { byName } from '../../../shared/text/naturalSort.ts'
 import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
-import { parseList } from '../../core/docker/fieldSchemas.ts'
-import { requestJson } from '../../core/docker/readRequests.ts'
 import { evaluateService } from '../../core/state/health/evaluateService.ts'
 import { rawService, type RawService } from '../../core/state/read/rawService.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { noExits } from '../../core/state/health/restarts.ts'
+import { listServices } from '../../core/docker/api/services.ts'
 
 export interface StackService {
   readonly raw: RawService
@@ -24,14 +23,8 @@ export async function readStackServices(
   stack: string,
   { engine, tools, signal }: ActionContext,
 ): Promise<StackService[]> {
-  const about = 'the services'
   const filters = { label: [`${STACK_LABEL}=${stack}`] }
-  const listed = await requestJson(
-    engine,
-    { path: '/services', query: { status: true, filters }, about },
-    signal,
-  )
-  const members = parseList(listed, about)
+  const members = (await listServices(engine, signal, { status: true, filters }))
     .map((each) => ({ raw: rawService.parse(each), service: normalizeService(each) }))
     .sort((a, b) => byName(a.service.name, b.service.name))
   if (members.length === 0) throw new AppError('engine.notFound', `There is no stack named ${stack}.`)

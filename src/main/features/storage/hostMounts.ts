@@ -4,7 +4,7 @@ import { isSystemPath } from '../../../shared/storage/classifyMount.ts'
 import { boundFolderOf, isHostPath, isWithin } from '../../../shared/storage/hostPaths.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { labelMap, list, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
-import { requestJson } from '../../core/docker/readRequests.ts'
+import { listVolumes } from '../../core/docker/api/volumes.ts'
 import { collectFromServices } from '../../core/state/read/rawServices.ts'
 import {
   groupByVolume,
@@ -30,23 +30,16 @@ export const readDataMounts = async (engine: Engine, signal: AbortSignal): Promi
     await collectFromServices(engine, (raw) => [...volumeMounts(raw), ...hostMounts(raw)], signal),
   )
 
-const volumeList = z.object({
-  Volumes: list(z.object({ Name: z.string(), Driver: text, Options: labelMap })),
-})
+const volumeList = list(z.object({ Name: z.string(), Driver: text, Options: labelMap }))
 
 /** Returns the host folder of each volume on the node that binds one, by volume name. */
 export async function listBoundVolumes(
   engine: Engine,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, string>> {
-  const about = 'the volumes'
-  const { Volumes } = parseRecord(
-    volumeList,
-    await requestJson(engine, { path: '/volumes', about }, signal),
-    about,
-  )
+  const volumes = parseRecord(volumeList, await listVolumes(engine, signal), 'the volumes')
   return new Map(
-    Volumes.flatMap(({ Name, Driver, Options }) => {
+    volumes.flatMap(({ Name, Driver, Options }) => {
       const folder = boundFolderOf(Driver, Options)
       return folder === null ? [] : [[Name, folder] as const]
     }),

@@ -5,9 +5,10 @@ import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import { maskOptions } from '../../../shared/storage/volumeOptions.ts'
 import { SERVICE_NAME_LABEL } from '../../../shared/util/dockerLabels.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { requestJson } from '../../core/docker/readRequests.ts'
 import { readDiskUsage } from '../../core/docker/diskUsage.ts'
-import { list, parseList, parseRecord, text, numberOrZero } from '../../core/docker/fieldSchemas.ts'
+import { list, parseRecord, text, numberOrZero } from '../../core/docker/fieldSchemas.ts'
+import { listVolumes } from '../../core/docker/api/volumes.ts'
+import { listContainers } from '../../core/docker/api/containers.ts'
 import { passwordFingerprint } from './passwordFingerprint.ts'
 
 const stringMap = z
@@ -24,7 +25,6 @@ const volumeRecord = z.object({
   UsageData: z.object({ Size: z.number().nullish() }).nullish(),
   ClusterVolume: z.object({ ID: z.string() }).nullish(),
 })
-const volumesRecord = z.object({ Volumes: list(z.unknown()) })
 const containerRecord = z.object({
   Id: z.string(),
   Names: list(z.string()),
@@ -80,10 +80,8 @@ export async function listNodeContainers(
   signal: AbortSignal,
   includeSizes = false,
 ): Promise<EngineContainer[]> {
-  const subject = 'the containers'
-  const query = { all: true, ...(includeSizes ? { size: true } : {}) }
-  const response = await requestJson(engine, { path: '/containers/json', query, about: subject }, signal)
-  return parseList(response, subject).map((each) => {
+  const response = await listContainers(engine, signal, { all: true, size: includeSizes })
+  return response.map((each) => {
     const container = parseRecord(containerRecord, each, 'a container')
     const { Id, Names, State, Labels, Mounts, Ports, NetworkSettings } = container
     const anonymous = Mounts.filter(({ Name }) => /^[0-9a-f]{64}$/.test(Name))
@@ -120,9 +118,8 @@ export async function listNodeVolumes(
   signal: AbortSignal,
   containers: Promise<readonly EngineContainer[]> = listNodeContainers(engine, signal),
 ): Promise<EngineVolume[]> {
-  const subject = 'the volumes'
   const [volumes, allContainers, usage] = await Promise.all([
-    requestJson(engine, { path: '/volumes', about: subject }, signal),
+    listVolumes(engine, signal),
     containers,
     includeSizes ? readDiskUsage(engine, ['volume'], signal) : null,
   ])
@@ -132,7 +129,7 @@ export async function listNodeVolumes(
       typeof UsageData?.Size === 'number' && UsageData.Size >= 0 ? [[Name, UsageData.Size] as const] : [],
     ),
   )
-  return parseVolumes(parseRecord(volumesRecord, volumes, subject).Volumes).map((each) => ({
+  return parseVolumes(volumes).map((each) => ({
     name: each.Name,
     driver: each.Driver === '' ? 'local' : each.Driver,
     options: maskOptions(each.Options),

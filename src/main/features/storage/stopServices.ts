@@ -5,6 +5,7 @@ import { formatList } from '../../core/actions/previewText.ts'
 import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
 import { retryRequest, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
+import { isNotFound } from '../../core/docker/notFound.ts'
 import { readService, replicasOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import type { ReplicaJournal, Pin, PinJournal } from '../../core/actions/actionTools.ts'
 import {
@@ -176,7 +177,7 @@ export function restartServicesStep(
             if ((yield* retryRequest(tools, signal, start)) === null) return { state: 'stopped' }
           } catch (error) {
             // A service that was removed in the meantime is not an error.
-            if (!(error instanceof AppError) || error.code !== 'engine.notFound') {
+            if (!isNotFound(error)) {
               errors.push(error)
               continue
             }
@@ -221,7 +222,7 @@ export async function replacePreviousSpec(
     if (PreviousSpec && isTemporary(PreviousSpec, Spec))
       await updateServiceSpec(engine, id, { apply: (service) => service.Spec }, signal)
   } catch (error) {
-    if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+    if (!isNotFound(error)) throw error
   }
 }
 

@@ -10,6 +10,7 @@ import { readTasks } from '../../core/actions/readTasks.ts'
 import type { PollStatus } from '../../core/actions/progressPoller.ts'
 import { retryRequest, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
+import { isNotFound } from '../../core/docker/notFound.ts'
 import { readService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { updateServiceSpec } from '../services/index.ts'
 import { readServiceMounts } from './serviceMounts.ts'
@@ -57,7 +58,7 @@ export function moveServiceStep(
         if (saveFile !== undefined && mountsVolume(started.value, move.from))
           fileResult = await saveFile([started.value, movedSpec(started.value, move)])
       } catch (error) {
-        if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+        if (!isNotFound(error)) throw error
         return { state: 'skipped', detail: 'The service has been removed' }
       }
       let result: PollStatus | null = null

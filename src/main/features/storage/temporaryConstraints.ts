@@ -2,11 +2,11 @@
 // on the nodes that have its data. Adding or removing a pin restarts no tasks, because Swarm ignores a
 // placement change if the task's node still qualifies (see IsTaskDirty in SwarmKit).
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import { AppError } from '../../../shared/errors.ts'
 import { textOf } from '../../../shared/util/json.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { Engine } from '../../core/docker/engine.ts'
+import { isNotFound } from '../../core/docker/notFound.ts'
 import { readService, replicasOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import type { Pin, PinJournal } from '../../core/actions/actionTools.ts'
 import {
@@ -204,5 +204,3 @@ function describeObstacle(node: SwarmNode | undefined): string | null {
   if (node.state === 'down') return `${node.hostname} is down`
   return node.availability === 'active' ? null : `${node.hostname} is set to ${node.availability}`
 }
-
-const isNotFound = (error: unknown): boolean => error instanceof AppError && error.code === 'engine.notFound'

@@ -2,9 +2,16 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { list, parseList, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
+import { list, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import { finishRequest } from '../../core/docker/finishRequestAfterAbort.ts'
+import { inspectTask } from '../../core/docker/api/services.ts'
+import { listContainers, inspectContainer, deleteContainer } from '../../core/docker/api/containers.ts'
+import { isNotFound, orNull } from '../../core/docker/notFound.ts'
+import {
+  inspectRawVolume,
+  createVolume as createDockerVolume,
+  removeVolume as removeDockerVolume,
+} from '../../core/docker/api/volumes.ts'
 import { copyLabel } from './copyVolumeData.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { cleanPath, isHostPath } from '../../../shared/storage/hostPaths.ts'
@@ -34,25 +41,14 @@ const volumeRecord = z.object({
     .transform((value) => value ?? {}),
 })
 
-const pathOf = (name: string): string => `/volumes/${encodeURIComponent(name)}`
-
 /** Returns null if the volume does not exist. */
 export async function inspectVolume(
   engine: Engine,
   name: string,
   signal: AbortSignal,
 ): Promise<z.infer<typeof volumeRecord> | null> {
-  const subject = `volume ${name}`
-  try {
-    return parseRecord(
-      volumeRecord,
-      await engineRequest(engine, { method: 'GET', path: pathOf(name), about: subject }, signal),
-      subject,
-    )
-  } catch (error) {
-    if (error instanceof AppError && error.code === 'engine.notFound') return null
-    throw error
-  }
+  const raw = await orNull(inspectRawVolume(engine, name, signal, { noTimeout: true }))
+  return raw === null ? null : parseRecord(volumeRecord, raw, `volume ${name}`)
 }
 
 export const isSameVolume = (existing: z.infer<typeof volumeRecord>, spec: VolumeSpec): boolean =>
@@ -74,8 +70,7 @@ export async function createVolume(engine: Engine, spec: VolumeSpec, signal: Abo
     })
   }
   const body = { Name: spec.name, Driver: spec.driver, DriverOpts: spec.options, Labels: spec.labels }
-  const request = { method: 'POST', path: '/volumes/create', body, about: `volume ${spec.name}` } as const
-  await finishRequest(signal, (requestSignal) => engineRequest(engine, request, requestSignal))
+  await finishRequest(signal, (requestSignal) => createDockerVolume(engine, body, requestSignal))
   return true
 }
 
@@ -131,9 +126,12 @@ async function willNeverStart(
   signal: AbortSignal,
 ): Promise<boolean> {
   const subject = 'a created container'
-  const request = { method: 'GET', path: `/containers/${id}/json`, about: subject } as const
   const readState = async (): Promise<z.infer<typeof containerState>['State']> =>
-    parseRecord(containerState, await engineRequest(engine, request, signal), subject).State
+    parseRecord(
+      containerState,
+      await inspectContainer(engine, id, signal, { about: subject, noTimeout: true }),
+      subject,
+    ).State
   try {
     const { ExitCode, Error: startError } = await readState()
     if ((ExitCode ?? 0) !== 0 || startError !== '') return true
@@ -142,7 +140,7 @@ async function willNeverStart(
     return (await readState()).Status === 'created'
   } catch (error) {
     // The container was removed after it was listed.
-    if (error instanceof AppError && error.code === 'engine.notFound') return true
+    if (isNotFound(error)) return true
     throw error
   }
 }
@@ -151,14 +149,8 @@ const taskRecord = z.object({ Status: z.object({ State: text }) })
 const ENDED_TASK_STATES = new Set(['complete', 'shutdown', 'failed', 'rejected', 'remove', 'orphaned'])
 
 async function hasTaskEnded(manager: Engine, id: string, signal: AbortSignal): Promise<boolean> {
-  const request = { method: 'GET', path: `/tasks/${encodeURIComponent(id)}`, about: 'a task' } as const
-  try {
-    const { Status } = parseRecord(taskRecord, await engineRequest(manager, request, signal), request.about)
-    return ENDED_TASK_STATES.has(Status.State)
-  } catch (error) {
-    if (error instanceof AppError && error.code === 'engine.notFound') return true
-    throw error
-  }
+  const task = await orNull(inspectTask(manager, id, signal, { about: 'a task', noTimeout: true }))
+  return task === null || ENDED_TASK_STATES.has(parseRecord(taskRecord, task, 'a task').Status.State)
 }
 
 /**
@@ -173,18 +165,15 @@ export async function listVolumeContainers(
   manager?: GetManager,
 ): Promise<VolumeContainer[]> {
   const subject = `the containers that use volume ${volume}`
-  const response = await engineRequest(
-    engine,
-    {
-      method: 'GET',
-      path: '/containers/json',
-      query: { all: 'true', ...(!isHostPath(volume) && { filters: JSON.stringify({ volume: [volume] }) }) },
-      about: subject,
-    },
-    signal,
-  )
+  const filters = isHostPath(volume) ? undefined : { volume: [volume] }
+  const response = await listContainers(engine, signal, {
+    all: true,
+    filters,
+    about: subject,
+    noTimeout: true,
+  })
   const boundVolumes = isHostPath(volume) ? await listBoundVolumes(engine, signal) : null
-  const containers = parseList(response, subject).flatMap((raw) => {
+  const containers = response.flatMap((raw) => {
     const record = parseRecord(container, raw, subject)
     if (boundVolumes === null) return { ...record, access: {} }
     const mounts = record.Mounts.filter(({ Type, Name, Source, RW }) => {
@@ -242,18 +231,9 @@ export async function removeVolume(
     ? containers.filter((each) => !removable.includes(each))
     : containers
   if (blockingContainers.length > 0) throw inUseError(name, blockingContainers)
-  for (const { id } of removable) {
-    await ignoreNotFound(
-      engineRequest(
-        engine,
-        { method: 'DELETE', path: `/containers/${id}`, about: 'a stopped container' },
-        signal,
-      ),
-    )
-  }
-  return ignoreNotFound(
-    engineRequest(engine, { method: 'DELETE', path: pathOf(name), about: `volume ${name}` }, signal),
-  )
+  for (const { id } of removable)
+    await orNull(deleteContainer(engine, id, signal, { about: 'a stopped container' }))
+  return (await orNull(removeDockerVolume(engine, name, signal))) !== null
 }
 
 function inUseError(name: string, containers: readonly VolumeContainer[]): AppError {
@@ -280,14 +260,4 @@ function inUseError(name: string, containers: readonly VolumeContainer[]): AppEr
       details: { containers: containers.map((each) => each.name) },
     },
   )
-}
-
-async function ignoreNotFound(removal: Promise<unknown>): Promise<boolean> {
-  try {
-    await removal
-    return true
-  } catch (error) {
-    if (error instanceof AppError && error.code === 'engine.notFound') return false
-    throw error
-  }
 }

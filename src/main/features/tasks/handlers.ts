@@ -7,7 +7,7 @@ import { normalizePath, firstSegmentOf } from '../../../shared/model/containers/
 import type { Connection } from '../../../shared/model/connection.ts'
 import type { DownloadItem } from '../../../shared/model/containers/download.ts'
 import { list, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
-import { requestJson } from '../../core/docker/readRequests.ts'
+import { inspectContainer } from '../../core/docker/api/containers.ts'
 import { startTransfer, trackDownload } from '../../core/downloads/trackTransfer.ts'
 import { maskSharePasswords } from '../../core/state/maskSharePasswords.ts'
 import type { WorkTracker } from '../../core/jobs/runningWork.ts'
@@ -18,7 +18,7 @@ import type { Uploads } from './files/uploads.ts'
 import { listProcesses } from './processes.ts'
 import {
   explainMissingContainer,
-  inspectTask,
+  readRawTask,
   findTaskContainer,
   type TaskContainer,
   type TaskContainerDeps,
@@ -72,14 +72,14 @@ export function tasksHandlers(deps: TasksDeps): Handlers['tasks'] {
     }
   }
   const readTask = async ({ connectionId, task }: TaskRef, signal: AbortSignal): Promise<unknown> =>
-    inspectTask(await clusters.engine(connectionId, signal), task, signal)
+    readRawTask(await clusters.engine(connectionId, signal), task, signal)
   return {
     inspect: async ({ of, ...taskRef }, { signal }) =>
       maskSharePasswords(
         of === 'task'
           ? await readTask(taskRef, signal)
           : await withContainer(taskRef, signal, ({ engine, id, name }) =>
-              requestJson(engine, { path: `/containers/${id}/json`, about: `container of ${name}` }, signal),
+              inspectContainer(engine, id, signal, { about: `container of ${name}` }),
             ),
       ),
     addresses: async (taskRef, { signal }) => taskAddresses(await readTask(taskRef, signal)),

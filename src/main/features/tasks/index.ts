@@ -5,7 +5,7 @@ import { tasksHandlers } from './handlers.ts'
 import { taskActions } from './actions.ts'
 
 export { statPath } from './files/archive.ts'
-export { readContainerExit, inspectTask } from './taskContainer.ts'
+export { readContainerExit, readRawTask } from './taskContainer.ts'
 
 export function createTasksFeature({ store, clusters, nodeConnections, work }: Core) {
   const uploads = new Uploads()

@@ -2,8 +2,8 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { ContainerProcess } from '../../../shared/model/containers/process.ts'
-import { requestJson } from '../../core/docker/readRequests.ts'
 import { parseRecord } from '../../core/docker/fieldSchemas.ts'
+import { listContainerProcesses } from '../../core/docker/api/containers.ts'
 import type { TaskContainer } from './taskContainer.ts'
 
 const columns = '-eo pid,uid,rss,etimes,cputime,args'
@@ -17,19 +17,14 @@ export async function listProcesses(
   { engine, id, name }: TaskContainer,
   signal: AbortSignal,
 ): Promise<ContainerProcess[]> {
-  const requestTop = (query: Record<string, string>): Promise<unknown> =>
-    requestJson(
-      engine,
-      { path: `/containers/${encodeURIComponent(id)}/top`, query, about: `container of ${name}` },
-      signal,
-    )
+  const about = `container of ${name}`
   try {
-    return parseTop(await requestTop({ ps_args: columns }))
+    return parseTop(await listContainerProcesses(engine, id, signal, { ps_args: columns, about }))
   } catch (error) {
     const isRefused = error instanceof AppError && /^engine\.(?:failed|invalid)$/.test(error.code)
     if (!isRefused) throw error
     // The host's `ps` may not support the requested columns, so retry with the default columns.
-    return parseTop(await requestTop({}))
+    return parseTop(await listContainerProcesses(engine, id, signal, { about }))
   }
 }
 

@@ -14,7 +14,6 @@ import { defineAction, type ActionContext, type PreviewBody } from '../../core/a
 import { readTasks } from '../../core/actions/readTasks.ts'
 import type { ProgressPoller } from '../../core/actions/progressPoller.ts'
 import { runSteps, watch, type Step } from '../../core/actions/steps.ts'
-import { engineRequest } from '../../core/docker/engineRequest.ts'
 import {
   liveTasks,
   loadServiceContext,
@@ -22,6 +21,8 @@ import {
   summarizeSpec,
   type ServiceContext,
 } from '../services/index.ts'
+import { controlContainer } from '../../core/docker/api/containers.ts'
+import type { Engine } from '../../core/docker/engine.ts'
 
 type ReplaceAction = ActionOf<'task.replace'>
 
@@ -201,20 +202,14 @@ function replace(
 }
 
 const stopContainer = (
-  engine: Parameters<typeof engineRequest>[0],
+  engine: Engine,
   { task, grace: graceSeconds }: ReplacementPlan,
   signal: AbortSignal,
 ): Promise<unknown> =>
-  engineRequest(
-    engine,
-    {
-      method: 'POST',
-      path: `/containers/${encodeURIComponent(task.containerId)}/${graceSeconds === null ? 'kill' : 'stop'}`,
-      ...(graceSeconds === null ? {} : { query: { t: graceSeconds } }),
-      about: `container of ${task.name}`,
-    },
-    signal,
-  )
+  controlContainer(engine, task.containerId, graceSeconds === null ? 'kill' : 'stop', signal, {
+    ...(graceSeconds === null ? {} : { query: { t: graceSeconds } }),
+    about: `container of ${task.name}`,
+  })
 
 /** The operation fails once this many replacement tasks have failed. */
 const MAX_FAILED_TASKS = 3

@@ -1,9 +1,11 @@
 // Looks up a task on a manager, then connects to the Docker Engine on the node that has its container.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { requestJson } from '../../core/docker/readRequests.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { flag, parseRecord } from '../../core/docker/fieldSchemas.ts'
+import { inspectContainer } from '../../core/docker/api/containers.ts'
+import { isNotFound } from '../../core/docker/notFound.ts'
+import { inspectTask } from '../../core/docker/api/services.ts'
 import type { NodeConnections } from '../../core/nodeConnections/nodeConnections.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { normalizeTask } from '../../core/state/records/taskRecord.ts'
@@ -26,8 +28,8 @@ export interface TaskContainer {
 }
 
 /** Throws AppError `engine.notFound` if the task does not exist. */
-export const inspectTask = (engine: Engine, id: string, signal: AbortSignal): Promise<unknown> =>
-  requestJson(engine, { path: `/tasks/${encodeURIComponent(id)}`, about: 'such task' }, signal)
+export const readRawTask = (engine: Engine, id: string, signal: AbortSignal): Promise<unknown> =>
+  inspectTask(engine, id, signal, { about: 'such task' })
 
 /**
  * Throws AppError `engine.notFound` if the task does not exist, and `engine.conflict` if it has no container. Errors
@@ -43,7 +45,7 @@ export async function findTaskContainer(
   // The cluster state contains only current tasks, so request an older task from the manager.
   const task =
     state.tasks.get(taskId) ??
-    normalizeTask(await inspectTask(await clusters.engine(connectionId, signal), taskId, signal), {
+    normalizeTask(await readRawTask(await clusters.engine(connectionId, signal), taskId, signal), {
       service: (id) => state.services.get(id),
       nodeName: (id) => state.nodes.get(id)?.hostname,
     })
@@ -83,7 +85,7 @@ export async function readContainerExit(...args: Parameters<typeof findTaskConta
 }> {
   const { engine, id, name, serviceId } = await findTaskContainer(...args)
   const subject = `container of ${name}`
-  const raw = await requestJson(engine, { path: `/containers/${id}/json`, about: subject }, args[3])
+  const raw = await inspectContainer(engine, id, args[3], { about: subject })
   const { State: state } = parseRecord(exitedContainer, raw, subject)
   return {
     serviceId,
@@ -102,16 +104,12 @@ export async function explainMissingContainer(
   { name, node, id, engine }: TaskContainer,
   signal: AbortSignal,
 ): Promise<unknown> {
-  if (!(error instanceof AppError) || error.code !== 'engine.notFound') return error
+  if (!isNotFound(error)) return error
   try {
-    await requestJson(
-      engine,
-      { path: `/containers/${encodeURIComponent(id)}/json`, about: 'container' },
-      signal,
-    )
+    await inspectContainer(engine, id, signal, { about: 'container' })
     return error
   } catch (thrown) {
-    if (!(thrown instanceof AppError) || thrown.code !== 'engine.notFound') return error
+    if (!isNotFound(thrown)) return error
   }
   return new AppError('engine.notFound', `The container for ${name} is no longer on ${node}.`, {
     hint: 'Swarm removes the containers of old tasks. Their files and logs are also removed.',

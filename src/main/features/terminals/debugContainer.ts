@@ -7,8 +7,8 @@ import { AppError } from '../../../shared/errors.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { createContainer, removeContainer } from '../../core/containers/createContainer.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { parseRecord } from '../../core/docker/fieldSchemas.ts'
+import { inspectContainer, controlContainer } from '../../core/docker/api/containers.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { findOfficialHelperImage } from '../../core/images/helperImage.ts'
 
@@ -63,7 +63,7 @@ export async function startDebugContainer(
 ): Promise<DebugContainer> {
   const about = 'the task’s container'
   const [inspected, image] = await Promise.all([
-    engineRequest(engine, { method: 'GET', path: `/containers/${container}/json`, about }, signal),
+    inspectContainer(engine, container, signal, { about, noTimeout: true }),
     findOfficialHelperImage(engine, signal),
   ])
   const body = {
@@ -106,8 +106,10 @@ async function attachAndStart(engine: Engine, id: string, signal: AbortSignal): 
   }
   for (const event of ['end', 'close', 'error']) stream.on(event, release)
   try {
-    const start = { method: 'POST', path: `/containers/${id}/start`, about: ABOUT } as const
-    const [taskUser] = await Promise.all([readTaskUser(stream, signal), engineRequest(engine, start, signal)])
+    const [taskUser] = await Promise.all([
+      readTaskUser(stream, signal),
+      controlContainer(engine, id, 'start', signal, { about: ABOUT }),
+    ])
     return { id, taskUser, release }
   } catch (error) {
     release()

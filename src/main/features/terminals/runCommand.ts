@@ -2,16 +2,16 @@
 // the command has exited, because a lost connection also ends the output.
 import { randomBytes } from 'node:crypto'
 import type { Duplex } from 'node:stream'
-import { z } from 'zod'
 import type { ExecAction } from '../../../shared/actions/exec.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { demultiplex, execInContainer } from '../../core/docker/containerExec.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
+import { createExec } from '../../core/docker/api/containers.ts'
+import { orNull } from '../../core/docker/notFound.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
 import { inspectExec } from './terminalBackend.ts'
 import { stopCommandScript } from './shellScripts.ts'
@@ -72,8 +72,7 @@ export async function runCommand(options: CommandOptions, signal: AbortSignal): 
     ...(user !== undefined && { User: user }),
     ...(workdir !== undefined && { WorkingDir: workdir }),
   }
-  const path = `/containers/${encodeURIComponent(container)}/exec`
-  const created = await engineRequest(engine, { method: 'POST', path, body, about: 'container' }, setupSignal)
+  const execId = await createExec(engine, container, body, setupSignal)
   signal.throwIfAborted()
 
   const started = { ...options, mark: marker, execId: z.object({ Id: z.string() }).parse(created).Id }
@@ -157,11 +156,7 @@ async function pollExitCode(engine: Engine, execId: string): Promise<number | nu
 /** Reads the command's state, reconnecting if needed. If the container was removed, the command counts as ended. */
 async function inspect({ getHost, execId }: StartedCommand, signal: AbortSignal) {
   const engine = await (await getHost(signal)).engine(signal)
-  return inspectExec(engine, execId, signal).catch((error: unknown) => {
-    if (error instanceof AppError && error.code === 'engine.notFound')
-      return { Running: false, ExitCode: null, Pid: 0 }
-    throw error
-  })
+  return (await orNull(inspectExec(engine, execId, signal))) ?? { Running: false, ExitCode: null, Pid: 0 }
 }
 
 /**

@@ -7,6 +7,7 @@ import type { TerminalSize, TerminalState } from '../../../shared/model/containe
 import { SHELL_HANDSHAKE_OSC } from '../../../shared/text/shellHandshake.ts'
 import { shellWords } from '../../../shared/text/shellWords.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
+import { isNotFound } from '../../core/docker/notFound.ts'
 import type { TerminalBackend, Pty } from './terminalBackend.ts'
 import { Screen, type ScreenItem } from './screen.ts'
 import { parseHandshake, type ShellInfo } from './shellScripts.ts'
@@ -200,7 +201,7 @@ export class Session {
         return
       } catch (error) {
         // The container was removed, along with the shell.
-        if (error instanceof AppError && error.code === 'engine.notFound') return
+        if (isNotFound(error)) return
       }
     }
   }

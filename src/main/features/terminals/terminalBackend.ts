@@ -4,9 +4,10 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { TerminalSize } from '../../../shared/model/containers/terminal.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { engineRequest } from '../../core/docker/engineRequest.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
+import { inspectRawExec } from '../../core/docker/api/containers.ts'
+import { isNotFound } from '../../core/docker/notFound.ts'
 import {
   busyScript,
   hangUpScript,
@@ -165,7 +166,7 @@ async function waitForExit(stream: Duplex, engine: Engine, id: string): Promise<
     if (!isRunning) return code
   } catch (error) {
     // The exec instance no longer exists if its container was removed, so the exit code is unknown.
-    if (error instanceof AppError && error.code === 'engine.notFound') return null
+    if (isNotFound(error)) return null
     throw connectionLostError(error)
   }
   throw connectionLostError()
@@ -179,9 +180,7 @@ const execRecord = z.object({
 })
 
 export const inspectExec = async (engine: Engine, id: string, signal: AbortSignal) =>
-  execRecord.parse(
-    await engineRequest(engine, { method: 'GET', path: `/exec/${id}/json`, about: 'the terminal' }, signal),
-  )
+  execRecord.parse(await inspectRawExec(engine, id, signal, { about: 'the terminal', noTimeout: true }))
 
 /** Extracts stdout from a multiplexed stream. Each frame has an 8-byte header with its stream and length. */
 async function readStdout(stream: AsyncIterable<unknown>): Promise<string> {

@@ -3,8 +3,9 @@ import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import type { Engine } from '../../docker/engine.ts'
-import { requestJson } from '../../docker/readRequests.ts'
-import { parseList, parseRecord, stackOf } from '../../docker/fieldSchemas.ts'
+import { parseRecord, stackOf } from '../../docker/fieldSchemas.ts'
+import { inspectSwarm } from '../../docker/api/system.ts'
+import { listRawObjects, type SwarmObjectKind } from '../../docker/api/objects.ts'
 import { inspectService } from '../../state/read/services.ts'
 import { readUnlistedNetworks } from '../../state/read/unlistedNetworks.ts'
 import { toStartedSpec } from '../../state/read/stoppedSpec.ts'
@@ -66,9 +67,9 @@ export async function readLiveStack(
 ): Promise<LiveStack> {
   const { stack, services } = await readServices(engine, options, signal)
   const [networks, secrets, configs, pools] = await Promise.all([
-    listObjects(engine, '/networks', liveNetwork, signal),
-    listObjects(engine, '/secrets', liveFileObject, signal),
-    listObjects(engine, '/configs', liveFileObject, signal),
+    listObjects(engine, 'network', liveNetwork, signal),
+    listObjects(engine, 'secret', liveFileObject, signal),
+    listObjects(engine, 'config', liveFileObject, signal),
     readAddressPools(engine, signal),
   ])
   const unlistedIds = services
@@ -107,7 +108,7 @@ async function readServices(
   if (stack === undefined) {
     throw new AppError('input.invalid', 'Specify a stack or a service.', { field: 'stack' })
   }
-  const labeledServices = await listObjects(engine, '/services', startedService, signal, {
+  const labeledServices = await listObjects(engine, 'service', startedService, signal, {
     label: [`${STACK_LABEL}=${stack}`],
   })
   const services = labeledServices.filter(({ Spec }) => stackOf(Spec.Labels) === stack)
@@ -118,22 +119,17 @@ async function readServices(
 
 async function listObjects<S extends z.ZodType>(
   engine: Engine,
-  path: string,
+  kind: SwarmObjectKind,
   record: S,
   signal: AbortSignal,
   filters?: Readonly<Record<string, readonly string[]>>,
 ): Promise<z.output<S>[]> {
-  const about = `the ${path.slice(1)}`
-  const raw = await requestJson(
-    engine,
-    { path, about, ...(filters === undefined ? {} : { query: { filters } }) },
-    signal,
-  )
-  return parseList(raw, about).map((each) => parseRecord(record, each, about))
+  const raw = await listRawObjects(engine, kind, signal, { filters })
+  return raw.map((each) => parseRecord(record, each, `the ${kind}s`))
 }
 
 async function readAddressPools(engine: Engine, signal: AbortSignal): Promise<LiveStack['pools']> {
-  const raw = await requestJson(engine, { path: '/swarm', about: 'the swarm' }, signal)
+  const raw = await inspectSwarm(engine, signal)
   const { DefaultAddrPool, SubnetSize } = parseRecord(swarmPools, raw, 'the swarm')
   // If the swarm was created without an address pool, Docker reports none and uses this default.
   const ranges = DefaultAddrPool?.length ? DefaultAddrPool : ['10.0.0.0/8']

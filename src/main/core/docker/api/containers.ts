@@ -1,8 +1,13 @@
 import type { IncomingMessage } from 'node:http'
+import { z } from 'zod'
 import type { Engine, EngineRequest } from '../engine.ts'
-import { requestStream } from '../readRequests.ts'
+import { parseRecord } from '../fieldSchemas.ts'
+import { finishRequest } from '../finishRequestAfterAbort.ts'
+import { requestJson, requestStream } from '../readRequests.ts'
 import { get, getList, pathOf, post, remove } from './request.ts'
 import type { CallOptions, ListOptions, ReadOptions } from './request.ts'
+
+const createResponse = z.object({ Id: z.string() })
 
 export const listContainers = (
   engine: Engine,
@@ -16,6 +21,19 @@ export const inspectContainer = (
   signal: AbortSignal,
   options?: ReadOptions,
 ): Promise<unknown> => get(engine, `${pathOf('container', id)}/json`, 'a container', signal, options)
+
+/** Does not pull the image. Returns the ID even if `signal` aborts, so that the caller can remove the container. */
+export async function createContainerWithoutPull(
+  engine: Engine,
+  body: unknown,
+  signal: AbortSignal,
+  { about, name }: { readonly about: string; readonly name?: string | undefined },
+): Promise<string> {
+  const query: Record<string, string> = name === undefined ? {} : { name }
+  const request = { path: '/containers/create', query, body, about }
+  const response = await finishRequest(signal, (requestSignal) => post(engine, request, requestSignal))
+  return parseRecord(createResponse, response, about).Id
+}
 
 export const controlContainer = (
   engine: Engine,
@@ -41,3 +59,52 @@ export const readContainerArchive = (
   { path, about }: { readonly path: string; readonly about: string },
 ): Promise<IncomingMessage> =>
   requestStream(engine, { path: `${pathOf('container', id)}/archive`, query: { path }, about }, signal)
+
+/** Returns the last lines of stdout and stderr in Docker's multiplexed format. */
+export const readContainerLogs = (
+  engine: Engine,
+  id: string,
+  signal: AbortSignal,
+  options: Required<CallOptions> & { readonly tail: number },
+): Promise<unknown> => {
+  const parameters = { stdout: true, stderr: true, ...options, noTimeout: true }
+  return get(engine, `${pathOf('container', id)}/logs`, options.about, signal, parameters)
+}
+
+/** Returns one sample at once, without waiting for a second one. */
+export const readContainerSample = (
+  engine: Engine,
+  id: string,
+  signal: AbortSignal,
+  { about }: Required<CallOptions>,
+): Promise<unknown> =>
+  requestJson(
+    engine,
+    { path: `${pathOf('container', id)}/stats`, query: { stream: false, 'one-shot': true }, about },
+    signal,
+  )
+
+export const listContainerProcesses = (
+  engine: Engine,
+  id: string,
+  signal: AbortSignal,
+  options: CallOptions & { readonly ps_args?: string },
+): Promise<unknown> => get(engine, `${pathOf('container', id)}/top`, 'a container', signal, options)
+
+/** Returns the ID of the exec instance. */
+export async function createExec(
+  engine: Engine,
+  id: string,
+  body: unknown,
+  signal: AbortSignal,
+): Promise<string> {
+  const request = { path: `${pathOf('container', id)}/exec`, body, about: 'container' }
+  return parseRecord(createResponse, await post(engine, request, signal), request.about).Id
+}
+
+export const inspectRawExec = (
+  engine: Engine,
+  id: string,
+  signal: AbortSignal,
+  options?: ReadOptions,
+): Promise<unknown> => get(engine, `/exec/${id}/json`, 'this command', signal, options)

@@ -1,12 +1,12 @@
 // Finds tasks stopped by a failed health check. If an unhealthy container exits with 0 when Docker stops
 // it, its task is `complete` and has no error, like a finished migration. Only the container shows the cause.
 import { z } from 'zod'
-import { AppError } from '../../../../shared/errors.ts'
 import { hasJobLabel, isJob, type Service } from '../../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { list, numberOrZero, text } from '../../docker/fieldSchemas.ts'
-import { requestJson } from '../../docker/readRequests.ts'
+import { inspectContainer } from '../../docker/api/containers.ts'
+import { isNotFound } from '../../docker/notFound.ts'
 import { newestPerSlot } from '../taskOrder.ts'
 import { isUnhealthy, PROBABLY_UNHEALTHY, UNHEALTHY } from './taskFailure.ts'
 import { waitAtMost } from '../../../../shared/util/withTimeout.ts'
@@ -85,8 +85,7 @@ export class HealthCheckInspector {
 
   async #update(inspection: Inspection, service: Service, task: Task): Promise<void> {
     const correction = await this.#inspect(task).catch((error: unknown) => {
-      const isRemoved = error instanceof AppError && error.code === 'engine.notFound'
-      if (!isRemoved) inspection.retryAt = Date.now() + RETRY_DELAY_MS
+      if (!isNotFound(error)) inspection.retryAt = Date.now() + RETRY_DELAY_MS
       return inferFromSpec(service, task)
     })
     const isChanged = correction?.error !== inspection.correction?.error
@@ -99,8 +98,9 @@ export class HealthCheckInspector {
     if (task.nodeId === null || task.containerId === null) return null
     const signal = AbortSignal.timeout(INSPECT_TIMEOUT_MS)
     const engine = await this.#deps.nodeEngine(task.nodeId, signal)
-    const request = { path: `/containers/${task.containerId}/json`, about: `container of ${task.name}` }
-    const { Config, State } = containerRecord.parse(await requestJson(engine, request, signal))
+    const { Config, State } = containerRecord.parse(
+      await inspectContainer(engine, task.containerId, signal, { about: `container of ${task.name}` }),
+    )
     const retries = Config?.Healthcheck?.Retries || DEFAULT_RETRIES
     const { FailingStreak: streak = 0, Log: log = [] } = State.Health ?? {}
     // A check that is running when its container stops is killed too, and Docker records that as a failure.

@@ -2,7 +2,7 @@
 import { AppError } from '../../../../shared/errors.ts'
 import type { ClusterInfo } from '../../../../shared/state/cluster.ts'
 import type { Engine } from '../../docker/engine.ts'
-import { requestJson } from '../../docker/readRequests.ts'
+import { readInfo, inspectSwarm } from '../../docker/api/system.ts'
 import { isManagerTimeout } from '../leaderElection.ts'
 import { checkManager, normalizeClusterInfo } from '../records/clusterRecord.ts'
 
@@ -12,23 +12,21 @@ import { checkManager, normalizeClusterInfo } from '../records/clusterRecord.ts'
  */
 export async function readClusterInfo(engine: Engine, signal: AbortSignal): Promise<ClusterInfo> {
   const requestedAt = Date.now()
-  const info = await requestJson(engine, { path: '/info', about: 'the system information' }, signal)
+  const info = await readInfo(engine, signal, { about: 'the system information' })
   const readAt = (requestedAt + Date.now()) / 2
   checkManager(info)
-  const swarm = await requestJson(engine, { path: '/swarm', about: 'the swarm' }, signal).catch(
-    (error: unknown) => {
-      // This node is an active manager, so a timeout from GET /swarm means that the swarm has no leader.
-      if (isManagerTimeout(error)) {
-        throw new AppError(
-          'swarm.noQuorum',
-          'The swarm has no leader: too few of its managers are responding.',
-          {
-            cause: error,
-          },
-        )
-      }
-      throw error
-    },
-  )
+  const swarm = await inspectSwarm(engine, signal).catch((error: unknown) => {
+    // This node is an active manager, so a timeout from GET /swarm means that the swarm has no leader.
+    if (isManagerTimeout(error)) {
+      throw new AppError(
+        'swarm.noQuorum',
+        'The swarm has no leader: too few of its managers are responding.',
+        {
+          cause: error,
+        },
+      )
+    }
+    throw error
+  })
   return normalizeClusterInfo(info, swarm, engine.apiVersion, readAt)
 }

@@ -5,8 +5,9 @@ import type { NetworkDetails } from '../../../../shared/model/swarm/network.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../docker/engine.ts'
+import { inspectNetworkById } from '../../docker/api/networks.ts'
+import { isNotFound } from '../../docker/notFound.ts'
 import type { Host } from '../../hosts/host.ts'
-import { requestJson } from '../../docker/readRequests.ts'
 import { isIdPrefix, listNodes } from './nodes.ts'
 import { collectFromServices } from './rawServices.ts'
 import { normalizeNetwork } from '../records/networkRecord.ts'
@@ -24,8 +25,7 @@ export async function inspectNetwork(
   signal: AbortSignal,
 ): Promise<unknown> {
   const subject = `network ${reference}`
-  const path = `/networks/${encodeURIComponent(reference)}`
-  const raw = await requestJson(engine, { path, query: { verbose: true }, about: subject }, signal)
+  const raw = await inspectNetworkById(engine, reference, signal, { verbose: true })
   const { id, name } = normalizeNetwork(raw)
   if (id === reference || name === reference || isIdPrefix(id, reference)) return raw
   throw new AppError('engine.notFound', `There is no ${subject}.`)
@@ -64,17 +64,17 @@ export async function readNetworkDetails(
         const timeoutSignal = withTimeout(signal, NODE_TIMEOUT_MS)
         try {
           const host = await withAbort(nodeHost(nodeId, timeoutSignal), timeoutSignal)
-          const onNode = await requestJson(
+          const onNode = await inspectNetworkById(
             await withAbort(host.engine(timeoutSignal), timeoutSignal),
-            { path: `/networks/${encodeURIComponent(network.id)}`, about: `network ${network.name}` },
+            network.id,
             timeoutSignal,
+            { about: `network ${network.name}` },
           )
           const found = parseNetworkDetails(onNode).attached.filter(({ id }) => /^[0-9a-f]{64}$/.test(id))
           return { containers: found.map((each) => ({ ...each, nodeId, hostname })), unread: null }
         } catch (error) {
           // Not an error: an overlay network exists on a node only while a container there uses it.
-          if (error instanceof AppError && error.code === 'engine.notFound')
-            return { containers: [], unread: null }
+          if (isNotFound(error)) return { containers: [], unread: null }
           const why = timeoutSignal.aborted
             ? `The node did not respond within ${NODE_TIMEOUT_MS / 1000} s.`
             : errorMessage(error)

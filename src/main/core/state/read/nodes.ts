@@ -2,8 +2,9 @@ import { byName } from '../../../../shared/text/naturalSort.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Engine } from '../../docker/engine.ts'
-import { requestItems, requestJson } from '../../docker/readRequests.ts'
+import { requestItems } from '../../docker/readRequests.ts'
 import type { ResponseComparer } from '../../docker/responseComparer.ts'
+import { inspectNodeById } from '../../docker/api/nodes.ts'
 import { normalizeNode } from '../records/nodeRecord.ts'
 
 /**
@@ -40,11 +41,7 @@ export async function getNode(engine: Engine, reference: string, signal: AbortSi
  */
 export async function inspectNode(engine: Engine, reference: string, signal: AbortSignal): Promise<unknown> {
   const subject = `node ${reference}`
-  const raw = await requestJson(
-    engine,
-    { path: `/nodes/${encodeURIComponent(reference)}`, about: subject },
-    signal,
-  )
+  const raw = await inspectNodeById(engine, reference, signal)
   const node = normalizeNode(raw)
   // Verify the match. Docker accepts any ID prefix, so a mistyped name could match the ID of another node.
   const isMatch = node.id === reference || node.hostname === reference || isIdPrefix(node.id, reference)

@@ -1,20 +1,16 @@
 // Lists raw Docker services with their task counts.
 import type { Engine } from '../../docker/engine.ts'
-import { requestItems, requestJson } from '../../docker/readRequests.ts'
+import { requestItems } from '../../docker/readRequests.ts'
 import type { ResponseComparer } from '../../docker/responseComparer.ts'
-import { parseList } from '../../docker/fieldSchemas.ts'
+import { listServices } from '../../docker/api/services.ts'
 
 /** Lists services with their task counts. Docker reports these counts since API version 1.41. */
-export async function listRawServices(
+export function listRawServices(
   engine: Engine,
   ids: readonly string[],
   signal: AbortSignal,
 ): Promise<unknown[]> {
-  const query = { status: true, filters: { id: ids } }
-  return parseList(
-    await requestJson(engine, { path: '/services', query, about: 'the services' }, signal),
-    'the services',
-  )
+  return listServices(engine, signal, { status: true, filters: { id: ids } })
 }
 
 /**

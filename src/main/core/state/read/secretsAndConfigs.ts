@@ -3,10 +3,9 @@ import { byName } from '../../../../shared/text/naturalSort.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { ObjectKind, SwarmObject } from '../../../../shared/model/swarm/secretOrConfig.ts'
 import type { Engine } from '../../docker/engine.ts'
-import { requestJson } from '../../docker/readRequests.ts'
 import { isIdPrefix } from './nodes.ts'
 import { collectFromServices } from './rawServices.ts'
-import { parseList } from '../../docker/fieldSchemas.ts'
+import { listRawObjects, inspectObjectById } from '../../docker/api/objects.ts'
 import { configData, normalizeObject, objectUses } from '../records/secretOrConfigRecord.ts'
 
 /**
@@ -39,12 +38,11 @@ export async function listObjects(
   kind: ObjectKind,
   signal: AbortSignal,
 ): Promise<SwarmObject[]> {
-  const subject = `the ${kind}s`
   const [raw, usesOf] = await Promise.all([
-    requestJson(engine, { path: `/${kind}s`, about: subject }, signal),
+    listRawObjects(engine, kind, signal),
     readUses(engine, kind, signal),
   ])
-  return parseList(raw, subject)
+  return raw
     .map((each) => normalizeObject(kind, each))
     .map((each) => ({ ...each, ...usesOf(each.id) }))
     .sort((a, b) => byName(a.name, b.name))
@@ -70,11 +68,7 @@ export async function inspectObject(
   signal: AbortSignal,
 ): Promise<unknown> {
   const subject = `${kind} ${reference}`
-  const raw = await requestJson(
-    engine,
-    { path: `/${kind}s/${encodeURIComponent(reference)}`, about: subject },
-    signal,
-  )
+  const raw = await inspectObjectById(engine, kind, reference, signal)
   const { id, name } = normalizeObject(kind, raw)
   // Verify the match. Docker accepts any ID prefix, so a mistyped name could match the ID of another object.
   if (id === reference || name === reference || isIdPrefix(id, reference)) return raw

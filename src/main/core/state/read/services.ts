@@ -5,7 +5,7 @@ import type { Service } from '../../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'
 import type { Engine } from '../../docker/engine.ts'
-import { requestJson } from '../../docker/readRequests.ts'
+import { inspectServiceById } from '../../docker/api/services.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { evaluateService } from '../health/evaluateService.ts'
 import { isIdPrefix, listNodes } from './nodes.ts'
@@ -77,8 +77,7 @@ export async function inspectService(
   reference: string,
   signal: AbortSignal,
 ): Promise<unknown> {
-  const path = `/services/${encodeURIComponent(reference)}`
-  const raw = await requestJson(engine, { path, about: `service ${reference}` }, signal)
+  const raw = await inspectServiceById(engine, reference, signal)
   const service = normalizeService(raw)
   // Verify the match. Docker accepts any ID prefix, so a mistyped name could match the ID of another service.
   const isMatch = service.id === reference || service.name === reference || isIdPrefix(service.id, reference)

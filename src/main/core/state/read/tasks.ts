@@ -1,9 +1,8 @@
 // Reads the tasks of one service or one node, never the full task list.
 import type { Task } from '../../../../shared/model/swarm/task.ts'
 import type { Engine } from '../../docker/engine.ts'
-import { requestJson } from '../../docker/readRequests.ts'
 import { getNode, listNodes } from './nodes.ts'
-import { parseList } from '../../docker/fieldSchemas.ts'
+import { listTasks } from '../../docker/api/services.ts'
 import { normalizeService } from '../records/serviceRecord.ts'
 import { normalizeTask } from '../records/taskRecord.ts'
 import { collectFromServices } from './rawServices.ts'
@@ -40,11 +39,7 @@ export async function listServiceTasks(
 export async function listNodeTasks(engine: Engine, reference: string, signal: AbortSignal): Promise<Task[]> {
   const node = await getNode(engine, reference, signal)
   const [rawTasks, all] = await Promise.all([
-    requestJson(
-      engine,
-      { path: '/tasks', query: { filters: { node: [node.id] } }, about: 'the tasks' },
-      signal,
-    ),
+    listTasks(engine, signal, { filters: { node: [node.id] } }),
     collectFromServices(engine, normalizeService, signal),
   ])
   const services = new Map(all.map((service) => [service.id, service]))
@@ -53,7 +48,7 @@ export async function listNodeTasks(engine: Engine, reference: string, signal: A
     nodeName: (id: string) => (id === node.id ? node.hostname : undefined),
     isNodeDown: () => node.state === 'down',
   }
-  return parseList(rawTasks, 'the tasks')
+  return rawTasks
     .map((task) => normalizeTask(task, names))
     .filter((task) => task !== null)
     .sort((a, b) => b.createdAt.localeCompare(a.createdAt))

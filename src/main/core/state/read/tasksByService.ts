@@ -1,11 +1,11 @@
 // Reads the tasks of several services at once, for both background polling and individual requests.
-import { AppError } from '../../../../shared/errors.ts'
 import { recordOf, textOf } from '../../../../shared/util/json.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Service } from '../../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { requestItems } from '../../docker/readRequests.ts'
+import { isNotFound } from '../../docker/notFound.ts'
 import { normalizeTask } from '../records/taskRecord.ts'
 import { newestFirst } from '../taskOrder.ts'
 
@@ -96,7 +96,7 @@ async function* inBatches(
     try {
       yield* await requestItems(engine, { ...request, query: { filters: { [by]: chunk } } }, signal)
     } catch (error) {
-      if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+      if (!isNotFound(error)) throw error
       if (chunk.length > 1) yield* inBatches(engine, by, chunk, signal, Math.ceil(chunk.length / 2))
     }
   }

@@ -1,7 +1,7 @@
 // Reads networks that services use but that GET /networks does not list. For example, services refer to
 // `host` and `bridge` by swarm-level IDs, which differ from the IDs on each node.
 import type { Engine } from '../../docker/engine.ts'
-import { requestJson } from '../../docker/readRequests.ts'
+import { inspectNetworkById } from '../../docker/api/networks.ts'
 
 /**
  * Inspects each network. A network that cannot be read is omitted, because callers can show its ID instead.
@@ -16,13 +16,8 @@ export async function readUnlistedNetworks<T>(
 ): Promise<T[]> {
   const found = await Promise.all(
     [...new Set(ids)].map(async (id) => {
-      const path = `/networks/${encodeURIComponent(id)}`
       try {
-        return [
-          read(
-            await requestJson(engine, { path, query: { scope: 'swarm' }, about: `network ${id}` }, signal),
-          ),
-        ]
+        return [read(await inspectNetworkById(engine, id, signal, { scope: 'swarm' }))]
       } catch (error) {
         if (signal.aborted) throw error
         return []

@@ -4,7 +4,8 @@ import { AppError } from '../../../../shared/errors.ts'
 import { relayService, swarmRegistry } from '../../../../shared/apps/swarmRegistry.ts'
 import type { Step } from '../../../core/actions/steps.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { engineRequest } from '../../../core/docker/engineRequest.ts'
+import { inspectImage, tagImage } from '../../../core/docker/api/images.ts'
+import { isNotFound } from '../../../core/docker/notFound.ts'
 import { buildDockerfile } from '../../images/index.ts'
 import { streamOutput } from '../../../core/actions/streamOutput.ts'
 import { versionLabelKey } from '../appSpec.ts'
@@ -154,13 +155,10 @@ const imageRecord = z.object({ Id: z.string() })
 async function keepEarlierBuild(engine: Engine, tag: string, signal: AbortSignal): Promise<void> {
   const about = `image ${tag}`
   try {
-    const { Id: id } = imageRecord.parse(
-      await engineRequest(engine, { method: 'GET', path: `/images/${tag}/json`, about }, signal),
-    )
-    const query = { repo: `${tag}-${id.replace('sha256:', '').slice(0, 12)}` }
-    await engineRequest(engine, { method: 'POST', path: `/images/${id}/tag`, query, about }, signal)
+    const { Id: id } = imageRecord.parse(await inspectImage(engine, tag, signal, { noTimeout: true }))
+    await tagImage(engine, id, signal, { repo: `${tag}-${id.replace('sha256:', '').slice(0, 12)}`, about })
   } catch (error) {
-    if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+    if (!isNotFound(error)) throw error
   }
 }
 

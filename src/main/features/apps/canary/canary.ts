@@ -19,7 +19,8 @@ import { watchRemoval } from '../../../core/actions/watchRemoval.ts'
 import { watchServiceUpdate } from '../../../core/actions/watchServiceUpdate.ts'
 import { runSteps, watch, type StepProgress, type Step } from '../../../core/actions/steps.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { engineRequest } from '../../../core/docker/engineRequest.ts'
+import { createService, removeService } from '../../../core/docker/api/services.ts'
+import { orNull } from '../../../core/docker/notFound.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import {
   readService,
@@ -28,7 +29,7 @@ import {
   type RawSpec,
 } from '../../../core/state/read/rawService.ts'
 import { updateServiceSpec } from '../../services/index.ts'
-import { createResponse, labelsOf, withVersion } from '../appSpec.ts'
+import { labelsOf, withVersion } from '../appSpec.ts'
 import { createCanarySpec, canaryName, assertSameRoute, promoteCanarySpec, withWeight } from './canarySpec.ts'
 import { countErrorLines } from './countErrorLines.ts'
 import { findProxy } from '../../../core/proxy/findProxy.ts'
@@ -40,18 +41,8 @@ const TRAEFIK_REFRESH_MS = 20_000
 
 const INITIAL_CANARY_STATE = { grows: false, errorsBefore: null, wentBack: '' } as const
 
-export async function findService(
-  engine: Engine,
-  name: string,
-  signal: AbortSignal,
-): Promise<RawService | null> {
-  try {
-    return await readService(engine, name, signal)
-  } catch (error) {
-    if (error instanceof AppError && error.code === 'engine.notFound') return null
-    throw error
-  }
-}
+export const findService = (engine: Engine, name: string, signal: AbortSignal): Promise<RawService | null> =>
+  orNull(readService(engine, name, signal))
 
 /** Throws AppError `engine.notFound` if the app has no canary. */
 async function readLiveAndCanary(engine: Engine, app: string, signal: AbortSignal) {
@@ -118,14 +109,8 @@ export async function* runCanary(
   const existing = await findService(engine, canaryName(app), stopSignal)
   let id = existing?.ID ?? ''
   if (existing === null) {
-    const request = {
-      method: 'POST',
-      path: '/services/create',
-      body,
-      registryAuth,
-      about: `service ${canaryName(app)}`,
-    } as const
-    id = createResponse.parse(await engineRequest(engine, request, stopSignal)).ID
+    const options = { registryAuth, about: `service ${canaryName(app)}` }
+    id = (await createService(engine, body, stopSignal, options)).id
   } else {
     const apply = ({ Spec: spec }: RawService): RawSpec =>
       withWeight({ ...spec, ...body }, app, Number(labelsOf(spec)[weightKey(app)] ?? 0))
@@ -137,16 +122,12 @@ export async function* runCanary(
   // Another change, such as a new traffic split, interrupted the rollout. That is not a failure.
   if (startResult.state === 'superseded') return { state: 'runs', finding: null }
   if (startResult.state !== 'runs' && existing === null)
-    await removeService(await stepTools.engine(AbortSignal.timeout(TRAEFIK_REFRESH_MS)), id)
+    await removeCanary(await stepTools.engine(AbortSignal.timeout(TRAEFIK_REFRESH_MS)), id)
   return startResult
 }
 
-const removeService = (engine: Engine, id: string): Promise<unknown> =>
-  engineRequest(
-    engine,
-    { method: 'DELETE', path: `/services/${id}`, about: 'the new version' },
-    AbortSignal.timeout(TRAEFIK_REFRESH_MS),
-  )
+const removeCanary = (engine: Engine, id: string): Promise<unknown> =>
+  removeService(engine, id, AbortSignal.timeout(TRAEFIK_REFRESH_MS), { about: 'the new version' })
 
 /** Throws AppError `input.invalid` for the `image` field if no version of the app has this image. */
 export async function findBuiltVersion(engine: Engine, app: string, image: string, signal: AbortSignal) {
@@ -331,7 +312,7 @@ export async function finishCanary(
   const removeCanary: Step = {
     title: `Remove ${canaryName(app)}`,
     async *run(stepTools, stopSignal) {
-      await removeService(await stepTools.engine(stopSignal), next.ID)
+      await removeCanary(await stepTools.engine(stopSignal), next.ID)
       const outcome = yield* watch(stepTools, stopSignal, watchRemoval(next.ID, canaryName(app)))
       return outcome === null ? { state: 'stopped' } : { state: 'done', detail: 'Removed' }
     },

@@ -16,12 +16,12 @@ import {
 } from '../../../core/actions/siteCheckAfterDeploy.ts'
 import { runSteps, type Step } from '../../../core/actions/steps.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { engineRequest } from '../../../core/docker/engineRequest.ts'
+import { createService } from '../../../core/docker/api/services.ts'
 import { streamOutput } from '../../../core/actions/streamOutput.ts'
 import { readService, type RawService, type RawSpec } from '../../../core/state/read/rawService.ts'
 import { isShutdown } from '../../../core/jobs/runningWork.ts'
 import { updateServiceSpec } from '../../services/index.ts'
-import { createResponse, labelsOf, withAssignedPorts, withRecord, type DeployApp } from '../appSpec.ts'
+import { labelsOf, withAssignedPorts, withRecord, type DeployApp } from '../appSpec.ts'
 import { findService, requireTraefik3, runCanary } from '../canary/canary.ts'
 import { canaryName } from '../canary/canarySpec.ts'
 import { pruneVersions, getRetainedVersions } from '../images/pruneVersions.ts'
@@ -123,15 +123,8 @@ export async function deployApp(
       const siteGuard = await tools.guardSites?.(deploy, stopSignal)
       const stepEngine = await stepTools.engine(stopSignal)
       if (existing === undefined) {
-        const body = buildSpec(null)
-        const request = {
-          method: 'POST',
-          path: '/services/create',
-          body,
-          registryAuth,
-          about: `service ${app}`,
-        } as const
-        serviceId = createResponse.parse(await engineRequest(stepEngine, request, stopSignal)).ID
+        const options = { registryAuth, about: `service ${app}` }
+        serviceId = (await createService(stepEngine, buildSpec(null), stopSignal, options)).id
       } else {
         const apply = (service: RawService): RawSpec =>
           buildSpec(port === currentRecord?.port ? service.Spec : withAssignedPorts(service))

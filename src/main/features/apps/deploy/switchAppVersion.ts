@@ -9,7 +9,8 @@ import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { consequence } from '../../../core/actions/previewText.ts'
 import type { PreviewBody } from '../../../core/actions/defineAction.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { engineRequest } from '../../../core/docker/engineRequest.ts'
+import { inspectImage } from '../../../core/docker/api/images.ts'
+import { isNotFound } from '../../../core/docker/notFound.ts'
 import { updateServiceSpec } from '../../services/index.ts'
 import { describeUpdateOrder, withVersion } from '../appSpec.ts'
 import { hasCanary, findBuiltVersion, canaryConflictError } from '../canary/canary.ts'
@@ -96,15 +97,16 @@ async function isImageOnAnyNode(
   signal: AbortSignal,
 ): Promise<boolean> {
   const deadline = withTimeout(signal, IMAGE_CHECK_TIMEOUT_MS)
-  const request = { method: 'GET', path: `/images/${image}/json`, about: `image ${image}` } as const
   const found = await Promise.all(
     nodes.map(async ({ id }) => {
       try {
-        await engineRequest(await (await tools.nodeHost(id, deadline)).engine(deadline), request, deadline)
+        await inspectImage(await (await tools.nodeHost(id, deadline)).engine(deadline), image, deadline, {
+          noTimeout: true,
+        })
         return true
       } catch (error) {
         signal.throwIfAborted()
-        return !(error instanceof AppError && error.code === 'engine.notFound')
+        return !isNotFound(error)
       }
     }),
   )

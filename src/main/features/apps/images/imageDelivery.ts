@@ -8,8 +8,8 @@ import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import { shellLine } from '../../../../shared/text/shellQuote.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import { list } from '../../../core/docker/fieldSchemas.ts'
+import { listImages, tagImage, removeImage, inspectImage } from '../../../core/docker/api/images.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { pullImage } from '../../../core/images/pullImage.ts'
 import { isInContainerdStore, listRepoDigests, repositoryOf } from '../../../core/images/repoDigests.ts'
@@ -215,14 +215,10 @@ export class ImageDelivery {
     const engine = await host.engine(signal)
     const repo = repositoryOf(image)
     // Docker pushes only by tag.
-    let name = (await inspectImage(engine, image, signal)).tags.find((tag) => tag.startsWith(`${repo}:`))
+    let name = (await readImage(engine, image, signal)).tags.find((tag) => tag.startsWith(`${repo}:`))
     if (name === undefined) {
       const query = { repo, tag: this.#digest.slice('sha256:'.length).slice(0, 12) }
-      await engineRequest(
-        engine,
-        { method: 'POST', path: `/images/${image}/tag`, query, about: image },
-        signal,
-      )
+      await tagImage(engine, image, signal, { ...query, about: image })
       name = `${repo}:${query.tag}`
     }
     return pushToSwarmdeck(host, name, blobs, this.#options, signal)
@@ -243,7 +239,7 @@ export function pushToSwarmdeck(
   let canSkip = false
   const isSkipped = (digest: string): boolean => canSkip && !blobs.has(digest)
   return withRegistryTunnel(host, { registry, log, isSkipped }, signal, async (engine, registryAuth) => {
-    canSkip = isInContainerdStore(await inspectImage(engine, image, signal))
+    canSkip = isInContainerdStore(await readImage(engine, image, signal))
     // Docker would report each skipped layer as existing.
     return pushImage(engine, image, registryAuth, canSkip && blobs.size === 0 ? () => {} : log, signal)
   })
@@ -255,29 +251,20 @@ export async function listImageDigests(
   signal: AbortSignal,
   repository?: string,
 ): Promise<string[]> {
-  const query = { filters: JSON.stringify(repository === undefined ? {} : { reference: [repository] }) }
-  const request = { method: 'GET', path: '/images/json', query, about: 'the images' } as const
-  return z
-    .array(imageSchema)
-    .parse(await engineRequest(engine, request, signal))
-    .flatMap((each) => listRepoDigests(each))
+  const filters: Record<string, string[]> = repository === undefined ? {} : { reference: [repository] }
+  const images = await listImages(engine, signal, { filters, noTimeout: true })
+  return images.flatMap((each) => listRepoDigests(imageSchema.parse(each)))
 }
 
-const inspectImage = async (engine: Engine, image: string, signal: AbortSignal) =>
-  imageSchema.parse(
-    await engineRequest(
-      engine,
-      { method: 'GET', path: `/images/${image}/json`, about: `image ${image}` },
-      signal,
-    ),
-  )
+const readImage = async (engine: Engine, image: string, signal: AbortSignal) =>
+  imageSchema.parse(await inspectImage(engine, image, signal, { noTimeout: true }))
 
 /** A loaded image stays unnamed if the pull failed, or if the classic store exported it for the containerd store. */
 async function removeIfUnnamed(host: Host, id: string, signal: AbortSignal): Promise<void> {
   const engine = await host.engine(signal)
-  const { tags, digests } = await inspectImage(engine, id, signal)
+  const { tags, digests } = await readImage(engine, id, signal)
   if ([...tags, ...digests].every((name) => name.startsWith('moby-dangling@')))
-    await engineRequest(engine, { method: 'DELETE', path: `/images/${id}`, about: `image ${id}` }, signal)
+    await removeImage(engine, id, signal)
 }
 
 const mayLackBlob = (error: unknown): boolean =>

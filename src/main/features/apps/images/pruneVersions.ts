@@ -5,7 +5,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { engineRequest } from '../../../core/docker/engineRequest.ts'
+import { listImages, removeImage } from '../../../core/docker/api/images.ts'
 import { repositoryOf } from '../../../core/images/repoDigests.ts'
 import { changeNode } from '../../nodes/index.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
@@ -95,11 +95,10 @@ export async function pruneVersions(
 }
 
 async function removeImages(engine: Engine, retained: RetainedVersions, signal: AbortSignal): Promise<void> {
-  const filters = JSON.stringify({ reference: [...retained.names] })
+  const filters = { reference: [...retained.names] }
   const retainedDigests = new Set([...retained.images].flatMap((image) => image.split('@')[1] ?? []))
-  const request = { method: 'GET', path: '/images/json', query: { filters }, about: 'the images' } as const
   for (const { RepoTags: tags, RepoDigests: digests } of images.parse(
-    await engineRequest(engine, request, signal),
+    await listImages(engine, signal, { filters, noTimeout: true }),
   )) {
     const references = [...(tags ?? []), ...(digests ?? [])].filter((name) =>
       retained.names.has(toFamiliarRepository(name)),
@@ -109,13 +108,7 @@ async function removeImages(engine: Engine, retained: RetainedVersions, signal: 
     for (const name of references) {
       // Force the removal, because stopped containers still reference the image. Even then, Docker does not
       // delete an image that a running container uses.
-      const removal = {
-        method: 'DELETE',
-        path: `/images/${name}`,
-        query: { force: 1 },
-        about: `image ${name}`,
-      } as const
-      await engineRequest(engine, removal, signal).catch((error: unknown) => {
+      await removeImage(engine, name, signal, { force: true }).catch((error: unknown) => {
         const isIgnorable =
           error instanceof AppError && ['engine.notFound', 'engine.conflict'].includes(error.code)
         if (!isIgnorable) throw error

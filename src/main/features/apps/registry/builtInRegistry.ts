@@ -12,8 +12,8 @@ import {
 import { SERVICE_NAME_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import { execInContainer } from '../../../core/docker/containerExec.ts'
+import { listContainers } from '../../../core/docker/api/containers.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { encodeRegistryAuth } from '../../registries/index.ts'
 import { passwordFile, registryUser, storeConfigPath, storeFolder } from './registryStackFiles.ts'
@@ -152,9 +152,8 @@ async function execInTask(
   signal: AbortSignal,
 ): Promise<string> {
   const engine = await (await tools.nodeHost(node, signal)).engine(signal)
-  const query = { filters: JSON.stringify({ label: [`${SERVICE_NAME_LABEL}=${service}`] }) }
-  const request = { method: 'GET', path: '/containers/json', query, about: 'the containers' } as const
-  const [container] = containers.parse(await engineRequest(engine, request, signal))
+  const filters = { label: [`${SERVICE_NAME_LABEL}=${service}`] }
+  const [container] = containers.parse(await listContainers(engine, signal, { filters, noTimeout: true }))
   if (container === undefined)
     throw new AppError('engine.notFound', `${service} has no container on this node.`)
   const { code, stdout, stderr } = await execInContainer(engine, container.Id, command, { signal })

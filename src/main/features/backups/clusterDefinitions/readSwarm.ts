@@ -9,8 +9,8 @@ import type {
 import { isHostPath } from '../../../../shared/storage/hostPaths.ts'
 import { getPath, listOf, textOf, withPath, type Json } from '../../../../shared/util/json.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
-import { labelMap, parseList, parseRecord, stackOf, text } from '../../../core/docker/fieldSchemas.ts'
-import { requestJson } from '../../../core/docker/readRequests.ts'
+import { labelMap, parseRecord, stackOf, text } from '../../../core/docker/fieldSchemas.ts'
+import { listRawObjects } from '../../../core/docker/api/objects.ts'
 import { readUnlistedNetworks } from '../../../core/state/read/unlistedNetworks.ts'
 import { collectFromServices } from '../../../core/state/read/rawServices.ts'
 import { inspectVolume, scratchLabel } from '../../storage/index.ts'
@@ -83,8 +83,6 @@ function withoutConstraints(spec: Json, removed: readonly unknown[] = []): Json 
 /** @param stack null for the whole cluster */
 export async function readSwarm(stack: string | null, context: ActionContext): Promise<SwarmSnapshot> {
   const { engine, tools, signal } = context
-  const readList = async (kind: string): Promise<unknown[]> =>
-    parseList(await requestJson(engine, { path: `/${kind}`, about: `the ${kind}` }, signal), `the ${kind}`)
   const isInScope = (object: SavedObject): boolean => stack === null || object.stack === stack
   const select = (objects: readonly SavedObject[], usedIds: readonly string[]): SavedObject[] =>
     objects.filter((each) => isInScope(each) || usedIds.includes(each.id))
@@ -109,7 +107,7 @@ export async function readSwarm(stack: string | null, context: ActionContext): P
   const networkIds = services.flatMap(({ spec }) =>
     pluck(getPath(spec, 'TaskTemplate', 'Networks') ?? spec['Networks'], 'Target'),
   )
-  const listed = (await readList('networks'))
+  const listed = (await listRawObjects(engine, 'network', signal))
     .map(parseNetwork)
     .filter(({ spec }) => spec['Scope'] === 'swarm')
   const unlistedIds = [...new Set(networkIds)].filter((id) => !listed.some((each) => each.id === id))
@@ -134,8 +132,11 @@ export async function readSwarm(stack: string | null, context: ActionContext): P
       ...select(listed, networkIds),
       ...(await readUnlistedNetworks(engine, unlistedIds, parseNetwork, signal)),
     ],
-    configs: select((await readList('configs')).map(parseObject), configIds),
-    secrets: select((await readList('secrets')).map(parseObject), services.flatMap(secretIdsOf)),
+    configs: select((await listRawObjects(engine, 'config', signal)).map(parseObject), configIds),
+    secrets: select(
+      (await listRawObjects(engine, 'secret', signal)).map(parseObject),
+      services.flatMap(secretIdsOf),
+    ),
     volumes: await readVolumeDefinitions(stack, context),
   }
 }

@@ -11,7 +11,7 @@ import type { ActionContext } from '../../../core/actions/defineAction.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { list, parseRecord } from '../../../core/docker/fieldSchemas.ts'
 import { toFamiliarImage } from '../../../core/docker/imageReference.ts'
-import { requestJson, requestStream } from '../../../core/docker/readRequests.ts'
+import { inspectImage, readImageArchive } from '../../../core/docker/api/images.ts'
 import { isInContainerdStore, repositoryOf } from '../../../core/images/repoDigests.ts'
 import { resolveImage } from '../../../core/images/resolveImage.ts'
 import { localImageName } from '../../apps/index.ts'
@@ -35,7 +35,7 @@ export async function findImage(
     const signal = withTimeout(context.signal, LOOKUP_TIMEOUT_MS)
     try {
       const engine = await (await context.tools.nodeHost(nodeId, signal)).engine(signal)
-      const raw = await requestJson(engine, { path: `/images/${image}/json`, about: subject }, signal)
+      const raw = await inspectImage(engine, image, signal)
       return { ...parseRecord(imageRecord, raw, subject), engine, nodeId }
     } catch {
       context.signal.throwIfAborted()
@@ -63,8 +63,7 @@ async function isFromRegistry(
 
 async function* exportImage({ engine, Id }: FoundImage, signal: AbortSignal): AsyncGenerator<Uint8Array> {
   const deadline = withTimeout(signal, EXPORT_TIMEOUT_MS)
-  const request = { path: `/images/${Id}/get`, about: 'the image' }
-  for await (const chunk of await requestStream(engine, request, deadline))
+  for await (const chunk of await readImageArchive(engine, Id, deadline))
     if (Buffer.isBuffer(chunk)) yield chunk
 }
 

@@ -8,10 +8,10 @@ import {
   type DataLayout,
 } from '../../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../../shared/errors.ts'
-import { requestJson } from '../../../core/docker/readRequests.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { execInContainer } from '../../../core/docker/containerExec.ts'
 import { list, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
+import { inspectContainer } from '../../../core/docker/api/containers.ts'
 import { COPY_FILES_HINT, databaseError } from './databaseErrors.ts'
 import type { DatabaseKind } from './databaseImages.ts'
 import { REDIS_FILES_SCRIPT } from './databaseDumpScripts.ts'
@@ -52,7 +52,7 @@ export async function inspectServer(
   signal: AbortSignal,
 ): Promise<InspectedServer> {
   const about = 'a container'
-  const raw = await requestJson(engine, { path: `/containers/${container}/json`, about }, signal)
+  const raw = await inspectContainer(engine, container, signal)
   const { Config: config, Mounts } = parseRecord(containerRecord, raw, about)
   const mounts = Mounts?.map(({ Name, Destination }) => ({ volume: Name, target: Destination }))
   const command = [...config.Entrypoint, ...config.Cmd]

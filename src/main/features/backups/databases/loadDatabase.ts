@@ -10,13 +10,12 @@ import {
   variableValue,
 } from '../../../../shared/databases/databaseCommand.ts'
 import { AppError } from '../../../../shared/errors.ts'
-import { requestJson } from '../../../core/docker/readRequests.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import { execInContainer, type ExecResult } from '../../../core/docker/containerExec.ts'
 import { parseRecord, text, numberOrZero } from '../../../core/docker/fieldSchemas.ts'
 import { removeContainer, createContainer } from '../../../core/containers/createContainer.ts'
 import { createTarStream } from '../../../core/docker/tar.ts'
+import { inspectContainer, controlContainer, readContainerLogs } from '../../../core/docker/api/containers.ts'
 import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
 import { checkDataFiles, inspectServer } from './databaseContainer.ts'
 import { COPY_FILES_HINT, databaseError, loadError, type ToolFailure } from './databaseErrors.ts'
@@ -126,8 +125,6 @@ export async function loadDatabase(
     },
   }
   const id = await createContainer(engine, body, { about, logins, name: createScratchName() }, signal)
-  const post = (verb: string, query: Record<string, number> = {}): Promise<unknown> =>
-    engineRequest(engine, { method: 'POST', path: `/containers/${id}/${verb}`, query, about }, signal)
   try {
     const { folder, marker, dataMount, clientEnv } = await inspectServer(
       engine,
@@ -152,7 +149,7 @@ export async function loadDatabase(
       ])
       await putFiles(engine, { container: id, path: root, data: archive }, signal)
     }
-    await post('start')
+    await controlContainer(engine, id, 'start', signal, { about })
     const env = [...clientEnv, `SWARMDECK_FOLDER=${folder}`, `SWARMDECK_MARKER=${marker}`]
     await waitUntilReady(engine, { id, about, ready: tools.ready, env }, signal)
     await checkDataFiles(engine, { container: id, kind, name: image }, signal, true)
@@ -172,7 +169,8 @@ export async function loadDatabase(
           })
     if (code !== 0) throw loadError('The dump could not be loaded', { code, output: stderr }, FAILURE_HINT)
     if (kind === 'mongodb') for (const login of passwords) await setMongoPassword(engine, id, login, signal)
-    if (volume !== null) await post('stop', { t: STOP_TIMEOUT_SECONDS })
+    if (volume !== null)
+      await controlContainer(engine, id, 'stop', signal, { query: { t: STOP_TIMEOUT_SECONDS }, about })
     const summary = stdout.toString().trim().split('\n').at(-1) ?? ''
     return summary.replaceAll(/\b1 (\w+)s\b/g, '1 $1')
   } finally {
@@ -274,12 +272,10 @@ async function waitUntilReady(
   let failure: ToolFailure = { code: null, output: '' }
   for await (const attempt of pollAttempts({ intervalMs: POLL_INTERVAL_MS, signal })) {
     if (attempt.elapsedMs() >= START_TIMEOUT_MS) break
-    const raw = await requestJson(engine, { path: `/containers/${id}/json`, about }, signal)
+    const raw = await inspectContainer(engine, id, signal, { about })
     const { State } = parseRecord(containerState, raw, about)
     if (State.Status !== 'running') {
-      const query = { stdout: 'true', stderr: 'true', tail: '10' }
-      const request = { method: 'GET', path: `/containers/${id}/logs`, query, about } as const
-      const log = await engineRequest(engine, request, signal)
+      const log = await readContainerLogs(engine, id, signal, { tail: 10, about })
       const output = Buffer.isBuffer(log) ? log.toString() : ''
       throw loadError(
         'The temporary database server did not start',

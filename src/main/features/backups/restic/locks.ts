@@ -1,10 +1,10 @@
 // restic leaves its lock behind if it is killed, and its own `unlock` keeps such a lock for 30 minutes. Removing
 // all locks would let a prune delete the data of a running backup, so each lock's owner is checked.
 import { z } from 'zod'
-import { AppError } from '../../../../shared/errors.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import { requestJson } from '../../../core/docker/readRequests.ts'
 import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
+import { inspectContainer } from '../../../core/docker/api/containers.ts'
+import { isNotFound } from '../../../core/docker/notFound.ts'
 import type { Repository } from './repository.ts'
 import type { ResticContainer, ResticTools } from './resticContainer.ts'
 
@@ -42,8 +42,8 @@ async function hasEnded(owner: string, tools: ResticTools, outer: AbortSignal): 
     .then((host) => host.engine(signal))
     .catch(() => null)
   if (engine === null) return false
-  return requestJson(engine, { path: `/containers/${name}/json`, about: 'a restic container' }, signal).then(
+  return inspectContainer(engine, name, signal, { about: 'a restic container' }).then(
     (raw) => containerRecord.safeParse(raw).data?.State.Running === false,
-    (error: unknown) => error instanceof AppError && error.code === 'engine.notFound',
+    isNotFound,
   )
 }

@@ -6,8 +6,8 @@ import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { createContainer, removeContainer } from '../../../core/containers/createContainer.ts'
 import { execStream } from '../../../core/docker/containerExec.ts'
-import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
+import { controlContainer } from '../../../core/docker/api/containers.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { createScratchName, scratchLabels } from '../../storage/index.ts'
 import type { Repository } from './repository.ts'
@@ -92,11 +92,7 @@ export class ResticContainer {
     const about = `the restic container on ${node.hostname}`
     try {
       await createContainer(engine, body, { about, logins: tools.logins, name: container.name }, signal)
-      await engineRequest(
-        engine,
-        { method: 'POST', path: `/containers/${container.name}/start`, about },
-        signal,
-      )
+      await controlContainer(engine, container.name, 'start', signal, { about })
       return container
     } catch (error) {
       await container.close()
@@ -176,19 +172,15 @@ export class ResticContainer {
     try {
       const engine = await this.host.engine(signal)
       if (this.#unfinishedScripts > 0) {
-        const path = `/containers/${this.name}/stop`
-        await engineRequest(
-          engine,
-          { method: 'POST', path, query: { t: STOP_TIMEOUT_SECONDS }, about: 'restic' },
-          signal,
-        )
+        await controlContainer(engine, this.name, 'stop', signal, {
+          query: { t: STOP_TIMEOUT_SECONDS },
+          about: 'restic',
+        })
         // Wait for the removal, because the caller may remove a volume next.
-        const wait = {
-          method: 'POST',
-          path: `/containers/${this.name}/wait`,
+        await controlContainer(engine, this.name, 'wait', signal, {
           query: { condition: 'removed' },
-        } as const
-        await engineRequest(engine, { ...wait, about: 'restic' }, signal)
+          about: 'restic',
+        })
       } else await removeContainer(engine, this.name, signal)
     } catch {
       // The container is already gone, or will be.

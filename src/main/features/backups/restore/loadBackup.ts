@@ -10,7 +10,8 @@ import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { pluralize } from '../../../core/actions/previewText.ts'
 import type { StepProgress } from '../../../core/actions/steps.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { engineRequest } from '../../../core/docker/engineRequest.ts'
+import { inspectImage } from '../../../core/docker/api/images.ts'
+import { isNotFound } from '../../../core/docker/notFound.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { removeContainer } from '../../../core/containers/createContainer.ts'
 import { pullImage } from '../../../core/images/pullImage.ts'
@@ -215,10 +216,10 @@ async function readImageLayout(
   logins: ActionTools['logins'],
   signal: AbortSignal,
 ): Promise<DatabaseStorage> {
-  const request = { method: 'GET', path: `/images/${image}/json`, about: `image ${image}` } as const
-  const inspect = async () => imageRecord.parse(await engineRequest(engine, request, signal)).Config
+  const inspect = async () =>
+    imageRecord.parse(await inspectImage(engine, image, signal, { noTimeout: true })).Config
   const config = await inspect().catch(async (error: unknown) => {
-    if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+    if (!isNotFound(error)) throw error
     await pullImage(engine, image, logins, signal)
     return inspect()
   })

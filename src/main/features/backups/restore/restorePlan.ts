@@ -10,8 +10,9 @@ import type { Volume } from '../../../../shared/model/data/volume.ts'
 import { shareAddress, volumeKind } from '../../../../shared/storage/shareOptions.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
-import { requestJson } from '../../../core/docker/readRequests.ts'
 import { list, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
+import { inspectContainer } from '../../../core/docker/api/containers.ts'
+import { orNull } from '../../../core/docker/notFound.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { imageOf, readService, type RawSpec } from '../../../core/state/read/rawService.ts'
 import {
@@ -337,14 +338,8 @@ export async function hasStarted(
   id: string,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const subject = 'a container'
-  try {
-    const raw = await requestJson(engine, { path: `/containers/${id}/json`, about: subject }, signal)
-    return parseRecord(containerState, raw, subject).State.Status !== 'created'
-  } catch (error) {
-    if (error instanceof AppError && error.code === 'engine.notFound') return false
-    throw error
-  }
+  const raw = await orNull(inspectContainer(engine, id, signal))
+  return raw !== null && parseRecord(containerState, raw, 'a container').State.Status !== 'created'
 }
 
 async function findStandaloneContainers(

@@ -3,8 +3,8 @@
 import { randomBytes } from 'node:crypto'
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
-import { requestJson } from '../../../core/docker/readRequests.ts'
 import { labelMap, list, parseRecord } from '../../../core/docker/fieldSchemas.ts'
+import { listVolumes } from '../../../core/docker/api/volumes.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
 import {
@@ -129,7 +129,7 @@ function mixedShareError(staging: Staging): AppError {
   )
 }
 
-const volumeList = z.object({ Volumes: list(z.object({ Name: z.string(), Labels: labelMap })) })
+const volumeList = list(z.object({ Name: z.string(), Labels: labelMap }))
 
 /**
  * Removes staging volumes that no running restore uses. If a removal fails, the remaining volumes are still
@@ -142,10 +142,9 @@ export async function removeAbandonedStaging(
 ): Promise<void> {
   const engine = await host.engine(signal)
   const subject = 'the staging volumes of restores'
-  const query = { filters: { label: [stagingLabel] } }
-  const raw = await requestJson(engine, { path: '/volumes', query, about: subject }, signal)
+  const raw = await listVolumes(engine, signal, { filters: { label: [stagingLabel] }, about: subject })
   const errors: unknown[] = []
-  for (const { Name, Labels } of parseRecord(volumeList, raw, subject).Volumes) {
+  for (const { Name, Labels } of parseRecord(volumeList, raw, subject)) {
     const staging = parseStaging(Labels[stagingLabel] ?? '')
     // Check that the label names this volume. Restoring a backup of a staging volume copies the label to an
     // ordinary volume, which must not be removed.

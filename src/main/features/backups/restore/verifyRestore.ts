@@ -8,9 +8,10 @@ import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { readTasks } from '../../../core/actions/readTasks.ts'
 import { retryRequest, type StepProgress, type Outcome, type Step } from '../../../core/actions/steps.ts'
-import { requestJson } from '../../../core/docker/readRequests.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { list, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
+import { inspectContainer } from '../../../core/docker/api/containers.ts'
+import { isNotFound, orNull } from '../../../core/docker/notFound.ts'
 import { removeContainer } from '../../../core/containers/createContainer.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { checkReachability } from '../../nodes/index.ts'
@@ -37,8 +38,6 @@ interface VolumeContent {
   readonly logins: RegistryAuthProvider
 }
 
-const isNotFound = (error: unknown): boolean => error instanceof AppError && error.code === 'engine.notFound'
-
 /**
  * Checks that the volume contains the expected files. Nothing may write to them during the check.
  * @throws AppError `operation.failed` if a file is missing or has the wrong size, or any Docker API error
@@ -55,10 +54,7 @@ export async function verifyVolume(
   try {
     for (const { path, bytes } of expected) {
       const fullPath = ['/volume', folder, path].filter(Boolean).join('/')
-      const found = await statPath(container, fullPath, signal).catch((error: unknown) => {
-        if (isNotFound(error)) return null
-        throw error
-      })
+      const found = await orNull(statPath(container, fullPath, signal))
       if (found !== null && (bytes === null || found.bytes === bytes)) continue
       // Name the file in the error only if it is a standard database file (`bytes` is null). Other file names
       // are user data and may be private.
@@ -210,7 +206,7 @@ async function verifyContainer(
   signal: AbortSignal,
 ): Promise<void> {
   const about = `the container of ${service.name}`
-  const raw = await requestJson(engine, { path: `/containers/${container}/json`, about }, signal)
+  const raw = await inspectContainer(engine, container, signal, { about })
   const { Mounts } = parseRecord(containerRecord, raw, about)
   for (const use of plan.uses.filter(({ serviceId }) => serviceId === service.id)) {
     const problem = findMountProblem(Mounts, use)

@@ -4,8 +4,8 @@ import type { Consequence } from '../../../../shared/state/operation.ts'
 import { TASK_ID_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { requestJson } from '../../../core/docker/readRequests.ts'
 import { flag, labelMap, list, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
+import { listContainers, inspectContainer } from '../../../core/docker/api/containers.ts'
 import { consequence, pluralize, formatList } from '../../../core/actions/previewText.ts'
 
 const containerListSchema = list(z.object({ Id: text, Names: list(z.string()), Labels: labelMap }))
@@ -45,15 +45,11 @@ export async function previewStandaloneContainers(
 
 async function listStandaloneContainers(engine: Engine, signal: AbortSignal): Promise<StandaloneContainer[]> {
   const about = 'its containers'
-  const all = parseRecord(
-    containerListSchema,
-    await requestJson(engine, { path: '/containers/json', about }, signal),
-    about,
-  )
+  const all = parseRecord(containerListSchema, await listContainers(engine, signal, { about }), about)
   const standalone = all.filter(({ Labels }) => Labels[TASK_ID_LABEL] === undefined)
   return Promise.all(
     standalone.map(async ({ Id, Names }) => {
-      const raw = await requestJson(engine, { path: `/containers/${Id}/json`, about }, signal)
+      const raw = await inspectContainer(engine, Id, signal, { about })
       const { HostConfig } = parseRecord(containerDetailsSchema, raw, about)
       return { name: (Names[0] ?? Id).replace(/^\//, ''), autoRemove: HostConfig?.AutoRemove ?? false }
     }),

@@ -8,10 +8,10 @@ import { readMembership, type SwarmMembership } from '../../../core/docker/swarm
 import { lacksOverlays, overlaysHint } from '../../../core/state/overlayCheck.ts'
 import { checkManager } from '../../../core/state/records/clusterRecord.ts'
 import { toSwarmError } from '../../../core/docker/swarmError.ts'
-import { requestJson } from '../../../core/docker/readRequests.ts'
 import type { AcceptedAction, StepStatus, StepTools } from '../../../core/actions/acceptedAction.ts'
-import { getDockerMessage, rawRequest } from '../../../core/docker/engineRequest.ts'
+import { getDockerMessage } from '../../../core/docker/engineRequest.ts'
 import { assertNotRedacted } from '../../../core/docker/redactSecrets.ts'
+import { readInfo, unlockManager } from '../../../core/docker/api/system.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { ClusterTools } from '../clusterTools.ts'
@@ -143,11 +143,7 @@ async function requestUnlock(
   const polling = new AbortController()
   const attempt: UnlockAttempt = { isSettled: false, error: null }
   signal.addEventListener('abort', abortRequest)
-  const unlockRequest = rawRequest(
-    engine,
-    { method: 'POST', path: '/swarm/unlock', body: { UnlockKey: key }, about: 'unlocking' },
-    withTimeout(controller.signal, UNLOCK_TIMEOUT_MS),
-  )
+  const unlockRequest = unlockManager(engine, key, withTimeout(controller.signal, UNLOCK_TIMEOUT_MS))
     .catch((error: unknown) => {
       attempt.error = toUnlockError(error, saved)
       throw attempt.error
@@ -230,7 +226,7 @@ async function* waitForLeader(
     if (poll.elapsedMs() > LEADER_TIMEOUT_MS) break
     try {
       const engine = await tools.engine(signal)
-      checkManager(await requestJson(engine, { path: '/info', about: 'Docker' }, signal))
+      checkManager(await readInfo(engine, signal, { about: 'Docker' }))
       hasLeader = true
       yield {
         state: 'running',

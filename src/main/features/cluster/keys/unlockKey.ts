@@ -3,9 +3,9 @@ import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { UnlockKeys } from '../backups/unlockKeyStore.ts'
-import { requestJson } from '../../../core/docker/readRequests.ts'
 import { readMembership } from '../../../core/docker/swarmMembership.ts'
 import { parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
+import { inspectUnlockKey } from '../../../core/docker/api/system.ts'
 
 const unlockKeyRecord = z.object({ UnlockKey: text })
 
@@ -13,7 +13,7 @@ const unlockKeyRecord = z.object({ UnlockKey: text })
  * Returns an empty string if autolock is off. Throws a `swarm.*` error if the node is not a working manager.
  */
 export async function readUnlockKey(engine: Engine, signal: AbortSignal): Promise<string> {
-  const raw = await requestJson(engine, { path: '/swarm/unlockkey', about: 'the unlock key' }, signal)
+  const raw = await inspectUnlockKey(engine, signal)
   return parseRecord(unlockKeyRecord, raw, 'the unlock key').UnlockKey
 }
 

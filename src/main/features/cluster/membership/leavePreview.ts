@@ -3,10 +3,10 @@ import { assertNever } from '../../../../shared/errors.ts'
 import type { Consequence } from '../../../../shared/state/operation.ts'
 import { TASK_ID_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { requestJson } from '../../../core/docker/readRequests.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { readMembership, type SwarmMembership } from '../../../core/docker/swarmMembership.ts'
-import { parseList } from '../../../core/docker/fieldSchemas.ts'
+import { listContainers } from '../../../core/docker/api/containers.ts'
+import { listRawObjects } from '../../../core/docker/api/objects.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { consequence, pluralize, formatList } from '../../../core/actions/previewText.ts'
 import { liveTasks } from '../../services/index.ts'
@@ -126,9 +126,9 @@ async function deletedObjectConsequences(
   getState: () => Promise<ClusterState>,
   signal: AbortSignal,
 ): Promise<Consequence[]> {
-  const count = async (path: string): Promise<number> =>
-    parseList(await requestJson(engine, { path, about: path.slice(1) }, signal), path.slice(1)).length
-  const [state, secrets, configs] = await Promise.all([getState(), count('/secrets'), count('/configs')])
+  const count = async (kind: 'secret' | 'config'): Promise<number> =>
+    (await listRawObjects(engine, kind, signal, { about: `${kind}s` })).length
+  const [state, secrets, configs] = await Promise.all([getState(), count('secret'), count('config')])
   const services = state.services.size
   const tasks = liveTasks([...state.tasks.values()]).length
   const networks = [...state.networks.values()].filter(
@@ -167,9 +167,8 @@ async function taskConsequences(
   deletesSwarm: boolean,
   signal: AbortSignal,
 ): Promise<Consequence[]> {
-  const query = { filters: { label: [TASK_ID_LABEL] } }
-  const raw = await requestJson(engine, { path: '/containers/json', query, about: 'its containers' }, signal)
-  const count = parseList(raw, 'its containers').length
+  const filters = { label: [TASK_ID_LABEL] }
+  const count = (await listContainers(engine, signal, { filters, about: 'its containers' })).length
   if (count === 0) return [consequence('idle', 'No tasks are running on this node.')]
   return [
     consequence(

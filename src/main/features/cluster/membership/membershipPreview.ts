@@ -3,7 +3,6 @@ import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Consequence } from '../../../../shared/state/operation.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { requestJson } from '../../../core/docker/readRequests.ts'
 import { readMembership } from '../../../core/docker/swarmMembership.ts'
 import { flag, parseRecord, numberOrZero } from '../../../core/docker/fieldSchemas.ts'
 import { consequence, pluralize } from '../../../core/actions/previewText.ts'
@@ -12,6 +11,7 @@ import type { InitAction } from './initAction.ts'
 import { alreadyInSwarmError, type JoinAction } from './joinAction.ts'
 import type { PreviewBody } from '../../../core/actions/defineAction.ts'
 import { assertNotRedacted } from '../../../core/docker/redactSecrets.ts'
+import { readInfo } from '../../../core/docker/api/system.ts'
 
 const machineRecord = z.object({ LiveRestoreEnabled: flag, ContainersRunning: numberOrZero })
 
@@ -119,7 +119,7 @@ async function checkCanJoin(
 ): Promise<{ readonly name: string; readonly containerNotes: readonly Consequence[] }> {
   const membership = await readMembership(engine, signal)
   if (membership.state !== 'inactive') throw alreadyInSwarmError(membership)
-  const raw = await requestJson(engine, { path: '/info', about: 'Docker' }, signal)
+  const raw = await readInfo(engine, signal, { about: 'Docker' })
   const { LiveRestoreEnabled, ContainersRunning } = parseRecord(machineRecord, raw, 'the system info')
   if (LiveRestoreEnabled) {
     throw new AppError(

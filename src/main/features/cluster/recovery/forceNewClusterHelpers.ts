@@ -7,9 +7,8 @@ import { retryTransient } from '../../../core/dockerRestart/retryTransient.ts'
 import { hostOf, withPort } from '../../../core/docker/savedSwarmAddresses.ts'
 import { initSwarm, readMembership } from '../../../core/docker/swarmMembership.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
-import { requestJson } from '../../../core/docker/readRequests.ts'
 import { lacksOverlays, overlaysHint } from '../../../core/state/overlayCheck.ts'
-import { parseList } from '../../../core/docker/fieldSchemas.ts'
+import { listServices } from '../../../core/docker/api/services.ts'
 import type { StepProgress } from '../../../core/actions/steps.ts'
 import { isActiveManager, waitForMembership } from '../engine/restartChecks.ts'
 
@@ -147,11 +146,11 @@ export async function* waitForLeadership(
       const docker = await engine(attemptSignal)
       const [nodes, services] = await Promise.all([
         listNodes(docker, attemptSignal),
-        requestJson(docker, { path: '/services', about: 'the services' }, attemptSignal),
+        listServices(docker, attemptSignal),
       ])
       const others = nodes.filter(({ id }) => id !== membership.nodeId)
       const known = nodes.find(({ id }) => id === membership.nodeId)?.manager?.address ?? ''
-      return { others, services: parseList(services, 'the services').length, known }
+      return { others, services: services.length, known }
     },
     { signal, limitMs: LEADER_TIMEOUT_MS },
   )

@@ -2,7 +2,8 @@
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { engineRequest } from '../../../core/docker/engineRequest.ts'
+import { deleteNode } from '../../../core/docker/api/nodes.ts'
+import { orNull } from '../../../core/docker/notFound.ts'
 import { changeNode, waitForManagers } from '../../nodes/index.ts'
 import { retryDuringElection } from '../../../core/state/leaderElection.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
@@ -83,11 +84,5 @@ export async function removeNode(engine: Engine, nodeId: string, signal: AbortSi
   const node = (await listNodesWithRetry(engine, signal)).find(({ id }) => id === nodeId)
   if (node === undefined) return
   await demote(engine, node, signal)
-  try {
-    const path = `/nodes/${encodeURIComponent(nodeId)}`
-    const about = `node ${node.hostname}`
-    await engineRequest(engine, { method: 'DELETE', path, query: { force: 1 }, about }, signal)
-  } catch (error) {
-    if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
-  }
+  await orNull(deleteNode(engine, nodeId, signal, { force: true, about: `node ${node.hostname}` }))
 }

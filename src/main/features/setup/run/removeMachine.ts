@@ -1,12 +1,12 @@
 // The steps that undo a setup by removing the servers that it added.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
-import { engineRequest } from '../../../core/docker/engineRequest.ts'
-import { labelMap, parseList, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
+import { labelMap, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import { watchDrain } from '../../../core/actions/watchDrain.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
+import { listServices } from '../../../core/docker/api/services.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import { changeNode, removeTestServices, verifyLabel } from '../../nodes/index.ts'
 import { setupLabel } from '../plan.ts'
@@ -94,10 +94,10 @@ export const checkSwarmUsage: StepHandler = {
     try {
       const engine = await selectManager({ ...context, spec, signal: deadline })
       const [raw, nodes] = await Promise.all([
-        engineRequest(engine, { method: 'GET', path: '/services', about: 'the services' }, deadline),
+        listServices(engine, deadline, { noTimeout: true }),
         listNodes(engine, deadline),
       ])
-      names = parseList(raw, 'the services')
+      names = raw
         .map((each) => parseRecord(service, each, 'a service').Spec)
         // Ignore the setup's own services: the network test, and the sample service from earlier releases.
         .filter(({ Labels }) => ![Labels[verifyLabel], Labels[setupLabel]].includes(spec.setupId))

@@ -11,9 +11,9 @@ import {
 } from '../../../core/dockerRestart/inspectNode.ts'
 import { readUnlockKey, restart } from '../../cluster/index.ts'
 import { readDockerRootDir } from '../../../core/docker/readDockerRootDir.ts'
-import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import { lacksOverlays, MAX_DOCKER_RESTARTS } from '../../../core/state/overlayCheck.ts'
-import { parseList, parseRecord } from '../../../core/docker/fieldSchemas.ts'
+import { parseRecord } from '../../../core/docker/fieldSchemas.ts'
+import { listContainers } from '../../../core/docker/api/containers.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { waitForRejoin, withoutAutolock } from './autolock.ts'
 import { selectManager } from './selectManager.ts'
@@ -111,11 +111,9 @@ async function inspectForRestart(
 ): Promise<RaftNodeInfo> {
   const host = tools.host(id)
   const engine = await host.engine(signal)
-  const about = 'the containers'
-  const running = parseList(
-    await engineRequest(engine, { method: 'GET', path: '/containers/json', about }, signal),
-    about,
-  ).map((each) => parseRecord(container, each, 'a container'))
+  const running = (await listContainers(engine, signal, { noTimeout: true })).map((each) =>
+    parseRecord(container, each, 'a container'),
+  )
   const isTask = ({ Labels }: z.infer<typeof container>): boolean => Labels?.[TASK_ID_LABEL] !== undefined
   const affectedCount = running.filter((each) => !mayStopTasks || !isTask(each)).length
   if (affectedCount > 0) {

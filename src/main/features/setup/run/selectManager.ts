@@ -2,7 +2,7 @@
 // Swarmdeck is connected to. A new swarm uses the first manager that responds.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { engineRequest } from '../../../core/docker/engineRequest.ts'
+import { pingEngine } from '../../../core/docker/api/system.ts'
 import type { RunSpec, MachineSpec } from '../setupDocument.ts'
 import type { RunContext } from './stepHandler.ts'
 import { runWithTimeout } from '../../../../shared/util/withTimeout.ts'
@@ -25,7 +25,7 @@ export async function selectManager(
   for (const { id, name } of inOrder) {
     const ping = async (deadline: AbortSignal): Promise<Engine> => {
       const engine = await tools.host(id).engine(deadline)
-      await engineRequest(engine, { method: 'GET', path: '/_ping', about: name }, deadline)
+      await pingEngine(engine, deadline, { about: name, noTimeout: true })
       return engine
     }
     try {

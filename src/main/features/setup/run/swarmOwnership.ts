@@ -2,9 +2,8 @@
 // server from any other swarm.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import type { SwarmMembership } from '../../../core/docker/swarmMembership.ts'
-import { parseList } from '../../../core/docker/fieldSchemas.ts'
+import { listRawObjects } from '../../../core/docker/api/objects.ts'
 import { setupLabel } from '../plan.ts'
 import type { RunSpec } from '../setupDocument.ts'
 import { listNodesWithRetry } from './nodeOperations.ts'
@@ -51,18 +50,13 @@ export async function isPartiallyCreated(
   signal: AbortSignal,
 ): Promise<boolean> {
   if (!manager || Object.keys(swarmLabels).length > 0) return false
-  const isEmpty = async (kind: 'services' | 'secrets' | 'configs'): Promise<boolean> => {
-    const about = `the ${kind}`
-    return (
-      parseList(await engineRequest(engine, { method: 'GET', path: `/${kind}`, about }, signal), about)
-        .length === 0
-    )
-  }
+  const isEmpty = async (kind: 'service' | 'secret' | 'config'): Promise<boolean> =>
+    (await listRawObjects(engine, kind, signal, { noTimeout: true })).length === 0
   const [nodes, ...empty] = await Promise.all([
     listNodesWithRetry(engine, signal),
-    isEmpty('services'),
-    isEmpty('secrets'),
-    isEmpty('configs'),
+    isEmpty('service'),
+    isEmpty('secret'),
+    isEmpty('config'),
   ])
   return nodes.length === 1 && empty.every(Boolean)
 }

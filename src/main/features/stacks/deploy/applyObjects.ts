@@ -4,10 +4,20 @@ import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Json } from '../../../core/compose/buildDeployRequests.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { engineRequest, rawRequest } from '../../../core/docker/engineRequest.ts'
+import { getDockerMessage } from '../../../core/docker/engineRequest.ts'
 import { isOutOfSequence } from '../../services/index.ts'
 import { explainOverlayError } from '../../../core/state/overlayCheck.ts'
-import { toSwarmError } from '../../../core/docker/swarmError.ts'
+import {
+  inspectNetworkById,
+  createNetwork as createDockerNetwork,
+} from '../../../core/docker/api/networks.ts'
+import {
+  inspectObjectById,
+  createRawObject,
+  updateObject,
+  removeObjectById,
+} from '../../../core/docker/api/objects.ts'
+import { orNull } from '../../../core/docker/notFound.ts'
 import { isNameTaken } from './applyService.ts'
 import type { DesiredObject } from '../plan/pendingPlans.ts'
 import { getPath } from '../../../../shared/util/json.ts'
@@ -26,23 +36,16 @@ export async function createNetwork(
   stack: string,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const about = `network ${name}`
   try {
-    const namedBody = { ...body, Name: name }
-    await rawRequest(engine, { method: 'POST', path: '/networks/create', body: namedBody, about }, signal)
+    await createDockerNetwork(engine, { ...body, Name: name }, signal)
     return true
   } catch (error) {
-    if (!isNameTaken(error)) throw await explainOverlayError(engine, toSwarmError(error, about), signal)
-    const path = `/networks/${encodeURIComponent(name)}`
-    const existing = await engineRequest(
-      engine,
-      { method: 'GET', path, query: { scope: 'swarm' }, about },
-      signal,
-    ).catch((lookupError: unknown) => {
-      // If no swarm network has the name, the conflict is with a local network on the manager.
-      const isLocal = lookupError instanceof AppError && lookupError.code === 'engine.notFound'
-      throw isLocal ? toSwarmError(error, about) : lookupError
-    })
+    if (!isNameTaken(error)) throw await explainOverlayError(engine, error, signal)
+    const existing = await orNull(
+      inspectNetworkById(engine, name, signal, { scope: 'swarm', noTimeout: true }),
+    )
+    // If no swarm network has the name, the conflict is with a local network on the manager.
+    if (existing === null) throw error
     if (getPath(existing, 'Labels', STACK_LABEL) === stack) return false
     throw new AppError(
       'engine.conflict',
@@ -69,15 +72,11 @@ export async function applyObject(
   let existing = live
   if (existing === null) {
     try {
-      const response = await rawRequest(
-        engine,
-        { method: 'POST', path: `/${kind}s/create`, body, about },
-        signal,
-      )
+      const response = await createRawObject(engine, kind, body, signal, { about })
       const { ID, Id } = createResponse.parse(response)
       return ID ?? Id ?? ''
     } catch (error) {
-      if (!isNameTaken(error)) throw toSwarmError(error, about)
+      if (!isNameTaken(error)) throw error
       existing = await readObject(engine, kind, name, signal)
       if (existing.stack !== stack) {
         throw new AppError('engine.conflict', `The ${about} was created by someone else during the deploy.`, {
@@ -92,16 +91,14 @@ export async function applyObject(
   let { version } = existing
   for (let attempt = 1; ; attempt += 1) {
     try {
-      const path = `/${kind}s/${encodeURIComponent(id)}/update`
-      await rawRequest(engine, { method: 'POST', path, query: { version }, body, about }, signal)
+      await updateObject(engine, kind, id, body, signal, { version, about })
       return id
     } catch (error) {
       if (isOutOfSequence(error) && attempt < 6) {
         version = (await readObject(engine, kind, id, signal)).version
         continue
       }
-      const failure = toSwarmError(error, about)
-      if (!/only updates to labels/i.test(failure.message)) throw failure
+      if (!/only updates to labels/i.test(getDockerMessage(error))) throw error
       throw new AppError(
         'engine.conflict',
         `The value of ${about} differs from the deployed value, and Swarm ${kind}s cannot be modified.`,
@@ -121,10 +118,7 @@ async function readObject(
   reference: string,
   signal: AbortSignal,
 ) {
-  const path = `/${kind}s/${encodeURIComponent(reference)}`
-  return parseLiveObject(
-    await engineRequest(engine, { method: 'GET', path, about: `${kind} ${reference}` }, signal),
-  )
+  return parseLiveObject(await inspectObjectById(engine, kind, reference, signal, { noTimeout: true }))
 }
 
 /** Succeeds if the object is already gone. */
@@ -135,10 +129,5 @@ export async function removeObject(
   name: string,
   signal: AbortSignal,
 ): Promise<void> {
-  try {
-    const path = `/${kind}s/${encodeURIComponent(id)}`
-    await engineRequest(engine, { method: 'DELETE', path, about: `${kind} ${name}` }, signal)
-  } catch (error) {
-    if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
-  }
+  await orNull(removeObjectById(engine, kind, id, signal, { about: `${kind} ${name}` }))
 }

@@ -1,5 +1,4 @@
 // Creates or updates one service during a stack deploy. The request is safe to retry if its response is lost.
-import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import { withObjectIds, type ObjectIds } from '../../../core/compose/convert/secretsAndConfigs.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
@@ -13,10 +12,11 @@ import {
   type NetworkNames,
   restartsTasks,
 } from '../../services/index.ts'
-import { engineRequest, getDockerMessage, rawRequest } from '../../../core/docker/engineRequest.ts'
+import { getDockerMessage } from '../../../core/docker/engineRequest.ts'
 import { getUpdateAuth } from '../../registries/index.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { toSwarmError } from '../../../core/docker/swarmError.ts'
+import { inspectServiceById, createService, updateService } from '../../../core/docker/api/services.ts'
 import type { DesiredService } from '../plan/pendingPlans.ts'
 import { stableStringify, getPath, listOf, withPath } from '../../../../shared/util/json.ts'
 import { getCredentialSource } from './serviceRegistryCredentials.ts'
@@ -39,11 +39,6 @@ export interface AppliedService {
   readonly warnings: readonly string[]
 }
 
-const serviceResponse = z.looseObject({
-  ID: z.string().nullish(),
-  Warnings: z.array(z.string()).nullish(),
-  Warning: z.string().nullish(),
-})
 const MAX_ATTEMPTS = 6
 
 /** Throws AppError `engine.conflict` if someone changed the service after the deploy was planned. */
@@ -66,15 +61,9 @@ async function create(
   const { desired, ids, registryAuth } = options
   const body = withObjectIds(desired.spec, ids)
   try {
-    const response = await rawRequest(
-      engine,
-      { method: 'POST', path: '/services/create', body, registryAuth, about: `service ${desired.name}` },
-      signal,
-    )
-    const { ID, Warnings, Warning } = serviceResponse.parse(response)
-    return { id: ID ?? '', warnings: [...(Warnings ?? []), ...(Warning ? [Warning] : [])] }
+    return await createService(engine, body, signal, { registryAuth, about: `service ${desired.name}` })
   } catch (error) {
-    if (!isNameTaken(error)) throw toSwarmError(error, `service ${desired.name}`)
+    if (!isNameTaken(error)) throw error
     const live = await readService(engine, desired.name, signal)
     // Succeed if the service already has this spec, for example because an earlier response was lost.
     if (matchesSpec(live, body, await options.networks())) return { id: live.id, warnings: [] }
@@ -96,19 +85,13 @@ async function update(
   for (let attempt = 1; ; attempt += 1) {
     const auth = getUpdateAuth(registryAuth, getCredentialSource(current, imageOf(desired.spec)))
     try {
-      const response = await rawRequest(
-        engine,
-        {
-          method: 'POST',
-          path: `/services/${encodeURIComponent(planned.id)}/update`,
-          query: { version: current.version, ...auth.query },
-          body: await keepPin(current, body, options.networks),
-          registryAuth: auth.registryAuth,
-          about: `service ${desired.name}`,
-        },
-        signal,
-      )
-      return { id: planned.id, warnings: serviceResponse.safeParse(response).data?.Warnings ?? [] }
+      const spec = await keepPin(current, body, options.networks)
+      const warnings = await updateService(engine, planned.id, spec, signal, {
+        query: { version: current.version, ...auth.query },
+        registryAuth: auth.registryAuth,
+        about: `service ${desired.name}`,
+      })
+      return { id: planned.id, warnings }
     } catch (error) {
       if (!isOutOfSequence(error) || attempt === MAX_ATTEMPTS)
         throw toSwarmError(error, `service ${desired.name}`)
@@ -164,10 +147,7 @@ const matchesSpec = (live: LiveService, body: Json, networks: NetworkNames): boo
   stableStringify(canonicalizeSpec(live.spec, networks)) === stableStringify(canonicalizeSpec(body, networks))
 
 async function readService(engine: Engine, reference: string, signal: AbortSignal): Promise<LiveService> {
-  const path = `/services/${encodeURIComponent(reference)}`
-  return parseLiveService(
-    await engineRequest(engine, { method: 'GET', path, about: `service ${reference}` }, signal),
-  )
+  return parseLiveService(await inspectServiceById(engine, reference, signal, { noTimeout: true }))
 }
 
 /**

@@ -10,9 +10,9 @@ import type { ComposeFile } from '../../../core/compose/composeFile.ts'
 import { usedObjects } from '../../../core/compose/convert/secretsAndConfigs.ts'
 import { shouldResolveImage } from '../../../core/compose/convert/updateSpec.ts'
 import { type StackRequests, stackRequests } from '../../../core/compose/buildDeployRequests.ts'
-import { requestJson } from '../../../core/docker/readRequests.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { parseList, parseRecord } from '../../../core/docker/fieldSchemas.ts'
+import { parseRecord } from '../../../core/docker/fieldSchemas.ts'
+import { listTasks } from '../../../core/docker/api/services.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { ImageUse } from '../../../core/store/imageUsageStore.ts'
 import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
@@ -318,10 +318,7 @@ async function withStartingTasks(
   if (underReplicated.length === 0) return live
   const filters = { service: underReplicated.map(({ id }) => id), 'desired-state': ['running', 'ready'] }
   const about = `the tasks of ${stack}`
-  const tasks = parseList(
-    await requestJson(engine, { path: '/tasks', query: { filters }, about }, signal),
-    about,
-  )
+  const tasks = await listTasks(engine, signal, { filters, about })
   const counts = new Map<string, number>()
   for (const task of tasks) {
     const { ServiceID: id } = parseRecord(taskRecord, task, 'a task')

@@ -3,19 +3,13 @@ import { z } from 'zod'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import type { Json } from '../../../core/compose/buildDeployRequests.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { requestJson } from '../../../core/docker/readRequests.ts'
 import { readUnlistedNetworks } from '../../../core/state/read/unlistedNetworks.ts'
 import { getPath, listOf as itemsOf, recordOf, textOf, withPath } from '../../../../shared/util/json.ts'
 import { type RuntimeStatus, toRuntimeStatus, runtimeStatusRecord } from './redeployImpact.ts'
-import {
-  flag,
-  labelMap,
-  list,
-  parseList,
-  parseRecord,
-  stackOf,
-  text,
-} from '../../../core/docker/fieldSchemas.ts'
+import { flag, labelMap, list, parseRecord, stackOf, text } from '../../../core/docker/fieldSchemas.ts'
+import { listRawNetworks } from '../../../core/docker/api/networks.ts'
+import { listRawObjects } from '../../../core/docker/api/objects.ts'
+import { listServices } from '../../../core/docker/api/services.ts'
 import { splitUpdatePin } from '../../services/index.ts'
 
 export interface LiveService {
@@ -94,13 +88,11 @@ const objectRecord = z.looseObject({
 
 /** GET /networks omits some networks that services use, such as `host`. These are inspected individually. */
 export async function readLiveSwarm(engine: Engine, signal: AbortSignal): Promise<LiveSwarm> {
-  const readList = async (path: string, about: string, query = {}): Promise<unknown[]> =>
-    parseList(await requestJson(engine, { path, query, about }, signal), about)
   const [rawServices, rawNetworks, secrets, configs] = await Promise.all([
-    readList('/services', 'the services', { status: true }),
-    readList('/networks', 'the networks'),
-    readList('/secrets', 'the secrets'),
-    readList('/configs', 'the configs'),
+    listServices(engine, signal, { status: true }),
+    listRawNetworks(engine, signal),
+    listRawObjects(engine, 'secret', signal),
+    listRawObjects(engine, 'config', signal),
   ])
   const services = rawServices.map(parseLiveService)
   const listedNetworks = rawNetworks.map(parseLiveNetwork)

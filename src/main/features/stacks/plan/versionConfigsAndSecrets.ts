@@ -11,8 +11,8 @@ import { engineName } from '../../../core/compose/convert/conversionContext.ts'
 import { usedObjects } from '../../../core/compose/convert/secretsAndConfigs.ts'
 import { loadInWorker } from '../../../core/compose/loadInWorker.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { rawRequest } from '../../../core/docker/engineRequest.ts'
 import { toSwarmError } from '../../../core/docker/swarmError.ts'
+import { updateObject } from '../../../core/docker/api/objects.ts'
 import { isOutOfSequence } from '../../services/index.ts'
 import { readLiveSwarm, type LiveObject, type LiveSwarm } from './readLiveSwarm.ts'
 
@@ -96,13 +96,9 @@ async function findByContent(
  */
 async function hasSecretValue(engine: Engine, secret: LiveObject, data: string, signal: AbortSignal) {
   const subject = `secret ${secret.name}`
-  const path = `/secrets/${encodeURIComponent(secret.id)}/update`
+  const spec = { ...secret.spec, Data: data }
   try {
-    await rawRequest(
-      engine,
-      { method: 'POST', path, query: { version: 0 }, body: { ...secret.spec, Data: data }, about: subject },
-      signal,
-    )
+    await updateObject(engine, 'secret', secret.id, spec, signal, { version: 0, about: subject })
     return true
   } catch (error) {
     if (isOutOfSequence(error)) return true

@@ -6,9 +6,10 @@ import { getRemovalStatus } from '../../../core/actions/watchRemoval.ts'
 import { onNodes } from '../../../core/actions/taskProblems.ts'
 import type { PollStatus } from '../../../core/actions/progressPoller.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
+import { listRawNetworks } from '../../../core/docker/api/networks.ts'
+import { isNotFound } from '../../../core/docker/notFound.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
-import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import { pluralize, formatList } from '../../../core/actions/previewText.ts'
 import {
   retryRequest,
@@ -19,7 +20,6 @@ import {
 } from '../../../core/actions/steps.ts'
 import { assertNotMounted } from '../../storage/index.ts'
 import { runBatch } from '../../../core/actions/runBatch.ts'
-import { parseList } from '../../../core/docker/fieldSchemas.ts'
 import { removeObject } from '../deploy/applyObjects.ts'
 import type { ObjectInUse } from './planStackRemoval.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
@@ -209,10 +209,8 @@ async function isAnyNetworkListed(
   networks: readonly Removable[],
   signal: AbortSignal,
 ): Promise<boolean> {
-  const query = { filters: JSON.stringify({ id: networks.map(({ id }) => id) }) }
-  const about = 'the networks'
-  const response = await engineRequest(engine, { method: 'GET', path: '/networks', query, about }, signal)
-  return parseList(response, about).length > 0
+  const filters = { id: networks.map(({ id }) => id) }
+  return (await listRawNetworks(engine, signal, { filters, noTimeout: true })).length > 0
 }
 
 const isInUse = (error: unknown): error is AppError =>
@@ -284,8 +282,7 @@ async function removeVolume(
   const remove = async (): Promise<void> => {
     const requestSignal = withTimeout(signal, VOLUME_TIMEOUT_MS)
     const engine = await (await deps.nodeHost(node, requestSignal)).engine(requestSignal)
-    const path = `/volumes/${encodeURIComponent(name)}`
-    await engineRequest(engine, { method: 'DELETE', path, about: `volume ${name}` }, requestSignal)
+    await removeVolume(engine, name, requestSignal)
   }
   try {
     await retry(remove, {
@@ -296,7 +293,7 @@ async function removeVolume(
       attemptAfterAbort: true,
     })
   } catch (error) {
-    if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+    if (!isNotFound(error)) throw error
     return { state: 'done', detail: 'Already removed' }
   }
   report.removed.push(`volume ${name} on ${hostname}`)

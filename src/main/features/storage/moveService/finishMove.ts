@@ -7,6 +7,7 @@ import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { removeContainer } from '../../../core/containers/createContainer.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
+import { isNotFound } from '../../../core/docker/notFound.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 import {
   readService,
@@ -98,7 +99,7 @@ async function* readSpecs({ record }: Move, tools: StepTools, signal: AbortSigna
       )
       specs.set(service, Spec)
     } catch (error) {
-      if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
+      if (!isNotFound(error)) throw error
     }
   }
   return specs

@@ -1,6 +1,6 @@
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { requestJson } from '../../../core/docker/readRequests.ts'
+import { inspectImage } from '../../../core/docker/api/images.ts'
 import { pullImage } from '../../../core/images/pullImage.ts'
 import { imageOf } from '../../../core/state/read/rawService.ts'
 import { changeNode } from '../../nodes/index.ts'
@@ -22,12 +22,7 @@ export async function preloadImages(
   const target = await move.connect('target', signal)
   for (const { raw, moved } of services) {
     const image = imageOf(raw.Spec)
-    const subject = `image ${image}`
-    const isPresent = await requestJson(
-      target,
-      { path: `/images/${image}/json`, about: subject },
-      signal,
-    ).then(
+    const isPresent = await inspectImage(target, image, signal).then(
       () => true,
       () => false,
     )

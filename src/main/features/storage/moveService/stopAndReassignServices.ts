@@ -4,8 +4,7 @@ import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import { retryRequest, runToEnd, type StepProgress } from '../../../core/actions/steps.ts'
 import { stallError, TASK_STOP_TIMEOUT_MS } from '../../../core/actions/timeouts.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { parseList } from '../../../core/docker/fieldSchemas.ts'
-import { requestJson } from '../../../core/docker/readRequests.ts'
+import { listContainers } from '../../../core/docker/api/containers.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 import { replicasOf, type RawService, type RawSpec } from '../../../core/state/read/rawService.ts'
 import { updateServiceSpec, readMountedTasks, summarizeSpec } from '../../services/index.ts'
@@ -93,13 +92,8 @@ export async function isInUse(
   const engine = await move.connect(side, signal)
   // Other services may keep reading a host path, so look for the containers of the moved services instead.
   for (const { id } of move.record.paths?.length ? move.record.services : []) {
-    const about = 'the containers'
-    const query = { filters: { label: [`${SERVICE_ID_LABEL}=${id}`] } }
-    if (
-      parseList(await requestJson(engine, { path: '/containers/json', query, about }, signal), about).length >
-      0
-    )
-      return true
+    const filters = { label: [`${SERVICE_ID_LABEL}=${id}`] }
+    if ((await listContainers(engine, signal, { filters })).length > 0) return true
   }
   const containers = await Promise.all(
     move.record.volumes.map((names) =>

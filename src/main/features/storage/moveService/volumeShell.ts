@@ -5,8 +5,8 @@ import { stallError, STALL_TIMEOUT_MS } from '../../../core/actions/timeouts.ts'
 import { createContainer, removeContainer } from '../../../core/containers/createContainer.ts'
 import { execStream } from '../../../core/docker/containerExec.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { engineRequest } from '../../../core/docker/engineRequest.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
+import { controlContainer } from '../../../core/docker/api/containers.ts'
 import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
 import type { CommandExit, PipeCommand, PipeOptions, Transfer } from '../../../core/transfer/transfer.ts'
 import { copyLabel } from '../copyVolumeData.ts'
@@ -214,7 +214,7 @@ export async function openVolumeShell(
         { about: subject, logins: registryAuth, name },
         signal,
       )
-      await engineRequest(engine, { method: 'POST', path: `/containers/${id}/start`, about: subject }, signal)
+      await controlContainer(engine, id, 'start', signal, { about: subject })
       const shell: VolumeShell = {
         label: subject,
         container: id,

@@ -7,8 +7,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { KeptPath } from '../../../../shared/storage/backup.ts'
 import { isLogFolder, isSystemPath, type HostPathInfo } from '../../../../shared/storage/classifyMount.ts'
 import { cleanPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
-import { getPath, textOf } from '../../../../shared/util/json.ts'
-import { requestJson } from '../../../core/docker/readRequests.ts'
+import { readDockerRootDir } from '../../../core/docker/readDockerRootDir.ts'
 import {
   EXIT_SHARE_HAS_FILES,
   EXIT_SWAP_INCOMPLETE,
@@ -171,8 +170,7 @@ export async function resolveHostTarget(
     throw new AppError('host.commandFailed', `${path} cannot be read: ${describeFileFailure(result)}.`, {
       hint: 'Check the path on the node.',
     })
-  const info = await requestJson(await job.host.engine(signal), { path: '/info', about: 'the node' }, signal)
-  const dockerRoot = textOf(getPath(info, 'DockerRootDir')) || '/var/lib/docker'
+  const dockerRoot = await readDockerRootDir(await job.host.engine(signal), signal, 'the node')
   const kind = z.enum(['folder', 'empty', 'file', 'missing']).safeParse(found).data
   if (
     kind === undefined ||

@@ -4,8 +4,8 @@
 import { dirname } from 'node:path/posix'
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
-import { requestJson } from '../../../core/docker/readRequests.ts'
 import { parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
+import { inspectRawVolume } from '../../../core/docker/api/volumes.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { runContainer } from '../../../core/containers/runContainer.ts'
 import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
@@ -150,8 +150,7 @@ export async function runVolumeScript(
   signal: AbortSignal,
 ): Promise<ScriptResult> {
   const subject = `volume ${staging}`
-  const path = `/volumes/${encodeURIComponent(staging)}`
-  const raw = await requestJson(await job.host.engine(signal), { path, about: subject }, signal)
+  const raw = await inspectRawVolume(await job.host.engine(signal), staging, signal)
   const { Mountpoint } = parseRecord(volumeRecord, raw, subject)
   if (!Mountpoint.endsWith(`/${staging}/_data`)) throw notSwappableError(target)
   const mount = { Type: 'bind', Source: dirname(dirname(Mountpoint)), Target: '/volumes' }

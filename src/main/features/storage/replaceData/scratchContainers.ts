@@ -5,9 +5,9 @@ import { hostname } from 'node:os'
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { requestJson } from '../../../core/docker/readRequests.ts'
-import { engineRequest } from '../../../core/docker/engineRequest.ts'
-import { labelMap, parseList, parseRecord, text, numberOrZero } from '../../../core/docker/fieldSchemas.ts'
+import { labelMap, parseRecord, text, numberOrZero } from '../../../core/docker/fieldSchemas.ts'
+import { listContainers, controlContainer } from '../../../core/docker/api/containers.ts'
+import { isNotFound } from '../../../core/docker/notFound.ts'
 import { removeContainer } from '../../../core/containers/createContainer.ts'
 import { hasInstanceExited, createInstanceId } from '../../../core/store/processInstance.ts'
 
@@ -48,11 +48,11 @@ export function isAbandoned(labels: Readonly<Record<string, string>>, createdAt:
  */
 export async function cleanUpScratch(engine: Engine, signal: AbortSignal): Promise<void> {
   const subject = 'leftover backup containers'
-  const query = { all: true, filters: { label: [scratchLabel] } }
-  const containers = parseList(
-    await requestJson(engine, { path: '/containers/json', query, about: subject }, signal),
-    subject,
-  )
+  const containers = await listContainers(engine, signal, {
+    all: true,
+    filters: { label: [scratchLabel] },
+    about: subject,
+  })
   for (const { Id, Created, State, Labels } of containers.map((each) =>
     parseRecord(containerRecord, each, subject),
   )) {
@@ -65,14 +65,13 @@ export async function cleanUpScratch(engine: Engine, signal: AbortSignal): Promi
 }
 
 const setPauseState = async (engine: Engine, id: string, verb: 'pause' | 'unpause', signal: AbortSignal) => {
-  const request = { method: 'POST', path: `/containers/${id}/${verb}`, about: 'a container' } as const
   try {
-    await engineRequest(engine, request, signal)
+    await controlContainer(engine, id, verb, signal, { about: 'a container' })
   } catch (error) {
     // Ignore the error if the container has exited or, after a retry, is already in the requested state.
     const isDone =
       error instanceof AppError && /is (?:already|not) paused|is not running/i.test(error.message)
-    if (!isDone && !(error instanceof AppError && error.code === 'engine.notFound')) throw error
+    if (!isDone && !isNotFound(error)) throw error
   }
 }
 /** Docker freezes the container's processes and suspends its health checks. */

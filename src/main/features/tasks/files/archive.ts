@@ -6,7 +6,8 @@ import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import { joinPath } from '../../../../shared/model/containers/containerFile.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
-import { requestStream } from '../../../core/docker/readRequests.ts'
+import { readContainerArchive } from '../../../core/docker/api/containers.ts'
+import { isNotFound } from '../../../core/docker/notFound.ts'
 import type { TaskContainer } from '../taskContainer.ts'
 import type { ListedFile, Listing } from './listFolder.ts'
 
@@ -71,7 +72,7 @@ async function requestStat({ engine, id, name }: TaskContainer, path: string, si
  */
 function toPathError(error: unknown, name: string, path: string): AppError {
   const appError = toAppError(error, `${path} in ${name}`)
-  return appError.code === 'engine.notFound'
+  return isNotFound(appError)
     ? new AppError('engine.notFound', `${path} does not exist in ${name}.`, { cause: error })
     : appError
 }
@@ -80,12 +81,7 @@ export const readArchive = (
   { engine, id, name }: TaskContainer,
   path: string,
   signal: AbortSignal,
-): Promise<IncomingMessage> =>
-  requestStream(
-    engine,
-    { path: `/containers/${encodeURIComponent(id)}/archive`, query: { path }, about: `${path} in ${name}` },
-    signal,
-  )
+): Promise<IncomingMessage> => readContainerArchive(engine, id, signal, { path, about: `${path} in ${name}` })
 
 /**
  * To list a folder, Docker sends an archive of everything in it, including subfolders. Reading stops at these

@@ -4,6 +4,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import { MAX_TRANSFER_BYTES, baseNameOf } from '../../../../shared/model/containers/containerFile.ts'
 import type { DownloadItem } from '../../../../shared/model/containers/download.ts'
 import { execStream } from '../../../core/docker/containerExec.ts'
+import { isNotFound } from '../../../core/docker/notFound.ts'
 import { toPieces } from '../../../core/downloads/toPieces.ts'
 import type { TaskContainer } from '../taskContainer.ts'
 import { readArchive, statPath, type PathStat } from './archive.ts'
@@ -19,7 +20,7 @@ export async function* download(
   try {
     stat = await statPath(container, path, signal)
   } catch (error) {
-    if (!(error instanceof AppError) || error.code !== 'engine.notFound' || !container.isRunning) throw error
+    if (!isNotFound(error) || !container.isRunning) throw error
     // The archive API cannot see in-memory files such as secrets and /proc, but a process in the container can.
     const bytes = readWithExec(container, path, error, signal)
     // Read before yielding `begin`, so that a missing file causes an error instead of an empty download.

@@ -18,6 +18,7 @@ import {
 import { connectionQuery, parseInput, parseQuery, resolveConnection, type RestRequest } from '../request.ts'
 import { data } from '../response.ts'
 import type { Handler } from '../route.ts'
+import { isNotFound } from '../../../core/docker/notFound.ts'
 
 /** Parses a boolean query parameter. An invalid value is returned unchanged and fails validation later. */
 const flag = z
@@ -58,7 +59,7 @@ async function isGone(
     await client.nodes.get({ connectionId, node: target.id ?? target.name }, { signal })
     return false
   } catch (error) {
-    return error instanceof AppError && error.code === 'engine.notFound'
+    return isNotFound(error)
   }
 }
 

@@ -3,9 +3,9 @@ import { z } from 'zod'
 import type { AppError } from '../../../../../shared/errors.ts'
 import type { MachineFacts } from '../../../../../shared/model/setup/setup.ts'
 import { toAppError } from '../../../../core/docker/toAppError.ts'
+import { readInfo, readVersion } from '../../../../core/docker/api/system.ts'
 import { driverStatus, usesContainerdStore } from '../../../../core/hosts/dockerDisks.ts'
 import type { Host } from '../../../../core/hosts/host.ts'
-import { requestJson } from '../../../../core/docker/readRequests.ts'
 import type { MachineReading } from './inspectionResult.ts'
 
 export type EngineStatus =
@@ -48,8 +48,8 @@ export async function queryEngine(host: Host, signal: AbortSignal): Promise<Engi
   try {
     const engine = await host.engine(signal)
     const [info, version] = await Promise.all([
-      requestJson(engine, { path: '/info', about: 'Docker' }, signal),
-      requestJson(engine, { path: '/version', about: 'Docker' }, signal),
+      readInfo(engine, signal, { about: 'Docker' }),
+      readVersion(engine, signal, { about: 'Docker' }),
     ])
     return { kind: 'answers', info: engineInfo.parse(info), version: engineVersion.parse(version) }
   } catch (error) {
