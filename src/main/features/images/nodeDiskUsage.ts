@@ -4,7 +4,6 @@ import type { NodeSpace } from '../../../shared/model/containers/image.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
 import { DAY_MS } from '../../../shared/util/unitSizes.ts'
 import { runWithTimeout } from '../../../shared/util/withTimeout.ts'
-import { requestJson } from '../../core/docker/readRequests.ts'
 import { readDiskUsage, type DockerDiskUsage } from '../../core/docker/diskUsage.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { Semaphore } from '../../core/jobs/semaphore.ts'
@@ -145,8 +144,7 @@ async function readSpaceUsed(
   if (measureVolumes) return readDiskUsage(engine, ['image', 'build-cache', 'volume'], signal)
   const read = (deadline: AbortSignal) => readDiskUsage(engine, ['image', 'build-cache'], deadline)
   return runWithTimeout(signal, DISK_USAGE_TIMEOUT_MS, read, async () => {
-    const about = 'the images'
-    const images = parseList(await requestJson(engine, { path: '/images/json', about }, signal), about)
+    const images = await listImages(engine, signal)
     const imageBytes = images.map(readImage).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
     return { imageBytes, images, containers: [], volumes: [], buildCache: [] }
   })

@@ -75,7 +75,7 @@ export async function runCommand(options: CommandOptions, signal: AbortSignal): 
   const execId = await createExec(engine, container, body, setupSignal)
   signal.throwIfAborted()
 
-  const started = { ...options, mark: marker, execId: z.object({ Id: z.string() }).parse(created).Id }
+  const started = { ...options, mark: marker, execId }
   const detach = new AbortController()
   try {
     const interrupt = withTimeout(signal, timeoutMs)
