@@ -1,6 +1,6 @@
 // Runs the commands against the demo engine, through a proxy that records their requests.
 import { once } from 'node:events'
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer, request, type IncomingMessage } from 'node:http'
 import { dirname, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -100,6 +100,21 @@ const readCredentials = (path: string) =>
   findRequests(path)
     .map(({ headers }) => Buffer.from(String(headers['x-registry-auth'] ?? ''), 'base64').toString())
     .join()
+
+test('prints the sample plan in the README', async () => {
+  const shop = (tag: number, replicas: number, settings: object) => ({
+    services: { web: { image: `${REGISTRY}/web:${tag}`, deploy: { replicas }, ...settings }, worker: web },
+  })
+  write('site.conf', 'listen 80;')
+  await run(0, 'deploy -c - sample', shop(1, 2, {}))
+  const output = await run(0, 'plan -c - sample', {
+    ...shop(2, 3, { environment: { DB_PASSWORD: 'correct-horse' }, configs: ['site'] }),
+    configs: { site: { file: './site.conf' } },
+  })
+  const readme = readFileSync(new URL('../../../README.md', import.meta.url), 'utf8')
+  const [, sample] = /^Stack shop on .*\n([^`]+)/m.exec(readme) ?? []
+  expect(output.replace(/^Stack .*\n/, '').replaceAll('sample_', 'shop_')).toBe(sample)
+})
 
 test('removes a service only with --prune', async () => {
   await run(0, 'deploy -c - prune', { services: { web, old: web } })
