@@ -89,6 +89,7 @@ export function fingerprint(folder: string): string {
     'build/icons/256x256.png',
     // The manual is part of the build.
     'README.md',
+    'CONTRIBUTING.md',
     'LICENSE',
     'scripts/renderManual.ts',
     'scripts/manualSearch.ts',

@@ -77,11 +77,12 @@ function setUpSearch(field: HTMLInputElement, results: HTMLElement, article: HTM
   field.addEventListener('keydown', ({ key }) => {
     if (key === 'Enter' && !results.hidden) results.querySelector('a')?.click()
   })
-  // A link to a heading on this page does not load the page again, so show the article before the browser scrolls.
-  results.addEventListener('click', ({ target }) => {
-    if (!(target instanceof HTMLAnchorElement)) return
+  // Opening a heading of this page, from a result, the navigation or F1, does not load the page again.
+  addEventListener('popstate', () => {
+    if (!article.hidden) return
     field.value = ''
     void update()
+    document.querySelector(`[id="${CSS.escape(location.hash.slice(1))}"]`)?.scrollIntoView()
   })
   document.addEventListener('keydown', (event) => {
     if (event.key !== '/' || event.target === field) return
@@ -97,4 +98,6 @@ if (typeof document !== 'undefined') {
   const results = document.querySelector<HTMLElement>('#search-results')
   const article = document.querySelector('article')
   if (field !== null && results !== null && article !== null) setUpSearch(field, results, article)
+  const current = document.querySelector<HTMLElement>('nav [aria-current]')
+  document.querySelector('nav')?.scrollTo(0, (current?.offsetTop ?? 0) - innerHeight / 2)
 }

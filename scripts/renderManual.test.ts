@@ -1,6 +1,6 @@
 import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { renderManual } from './renderManual.ts'
 import { root } from './nodeVersion.mjs'
@@ -42,9 +42,25 @@ describe('links', () => {
     expect(links.filter(({ file, link }) => !existsSync(join(root, dirname(file), link)))).toEqual([])
   })
 
-  it('has the topic of every page of the app', () => {
-    const links = clusterPages.map((page) => getManualUrl(page.manual).replace('/manual/', ''))
+  it('has the topic of every page and tab of the app', () => {
+    const routes = clusterPages.flatMap(({ path, manualByTab = {} }) =>
+      ['', ...Object.keys(manualByTab)].map((tab) => `/c/id/${path.replace('/:tab?', '')}?tab=${tab}`),
+    )
+    const links = ['/', '/settings', '/setup/id', ...routes].map((route) =>
+      getManualUrl(route).replace('/manual/', ''),
+    )
     expect(links.filter((link) => !isInManual(link))).toEqual([])
+  })
+
+  it.each([
+    ['/settings', 'install.html#settings'],
+    ['/c/id/storage/+backups', 'backups.html'],
+    ['/c/id/services/web/logs', 'monitoring.html#logs'],
+    ['/c/id/nodes/node1?tab=metrics', 'monitoring.html#metrics'],
+    ['/c/id/services/logs', 'services.html#change-a-service'],
+    ['/c/id/services/web/constructor', 'services.html#change-a-service'],
+  ])('opens the topic of %s: %s', (route, link) => {
+    expect(getManualUrl(route)).toBe(`/manual/${link}`)
   })
 
   it('has every page that the interface and error messages name', () => {
@@ -55,6 +71,23 @@ describe('links', () => {
     expect(links).not.toEqual([])
     expect(links.filter(({ link }) => !isInManual(link.replace('.md', '.html')))).toEqual([])
   })
+})
+
+it("lists every page once in the navigation, in the groups of the README's index", () => {
+  const groups = [
+    ...String(manual.get('index.html')).matchAll(/<div role="group" aria-label="(.+?)">(.*?)<\/div>/g),
+  ]
+  expect(groups.map(([, title]) => title)).toEqual([
+    'Start',
+    'Everyday work',
+    'Data',
+    'Automation',
+    'Reference',
+    'Contributing',
+  ])
+  const listed = groups.flatMap(([, , html = '']) => html.match(/[\w-]+(?=\.html")/g) ?? [])
+  const pages = globSync('docs/*.md', { cwd: root }).map((file) => basename(file, '.md'))
+  expect(listed.toSorted()).toEqual([...pages, 'contributing'].toSorted())
 })
 
 describe('search', () => {
@@ -89,7 +122,6 @@ it('lists the licenses of both bundles verbatim, each package once', async ({ on
     LICENSE: 'MIT',
     'scripts/manual.css': '',
     'scripts/manualSearch.ts': '',
-    'docs/api.md': '# API',
     'out/main/licenses.md': `# Licenses\n\n## ssh2 - 1.17.0\n\n## Terms\nBrian <brian@example.com>\n\n${zod}`,
     'out/renderer/licenses.md': `# Licenses\n\n## react - 19.3.1 (MIT)\n\nLicense of React\n\n${zod}`,
   })) {

@@ -1,5 +1,5 @@
-// Renders README.md, docs/ and the license texts as static pages under /manual, so that the manual works offline.
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+// Renders README.md, the pages in its index and the license texts as static pages under /manual, so that the manual works offline.
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, extname, join, posix } from 'node:path'
 import { Marked } from 'marked'
 import { gfmHeadingId } from 'marked-gfm-heading-id'
@@ -13,6 +13,11 @@ interface Page {
   readonly file: string
   readonly title: string
   readonly html: string
+}
+
+interface PageGroup {
+  readonly title: string
+  readonly links: ReadonlyArray<{ readonly title: string; readonly source: string }>
 }
 
 /**
@@ -54,14 +59,8 @@ export const manualPlugin = (root: string): Plugin => ({
 })
 
 export async function renderManual(root: string): Promise<Manual> {
-  const docs = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md'))
-  // The navigation lists the pages in the same order as the README.
-  const readme = readFileSync(join(root, 'README.md'), 'utf8')
-  const position = (name: string): number => readme.lastIndexOf(`(docs/${name})`)
-  const sources = [
-    'README.md',
-    ...docs.sort((a, b) => position(a) - position(b)).map((name) => `docs/${name}`),
-  ]
+  const groups = readIndex(readFileSync(join(root, 'README.md'), 'utf8'))
+  const sources = ['README.md', ...groups.flatMap(({ links }) => links.map(({ source }) => source))]
   const files = new Map<string, string | Buffer>()
   const addImage = (source: string): string => {
     const file = source.replace(/^docs\//, '')
@@ -69,8 +68,7 @@ export async function renderManual(root: string): Promise<Manual> {
     return file
   }
   const topics = sources.map((source) => renderPage(root, source, sources, addImage))
-  const pages = [...topics, renderLicenses(root)]
-  for (const page of pages) files.set(page.file, renderDocument(page, pages))
+  for (const page of [...topics, renderLicenses(root)]) files.set(page.file, renderDocument(page, groups))
   const script = join(root, 'scripts/manualSearch.ts')
   return files
     .set(
@@ -81,8 +79,25 @@ export async function renderManual(root: string): Promise<Manual> {
     .set('manual.css', readFileSync(join(root, 'scripts/manual.css')))
 }
 
+/** Reads the index under the README's heading "Manual": one subheading for each group, and one table row for each page. */
+function readIndex(readme: string): PageGroup[] {
+  const index = readme.split(/^## /m).find((section) => /^Manual\s/.test(section)) ?? ''
+  return index
+    .split(/^### /m)
+    .slice(1)
+    .map((group) => ({
+      title: group.slice(0, group.indexOf('\n')).trim(),
+      links: [...group.matchAll(/^\| \[(.+?)\]\((.+?)\)/gm)].map(([, title = '', source = '']) => ({
+        title,
+        source,
+      })),
+    }))
+}
+
 function toSections({ file, title, html }: Page): ManualSection[] {
-  const [intro = '', ...parts] = html.replace(/<h1.*?<\/h1>/, '').split(/<h[23] id="([^"]*)">(.*?)<\/h[23]>/)
+  const [intro = '', ...parts] = html
+    .replace(/<h1.*?<\/h1>/, '')
+    .split(/<h[2-4] id="([^"]*)">(.*?)<\/h[2-4]>/)
   const sections = [{ url: file, page: title, heading: '', text: toText(intro) }]
   for (let index = 0; index < parts.length; index += 3) {
     const [id = '', heading = '', body = ''] = parts.slice(index, index + 3)
@@ -102,7 +117,7 @@ const toText = (html: string): string =>
     .trim()
 
 const pageFile = (source: string): string =>
-  source === 'README.md' ? 'index.html' : `${posix.basename(source, '.md')}.html`
+  source === 'README.md' ? 'index.html' : `${posix.basename(source, '.md').toLowerCase()}.html`
 
 const isRelative = (href: string): boolean => !URL.canParse(href) && !href.startsWith('#')
 
@@ -158,11 +173,23 @@ function renderLicenses(root: string): Page {
   return { file: 'licenses.html', title: 'Licenses', html: html.join('\n') }
 }
 
-function renderDocument(page: Page, pages: readonly Page[]): string {
-  const links = pages.map(
-    ({ file, title }) =>
-      `<a href="${file}"${file === page.file ? ' aria-current="page"' : ''}>${escapeHtml(title)}</a>`,
+/** The current page's link is followed by links to its sections. */
+function renderNavigation(page: Page, groups: readonly PageGroup[]): string {
+  const sections = [...page.html.matchAll(/<h2 id="([^"]*)">(.*?)<\/h2>/g)].map(
+    ([, id, heading = '']) => `<a class="section" href="#${id}">${escapeHtml(toText(heading))}</a>`,
   )
+  const link = (file: string, title: string): string =>
+    file === page.file
+      ? `<a href="${file}" aria-current="page">${escapeHtml(title)}</a>${sections.join('')}`
+      : `<a href="${file}">${escapeHtml(title)}</a>`
+  const renderGroup = ({ title, links }: PageGroup): string =>
+    `<div role="group" aria-label="${escapeHtml(title)}"><b>${escapeHtml(title)}</b>${links.map((each) => link(pageFile(each.source), each.title)).join('')}</div>`
+  return (
+    link('index.html', 'Introduction') + groups.map(renderGroup).join('') + link('licenses.html', 'Licenses')
+  )
+}
+
+function renderDocument(page: Page, groups: readonly PageGroup[]): string {
   return `<!doctype html>
 <html lang="en">
 <head>
@@ -174,7 +201,7 @@ function renderDocument(page: Page, pages: readonly Page[]): string {
 <script type="module" src="search.js"></script>
 </head>
 <body>
-<nav aria-label="Manual"><strong>Swarmdeck manual</strong><input type="search" aria-label="Search the manual" placeholder="Search">${links.join('')}</nav>
+<nav aria-label="Manual"><header><strong>Swarmdeck manual</strong><input type="search" aria-label="Search the manual" placeholder="Search"></header>${renderNavigation(page, groups)}</nav>
 <main>
 <section id="search-results" aria-label="Search results" hidden></section>
 <article>

@@ -17,9 +17,16 @@ test('the manual opens at the topic of the page, and can be searched', async ({ 
   const screen = await new Welcome(page).openDemo()
   await screen.goTo('secrets')
   const reopened = app.waitForEvent('window')
-  await native.clickMenuItem('Manual')
+  await page.keyboard.press('F1')
   const topic = await reopened
   await expect(topic.getByRole('heading', { name: 'Secrets and configs' })).toBeInViewport()
+
+  // Another section of the same page replaces the search results, although the page does not load again.
+  await topic.getByRole('searchbox').fill('drain')
+  await screen.goTo('services/new')
+  await page.keyboard.press('F1')
+  await expect(topic.getByRole('heading', { name: 'Create a service' })).toBeInViewport()
+  await topic.getByRole('heading', { level: 1 }).click()
 
   await topic.keyboard.press('/')
   await topic.keyboard.type('slack')

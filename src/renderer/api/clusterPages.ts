@@ -26,6 +26,8 @@ export interface ClusterPage {
   readonly title: string
   /** The page's topic, as a file name in `docs` without the extension, and optionally `#anchor`. */
   readonly manual: string
+  /** The topics of tabs that `manual` does not cover, by the tab's name in the URL. */
+  readonly manualByTab?: Readonly<Record<string, string>>
   /** Lists the page in the sidebar. */
   readonly icon?: TablerIcon
   /** Adds a gap above the page in the sidebar. */
@@ -40,6 +42,7 @@ export interface ClusterPage {
 
 const scoped = { allowsStackScope: true } as const
 const form = { isForm: true } as const
+const monitoringTabs = { logs: 'monitoring#logs', metrics: 'monitoring#metrics' } as const
 
 /** In sidebar order. The first page that matches a URL is used. */
 export const clusterPages: readonly ClusterPage[] = [
@@ -54,7 +57,7 @@ export const clusterPages: readonly ClusterPage[] = [
   {
     path: 'topology',
     title: 'Topology',
-    manual: 'clusters',
+    manual: 'clusters#topology',
     icon: IconTopologyStar3,
     keywords: 'map graph diagram visualizer',
   },
@@ -72,7 +75,7 @@ export const clusterPages: readonly ClusterPage[] = [
     manual: 'clusters#network-test',
     keywords: 'overlay connectivity ping packets open blocked ports firewall mtu',
   },
-  { path: 'nodes/:node', title: ':name', manual: 'nodes' },
+  { path: 'nodes/:node', title: ':name', manual: 'nodes#manage-nodes', manualByTab: monitoringTabs },
   {
     path: 'services',
     title: 'Services',
@@ -84,13 +87,25 @@ export const clusterPages: readonly ClusterPage[] = [
   {
     path: 'services/new',
     title: 'New service',
-    manual: 'services',
+    manual: 'services#create-a-service',
     keywords: 'create add run container',
     ...form,
   },
-  { path: 'services/:service/edit', title: 'Edit :name', manual: 'services', ...scoped },
-  { path: 'services/:service/tasks/:task/:tab?', title: 'Task of :name', manual: 'services', ...scoped },
-  { path: 'services/:service/:tab?', title: ':name', manual: 'services', ...scoped },
+  { path: 'services/:service/edit', title: 'Edit :name', manual: 'services#change-a-service', ...scoped },
+  {
+    path: 'services/:service/tasks/:task/:tab?',
+    title: 'Task of :name',
+    manual: 'services#tasks',
+    manualByTab: { ...monitoringTabs, terminal: 'services#terminals' },
+    ...scoped,
+  },
+  {
+    path: 'services/:service/:tab?',
+    title: ':name',
+    manual: 'services#change-a-service',
+    manualByTab: { ...monitoringTabs, history: 'monitoring#activity', database: 'databases' },
+    ...scoped,
+  },
   { path: 'logs', title: 'Logs', manual: 'monitoring#logs', ...scoped },
   { path: 'stacks', title: 'Stacks', manual: 'stacks', icon: IconStack2, keywords: 'projects', ...scoped },
   {
@@ -108,9 +123,15 @@ export const clusterPages: readonly ClusterPage[] = [
     keywords: 'catalog marketplace store install',
     ...scoped,
   },
-  { path: 'stacks/:stack/edit', title: 'Edit :name', manual: 'stacks', ...scoped },
-  { path: 'stacks/:stack/history/:revision', title: ':name', manual: 'stacks', ...scoped },
-  { path: 'stacks/:stack/:tab?', title: ':name', manual: 'stacks', ...scoped },
+  { path: 'stacks/:stack/edit', title: 'Edit :name', manual: 'stacks#change-a-stack', ...scoped },
+  { path: 'stacks/:stack/history/:revision', title: ':name', manual: 'stacks#roll-back-a-stack', ...scoped },
+  {
+    path: 'stacks/:stack/:tab?',
+    title: ':name',
+    manual: 'stacks#change-a-stack',
+    manualByTab: { ...monitoringTabs, history: 'stacks#roll-back-a-stack' },
+    ...scoped,
+  },
   { path: 'apps', title: 'Apps', manual: 'apps', icon: IconApps, keywords: 'applications builds' },
   {
     path: 'apps/+new',
@@ -119,7 +140,12 @@ export const clusterPages: readonly ClusterPage[] = [
     keywords: 'create add deploy git github repository source dockerfile',
     ...form,
   },
-  { path: 'apps/:app/:tab?', title: ':name', manual: 'apps' },
+  {
+    path: 'apps/:app/:tab?',
+    title: ':name',
+    manual: 'apps#deploy-a-new-version',
+    manualByTab: monitoringTabs,
+  },
   {
     path: 'storage',
     title: 'Storage',
@@ -141,7 +167,12 @@ export const clusterPages: readonly ClusterPage[] = [
     manual: 'backups',
     keywords: 'restore snapshots retention test verify delete',
   },
-  { path: 'storage/+shares', title: 'Shares', manual: 'storage', keywords: 'nfs cifs smb samba nas' },
+  {
+    path: 'storage/+shares',
+    title: 'Shares',
+    manual: 'storage#nfs-and-cifs-shares',
+    keywords: 'nfs cifs smb samba nas',
+  },
   { path: 'storage/:volume', title: ':name', manual: 'storage', ...scoped },
   {
     path: 'secrets',
@@ -194,7 +225,13 @@ export const clusterPages: readonly ClusterPage[] = [
     keywords: 'rules schedules cron jobs autoscale autoscaling',
     ...scoped,
   },
-  { path: 'cluster', title: 'Cluster', manual: 'clusters', icon: IconHexagons, keywords: 'swarm' },
+  {
+    path: 'cluster',
+    title: 'Cluster',
+    manual: 'clusters#swarm-settings',
+    icon: IconHexagons,
+    keywords: 'swarm',
+  },
   {
     path: 'cluster/recovery',
     title: 'Recovery',
@@ -211,13 +248,18 @@ export const getPageUrl = (connectionId: string, { path }: ClusterPage): string 
 export const findParentPage = ({ path }: ClusterPage): ClusterPage | undefined =>
   clusterPages.find((each) => each.icon !== undefined && path.startsWith(`${each.path}/`))
 
-/** Returns the page that a URL opens, and the value of its first parameter. */
-export function matchClusterPage(url: string): { readonly page: ClusterPage; readonly name: string } | null {
-  const pathname = safeDecode(url.replace(/\?.*/, ''))
+/** Returns the page that a URL opens, the value of its first parameter, and its tab. */
+export function matchClusterPage(
+  url: string,
+): { readonly page: ClusterPage; readonly name: string; readonly tab: string } | null {
+  const [path = '', query] = url.split('?')
+  const pathname = safeDecode(path)
   for (const page of clusterPages) {
     const pattern: string = `/c/:connectionId/${page.path}`
     const match = matchPath(pattern, pathname)
-    if (match !== null) return { page, name: Object.values(match.params)[1] ?? '' }
+    if (match === null) continue
+    const tab = match.params['tab'] ?? new URLSearchParams(query).get('tab') ?? ''
+    return { page, name: Object.values(match.params)[1] ?? '', tab }
   }
   return null
 }

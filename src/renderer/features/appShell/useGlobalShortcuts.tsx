@@ -4,6 +4,7 @@ import { useHotkeys } from '@mantine/hooks'
 import { useNavigate } from 'react-router'
 import { address } from '../../api/pageUrls.ts'
 import { openDialog } from '../../ui/dialog/openDialog.tsx'
+import { openManual } from '../../ui/navigation/openManual.ts'
 import { ShortcutList } from './ShortcutList.tsx'
 
 /**
@@ -12,7 +13,13 @@ import { ShortcutList } from './ShortcutList.tsx'
  */
 export function useGlobalShortcuts(): void {
   const navigate = useNavigate()
-  useHotkeys([['mod+,', () => void navigate(address.settings)]], [])
+  useHotkeys(
+    [
+      ['mod+,', () => void navigate(address.settings)],
+      ['F1', openManual],
+    ],
+    [],
+  )
   useHotkeys([
     ['alt+ArrowLeft', () => void navigate(-1)],
     ['alt+ArrowRight', () => void navigate(1)],

@@ -1,13 +1,20 @@
 import { matchClusterPage } from '../../api/clusterPages.ts'
+import { address } from '../../api/pageUrls.ts'
 
-function getManualTopic(pathname: string): string {
-  if (pathname.startsWith('/setup/')) return 'setup'
-  return matchClusterPage(pathname)?.page.manual ?? 'getting-started'
+function getManualTopic(url: string): string {
+  if (url.startsWith('/setup/')) return 'setup'
+  if (url.startsWith(address.settings)) return 'install#settings'
+  const match = matchClusterPage(url)
+  if (match === null) return 'getting-started'
+  const { manual, manualByTab = {} } = match.page
+  return new Map(Object.entries(manualByTab)).get(match.tab) ?? manual
 }
 
-export const getManualUrl = (topic: string): string => `/manual/${topic.replace(/#|$/, '.html$&')}`
+/** @param url the route of a page, with its query string */
+export const getManualUrl = (url: string): string =>
+  `/manual/${getManualTopic(url).replace(/#|$/, '.html$&')}`
 
 /** Opens the manual at the topic of the current page. */
 export function openManual(): void {
-  window.open(getManualUrl(getManualTopic(location.hash.slice(1))), '_blank', 'noopener')
+  window.open(getManualUrl(location.hash.slice(1)), '_blank', 'noopener')
 }

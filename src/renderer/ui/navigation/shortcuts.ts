@@ -25,6 +25,7 @@ export const shortcuts: readonly Shortcut[] = [
   { keys: ['Shift', 'F10'], description: 'Open the menu of the highlighted row' },
   { keys: ['X'], description: 'Select the highlighted row' },
   { keys: ['Space'], description: 'Select the highlighted row; in the node list, show the node’s metrics' },
+  { keys: ['F1'], description: 'Open the manual for this page' },
   { keys: ['?'], description: 'Show this list' },
   { keys: isMac ? ['⌘', '['] : ['Alt', '←'], description: 'Go back' },
   { keys: isMac ? ['⌘', ']'] : ['Alt', '→'], description: 'Go forward' },
