@@ -38,7 +38,7 @@ export function retryIfStalled<T>(
 
 /**
  * Retries while Docker times out waiting for the managers. Fails immediately if the quorum is lost.
- * @param request must be read-only
+ * @param request must be idempotent
  * @param timeoutMs time limit for retries, after which Docker's error is thrown
  */
 export async function retryDuringElection<T>(

@@ -1,10 +1,9 @@
 // Reads and updates the raw swarm spec. On a version conflict, it rereads the spec and reapplies the change.
-import { setTimeout as wait } from 'node:timers/promises'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { isOutOfSequence } from '../services/index.ts'
 import { inspectSwarm, updateSwarm } from '../../core/docker/api/system.ts'
+import { MAX_UPDATE_ATTEMPTS, retryOnConflict } from '../../core/docker/retryOnConflict.ts'
 
 const integer = z.number()
 /** Lists only the fields that actions change. All others pass through untouched. */
@@ -46,8 +45,6 @@ export interface Rotations {
   readonly rotateManagerUnlockKey?: 'true'
 }
 
-const MAX_ATTEMPTS = 6
-
 /** Throws a `swarm.*` error if the node is locked or not a manager, or if the swarm has no leader. */
 export async function readSwarm(engine: Engine, signal: AbortSignal): Promise<RawSwarm> {
   const response = await inspectSwarm(engine, signal)
@@ -67,23 +64,13 @@ export async function changeSwarm(
   rotations: Rotations,
   signal: AbortSignal,
 ): Promise<RawSwarm> {
-  for (let attempt = 1; ; attempt += 1) {
+  const update = async (): Promise<RawSwarm> => {
     const before = await readSwarm(engine, signal)
-    const body = apply(before)
-    try {
-      await updateSwarm(engine, body, signal, { version: before.Version.Index, ...rotations })
-      return before
-    } catch (error) {
-      if (!isOutOfSequence(error)) throw error
-      if (attempt === MAX_ATTEMPTS) {
-        throw new AppError(
-          'engine.conflict',
-          `The update failed ${MAX_ATTEMPTS} times because someone else keeps changing the swarm.`,
-        )
-      }
-      await wait(20 * attempt * (1 + Math.random()), undefined, { signal })
-    }
+    await updateSwarm(engine, apply(before), signal, { version: before.Version.Index, ...rotations })
+    return before
   }
+  const conflict = `The update failed ${MAX_UPDATE_ATTEMPTS} times because someone else keeps changing the swarm.`
+  return retryOnConflict(update, signal, () => conflict)
 }
 
 /** Pass this to `changeSwarm` to rotate a join token or the unlock key without changing the spec. */

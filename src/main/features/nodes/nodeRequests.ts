@@ -1,13 +1,12 @@
 // Reads a node exactly as Docker returns it, and updates its spec with retries on version conflicts.
-import { setTimeout as wait } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { isManagerTimeout, retryDuringElection } from '../../core/state/leaderElection.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { updateObject } from '../../core/docker/api/objects.ts'
-import { isOutOfSequence } from '../services/index.ts'
 import { inspectNode } from '../../core/state/read/nodes.ts'
+import { MAX_UPDATE_ATTEMPTS, retryOnConflict } from '../../core/docker/retryOnConflict.ts'
 
 /**
  * A custom schema is needed because `z.record` drops a label named `__proto__`. The next node update would
@@ -37,7 +36,6 @@ export type RawNodeSpec = RawNode['Spec']
  * How long to keep retrying a node update that times out. Docker gives up on each attempt after 20 seconds.
  */
 const UPDATE_TIMEOUT_MS = 120_000
-const MAX_ATTEMPTS = 6
 
 /** Reads a node by ID or name. Throws AppError `engine.notFound` if it does not exist. */
 export async function readNode(engine: Engine, reference: string, signal: AbortSignal): Promise<RawNode> {
@@ -67,34 +65,30 @@ export async function changeNode(
 ): Promise<RawNode> {
   const deadline = Date.now() + UPDATE_TIMEOUT_MS
   let sent: { readonly before: RawNode; readonly spec: RawNodeSpec } | null = null
-  for (let attempt = 1; ; attempt += 1) {
+  let hostname = reference
+  const update = async (): Promise<RawNode> => {
     const before = await retryDuringElection(() => readNode(engine, reference, signal), signal)
     if (sent !== null && isDeepStrictEqual(before.Spec, sent.spec)) return sent.before
     const spec = apply(before)
-    const about = `node ${hostnameOf(before)}`
+    hostname = hostnameOf(before)
+    const about = `node ${hostname}`
     try {
       await updateObject(engine, 'node', before.ID, spec, signal, { version: before.Version.Index, about })
       return before
     } catch (error) {
       // While the managers reconnect, an update can time out but still be applied. Remember the spec that was
       // sent, so that the retry does not mistake this update for someone else's change.
-      if (isManagerTimeout(error) && Date.now() < deadline) {
-        sent = { before, spec }
-        attempt -= 1
-        await wait(500, undefined, { signal })
-        continue
-      }
-      if (!isOutOfSequence(error)) throw error
-      if (attempt === MAX_ATTEMPTS) {
-        throw new AppError(
-          'engine.conflict',
-          `Could not update ${hostnameOf(before)} after ${MAX_ATTEMPTS} attempts because someone else keeps changing it.`,
-          { cause: error },
-        )
-      }
-      await wait(20 * attempt * (1 + Math.random()), undefined, { signal })
+      if (isManagerTimeout(error)) sent = { before, spec }
+      throw error
     }
   }
+  const describeConflict = () =>
+    `Could not update ${hostname} after ${MAX_UPDATE_ATTEMPTS} attempts because someone else keeps changing it.`
+  return retryOnConflict(
+    () => retryDuringElection(update, signal, deadline - Date.now()),
+    signal,
+    describeConflict,
+  )
 }
 
 export const hostnameOf = (node: RawNode): string => node.Description?.Hostname || node.ID

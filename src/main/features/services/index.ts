@@ -4,7 +4,7 @@ import { servicesHandlers } from './handlers.ts'
 import { serviceActions } from './actions.ts'
 
 export { canonicalizeSpec, restartsTasks, type NetworkNames } from './canonicalizeSpec.ts'
-export { updateServiceSpec, isOutOfSequence, staleValueError, type SpecChange } from './updateServiceSpec.ts'
+export { updateServiceSpec, staleValueError, type SpecChange } from './updateServiceSpec.ts'
 export { createService, draftToSpec } from './createService.ts'
 export { locateData, readMountedTasks, type DataLocation, type MountedTask } from './dataLocation.ts'
 export {

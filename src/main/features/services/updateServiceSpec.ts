@@ -1,13 +1,12 @@
 // Reads a service spec, modifies it and writes it back. If someone else updates the service in between,
 // Docker reports "update out of sequence". The spec is then read again and the change is reapplied.
-import { setTimeout as wait } from 'node:timers/promises'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { getDockerMessage } from '../../core/docker/engineRequest.ts'
 import { updateService } from '../../core/docker/api/services.ts'
 import { getUpdateAuth, registryAuthSourceOf } from '../registries/index.ts'
 import { imageOf, readService, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { recordOf } from '../../../shared/util/json.ts'
+import { MAX_UPDATE_ATTEMPTS, retryOnConflict } from '../../core/docker/retryOnConflict.ts'
 
 export interface SpecChange {
   /**
@@ -29,8 +28,6 @@ export interface ChangedService {
   readonly warnings: readonly string[]
 }
 
-const MAX_ATTEMPTS = 6
-
 /**
  * Throws AppError `engine.notFound` if the service does not exist, and `engine.conflict` if
  * every attempt conflicts with a concurrent update. Errors from `change.apply` are passed on.
@@ -41,32 +38,25 @@ export async function updateServiceSpec(
   change: SpecChange,
   signal: AbortSignal,
 ): Promise<ChangedService> {
-  for (let attempt = 1; ; attempt += 1) {
+  let name = reference
+  const update = async (): Promise<ChangedService> => {
     const before = await readService(engine, reference, signal)
     const requested = preservePlacement(before.Spec, await change.apply(before))
     const spec = dropUnusableSwapLimit(requested)
     const auth = getUpdateAuth(change.registryAuth, registryAuthSourceOf(before, imageOf(spec)))
-    try {
-      const warnings = await updateService(engine, before.ID, spec, signal, {
-        query: { version: before.Version.Index, ...auth.query, ...change.query },
-        registryAuth: auth.registryAuth,
-        about: `service ${before.Spec.Name}`,
-      })
-      if (spec !== requested)
-        warnings.push('The swap limit was also removed, because it requires a memory limit.')
-      return { before, warnings }
-    } catch (error) {
-      if (!isOutOfSequence(error)) throw error
-      if (attempt === MAX_ATTEMPTS) {
-        throw new AppError(
-          'engine.conflict',
-          `Could not update ${before.Spec.Name} after ${MAX_ATTEMPTS} attempts because someone else keeps changing it.`,
-          { cause: error },
-        )
-      }
-      await wait(20 * attempt * (1 + Math.random()), undefined, { signal })
-    }
+    name = before.Spec.Name
+    const warnings = await updateService(engine, before.ID, spec, signal, {
+      query: { version: before.Version.Index, ...auth.query, ...change.query },
+      registryAuth: auth.registryAuth,
+      about: `service ${name}`,
+    })
+    if (spec !== requested)
+      warnings.push('The swap limit was also removed, because it requires a memory limit.')
+    return { before, warnings }
   }
+  const describeConflict = () =>
+    `Could not update ${name} after ${MAX_UPDATE_ATTEMPTS} attempts because someone else keeps changing it.`
+  return retryOnConflict(update, signal, describeConflict)
 }
 
 /** Docker rejects a swap limit without a memory limit. */
@@ -86,9 +76,6 @@ const preservePlacement = (before: RawSpec, after: RawSpec): RawSpec =>
 
 export const losesPlacement = (before: RawSpec, after: RawSpec): boolean =>
   Boolean(before.TaskTemplate.Placement) && !after.TaskTemplate.Placement
-
-/** Returns true if Swarm rejected an update because the object changed after it was read. */
-export const isOutOfSequence = (error: unknown): boolean => /out of sequence/i.test(getDockerMessage(error))
 
 /** Creates the error to throw if a value has changed since the caller read it. */
 export function staleValueError(

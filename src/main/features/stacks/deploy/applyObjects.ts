@@ -5,7 +5,6 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { Json } from '../../../core/compose/buildDeployRequests.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { getDockerMessage } from '../../../core/docker/engineRequest.ts'
-import { isOutOfSequence } from '../../services/index.ts'
 import { explainOverlayError } from '../../../core/state/overlayCheck.ts'
 import {
   inspectNetworkById,
@@ -23,6 +22,7 @@ import type { DesiredObject } from '../plan/pendingPlans.ts'
 import { getPath } from '../../../../shared/util/json.ts'
 import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import { parseLiveObject } from '../plan/readLiveSwarm.ts'
+import { MAX_UPDATE_ATTEMPTS, isOutOfSequence } from '../../../core/docker/retryOnConflict.ts'
 
 const createResponse = z.looseObject({ ID: z.string().nullish(), Id: z.string().nullish() })
 
@@ -94,7 +94,7 @@ export async function applyObject(
       await updateObject(engine, kind, id, body, signal, { version, about })
       return id
     } catch (error) {
-      if (isOutOfSequence(error) && attempt < 6) {
+      if (isOutOfSequence(error) && attempt < MAX_UPDATE_ATTEMPTS) {
         version = (await readObject(engine, kind, id, signal)).version
         continue
       }

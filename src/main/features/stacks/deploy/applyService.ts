@@ -7,7 +7,6 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import {
   canonicalizeSpec,
   diffFields,
-  isOutOfSequence,
   serviceFields,
   type NetworkNames,
   restartsTasks,
@@ -21,6 +20,7 @@ import type { DesiredService } from '../plan/pendingPlans.ts'
 import { stableStringify, getPath, listOf, withPath } from '../../../../shared/util/json.ts'
 import { getCredentialSource } from './serviceRegistryCredentials.ts'
 import { parseLiveService, type LiveService, CONSTRAINTS } from '../plan/readLiveSwarm.ts'
+import { MAX_UPDATE_ATTEMPTS, isOutOfSequence } from '../../../core/docker/retryOnConflict.ts'
 
 export interface ApplyServiceOptions {
   readonly desired: DesiredService
@@ -38,8 +38,6 @@ export interface AppliedService {
   readonly id: string
   readonly warnings: readonly string[]
 }
-
-const MAX_ATTEMPTS = 6
 
 /** Throws AppError `engine.conflict` if someone changed the service after the deploy was planned. */
 export function applyService(
@@ -93,7 +91,7 @@ async function update(
       })
       return { id: planned.id, warnings }
     } catch (error) {
-      if (!isOutOfSequence(error) || attempt === MAX_ATTEMPTS)
+      if (!isOutOfSequence(error) || attempt === MAX_UPDATE_ATTEMPTS)
         throw toSwarmError(error, `service ${desired.name}`)
       const live = await readService(engine, planned.id, signal)
       const networks = await options.networks()

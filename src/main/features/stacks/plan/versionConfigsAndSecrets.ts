@@ -13,8 +13,8 @@ import { loadInWorker } from '../../../core/compose/loadInWorker.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { toSwarmError } from '../../../core/docker/swarmError.ts'
 import { updateObject } from '../../../core/docker/api/objects.ts'
-import { isOutOfSequence } from '../../services/index.ts'
 import { readLiveSwarm, type LiveObject, type LiveSwarm } from './readLiveSwarm.ts'
+import { isOutOfSequence } from '../../../core/docker/retryOnConflict.ts'
 
 /**
  * Throws AppError `connection.readOnly` if a secret must be compared over a read-only connection, because the
