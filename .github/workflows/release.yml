@@ -1,4 +1,5 @@
-# A tag v1.2.3 builds the installers on the three systems, tests each packaged app, and creates a draft release for a person to publish.
+# A tag v1.2.3 builds the installers on the three systems and the command-line package, tests each of them, and creates a draft
+# release for a person to publish.
 name: release
 on:
   push: { tags: ['v*'] }
@@ -72,9 +73,39 @@ jobs:
             dist/*.dmg
             dist/*.exe
 
+  package:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+        with: { persist-credentials: false }
+      - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
+        with: { node-version: 24 }
+      - run: npm ci
+      # `npm pack` runs scripts/prepare.mjs, which builds the app.
+      - name: Build the command-line package
+        run: |
+          mkdir -p dist
+          npm pack --pack-destination dist
+      # Since version 12, npm installs from a URL only with --allow-remote. --ignore-scripts avoids a warning about the
+      # `prepare` script, which only a clone needs.
+      - name: Install the package by URL, and run it
+        run: |
+          version=$(node -p "require('./package.json').version")
+          url="http://127.0.0.1:8642/swarmdeck-$version.tgz"
+          python3 -m http.server --bind 127.0.0.1 --directory "$PWD/dist" 8642 &
+          trap 'kill $!' EXIT
+          curl --fail --silent --show-error --head --retry 5 --retry-connrefused "$url"
+          cd "$RUNNER_TEMP"
+          npm install -g --allow-remote=all --ignore-scripts --prefix "$PWD/prefix" "$url"
+          test "$(prefix/bin/swarmdeck --version)" = "$version"
+          prefix/bin/swarmdeck plan --help
+      - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
+        with: { name: package, path: dist/*.tgz, if-no-files-found: error }
+
   draft:
     if: startsWith(github.ref, 'refs/tags/v')
-    needs: installers
+    needs: [installers, package]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
@@ -102,6 +133,12 @@ jobs:
 
           - **macOS:** open Swarmdeck once, then choose **Open Anyway** in System Settings > Privacy & Security. After each update, macOS asks for access to the Keychain again. Choose **Always Allow**.
           - **Windows:** choose **More info**, then **Run anyway**.
+
+          To install the \`swarmdeck\` command, for example in a pipeline:
+
+          \`\`\`sh
+          npm install -g --allow-remote=all --ignore-scripts https://github.com/$GH_REPO/releases/download/$TAG/swarmdeck-${TAG#v}.tgz
+          \`\`\`
 
           See the [installation guide](https://github.com/$GH_REPO/blob/$TAG/docs/install.md) for details, and the [testing guide](https://github.com/$GH_REPO/blob/$TAG/docs/testing.md) for the systems that have been tested.
           EOF
