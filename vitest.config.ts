@@ -1,37 +1,9 @@
 // Unit tests are next to the code that they test. Renderer tests that need a DOM end in `.test.tsx`.
-import { existsSync } from 'node:fs'
 import react from '@vitejs/plugin-react'
 import { defineConfig } from 'vitest/config'
+import { platformTags } from './src/testing/platform/needs.ts'
 
 const slow = ['src/**/*.slow.test.ts']
-/** These run the shell scripts that Swarmdeck sends to Linux nodes, or need other POSIX tools. */
-const posixOnly = [
-  'src/main/core/hosts/createShell.test.ts',
-  'src/main/core/hosts/sudoPassword.test.ts',
-  'src/main/core/logs/searchHistory.test.ts',
-  'src/main/features/apps/previewEnvironments/previewReconciler.test.ts',
-  'src/main/features/cluster/backups/importBackups.test.ts',
-  'src/main/features/cluster/recovery/forceNewClusterHelpers.test.ts',
-  'src/main/features/cluster/raftState/archiveTransfer.test.ts',
-  'src/main/core/dockerRestart/dockerRestartScript.test.ts',
-  'src/main/core/dockerRestart/inspectNode.test.ts',
-  'src/main/core/dockerRestart/jobAutoRollback.test.ts',
-  'src/main/core/dockerRestart/jobContainers.test.ts',
-  'src/main/features/cluster/recovery/redirectOldManagerAddress.test.ts',
-  'src/main/features/composeProjects/composeScript.test.ts',
-  'src/main/features/composeProjects/inspectRemoteProject.test.ts',
-  'src/main/features/composeProjects/temporaryCredentials.test.ts',
-  'src/main/features/metrics/metricsScript.test.ts',
-  'src/main/features/nodes/network/overlay/overlayTestScript.test.ts',
-  'src/main/features/operations/describeInterruptedRecovery.test.ts',
-  'src/main/features/storage/copyScript.test.ts',
-  'src/main/features/storage/shareTest/testScript.test.ts',
-]
-// Check the list on every platform, so that renaming a test does not break only the Windows run.
-for (const path of posixOnly) {
-  if (!existsSync(new URL(path, import.meta.url)))
-    throw new Error(`${path} does not exist. Update posixOnly in vitest.config.ts.`)
-}
 
 /**
  * Timeouts for tests on real Docker. An operation that is usually instant can take 90 seconds on the swarm
@@ -43,6 +15,7 @@ export default defineConfig({
   plugins: [react()],
   test: {
     tags: [
+      ...platformTags,
       { name: 'core', description: 'Lab tests that every `npm test` runs.' },
       { name: 'data', description: 'Lab tests of actions that can destroy data: `npm run test:data`.' },
       {
@@ -70,7 +43,7 @@ export default defineConfig({
           isolate: false,
           environment: 'node',
           include: ['src/**/*.test.ts', 'scripts/**/*.test.ts', 'e2e/{chaos,fixtures}/**/*.test.ts'],
-          exclude: process.platform === 'win32' ? [...slow, ...posixOnly] : slow,
+          exclude: slow,
           setupFiles: ['src/testing/testSetup.ts'],
         },
       },

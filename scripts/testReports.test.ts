@@ -5,6 +5,7 @@ import {
   addCounts,
   formatSummary,
   formatFailures,
+  formatSkips,
   applyExitCode,
   zeroCounts,
   parseSummary,
@@ -32,6 +33,8 @@ const vitest = {
           failureMessages: ['\u001b[31mgone\u001b[39m'],
         },
         { fullName: 'roles promotes', status: 'passed', startTime: 6000, failureMessages: [] },
+        { fullName: 'roles chowns', status: 'skipped', meta: { needs: 'root' } },
+        { fullName: 'roles varies', status: 'skipped', meta: {} },
       ],
     },
     {
@@ -52,7 +55,16 @@ const playwright = {
   suites: [
     {
       file: 'nodes/lifecycle.spec.ts',
-      specs: [{ title: 'fine', ok: true, tests: [{ results: [passed] }] }],
+      specs: [
+        { title: 'fine', ok: true, tests: [{ results: [passed] }] },
+        {
+          title: 'tray',
+          ok: true,
+          tests: [
+            { status: 'skipped', annotations: [{ type: 'skip', description: 'needs root' }], results: [] },
+          ],
+        },
+      ],
       suites: [{ specs: [{ title: 'a page opens', ok: false, tests: [{ results: [result] }] }] }],
     },
   ],
@@ -63,6 +75,14 @@ describe('Vitest and Playwright reports', () => {
     expect(parseReport(vitest).counts).toEqual({ passed: 1, failed: 2, skipped: 1 })
     expect(parseReport(playwright).counts).toEqual({ passed: 6, failed: 1, skipped: 2 })
     expect(parseReport({ ...playwright, errors: [{ message: 'no browser' }] }).counts.failed).toBe(2)
+  })
+
+  it('group skipped tests by their reason', () => {
+    expect(formatSkips([vitest, playwright].flatMap((each) => parseReport(each).skips)).split('\n')).toEqual([
+      'skipped tests:',
+      '     2  needs root (b.lab.ts, lifecycle.spec.ts)',
+      '     1  skipped by a condition in the test (b.lab.ts)',
+    ])
   })
 
   it('list the slowest files first', () => {

@@ -1,6 +1,6 @@
 // Parses the JSON reports of Vitest and Playwright into one format: counts, failures and the duration of each file.
 import { existsSync, readFileSync } from 'node:fs'
-import { relative } from 'node:path'
+import { basename, relative } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { z } from 'zod'
 import { root } from './nodeVersion.mjs'
@@ -20,14 +20,21 @@ export interface FileTime {
   readonly file: string
   readonly seconds: number
 }
+export interface Skip {
+  readonly file: string
+  /** Such as `needs Linux`. */
+  readonly reason: string
+}
 export interface Report {
   readonly counts: Counts
   readonly failures: readonly Failure[]
   readonly files: readonly FileTime[]
+  readonly skips: readonly Skip[]
 }
 
 export const zeroCounts: Counts = { passed: 0, failed: 0, skipped: 0 }
-const emptyReport: Report = { counts: zeroCounts, failures: [], files: [] }
+const emptyReport: Report = { counts: zeroCounts, failures: [], files: [], skips: [] }
+const NO_REASON = 'skipped by a condition in the test'
 
 const vitestReport = z
   .object({
@@ -48,6 +55,7 @@ const vitestReport = z
             status: z.string(),
             startTime: z.number().nullish(),
             failureMessages: z.array(z.string()).nullish(),
+            meta: z.object({ needs: z.string().optional() }).optional(),
           }),
         ),
       }),
@@ -81,6 +89,14 @@ const vitestReport = z
         file: relative(root, name),
         seconds: (endTime - startTime) / 1000,
       })),
+      skips: report.testResults.flatMap(({ name, assertionResults }) =>
+        assertionResults
+          .filter(({ status }) => status === 'skipped')
+          .map(({ meta }) => ({
+            file: relative(root, name),
+            reason: meta?.needs === undefined ? NO_REASON : `needs ${meta.needs}`,
+          })),
+      ),
     }
   })
 
@@ -89,6 +105,8 @@ const spec = z.object({
   ok: z.boolean(),
   tests: z.array(
     z.object({
+      status: z.string().optional(),
+      annotations: z.array(z.object({ type: z.string(), description: z.string().optional() })).default([]),
       results: z.array(
         z.object({
           startTime: z.string(),
@@ -149,6 +167,14 @@ const playwrightReport = z
           .flatMap(resultsOf)
           .reduce((sum, { duration }) => sum + duration, 0) / 1000,
     })),
+    skips: suites.flatMap((each) =>
+      specsIn(each)
+        .flatMap(({ tests }) => tests.filter(({ status }) => status === 'skipped'))
+        .map(({ annotations }) => ({
+          file: each.file,
+          reason: annotations.find(({ type }) => type === 'skip')?.description ?? NO_REASON,
+        })),
+    ),
   }))
 
 export const parseReport = (report: unknown): Report =>
@@ -197,6 +223,16 @@ export function formatSlowestFiles(files: readonly FileTime[], limit = 10): stri
     .slice(0, limit)
     .map(({ file, seconds }) => `  ${seconds.toFixed(1).padStart(6)} s  ${file}`)
   return lines.length === 0 ? '' : ['slowest test files:', ...lines].join('\n')
+}
+
+/** Prints one line for each reason, with the number of tests and their first few files. */
+export function formatSkips(skips: readonly Skip[], limit = 3): string {
+  const lines = [...Map.groupBy(skips, ({ reason }) => reason)].map(([reason, group]) => {
+    const files = [...new Set(group.map(({ file }) => basename(file)))]
+    const more = files.length > limit ? ` and ${files.length - limit} more` : ''
+    return `  ${String(group.length).padStart(4)}  ${reason} (${files.slice(0, limit).join(', ')}${more})`
+  })
+  return lines.length === 0 ? '' : ['skipped tests:', ...lines].join('\n')
 }
 
 /** Lists failures in chronological order, because an early failure often causes later ones. */

@@ -1,5 +1,12 @@
 // Collects and prints the results of a test run, and decides whether it passed.
-import { addCounts, formatSummary, formatFailures, zeroCounts, formatSlowestFiles } from './testReports.ts'
+import {
+  addCounts,
+  formatSummary,
+  formatFailures,
+  formatSkips,
+  zeroCounts,
+  formatSlowestFiles,
+} from './testReports.ts'
 import { failure, type Outcome } from './testRunners.ts'
 
 export class TestResults {
@@ -23,7 +30,8 @@ export class TestResults {
   }
 
   recordMissing(tool: 'lab' | 'Chromium' | 'Electron', reason: string): void {
-    const warning = `No ${tool}, so the tests that need it did not run: ${reason}`
+    const name = tool === 'lab' ? 'lab (a real swarm on this computer)' : tool
+    const warning = `No ${name}, so the tests that need it did not run: ${reason}`
     this.#warnings.push(warning)
     if (this.#strict) this.record(tool, failure(warning))
   }
@@ -38,8 +46,9 @@ export class TestResults {
     const total = this.#parts.map(({ counts }) => counts).reduce(addCounts, zeroCounts)
     const rule = '!'.repeat(72)
     const sections = [
-      this.#warnings.length === 0 ? '' : [rule, ...this.#warnings, rule].join('\n'),
       formatSlowestFiles(this.#parts.flatMap(({ files = [] }) => files)),
+      formatSkips(this.#parts.flatMap(({ skips = [] }) => skips)),
+      this.#warnings.length === 0 ? '' : [rule, ...this.#warnings, rule].join('\n'),
       formatFailures(this.#parts.flatMap(({ failures = [] }) => failures)),
       this.#parts.flatMap(({ name, counts }) => (counts.failed > 0 ? [`failed: ${name}`] : [])).join('\n'),
       formatSummary(total),

@@ -2,10 +2,12 @@
 import { join } from 'node:path'
 import { findChromium } from '../e2e/chromium.ts'
 import { obtainRuntime } from '../e2e/electron/runtime.ts'
+import { describeBlockedSandbox, isSandboxBlocked } from '../src/cli/launchProblems.ts'
 import { errorMessage } from '../src/shared/util/errorMessage.ts'
+import { isLinux, isRoot } from '../src/testing/platform/needs.ts'
 import { root } from './nodeVersion.mjs'
 import { type ProcessResult, run } from './processes.ts'
-import { type Counts, type Failure, type FileTime, zeroCounts, readReport } from './testReports.ts'
+import { type Counts, type Failure, type FileTime, type Skip, zeroCounts, readReport } from './testReports.ts'
 
 const reports = join(root, 'test-results', 'reports')
 const modules = join(root, 'node_modules')
@@ -17,6 +19,7 @@ export interface Outcome {
   readonly output: string
   readonly failures?: readonly Failure[]
   readonly files?: readonly FileTime[]
+  readonly skips?: readonly Skip[]
   /**
    * True for a type, lint or format check. A run that consists only of these checks has not run any tests.
    */
@@ -83,8 +86,8 @@ export async function vitest(
   const results = readReport(report, code)
   // Vitest reports filtered-out tests as skipped. Do not count them.
   const isFiltered = options.tag !== undefined || options.grep !== undefined
-  const counts = isFiltered ? { ...results.counts, skipped: 0 } : results.counts
-  return requireTests({ output, ...results, counts }, options)
+  const withoutSkips = isFiltered && { counts: { ...results.counts, skipped: 0 }, skips: [] }
+  return requireTests({ output, ...results, ...withoutSkips }, options)
 }
 
 /** The environments (Electron, Chromium) in which Playwright tests can run on this computer. */
@@ -100,7 +103,9 @@ export interface SpecHosts {
 export async function prepareSpecHosts(): Promise<SpecHosts> {
   const browser = findChromium() === null ? [] : (['browser'] as const)
   try {
-    const { distDir, version } = await obtainRuntime()
+    const { distDir, executable, version } = await obtainRuntime()
+    if (isLinux && !isRoot && isSandboxBlocked(executable, '/'))
+      throw new Error(describeBlockedSandbox(executable))
     process.stdout.write(`Specs run in Electron ${version}\n`)
     return {
       projects: ['electron', ...browser],

@@ -31,7 +31,7 @@ export class ClusterPage {
     const { page } = this.#screen
     await page.keyboard.press('Control+k')
     const field = page.getByRole('dialog').getByRole('textbox')
-    await field.press('Control+v')
+    await field.press('ControlOrMeta+v')
     const text = await field.inputValue()
     await page.keyboard.press('Escape')
     await expect(field).toBeHidden()

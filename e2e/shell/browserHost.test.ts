@@ -3,27 +3,32 @@ import { spawn, type ChildProcess } from 'node:child_process'
 import { mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { ensureBuilt } from '../../scripts/ensureBuilt.ts'
+import { kill } from '../fixtures/browserHost.ts'
 
 const children: ChildProcess[] = []
 const folders: string[] = []
-afterAll(() => {
-  for (const child of children) child.kill('SIGKILL')
+afterAll(async () => {
+  // Windows cannot delete a folder while a process has a file in it open.
+  await Promise.all(children.map(kill))
   for (const folder of folders) rmSync(folder, { recursive: true, force: true })
 })
 beforeAll(async () => {
   await ensureBuilt()
 }, 120_000)
-// Each test starts real processes, which is slow on a busy computer.
-vi.setConfig({ testTimeout: 30_000 })
 
 function start(...args: string[]) {
   const dataDir = mkdtempSync(join(tmpdir(), 'swarmdeck-host-'))
   folders.push(dataDir)
   const file = resolve(import.meta.dirname, '../../out/main/headless.js')
   const child = spawn(process.execPath, [file, '--data', dataDir, ...args], {
-    env: { ...process.env, HOME: dataDir, NODE_OPTIONS: '--disable-warning=ExperimentalWarning' },
+    env: {
+      ...process.env,
+      HOME: dataDir,
+      USERPROFILE: dataDir,
+      NODE_OPTIONS: '--disable-warning=ExperimentalWarning',
+    },
   })
   children.push(child)
   const output = { out: '', err: '' }
@@ -42,7 +47,7 @@ function start(...args: string[]) {
 const line = /^Swarmdeck is ready at (http:\/\/127\.0\.0\.1:\d+\/)#token=([\w.~-]+)\n$/
 
 describe('the browser host', () => {
-  it('prints one line when ready, requires its token, and exits within 2 s of SIGTERM', async () => {
+  it('prints one line when ready, and requires its token', async () => {
     const host = start('--port', '0')
     const [, address, token] = line.exec(await host.ready()) ?? []
     expect([address, host.said]).toEqual([expect.any(String), { out: expect.stringMatching(line), err: '' }])
@@ -53,6 +58,12 @@ describe('the browser host', () => {
     expect((await fetch(`${address}api/connections`)).status).toBe(401)
     expect(await (await fetch(`${address}c/prod/nodes`)).text()).toContain('<div id="root">')
     expect((await fetch(`${address}metrics`, authorized)).status).toBe(200)
+  })
+
+  it('exits within 2 s of SIGTERM, even with an open connection', { tags: 'posix' }, async () => {
+    const host = start('--port', '0')
+    const [, address = ''] = line.exec(await host.ready()) ?? []
+    await (await fetch(address)).text()
 
     const startedAt = Date.now()
     host.child.kill('SIGTERM')

@@ -1,18 +1,19 @@
 // Packs the npm package, installs it in an empty folder and runs its command.
-import { execFileSync, spawn } from 'node:child_process'
+import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { ensureBuilt } from '../../scripts/ensureBuilt.ts'
+import { stop } from '../fixtures/browserHost.ts'
+import { isPosix } from '../../src/testing/platform/needs.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-package-'))
-const windows = process.platform === 'win32'
 const npm = (args: readonly string[], cwd: string): string =>
-  execFileSync(windows ? 'npm.cmd' : 'npm', [...args, '--offline', '--loglevel=error'], {
+  execFileSync(isPosix ? 'npm' : 'npm.cmd', [...args, '--offline', '--loglevel=error'], {
     cwd,
     encoding: 'utf8',
-    shell: windows,
+    shell: !isPosix,
   })
 
 beforeAll(async () => {
@@ -20,7 +21,7 @@ beforeAll(async () => {
 }, 120_000)
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-it('installs without any other package, and serves the demo swarm', async () => {
+it('installs without any other package, and serves the demo swarm', { timeout: 180_000 }, async () => {
   npm(['pack', '--pack-destination', folder], resolve(import.meta.dirname, '../..'))
   const [archive = ''] = readdirSync(folder)
   const home = join(folder, 'home')
@@ -30,13 +31,13 @@ it('installs without any other package, and serves the demo swarm', async () => 
     'swarmdeck',
   ])
 
-  const command = join(home, 'node_modules', '.bin', windows ? 'swarmdeck.cmd' : 'swarmdeck')
+  const command = join(home, 'node_modules', '.bin', isPosix ? 'swarmdeck' : 'swarmdeck.cmd')
   const child = spawn(
     command,
     ['serve', '--demo', '--port', '0', '--token', 'T', '--data', join(home, 'data')],
     {
       stdio: ['ignore', 'pipe', 'inherit'],
-      shell: windows,
+      shell: !isPosix,
     },
   )
   try {
@@ -48,6 +49,8 @@ it('installs without any other package, and serves the demo swarm', async () => 
     const response = await fetch(`${address}api/swarm/nodes`, { headers: { authorization: 'Bearer T' } })
     expect(await response.json()).toMatchObject({ success: true, count: 5 })
   } finally {
-    child.kill()
+    // On Windows, the child is a shell. Its Node.js process would survive and keep the data folder locked.
+    if (!isPosix) spawnSync('taskkill', ['/pid', String(child.pid), '/t', '/f'])
+    await stop(child)
   }
 })

@@ -19,17 +19,14 @@ function runWithFakeNpm(...npm: readonly string[]) {
   })
 }
 
-it.runIf(process.platform === 'linux')(
-  'downloads Node once, and leaves nothing behind after a failure',
-  async () => {
-    const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
-    expect(await runWithFakeNpm('exit 1')).toBeNull()
-    expect(stderr).toHaveBeenLastCalledWith(expect.stringContaining('Check your connection'))
-    expect(readdirSync(join(folder, 'swarmdeck'))).toEqual([])
+it('downloads Node once, and leaves nothing behind after a failure', { tags: 'linux' }, async () => {
+  const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
+  expect(await runWithFakeNpm('exit 1')).toBeNull()
+  expect(stderr).toHaveBeenLastCalledWith(expect.stringContaining('Check your connection'))
+  expect(readdirSync(join(folder, 'swarmdeck'))).toEqual([])
 
-    const bin = `node_modules/node-linux-${process.arch}/bin`
-    const node = await runWithFakeNpm(`mkdir -p $3/${bin} && touch $3/${bin}/node`)
-    expect(existsSync(node ?? '')).toBe(true)
-    expect(await runWithFakeNpm('exit 1')).toBe(node)
-  },
-)
+  const bin = `node_modules/node-linux-${process.arch}/bin`
+  const node = await runWithFakeNpm(`mkdir -p $3/${bin} && touch $3/${bin}/node`)
+  expect(existsSync(node ?? '')).toBe(true)
+  expect(await runWithFakeNpm('exit 1')).toBe(node)
+})

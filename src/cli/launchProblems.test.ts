@@ -2,7 +2,6 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { isWindows } from '../testing/platform/platformFixture.ts'
 import { explainLaunchFailure, isSandboxBlocked } from './launchProblems.ts'
 
 let root = ''
@@ -34,13 +33,13 @@ it('detects disabled user namespaces', () => {
   expect(isBlocked()).toBe(true)
 })
 
-it.runIf(process.getuid?.() === 0)('accepts a setuid root helper', () => {
+it('accepts a setuid root helper', { tags: 'root' }, () => {
   write('proc/sys/user/max_user_namespaces', '0\n')
   chmodSync(join(root, 'dist/chrome-sandbox'), 0o4755)
   expect(isBlocked()).toBe(false)
 })
 
-it.skipIf(isWindows)('explains a startup failure from Electron’s stderr', () => {
+it('explains a startup failure from Electron’s stderr', { tags: 'posix' }, () => {
   const stderr =
     'FATAL:setuid_sandbox_host.cc(158)] The SUID sandbox helper binary was found, but is not configured correctly.'
   expect(explainLaunchFailure('/opt/my app/electron', stderr)).toContain(

@@ -56,7 +56,7 @@ function readOrNull(path: string): string | null {
   }
 }
 
-function describeBlockedSandbox(electron: string): string {
+export function describeBlockedSandbox(electron: string): string {
   const helper = shellQuote(join(dirname(electron), 'chrome-sandbox'))
   return `Electron cannot start its sandbox: this system restricts user namespaces (as Ubuntu does since 23.10).
 To use the desktop window, run this once and start Swarmdeck again:

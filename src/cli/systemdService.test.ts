@@ -1,6 +1,5 @@
 // Checks the steps that `swarmdeck service install` generates. alwaysOn.lab.ts runs them with systemd.
 import { expect, it } from 'vitest'
-import { isWindows } from '../testing/platform/platformFixture.ts'
 import { toShellScript, installSteps, type HostInfo } from './systemdService.ts'
 
 const host: HostInfo = {
@@ -54,8 +53,9 @@ it('omits the docker group if it does not exist', () => {
   expect(script({ hasGroup: () => false })).not.toMatch(/groups[ =]docker/i)
 })
 
-it.skipIf(isWindows)(
+it(
   'copies Swarmdeck if its path is unreadable or unsafe for systemd, and keeps an existing account',
+  { tags: 'linux' },
   () => {
     const home = { node: '/home/ana/my node/bin/node', script: '/home/ana/sw/out/main/cli.js' }
     const output = script({
@@ -72,7 +72,7 @@ it.skipIf(isWindows)(
   },
 )
 
-it.skipIf(isWindows)('keeps the files that it is running from when it reinstalls', () => {
+it('keeps the files that it is running from when it reinstalls', { tags: 'linux' }, () => {
   const dir = '/usr/local/lib/swarmdeck'
   const fileSteps = (overrides: Partial<HostInfo>) =>
     script({ ...overrides, isWorldReadable: (path) => path.startsWith(dir) }).match(/^(?:rm|cp) .*/gm)

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import type { DemoEngine } from './engine.ts'
 import { startDemoEngine } from './engine.ts'
+import { isPosix, needs } from '../testing/platform/needs.ts'
 
 let engine: DemoEngine
 beforeAll(async () => {
@@ -28,8 +29,7 @@ function send(path: string, method = 'GET', body?: unknown): Promise<{ status: n
 const json = async (path: string): Promise<unknown> => JSON.parse((await send(path)).bytes.toString())
 
 describe('the demo engine', () => {
-  it('creates its socket in a private folder', () => {
-    if (process.platform === 'win32') return
+  it('creates its socket in a private folder', { tags: 'posix' }, () => {
     expect(statSync(dirname(engine.socketPath)).mode & 0o777).toBe(0o700)
   })
 
@@ -148,7 +148,7 @@ describe('the demo engine', () => {
   it('removes its folder when it closes', async () => {
     const other = await startDemoEngine({ nodes: 1, services: 0 })
     await other.close()
-    expect(existsSync(dirname(other.socketPath))).toBe(process.platform === 'win32')
+    expect(existsSync(dirname(other.socketPath))).toBe(!isPosix)
   })
 
   it.each([
@@ -166,13 +166,13 @@ function hasDocker(): boolean {
     execFileSync('docker', ['--version'], { stdio: 'ignore' })
     return true
   } catch {
-    process.stderr.write('skipped: the demo engine through the docker CLI (no docker on the PATH)\n')
     return false
   }
 }
 
-describe.skipIf(process.platform === 'win32' || !hasDocker())(
+describe(
   'the demo engine through the docker CLI',
+  { tags: 'posix', ...needs('the Docker CLI', hasDocker()) },
   () => {
     const run = promisify(execFile)
     const docker = async (...args: string[]): Promise<string> => {

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { HandlerContext } from '../shared/contract/index.ts'
 import type { App } from './app.ts'
 import { keychain, testApp } from '../testing/appFixture.ts'
+import { needs } from '../testing/platform/needs.ts'
 
 const context: HandlerContext = {
   signal: new AbortController().signal,
@@ -63,17 +64,21 @@ describe.each(['format5', 'format10'])('a database in %s', (format) => {
     expect(await nodes.network({ connectionId }, context)).toMatchObject({ everyMinutes: 10, latest: null })
   })
 
-  test.runIf(format === 'format10')('keeps alerts, notification channels and app builds', async () => {
-    const { alerts, apps, connections } = app.handlers
-    const { rules, channels } = await alerts.rules(undefined, context)
-    expect(channels).toMatchObject([{ name: 'On call', target: '127.0.0.1:9', usable: true }])
-    expect(rules.find(({ id }) => id === 'quorum')?.channels).toEqual([channels[0]?.id])
-    const prod = (await connections.list(undefined, context)).find(({ name }) => name === 'prod-eu')
-    const connectionId = prod?.id ?? ''
-    for await (const all of alerts.watch({ connectionId }, context)) {
-      expect(all).toMatchObject([{ text: 'node3 is down' }])
-      break
-    }
-    expect(await apps.buildLog({ connectionId, build: 1 }, context)).toEqual([{ at: 41, text: 'done' }])
-  })
+  test(
+    'keeps alerts, notification channels and app builds',
+    needs('a newer data format', format === 'format10'),
+    async () => {
+      const { alerts, apps, connections } = app.handlers
+      const { rules, channels } = await alerts.rules(undefined, context)
+      expect(channels).toMatchObject([{ name: 'On call', target: '127.0.0.1:9', usable: true }])
+      expect(rules.find(({ id }) => id === 'quorum')?.channels).toEqual([channels[0]?.id])
+      const prod = (await connections.list(undefined, context)).find(({ name }) => name === 'prod-eu')
+      const connectionId = prod?.id ?? ''
+      for await (const all of alerts.watch({ connectionId }, context)) {
+        expect(all).toMatchObject([{ text: 'node3 is down' }])
+        break
+      }
+      expect(await apps.buildLog({ connectionId, build: 1 }, context)).toEqual([{ at: 41, text: 'done' }])
+    },
+  )
 })

@@ -19,6 +19,7 @@ import { stop } from '../../fixtures/browserHost.ts'
 import { Screen } from '../../pages/cluster.ts'
 import { NativeUi } from '../../pages/nativeUi.ts'
 import { StackScreen } from '../../pages/stackScreen.ts'
+import { isLinux } from '../../../src/testing/platform/needs.ts'
 
 interface Fixtures {
   /** Starts a web server on loopback and resolves to its origin. */
@@ -97,7 +98,7 @@ const test = base.extend<Fixtures>({
   },
 })
 
-test.skip(process.platform !== 'linux', 'needs a Linux desktop')
+test.skip(!isLinux, 'needs a Linux desktop')
 
 const hasName = (bus: Fixtures['bus'], name: string) => async () => {
   const call = ['--dest=org.freedesktop.DBus', '/', 'org.freedesktop.DBus.NameHasOwner', `string:${name}`]

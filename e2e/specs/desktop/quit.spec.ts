@@ -13,6 +13,7 @@ import { stop } from '../../fixtures/browserHost.ts'
 import { Cluster } from '../../pages/cluster.ts'
 import { NativeUi } from '../../pages/nativeUi.ts'
 import { StackScreen } from '../../pages/stackScreen.ts'
+import { isLinux, isPosix, isRoot } from '../../../src/testing/platform/needs.ts'
 
 /** Proxies a Docker socket, but stalls requests for a volume's files so that a backup stays in progress. */
 async function stallDownloads(engineSocket: string, path: string) {
@@ -46,7 +47,7 @@ for (const { title, tag, usesSignal } of [
   },
 ])
   test(title, { tag }, async ({ swarm, docker, desktop, swarmdeck }) => {
-    test.skip(usesSignal && process.platform === 'win32', 'Windows has no process groups.')
+    test.skip(usesSignal && !isPosix, 'needs Linux or macOS')
     const mount = 'type=volume,source=uploads,target=/data'
     await docker.run('files', 'nginx:1.27', '--mount', mount, '--constraint', 'node.hostname==node1')
     await waitUntilRunning(docker, 'files')
@@ -98,7 +99,7 @@ test(
   'closing the window keeps alerts running',
   { tag: '@core' },
   async ({ desktop, cluster, docker, swarmdeck }) => {
-    test.skip(process.platform !== 'linux' || process.getuid?.() !== 0, 'needs a display without a tray')
+    test.skip(!isLinux || !isRoot, 'needs root on Linux, to install a system tray')
     expect(await installMissing({ trayer: ['trayer'] })).toBeNull()
     await docker.run('web', 'nginx:1.27')
     const screen = await cluster.open('services/web/edit')

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from '../../fixtures/cluster.ts'
 import { NativeUi } from '../../pages/nativeUi.ts'
+import { isLinux } from '../../../src/testing/platform/needs.ts'
 
 test(
   'the page is sandboxed, and the first launch makes no network requests',
@@ -19,7 +20,7 @@ test(
       )
       // Check that the process is sandboxed. `Seccomp: 2` means that system calls are filtered. A second number
       // after `NSpid` means that the process has its own PID namespace.
-      if (process.platform === 'linux') {
+      if (isLinux) {
         expect(readFileSync(`/proc/${pid}/status`, 'utf8')).toMatch(/^NSpid:\s+\d+\s+\d+[^]*^Seccomp:\s+2$/m)
       }
       expect(await page.evaluate('[typeof require, typeof process, Object.keys(swarmdeckWire)]')).toEqual([
@@ -54,7 +55,7 @@ test(
     })
 
     await test.step('web links open in the browser, and other links nowhere', async () => {
-      if (process.platform !== 'linux') return
+      if (!isLinux) return
       const web = ['http://localhost:8080/', 'https://localhost:8443/']
       for (const url of ['file:///etc/hostname', 'smb://localhost/share', 'app://swarmdeck.test/', web[0]]) {
         await page.evaluate((target) => void window.open(target), url)

@@ -19,7 +19,7 @@ it('reads a file from an earlier release, and preserves its values when saving c
   expect(readWindowState(folder)).toEqual({ bounds, maximized: true, trayNoticeShown: true })
 })
 
-it.skipIf(process.platform === 'win32')('makes an existing file private', () => {
+it('makes an existing file private', { tags: 'posix' }, () => {
   writeFileSync(join(folder, 'window.json'), '{}', { mode: 0o644 })
   updateWindowState(folder, { maximized: false })
   expect(statSync(join(folder, 'window.json')).mode & 0o777).toBe(0o600)

@@ -16,14 +16,16 @@ import { record } from '../../../testing/compose/corpus/recordCliRequests.ts'
 import { normalizeForCli } from '../../../testing/compose/corpus/cliDifferences.ts'
 import { rejectedFiles } from '../../../testing/compose/corpus/rejectedFiles.ts'
 import { outcomeOf, textSource } from '../../../testing/compose/corpus/corpusSource.ts'
+import { needs } from '../../../testing/platform/needs.ts'
 
 const clis = await Promise.all(
   releases.map(async (release) => ({ ...release, cli: await findCli(release.path) })),
 )
 
 describe.each(clis)('the docker CLI at $path', ({ path, apiVersion, cli }) => {
-  describe.skipIf(cli === null)(
+  describe(
     cli === null ? `is not installed: ${path} is missing` : `version ${cli.version}`,
+    needs(`the Docker CLI at ${path}`, cli !== null),
     () => {
       it.each(folders)('still sends what was recorded for every file of the corpus %s', async (folder) => {
         for (const name of corpusFiles(folder)) {

@@ -5,7 +5,6 @@ import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { toSocketPath } from '../../../shared/text/localPath.ts'
 import { endpoint, type LinkState } from '../../../shared/model/connection.ts'
-import { isWindows } from '../../../testing/platform/platformFixture.ts'
 import { EngineConnection } from './connection.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import { FakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
@@ -115,7 +114,7 @@ it('reports the error and retries automatically only if it is transient', async 
   })
 })
 
-it.skipIf(isWindows)('waits for Docker to start if the connection has worked before', async () => {
+it('waits for Docker to start if the connection has worked before', { tags: 'posix' }, async () => {
   writeFileSync(socket, '')
   const link = connection({}, { kind: 'local', socket }, true)
   link.connect()

@@ -77,7 +77,7 @@ it('finds hosts in ~/.ssh/config, skipping patterns and Git hosts', async () => 
     expect(await discover({}, [saved])).toMatchObject([{ ...prod, savedAs: 'saved' }])
 })
 
-it.skipIf(process.platform === 'win32')('finds existing local sockets', async () => {
+it('finds existing local sockets', { tags: 'posix' }, async () => {
   const socket = join(home, 'docker.sock')
   const server = net.createServer().listen(socket)
   await new Promise((resolve) => server.once('listening', resolve))

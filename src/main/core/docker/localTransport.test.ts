@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { toSocketPath } from '../../../shared/text/localPath.ts'
-import { isWindows } from '../../../testing/platform/platformFixture.ts'
 import { openLocalConnection } from './localTransport.ts'
+import { isPosix } from '../../../testing/platform/needs.ts'
 
 let folder = ''
 let path = ''
@@ -18,10 +18,10 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true }))
 
 it('reports docker.notRunning if Docker is installed but the socket is missing', async () => {
-  writeFileSync(join(folder, isWindows ? 'dockerd.exe' : 'dockerd'), '')
+  writeFileSync(join(folder, isPosix ? 'dockerd' : 'dockerd.exe'), '')
   await expect(open({ PATH: folder })).rejects.toMatchObject({ code: 'docker.notRunning' })
 })
-it.skipIf(isWindows)('reports docker.notAnEngine if the path is a regular file', async () => {
+it('reports docker.notAnEngine if the path is a regular file', { tags: 'posix' }, async () => {
   writeFileSync(path, '')
   await expect(open()).rejects.toMatchObject({ code: 'docker.notAnEngine' })
 })
@@ -31,13 +31,10 @@ it('reports docker.notAnEngine if the peer closes the connection', async () => {
   await expect(open()).rejects.toMatchObject({ code: 'docker.notAnEngine' })
   await new Promise((resolve) => server.close(resolve))
 })
-it.skipIf(isWindows || process.getuid?.() === 0)(
-  'reports docker.permission if the socket is not accessible',
-  async () => {
-    const server = net.createServer().listen(path)
-    await new Promise((resolve) => server.once('listening', resolve))
-    chmodSync(path, 0)
-    await expect(open()).rejects.toMatchObject({ code: 'docker.permission' })
-    await new Promise((resolve) => server.close(resolve))
-  },
-)
+it('reports docker.permission if the socket is not accessible', { tags: 'nonRoot' }, async () => {
+  const server = net.createServer().listen(path)
+  await new Promise((resolve) => server.once('listening', resolve))
+  chmodSync(path, 0)
+  await expect(open()).rejects.toMatchObject({ code: 'docker.permission' })
+  await new Promise((resolve) => server.close(resolve))
+})

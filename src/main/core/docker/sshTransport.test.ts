@@ -8,7 +8,6 @@ import type { AuthContext } from 'ssh2'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint, LinkState } from '../../../shared/model/connection.ts'
-import { isWindows } from '../../../testing/platform/platformFixture.ts'
 import { keyPair } from '../../../testing/docker/keyPairFixture.ts'
 import { EngineConnection } from './connection.ts'
 import { trustHostKey } from '../ssh/hostKeys.ts'
@@ -278,7 +277,7 @@ it('finds rootless Docker through the SSH user’s Docker context', async () => 
   await expect(found({ socket: '/run/other.sock' })).rejects.toBeInstanceOf(AppError)
 })
 
-it.skipIf(isWindows)('finds docker in directories that are only on a login shell’s PATH', async () => {
+it('finds docker in directories that are only on a login shell’s PATH', { tags: 'linux' }, async () => {
   const lines: string[] = []
   const server = await serve({
     login: (context) => context.accept(),
@@ -313,7 +312,7 @@ describe('a ProxyCommand in the SSH config', () => {
     const { docker } = await link.ready(new AbortController().signal)
     await Promise.all(Array.from({ length: 20 }, () => docker.info()))
   })
-  it.skipIf(isWindows)('reports its stderr when it exits', async () => {
+  it('reports its stderr when it exits', { tags: 'posix' }, async () => {
     const target = await endpointWithProxy(`sh -c 'echo "no token for %h." >&2; exit 1'`)
     expect(await getConnectError(target)).toMatchObject({
       code: 'ssh.jumpFailed',

@@ -13,6 +13,7 @@ import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import { FakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
 import { openTlsConnection } from './tlsTransport.ts'
 import { testConnection } from './testConnection.ts'
+import { needs } from '../../../testing/platform/needs.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-tls-'))
 const pathOf = (name: string): string => join(folder, name)
@@ -81,7 +82,7 @@ function createCertificate(name: string, ca: string, names: string): void {
   )
 }
 
-describe.skipIf(!hasOpenssl)('a TLS connection', () => {
+describe('a TLS connection', needs('openssl', hasOpenssl), () => {
   beforeAll(() => {
     for (const name of ['ca', 'otherca']) createCa(name)
     createCertificate('server', 'ca', 'IP:127.0.0.1')

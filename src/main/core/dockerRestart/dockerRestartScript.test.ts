@@ -1,3 +1,4 @@
+// @module-tag linux
 import { execFileSync, spawn } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -15,9 +16,10 @@ import { changes } from '../../features/cluster/raftState/stateChangeScripts.ts'
 import { processFunctions } from './inspectScript.ts'
 
 /** The PID and start time of this process, as the job scripts record them. */
-const ownIdentity = execFileSync('sh', ['-c', `${processFunctions}\nprocess_identity ${process.pid}`], {
-  encoding: 'utf8',
-})
+const readOwnIdentity = (): string =>
+  execFileSync('sh', ['-c', `${processFunctions}\nprocess_identity ${process.pid}`], {
+    encoding: 'utf8',
+  })
 
 let machine: FakeJobNode
 afterEach(() => machine.close())
@@ -167,7 +169,7 @@ describe('a job', () => {
 
   it('respects the lock of a running job and takes over a stale lock', async () => {
     mkdirSync(machine.at('swarmdeck.lock'))
-    writeFileSync(machine.at('swarmdeck.lock', 'who'), ownIdentity)
+    writeFileSync(machine.at('swarmdeck.lock', 'who'), readOwnIdentity())
     await machine.run(changes.copy)
     expect(machine.status()).toEqual({ phase: 'failed', reason: 'another backup or restore is in progress' })
     expect(machine.calls()).toEqual([])
@@ -189,7 +191,7 @@ describe('a job', () => {
       join(machine.dir, 'keeper'),
       cleanupScript.replace('sleep 5', `echo >>'${rounds}'; sleep 0.01`).replace('-lt 180', '-lt 3'),
     )
-    writeFileSync(join(machine.dir, 'busy'), ownIdentity)
+    writeFileSync(join(machine.dir, 'busy'), readOwnIdentity())
     const keeper = spawn('sh', [join(machine.dir, 'keeper'), machine.dir], { stdio: 'ignore' })
     await eventually(() => expect(readFileSync(rounds, 'utf8').length).toBeGreaterThan(6))
     expect(existsSync(machine.dir)).toBe(true)

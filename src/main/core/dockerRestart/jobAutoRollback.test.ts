@@ -1,4 +1,5 @@
 // A node automatically rolls back a change that is not committed in time, in case Swarmdeck has exited.
+// @module-tag linux
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'

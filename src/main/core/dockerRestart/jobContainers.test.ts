@@ -1,4 +1,5 @@
 // Stopping Docker also stops standalone containers, so the script that restarts Docker must restart them too.
+// @module-tag linux
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'

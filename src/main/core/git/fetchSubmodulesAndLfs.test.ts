@@ -4,8 +4,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { isWindows } from '../../../testing/platform/platformFixture.ts'
 import { withClone } from './cloneRepository.ts'
+import { needs } from '../../../testing/platform/needs.ts'
 
 const home = mkdtempSync(join(tmpdir(), 'whole-'))
 afterAll(() => rmSync(home, { recursive: true, force: true }))
@@ -64,7 +64,7 @@ const pointer = `version https://git-lfs.github.com/spec/v1\noid sha256:${'a'.re
 const attributes = { '.gitattributes': '*.jpg filter=lfs diff=lfs merge=lfs -text\n' }
 const hasLfs = spawnSync('git', ['lfs', 'version']).status === 0
 
-it.skipIf(!hasLfs)('a file in Git LFS is fetched', async () => {
+it('a file in Git LFS is fetched', needs('Git LFS', hasLfs), async () => {
   const shop = createRepository('large', attributes)
   git(shop, 'lfs', 'install', '--local')
   writeFileSync(join(shop, 'photo.jpg'), 'a photo')
@@ -74,20 +74,24 @@ it.skipIf(!hasLfs)('a file in Git LFS is fetched', async () => {
   expect(await read(shop, 'photo.jpg')).toBe('a photo')
 })
 
-it.skipIf(isWindows).each<[string, string, Record<string, string>]>([
+it.each<[string, string, Record<string, string>]>([
   ['one pointer', 'web/photo.jpg', {}],
   ['other pointers that LFS does not track', 'web/photo.jpg', { 'a.md': pointer, 'z.md': pointer }],
   ['a non-ASCII name', 'web/café.jpg', {}],
   ['nested attributes', 'web/a.png', { 'web/.gitattributes': '*.png filter=lfs\n' }],
-])('names the file and suggests a fix if git-lfs is not installed, with %s', async (name, path, others) => {
-  const shop = createRepository(name.replaceAll(' ', '-'), { ...attributes, ...others, [path]: pointer })
-  const bare = mkdtempSync(join(home, 'bin-'))
-  symlinkSync(execFileSync('which', ['git'], { encoding: 'utf8' }).trim(), join(bare, 'git'))
-  await expect(read(shop, path, { ...env, PATH: bare })).rejects.toMatchObject({
-    message: `${path} must be fetched from Git LFS, but git-lfs is not installed.`,
-    hint: expect.stringContaining('apt install git-lfs'),
-  })
-})
+])(
+  'names the file and suggests a fix if git-lfs is not installed, with %s',
+  { tags: 'posix' },
+  async (name, path, others) => {
+    const shop = createRepository(name.replaceAll(' ', '-'), { ...attributes, ...others, [path]: pointer })
+    const bare = mkdtempSync(join(home, 'bin-'))
+    symlinkSync(execFileSync('which', ['git'], { encoding: 'utf8' }).trim(), join(bare, 'git'))
+    await expect(read(shop, path, { ...env, PATH: bare })).rejects.toMatchObject({
+      message: `${path} must be fetched from Git LFS, but git-lfs is not installed.`,
+      hint: expect.stringContaining('apt install git-lfs'),
+    })
+  },
+)
 
 it('ignores a pointer that LFS does not track', async () => {
   const docs = createRepository('docs', { ...attributes, 'a.md': pointer })

@@ -22,7 +22,7 @@ function editKeys(before: string, script: string, key: string) {
   return { status, after: readFileSync(file, 'utf8') }
 }
 
-describe.skipIf(process.platform === 'win32')('adding a key', () => {
+describe('adding a key', { tags: 'linux' }, () => {
   test.each([
     ['keeps the other keys', `${OTHER}\n`, `${OTHER}\n${ADDED}`],
     ['ends an unterminated last line first', OTHER, `${OTHER}\n${ADDED}`],
@@ -32,13 +32,13 @@ describe.skipIf(process.platform === 'win32')('adding a key', () => {
     expect(addKey(before)).toEqual({ status: 0, after })
   })
 
-  test.runIf(process.platform === 'linux')('leaves no partial line if the disk is full', () => {
+  test('leaves no partial line if the disk is full', () => {
     const before = `${OTHER.padEnd(500)}\n`
     expect(addKey(before, "trap '' XFSZ; prlimit --pid $$ --fsize=512")).toEqual({ status: 1, after: before })
   })
 })
 
-describe.runIf(process.platform === 'linux')('removing a key', () => {
+describe('removing a key', { tags: 'linux' }, () => {
   const key = `ssh-ed25519 ${'AAAA/b+c'.repeat(9)}`
   const before = `${OTHER}\n${key} swarmdeck@server\n`
 

@@ -1,4 +1,5 @@
 // Uses the local /bin/sh. The lab tests run the same command over SSH.
+// @module-tag linux
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { execFileSync } from 'node:child_process'
 import { tmpdir } from 'node:os'

@@ -19,7 +19,7 @@ async function localHost(platform: NodeJS.Platform, info: object) {
   return host
 }
 
-test.skipIf(process.platform === 'win32')('this computer is the node if the engine runs on it', async () => {
+test('this computer is the node if the engine runs on it', { tags: 'posix' }, async () => {
   const shell = await (await localHost('linux', thisComputer)).shell(signal)
   expect(await shell.runOrThrow('echo hello', { signal })).toBe('hello\n')
 })

@@ -17,7 +17,7 @@ function openLocalHost() {
   return { folder, host }
 }
 
-it.skipIf(process.platform !== 'linux')('reads paths through the local shell', async () => {
+it('reads paths through the local shell', { tags: 'linux' }, async () => {
   const { folder, host } = openLocalHost()
   const data = join(folder, `it's $(a) | "b"`)
   mkdirSync(data)

@@ -1,4 +1,5 @@
 // Uses a fake sudo script. The lab tests cover the real sudo.
+// @module-tag linux
 import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

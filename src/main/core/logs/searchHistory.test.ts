@@ -1,4 +1,5 @@
 // Runs the search script in a real shell with a fake docker executable.
+// @module-tag linux
 import { execFileSync } from 'node:child_process'
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

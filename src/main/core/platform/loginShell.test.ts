@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { loginShellEnvironment } from './loginShell.ts'
 
-describe.skipIf(process.platform === 'win32')('loginShellEnvironment', () => {
+describe('loginShellEnvironment', { tags: 'posix' }, () => {
   let home = ''
   beforeEach(() => void (home = mkdtempSync(join(tmpdir(), 'swarmdeck-shell-'))))
   afterEach(() => rmSync(home, { recursive: true, force: true }))

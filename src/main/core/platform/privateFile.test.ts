@@ -2,7 +2,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { expectMode, isWindows } from '../../../testing/platform/platformFixture.ts'
+import { expectMode } from '../../../testing/platform/platformFixture.ts'
 import { readPrivateFile } from './privateFile.ts'
 
 let folder: string
@@ -22,7 +22,7 @@ it('creates a private file and reuses it', () => {
   expect(readPrivateFile(token, path, {})).toEqual({ path, text: first?.text, isNew: false })
 })
 
-it.skipIf(isWindows)('rejects a file that others can read and suggests chmod', () => {
+it('rejects a file that others can read and suggests chmod', { tags: 'posix' }, () => {
   const path = join(folder, 'token')
   writeFileSync(path, 'T')
   for (const mode of [0o640, 0o604]) {

@@ -59,14 +59,11 @@ describe('runProcess', () => {
     await expect(runProcess(['swarmdeck-missing-program'], { env })).rejects.toSatisfy(isProgramMissing)
   })
 
-  test.skipIf(process.platform === 'win32')(
-    'a timeout also stops the programs that a shell started',
-    async () => {
-      const shell = "(trap 'echo stopped; exit' TERM; sleep 60 & wait) & wait"
-      expect(await runProcess({ shell }, { env, timeoutMs: 500 })).toMatchObject({
-        stdout: 'stopped\n',
-        stopped: true,
-      })
-    },
-  )
+  test('a timeout also stops the programs that a shell started', { tags: 'posix' }, async () => {
+    const shell = "(trap 'echo stopped; exit' TERM; sleep 60 & wait) & wait"
+    expect(await runProcess({ shell }, { env, timeoutMs: 500 })).toMatchObject({
+      stdout: 'stopped\n',
+      stopped: true,
+    })
+  })
 })

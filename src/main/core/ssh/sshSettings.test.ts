@@ -1,6 +1,5 @@
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { isWindows } from '../../../testing/platform/platformFixture.ts'
 import { accountHome } from './sshConfig.ts'
 import { getCustomIdentityFiles, parseOptions, toSshSettings, DEFAULT_AGENT } from './sshSettings.ts'
 
@@ -12,7 +11,7 @@ const settings = (text: string, hop: { port?: number; user?: string | null } = {
     { homeDir: '/home/me', env },
   )
 
-it.skipIf(isWindows)('uses defaults if nothing is configured', () => {
+it('uses defaults if nothing is configured', { tags: 'posix' }, () => {
   const found = settings('')
   expect(found).toMatchObject({ hostName: 'prod', port: 22, user: 'ops', identityAgent: DEFAULT_AGENT })
   expect(found).toMatchObject({
@@ -31,7 +30,7 @@ it('uses the configured port and user unless they are given explicitly', () => {
   expect(settings(text, { port: 2022 })).toMatchObject({ port: 2022, user: 'ops' })
 })
 
-it.skipIf(isWindows)('lists key files in order and expands tokens, variables and ~', () => {
+it('lists key files in order and expands tokens, variables and ~', { tags: 'posix' }, () => {
   const text =
     'hostname real\nidentityfile ~/.ssh/id_rsa\nidentityfile %d/my keys/%r@%h\ncertificatefile ${XDG}/c.pub\nidentitiesonly yes\n'
   const found = settings(text)
@@ -50,7 +49,7 @@ it('resolves IdentityAgent from a path, a variable or none', () => {
   expect(agent('none')).toBeNull()
 })
 
-it.skipIf(isWindows)('splits known_hosts paths and resolves ~ against HOME', () => {
+it('splits known_hosts paths and resolves ~ against HOME', { tags: 'posix' }, () => {
   const text = `userknownhostsfile ${join(accountHome(), '.ssh/known_hosts')} /a b/c\nglobalknownhostsfile /etc/x\n`
   expect(settings(text).knownHostsFiles).toEqual(['/home/me/.ssh/known_hosts', '/a b/c', '/etc/x'])
 })

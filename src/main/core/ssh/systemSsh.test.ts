@@ -20,12 +20,13 @@ import { endpointAt, getKeyFingerprint } from '../../../testing/docker/sshServer
 import { FakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
 import { testConnection } from '../docker/testConnection.ts'
 import { getSshPool } from './sshPool.ts'
+import { needs } from '../../../testing/platform/needs.ts'
 
 const sshd = '/usr/sbin/sshd'
 const never = new AbortController().signal
 const user = getOsUsername({ env: {} })
 
-describe.skipIf(!existsSync(sshd))('sshd', () => {
+describe('sshd', { tags: 'linux', ...needs('sshd', existsSync(sshd)) }, () => {
   let home = ''
   /** Connections with the same dependencies share a pool, which each test closes. */
   const depsByAgent = new Map<string | undefined, TransportDeps>()
@@ -209,7 +210,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
     expect(await test('finger')).toMatchObject({ nodeName: 'fake' })
   })
 
-  describe.skipIf(process.getuid?.() !== 0)('with a one-time code as the second factor', () => {
+  describe('with a one-time code as the second factor', { tags: 'root' }, () => {
     const codes = join('/etc/pam.d', 'swarmdeck-code')
     const agentDeps = (): TransportDeps => getDeps(`${home}/keys`)
     const opened: Array<{ close(): Promise<void> }> = []

@@ -7,7 +7,6 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { SUDO_HOP } from '../../../shared/model/connection.ts'
 import type { SecretStore } from '../deps.ts'
-import { isWindows } from '../../../testing/platform/platformFixture.ts'
 import { openDatabase } from './database.ts'
 import { splitEndpoint, findStaleSecretHops } from './endpointSecrets.ts'
 import { openStore } from './store.ts'
@@ -162,7 +161,7 @@ test('copies a secret, even an undecryptable one, only if the target owner has n
   again.close()
 })
 
-test.skipIf(isWindows)('is readable by this account only', async () => {
+test('is readable by this account only', { tags: 'posix' }, async () => {
   const store = await open()
   store.connections.insert(saved)
   expect(statSync(folder).mode & 0o777).toBe(0o700)

@@ -11,14 +11,13 @@ import type { Host, Shell } from '../hosts/host.ts'
 import { localDeps } from '../../../testing/docker/hostFixture.ts'
 import { openHost } from '../hosts/openHost.ts'
 import { fakeEngine, handshake, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { isWindows } from '../../../testing/platform/platformFixture.ts'
 import { compressedExec, type NodeCompressor } from './compressOnNode.ts'
 import { readArchive } from '../../features/backups/volumeFiles.ts'
 
 const { signal } = new AbortController()
 const archive = Buffer.concat([randomBytes(3 * 2 ** 20), Buffer.alloc(1024)])
 
-describe.skipIf(isWindows)('compression on the node', () => {
+describe('compression on the node', { tags: 'linux' }, () => {
   let folder: string
   let host: Host
   let shell: Shell

@@ -10,7 +10,7 @@ import { createId } from './nodePipe.ts'
 
 const OTHER = 'ssh-ed25519 AAAAother Jos\u00E9\r\n# note\n'
 
-describe.runIf(process.platform === 'linux')('the key of a transfer', () => {
+describe('the key of a transfer', { tags: 'linux' }, () => {
   let home: string
   let file: string
   const read = (): string => fs.readFileSync(file, 'latin1')

@@ -11,6 +11,7 @@ import { openHost } from '../hosts/openHost.ts'
 import { findNodeCli } from './nodeCli.ts'
 import { createId, runNodePipe } from './nodePipe.ts'
 import { openTransfer, type PipeCommand, type PipeOptions } from './transfer.ts'
+import { needs } from '../../../testing/platform/needs.ts'
 
 const { signal } = new AbortController()
 const data = randomBytes(9 * 2 ** 20)
@@ -20,10 +21,10 @@ const sh = (script: string, more: Partial<PipeCommand> = {}): PipeCommand => ({
   ...more,
 })
 
-describe.runIf(process.platform === 'linux').each([
+describe.each([
   ['sameNode', 'a'],
   ['relay', 'b'],
-])('a pipe on the route %s', (kind, targetId) => {
+])('a pipe on the route %s', { tags: 'linux' }, (kind, targetId) => {
   let folder: string
   let fake: FakeEngine
   let local: Host
@@ -102,8 +103,9 @@ describe.runIf(process.platform === 'linux').each([
     )
   })
 
-  it.runIf(kind === 'sameNode')(
+  it(
     'runs neither command and removes its FIFO if the login has ended',
+    needs('a route within one node', kind === 'sameNode'),
     async () => {
       const cli = await findNodeCli(host, signal)
       assert(cli !== null)

@@ -22,7 +22,6 @@ import {
   sampleService,
   sampleState,
 } from '../../../testing/state/samples.ts'
-import { isWindows } from '../../../testing/platform/platformFixture.ts'
 import { openStore, type Store } from '../../core/store/store.ts'
 import { WakeDetector } from '../../core/jobs/wakeDetector.ts'
 import { createAlertStore, upsertRule, type AlertStore } from './alertStore.ts'
@@ -499,7 +498,7 @@ it('adds the default rules of a later release only once', () => {
   expect(alertStore.settings().rules).toHaveLength(13)
 })
 
-it.skipIf(isWindows)('passes the message to a command in an environment variable', async () => {
+it('passes the message to a command in an environment variable', { tags: 'posix' }, async () => {
   const out = join(folder, 'said')
   const target = `printf %s "$ALERT_TEXT" > ${out}`
   const { id } = await add({ kind: 'command', name: 'On call', target })
@@ -520,7 +519,7 @@ async function addFileChannel(): Promise<{ readonly id: string; readonly lines: 
 const HOUR_MS = 60 * MINUTE_MS
 const isDown = expect.stringMatching(/^\[prod\] w1 is down \(since .*\d\d:\d\d .+\)$/)
 
-it.skipIf(isWindows)('sends reminders at the interval of the rule, unless the alert is muted', async () => {
+it('sends reminders at the interval of the rule, unless the alert is muted', { tags: 'posix' }, async () => {
   const { id, lines } = await addFileChannel()
   setChannels([id])
   alertStore.updateSettings((before) => ({
@@ -546,7 +545,7 @@ it.skipIf(isWindows)('sends reminders at the interval of the rule, unless the al
   expect(lines()).toHaveLength(2)
 })
 
-it.skipIf(isWindows)('holds back non-critical alerts until quiet hours end', async () => {
+it('holds back non-critical alerts until quiet hours end', { tags: 'posix' }, async () => {
   const { id, lines } = await addFileChannel()
   setChannels([id])
   const time = (at: number): string => new Date(at).toTimeString().slice(0, 5)
@@ -565,8 +564,9 @@ it.skipIf(isWindows)('holds back non-critical alerts until quiet hours end', asy
   expect(isQuiet(quiet, { severity: 'critical' }, at('03:00'))).toBe(false)
 })
 
-it.skipIf(isWindows)(
+it(
   'raises an alert for a failing channel, and delivers once the channel works again',
+  { tags: 'posix' },
   async () => {
     const file = join(folder, 'phone')
     const target = `test -e ${file} && printf %s "$ALERT_TEXT" > ${file}`

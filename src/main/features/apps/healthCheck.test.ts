@@ -20,20 +20,17 @@ async function listenOn(address: string): Promise<number> {
   return (server.address() as AddressInfo).port
 }
 
-it.runIf(process.platform === 'linux')(
-  'a port is healthy only if it is reachable from outside the container',
-  async () => {
-    const [open, own] = [await listenOn('0.0.0.0'), await listenOn('127.0.0.1')]
-    const isHealthy = (port: number): boolean => {
-      const [, script = ''] = buildHealthCheck(undefined, port, {})?.Test ?? []
-      return spawnSync('sh', ['-c', script]).status === 0
-    }
-    expect([isHealthy(open), isHealthy(own), isHealthy(9)]).toEqual([true, false, false])
-    const listeners = parseListeners(readFileSync('/proc/net/tcp', 'utf8'))
-    expect(listeners).toContainEqual({ port: open, isLocal: false })
-    expect(listeners).toContainEqual({ port: own, isLocal: true })
-  },
-)
+it('a port is healthy only if it is reachable from outside the container', { tags: 'linux' }, async () => {
+  const [open, own] = [await listenOn('0.0.0.0'), await listenOn('127.0.0.1')]
+  const isHealthy = (port: number): boolean => {
+    const [, script = ''] = buildHealthCheck(undefined, port, {})?.Test ?? []
+    return spawnSync('sh', ['-c', script]).status === 0
+  }
+  expect([isHealthy(open), isHealthy(own), isHealthy(9)]).toEqual([true, false, false])
+  const listeners = parseListeners(readFileSync('/proc/net/tcp', 'utf8'))
+  expect(listeners).toContainEqual({ port: open, isLocal: false })
+  expect(listeners).toContainEqual({ port: own, isLocal: true })
+})
 
 it('ignores Docker’s DNS server and established connections', () => {
   const table = `  sl  local_address rem_address   st

@@ -1,4 +1,5 @@
 // Runs the real unpack and Compose scripts in a temporary folder.
+// @module-tag linux
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -16,6 +17,7 @@ import {
 } from './composeScript.ts'
 import type { ComposeCli } from './findCompose.ts'
 import { mountsFile, createProjectBundle, keepListFile } from './projectBundle.ts'
+import { needs } from '../../../testing/platform/needs.ts'
 
 const { signal } = new AbortController()
 const busybox = '/bin/busybox'
@@ -181,7 +183,7 @@ describe('uploading a project', () => {
     })
 
     // Permissions do not apply to root.
-    it.skipIf(process.getuid?.() === 0)('skips the folder if part of it is not writable', async () => {
+    it('skips the folder if part of it is not writable', { tags: 'nonRoot' }, async () => {
       await send({ 'html/a': '1', 'html/sub/b': '1' }, [mounts('html')])
       onHost('chmod 500 html/sub')
       const kept = await send({ 'html/a': '2', 'html/sub/b': '2' }, [mounts('html')])
@@ -251,7 +253,7 @@ describe('uploading a project', () => {
     expect(onHost('cat a b z; ls')).toBe('33mine\na\nb\ncompose.yaml\nz')
   })
 
-  it.skipIf(!existsSync(busybox))('behaves the same with BusyBox', async () => {
+  it('behaves the same with BusyBox', needs('BusyBox', existsSync(busybox)), async () => {
     shell = [busybox, 'sh']
     const html = createFileEntry(mountsFile, Buffer.from('./html\n'))
     const before = { 'a  b/-rf': '1', db: '1', 'html/a': '1', 'old/a': '1', key: 'k', 'run.sh': '#!/bin/sh' }

@@ -1,4 +1,5 @@
 // Runs the real scripts in a temporary folder.
+// @module-tag linux
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -2,7 +2,6 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, expect, it } from 'vitest'
-import { isWindows } from '../../../testing/platform/platformFixture.ts'
 import { mountsFile, createProjectBundle, keepListFile } from './projectBundle.ts'
 
 const { signal } = new AbortController()
@@ -109,7 +108,7 @@ it('resolves mounts relative to the first Compose file, or to the included file'
 })
 
 // Permissions do not apply to root.
-it.skipIf(isWindows || process.getuid?.() === 0)('skips unreadable files in an ignored folder', async () => {
+it('skips unreadable files in an ignored folder', { tags: 'nonRoot' }, async () => {
   const dir = folderWith(['data/db/a', 'certs/key', 'certs/open', 'src/a'], '*\n!src')
   chmodSync(join(dir, 'data/db'), 0)
   chmodSync(join(dir, 'certs/key'), 0)
@@ -121,7 +120,7 @@ it.skipIf(isWindows || process.getuid?.() === 0)('skips unreadable files in an i
   expect(found.sort()).toEqual(['.dockerignore', 'c.yml', 'certs/open', 'src/a'])
 })
 
-it.skipIf(isWindows)('rejects a file name with a line break', async () => {
+it('rejects a file name with a line break', { tags: 'posix' }, async () => {
   const dir = folderWith(['a\nb'], '')
   await expect(listSentFiles(source({ 'c.yml': '' }, ['c.yml']), dir)).rejects.toMatchObject({
     code: 'input.invalid',

@@ -1,4 +1,5 @@
 // Runs the real script with a fake docker command that prints its config.
+// @module-tag linux
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -3,7 +3,6 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
-import { isWindows } from '../../../testing/platform/platformFixture.ts'
 import {
   applyIgnoreFile,
   contextFromFiles,
@@ -41,7 +40,7 @@ describe('the archive', () => {
     { path: 'link', mode: 0o777, content: { kind: 'link', target: `${'x'.repeat(120)}/ö` } },
   ]
 
-  it.skipIf(isWindows)('can be extracted by tar', async () => {
+  it('can be extracted by tar', { tags: 'linux' }, async () => {
     const into = folder()
     execFileSync('tar', ['-xf', '-', '-C', into], { input: await bytesOf(entries) })
     const read = (command: string): string =>
@@ -117,7 +116,7 @@ describe('the filtered context', () => {
 })
 
 describe('scanning a local folder', () => {
-  it.skipIf(isWindows)('skips ignored files and preserves symbolic links', async () => {
+  it('skips ignored files and preserves symbolic links', { tags: 'posix' }, async () => {
     const at = folder()
     mkdirSync(join(at, 'node_modules/a'), { recursive: true })
     mkdirSync(join(at, 'src'))

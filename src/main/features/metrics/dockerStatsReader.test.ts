@@ -9,7 +9,6 @@ import { requestJson } from '../../core/docker/readRequests.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { localDeps } from '../../../testing/docker/hostFixture.ts'
 import { openHost } from '../../core/hosts/openHost.ts'
-import { isWindows } from '../../../testing/platform/platformFixture.ts'
 import { computeNodeMetrics } from './nodeMetrics.ts'
 import { NodeTaskMetrics } from './taskMetrics.ts'
 import { openReader, type TaskContainer } from './nodeMetricsReader.ts'
@@ -32,8 +31,9 @@ afterEach(async () => {
 
 const listed = z.array(z.object({ Id: z.string(), Labels: z.record(z.string(), z.string()) }))
 
-it.skipIf(isWindows)(
+it(
   'reads container stats from Docker and reports why host metrics are missing',
+  { tags: 'posix' },
   async () => {
     const response = await requestJson(
       await host.engine(signal),

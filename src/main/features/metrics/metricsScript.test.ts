@@ -1,4 +1,5 @@
 // Runs the reader program against fake /proc and /sys trees with every installed awk, and parses its output.
+// @module-tag linux
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -6,6 +7,7 @@ import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ReaderOutput } from './parseMetricsOutput.ts'
 import { readerScript } from './metricsScript.ts'
+import { isLinux } from '../../../testing/platform/needs.ts'
 
 let folder = ''
 beforeEach(() => {
@@ -22,7 +24,8 @@ function files(contents: Readonly<Record<string, string>>): void {
 
 const find = (name: string): string | null =>
   spawnSync('sh', ['-c', `command -v ${name}`], { encoding: 'utf8' }).stdout.trim() || null
-const awks = ['mawk', 'gawk', 'busybox'].filter((name) => find(name) !== null)
+// On other systems, the list must not be empty, because Vitest fails a file without tests.
+const awks = ['mawk', 'gawk', 'busybox'].filter((name) => !isLinux || find(name) !== null)
 
 /** Runs the script the same way as on a node, but against the fake /proc and /sys trees. */
 function runReader(

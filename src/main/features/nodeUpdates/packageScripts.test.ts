@@ -44,27 +44,31 @@ test('holds back a new major version of Docker with its related packages', () =>
   expect(selectPackages(pending, true).held).toEqual([])
 })
 
-test.runIf(process.platform === 'linux').each([
+test.each([
   { id: 'amzn', chosenRelease: null, usesLatest: true },
   { id: 'amzn', chosenRelease: '2023.5.20240624', usesLatest: false },
   { id: 'rocky', chosenRelease: null, usesLatest: false },
-])('every dnf command selects the same release: %o', ({ id, chosenRelease, usesLatest }) => {
-  const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-dnf-'))
-  onTestFinished(() => rmSync(folder, { recursive: true }))
-  mkdirSync(join(folder, 'etc/dnf/vars'), { recursive: true })
-  writeFileSync(join(folder, 'etc/os-release'), `ID="${id}"\n`)
-  if (chosenRelease !== null) writeFileSync(join(folder, 'etc/dnf/vars/releasever'), chosenRelease)
-  writeFileSync(join(folder, 'dnf'), '#!/bin/sh\necho dnf "$@"', { mode: 0o755 })
-  const script = [refreshScript, inspectScript, buildInstallScript('dnf', [])].join('\n')
+])(
+  'every dnf command selects the same release: %o',
+  { tags: 'linux' },
+  ({ id, chosenRelease, usesLatest }) => {
+    const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-dnf-'))
+    onTestFinished(() => rmSync(folder, { recursive: true }))
+    mkdirSync(join(folder, 'etc/dnf/vars'), { recursive: true })
+    writeFileSync(join(folder, 'etc/os-release'), `ID="${id}"\n`)
+    if (chosenRelease !== null) writeFileSync(join(folder, 'etc/dnf/vars/releasever'), chosenRelease)
+    writeFileSync(join(folder, 'dnf'), '#!/bin/sh\necho dnf "$@"', { mode: 0o755 })
+    const script = [refreshScript, inspectScript, buildInstallScript('dnf', [])].join('\n')
 
-  const output = execFileSync('sh', ['-c', script.replaceAll(/ \/(etc|run)\//g, ' $1/')], {
-    cwd: folder,
-    env: { PATH: `${folder}:${process.env['PATH']}` },
-    encoding: 'utf8',
-    stdio: 'pipe',
-  })
+    const output = execFileSync('sh', ['-c', script.replaceAll(/ \/(etc|run)\//g, ' $1/')], {
+      cwd: folder,
+      env: { PATH: `${folder}:${process.env['PATH']}` },
+      encoding: 'utf8',
+      stdio: 'pipe',
+    })
 
-  expect(output.match(/^dnf .*/gm)?.map((line) => line.includes('--releasever=latest'))).toEqual(
-    Array(4).fill(usesLatest),
-  )
-})
+    expect(output.match(/^dnf .*/gm)?.map((line) => line.includes('--releasever=latest'))).toEqual(
+      Array(4).fill(usesLatest),
+    )
+  },
+)

@@ -42,7 +42,7 @@ test('finds the credentials for an image’s registry under any form of its key'
   expect(await login('ghcr.io/a/b')).toBeNull()
 })
 
-test.skipIf(process.platform === 'win32')('uses the same credential helper as Docker', async () => {
+test('uses the same credential helper as Docker', { tags: 'posix' }, async () => {
   const helper = join(home, 'docker-credential-box')
   writeFileSync(
     helper,
@@ -103,8 +103,9 @@ const helper = (name: string, script: string): void => {
 const withHelpers = (timeoutMs = 5000) =>
   createDockerCredentials({ homeDir: home, env: { PATH: `${home}:/usr/bin:/bin` }, timeoutMs })
 
-test.skipIf(process.platform === 'win32')(
+test(
   'reports a helper that hangs, fails or is missing, but not one without credentials',
+  { tags: 'posix' },
   async () => {
     helper('slow', 'sleep 60')
     helper('broken', 'echo "exit status 2: gpg: decryption failed: No secret key"; exit 1')
@@ -122,8 +123,9 @@ test.skipIf(process.platform === 'win32')(
   },
 )
 
-test.skipIf(process.platform === 'win32')(
+test(
   'lists the default helper’s credentials, except Docker Desktop’s own tokens',
+  { tags: 'posix' },
   async () => {
     const known = {
       'https://index.docker.io/v1/access-token': 'x',
@@ -143,22 +145,19 @@ test.skipIf(process.platform === 'win32')(
   },
 )
 
-test.skipIf(process.platform === 'win32')(
-  'does not retry a failed helper for each service of a deploy',
-  async () => {
-    helper('count', `echo asked >> ${home}/asked; exit 3`)
-    write({ credsStore: 'count' })
-    const logged: unknown[] = []
-    const logins = createRegistryAuthLookup({
-      homeDir: home,
-      env: { PATH: `${home}:/usr/bin:/bin` },
-      log: (...args) => logged.push(args),
-    })
-    for (const image of ['ghcr.io/a', 'ghcr.io/b', 'ghcr.io/c']) expect(await logins(image)).toBeNull()
-    expect(readFileSync(join(home, 'asked'), 'utf8')).toBe('asked\n')
-    expect(logged).toHaveLength(1)
-  },
-)
+test('does not retry a failed helper for each service of a deploy', { tags: 'posix' }, async () => {
+  helper('count', `echo asked >> ${home}/asked; exit 3`)
+  write({ credsStore: 'count' })
+  const logged: unknown[] = []
+  const logins = createRegistryAuthLookup({
+    homeDir: home,
+    env: { PATH: `${home}:/usr/bin:/bin` },
+    log: (...args) => logged.push(args),
+  })
+  for (const image of ['ghcr.io/a', 'ghcr.io/b', 'ghcr.io/c']) expect(await logins(image)).toBeNull()
+  expect(readFileSync(join(home, 'asked'), 'utf8')).toBe('asked\n')
+  expect(logged).toHaveLength(1)
+})
 
 test('DOCKER_AUTH_CONFIG takes precedence over the config file', async () => {
   write({ auths: { 'ghcr.io': { auth }, 'registry.lab:5000': { auth } } })

@@ -1,4 +1,5 @@
 // Runs the real script in the locally installed shells.
+// @module-tag linux
 import { execFile, spawnSync } from 'node:child_process'
 import {
   chmodSync,
@@ -18,15 +19,19 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { AppError } from '../../../shared/errors.ts'
 import { copyCommand, toCopyError, type CopyMode } from './copyScript.ts'
+import { isRoot, needs } from '../../../testing/platform/needs.ts'
 
 const shells = [
   { name: 'sh', words: ['sh'] },
   // Most small images use BusyBox, which has its own cp and ls.
   { name: 'busybox', words: ['busybox', 'sh'] },
-].filter(({ words: [program = '', ...rest] }) => spawnSync(program, [...rest, '-c', 'true']).status === 0)
+].filter(
+  ({ words: [program = '', ...rest] }) =>
+    program === 'sh' || spawnSync(program, [...rest, '-c', 'true']).status === 0,
+)
 
 /** These tests need root to chown files, and to drop the CAP_CHOWN capability. */
-const canChown = process.getuid?.() === 0 && spawnSync('setpriv', ['true']).status === 0
+const canChown = isRoot && spawnSync('setpriv', ['true']).status === 0
 
 describe.each(shells)('copying a volume in $name', ({ words: [program = '', ...rest] }) => {
   let folder = ''
@@ -99,8 +104,9 @@ describe.each(shells)('copying a volume in $name', ({ words: [program = '', ...r
   })
 
   // Skipped for BusyBox, which uses its built-in sync instead of the fake sync on the PATH.
-  it.skipIf(program !== 'sh').each(['echo PRECIOUS >data.db', 'rm data.db', 'rmdir empty'])(
+  it.each(['echo PRECIOUS >data.db', 'rm data.db', 'rmdir empty'])(
     'fails if the copy differs after "%s"',
+    needs('a shell without a built-in sync', program === 'sh'),
     async (damage) => {
       mkdirSync(join(from, 'empty'))
       writeFileSync(join(folder, 'sync'), `#!/bin/sh\ncd '${to}' && ${damage}\n`, { mode: 0o755 })
@@ -154,7 +160,7 @@ describe.each(shells)('copying a volume in $name', ({ words: [program = '', ...r
     expect(await copy()).toMatchObject({ message: expect.stringContaining('already contains data.db') })
   })
 
-  describe.skipIf(!canChown)('if the target forbids chown, as with root_squash', () => {
+  describe('if the target forbids chown, as with root_squash', needs('root and setpriv', canChown), () => {
     const squashed = ['setpriv', '--bounding-set', '-chown', '--inh-caps', '-chown']
 
     it('fails before copying if ownership would be lost', async () => {
@@ -182,7 +188,7 @@ describe.each(shells)('copying a volume in $name', ({ words: [program = '', ...r
     })
   })
 
-  it.skipIf(!canChown)('preserves ownership', async () => {
+  it('preserves ownership', needs('root and setpriv', canChown), async () => {
     chownSync(join(from, 'data.db'), 999, 998)
     expect(await copy()).toBeNull()
     expect(statSync(join(to, 'data.db'))).toMatchObject({ uid: 999, gid: 998 })

@@ -32,8 +32,9 @@ function watch(session: Session): () => string {
   return () => text
 }
 
-test.runIf(process.platform === 'linux')(
+test(
   'resizes a real shell, reports its foreground program and terminates it',
+  { tags: 'linux' },
   async () => {
     const host = openHost(localDeps(folder))(
       endpoint.parse({ kind: 'local', socket: join(folder, 'none.sock') }),

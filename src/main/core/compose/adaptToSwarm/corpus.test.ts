@@ -14,6 +14,7 @@ import {
   titles,
 } from '../../../../testing/compose/swarmAdaptationFixture.ts'
 import { adaptStack } from './adaptStack.ts'
+import { needs } from '../../../../testing/platform/needs.ts'
 
 describe.each(corpusNames)('%s', (name) => {
   it('does not change when adapted a second time', () => {
@@ -46,8 +47,10 @@ const clis = await Promise.all(releases.map(async ({ path }) => ({ path, cli: aw
 
 describe.each(clis)('the docker CLI at $path', ({ path, cli }) => {
   // `docker stack config` was added in Docker 23.
-  it.skipIf(cli === null || Number.parseInt(cli.version, 10) < 23).each(corpusNames)(
+  const hasConfig = cli !== null && Number.parseInt(cli.version, 10) >= 23
+  it.each(corpusNames)(
     'accepts %s after adapting',
+    needs(`Docker CLI 23 or newer at ${path}`, hasConfig),
     async (name) => {
       const { source } = adapt(corpus(name))
       const folder = mkdtempSync(join(tmpdir(), 'adapted-'))

@@ -85,7 +85,7 @@ describe('checkShareMounts', () => {
   })
 })
 
-describe.runIf(process.platform === 'linux')('the stat script in a real shell', () => {
+describe('the stat script in a real shell', { tags: 'linux' }, () => {
   function nodeWithStat(body: string) {
     const root = mkdtempSync(join(tmpdir(), 'share mounts-'))
     onTestFinished(() => rmSync(root, { recursive: true }))

@@ -1,6 +1,6 @@
 // Tests automatic preview creation and removal against a real Git repository.
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, renameSync, rmSync } from 'node:fs'
+import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
@@ -149,7 +149,7 @@ it('keeps a preview whose branch is missing from a truncated list', async () => 
     { length: 1500 },
     (_, at) => `${commit} refs/heads/d/${String(at).padStart(100, '0')}\n`,
   )
-  execFileSync('sh', ['-c', 'cat > .git/packed-refs'], { cwd: url, input: names.join('') })
+  writeFileSync(join(url, '.git', 'packed-refs'), names.join(''))
   git('branch', 'z')
   services = [shop(), preview('z')]
   expect(await reconcile()).toEqual([])

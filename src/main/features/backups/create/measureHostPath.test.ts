@@ -12,7 +12,7 @@ import { measureHostPath, parseSizes } from './measureHostPath.ts'
 const MIB = 2 ** 20
 const { signal } = new AbortController()
 
-describe.skipIf(process.platform !== 'linux')('measuring a host path', () => {
+describe('measuring a host path', { tags: 'linux' }, () => {
   let root = ''
   let host: Host
   let docker: FakeEngine

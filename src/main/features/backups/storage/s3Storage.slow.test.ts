@@ -7,10 +7,11 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { BackupStorage } from './storage.ts'
 import { hasS3Server, startS3Server, type S3Server } from '../../../../testing/backups/s3Fixture.ts'
 import { createS3Storage } from './s3Storage.ts'
+import { needs } from '../../../../testing/platform/needs.ts'
 
 const { signal } = new AbortController()
 
-describe.skipIf(!hasS3Server)('a versioned bucket on SeaweedFS', () => {
+describe('a versioned bucket on SeaweedFS', needs('SeaweedFS', hasS3Server), () => {
   let server: S3Server
   let place: BackupStorage
   beforeAll(async () => {

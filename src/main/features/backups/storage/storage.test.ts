@@ -8,7 +8,6 @@ import { buffer } from 'node:stream/consumers'
 import { afterAll, expect, test } from 'vitest'
 import { localDeps } from '../../../../testing/docker/hostFixture.ts'
 import { openHost } from '../../../core/hosts/openHost.ts'
-import { isWindows } from '../../../../testing/platform/platformFixture.ts'
 import { startFakeBucket, type FakeBucket } from '../../../../testing/backups/bucketFixture.ts'
 import { createFolderStorage } from './folderStorage.ts'
 import type { BackupStorage } from './storage.ts'
@@ -43,11 +42,14 @@ async function bucket(): Promise<FakeBucket['place']> {
   return storage
 }
 
-// Skip the SSH storage on Windows, because this test runs its scripts in a local POSIX shell.
-const runnable = Object.entries(storages).filter(([kind]) => kind !== 'ssh' || !isWindows)
+for (const [kind, open] of Object.entries(storages)) {
+  // The SSH storage runs its scripts in a local shell.
+  test(`${kind} writes files atomically`, { tags: kind === 'ssh' ? ['linux'] : [] }, async () =>
+    expectAtomicWrites(await open()),
+  )
+}
 
-test.each(runnable)('%s writes files atomically', async (_, open) => {
-  const storage = await open()
+async function expectAtomicWrites(storage: BackupStorage): Promise<void> {
   const data = randomBytes(20_000_000)
   async function* chunks(shouldFail: boolean): AsyncIterable<Uint8Array> {
     for (let at = 0; at < data.length; at += 700_000) yield data.subarray(at, at + 700_000)
@@ -69,7 +71,7 @@ test.each(runnable)('%s writes files atomically', async (_, open) => {
   await expect(buffer(storage.read('prod eu/web/a.zst', signal))).rejects.toMatchObject({
     code: 'backup.notFound',
   })
-})
+}
 
 test.each(['ECONNREFUSED', 'ECONNRESET'])('S3 names the address and the reason for %s', async (code) => {
   const storage = await bucket()

@@ -1,3 +1,4 @@
+// @module-tag linux
 import { execFileSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
 import { sampleNode } from '../../../../testing/state/samples.ts'

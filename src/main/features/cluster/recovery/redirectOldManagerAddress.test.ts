@@ -1,4 +1,5 @@
 // Runs the scripts with a fake iptables that stores its rules in a file.
+// @module-tag linux
 import { execFileSync } from 'node:child_process'
 import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

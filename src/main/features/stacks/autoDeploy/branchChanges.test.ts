@@ -17,7 +17,7 @@ const compose = (image: string): string =>
   `services:\n  web:\n    image: ${image}\n    env_file: shared/site.env\n    volumes: [./html:/html]\n`
 
 // Creating a symbolic link needs a privilege on Windows.
-describe.skipIf(process.platform === 'win32')('comparing a branch with the deployed commit', () => {
+describe('comparing a branch with the deployed commit', { tags: 'posix' }, () => {
   let repository: TestRepository
   let branches: BranchChanges
   const read = async (path = 'stacks/shop') =>

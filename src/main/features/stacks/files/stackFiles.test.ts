@@ -14,7 +14,6 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { loadStack } from '../../../core/compose/loadStack.ts'
-import { isWindows } from '../../../../testing/platform/platformFixture.ts'
 import { withClone } from '../../../core/git/cloneRepository.ts'
 import { getHeadCommit, getLatestCommit, listRecentCommits, listRefs } from '../../../core/git/queryGit.ts'
 import { readStackFolder } from './readStackFolder.ts'
@@ -113,7 +112,7 @@ describe('importing a folder', () => {
     })
   })
 
-  it('does not follow paths or symbolic links out of the folder', async () => {
+  it('does not follow paths or symbolic links out of the folder', { tags: 'posix' }, async () => {
     const folder = folderWith({
       'in/compose.yaml': `services: { web: { image: x, env_file: ../.env } }
 secrets: { s: { file: ./link } }
@@ -138,7 +137,7 @@ secrets: { s: { file: ./link } }
     ['a Compose file', 'compose.yaml', {}],
     ['an included file', 'more.yml', { 'compose.yaml': 'include: [more.yml]\n' }],
     ['its .env', '.env', { 'compose.yaml': 'services: {}\n' }],
-  ])('rejects %s that links outside the folder', async (_, name, files) => {
+  ])('rejects %s that links outside the folder', { tags: 'posix' }, async (_, name, files) => {
     const folder = folderWith(files)
     symlinkSync('/etc/hostname', join(folder, name))
     await expect(readStackFolder(folder, signal)).rejects.toThrow(`${name} points outside`)
@@ -250,7 +249,7 @@ describe('importing a Git repository', () => {
     }
   })
 
-  describe.skipIf(isWindows)('over SSH', () => {
+  describe('over SSH', { tags: 'linux' }, () => {
     /** Creates a home folder whose Git configuration runs `script` as ssh. */
     const home = (script: string): string => {
       const folder = folderWith({ ssh: `#!/bin/sh\n${script}\n` })
@@ -354,7 +353,7 @@ describe('importing a Git repository', () => {
     })
   })
 
-  it('does not follow a symbolic link out of the repository', async () => {
+  it('does not follow a symbolic link out of the repository', { tags: 'posix' }, async () => {
     const folder = folderWith({ 'compose.yaml': 'secrets: {s: {file: link}}\n' })
     symlinkSync('/etc/passwd', join(folder, 'link'))
     git(folder, 'init', '-q')

@@ -97,7 +97,7 @@ content = "password=\${db_password}"
   'blueprints/notes/meta.json': '{"name":"Notes","version":"1.2","description":"Notes.","tags":["office"]}',
 }
 
-it('imports Dokploy templates and explains why one was skipped', async () => {
+it('imports Dokploy templates and explains why one was skipped', { tags: 'posix' }, async () => {
   // Templates behind a symbolic link must be ignored.
   mkdirSync(join(folder, 'dokploy'))
   symlinkSync('blueprints', join(folder, 'dokploy', 'again'))

@@ -63,7 +63,7 @@ async function run(shell: VolumeShell, { command, input }: PipeCommand, data: Ui
   return { ...next.value, stdout: Buffer.concat(chunks) }
 }
 
-describe.skipIf(process.platform !== 'linux')('copying a volume in passes', { timeout: 60_000 }, () => {
+describe('copying a volume in passes', { tags: 'linux', timeout: 60_000 }, () => {
   test('the last pass sends only the changes, even if size and mtime are unchanged', async () => {
     const { sh, sync } = createFolders()
     sh(

@@ -27,7 +27,7 @@ function nodeWith(setup: string) {
   }
 }
 
-describe.skipIf(process.platform !== 'linux')('replacing a host path', () => {
+describe('replacing a host path', { tags: 'linux' }, () => {
   it('resolves links inside the node’s root', () => {
     const node = nodeWith(
       'put mnt/disk/data/file x; mkdir -p srv/empty/lost+found etc; ln -s /mnt/disk srv/disk; ln -s ../etc srv/up; ln -s loop loop',

@@ -41,7 +41,7 @@ function folderWith(entries: Record<string, string>, ...args: string[]) {
 const failingMove = (pattern: string, script: string): string =>
   `mv() { case $1 in ${pattern}) return 1 ;; esac; command mv "$@"; }\n${script}`
 
-describe.skipIf(process.platform === 'win32')('swapping local volumes', () => {
+describe('swapping local volumes', { tags: 'linux' }, () => {
   const volumes = (entries: Record<string, string>) => folderWith(entries, 'staging', 'live', 'before')
   const loaded = { 'staging/_data/file': 'backup', 'live/_data/file': 'earlier' }
   const swapped = { 'live/_data/file': 'backup', 'before/_data/file': 'earlier' }
@@ -77,7 +77,7 @@ describe.skipIf(process.platform === 'win32')('swapping local volumes', () => {
   })
 })
 
-describe.skipIf(process.platform === 'win32')('swapping the content of a share', () => {
+describe('swapping the content of a share', { tags: 'linux' }, () => {
   const [stage, before] = ['.swarmdeck-restoring-1', '.swarmdeck-before-2']
   const untouched = { '.snapshot/daily': 'server', '.swarmdeck-before-1/a': 'oldest' }
   const earlier = { a: 'earlier', '.hidden': 'earlier', '-n b/c': 'earlier', ...untouched }

@@ -1,4 +1,5 @@
 // Runs the real scripts in a local shell.
+// @module-tag linux
 import { execFile } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -9,7 +9,7 @@ import { listScript, parseStatOutput } from './listFolder.ts'
 const folder = mkdtempSync(join(tmpdir(), 'files-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-test.runIf(process.platform === 'linux')('lists unusual file names and link targets', () => {
+test('lists unusual file names and link targets', { tags: 'linux' }, () => {
   const unusualNames = ['-rf', 'a b', "it's", 'two\nlines', 'ü$(id)', '.hidden', '..twice', 'x|y']
   for (const name of unusualNames) writeFileSync(join(folder, name), name)
   mkdirSync(join(folder, 'sub'), { mode: 0o750 })
@@ -27,7 +27,7 @@ test.runIf(process.platform === 'linux')('lists unusual file names and link targ
   expect(findFile('to nothing')).toMatchObject({ kind: 'link', target: 'gone//away', opens: false })
 })
 
-test.runIf(process.platform === 'linux')('does not interpret the path as shell code', () => {
+test('does not interpret the path as shell code', { tags: 'linux' }, () => {
   const path = join(folder, '$(touch pwned); ls')
   expect(() => execFileSync('sh', ['-c', listScript, 'sh', path], { stdio: 'pipe' })).toThrow()
 })

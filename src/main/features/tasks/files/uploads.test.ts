@@ -13,7 +13,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
-import { isWindows } from '../../../../testing/platform/platformFixture.ts'
 import { UploadBuffer, moveScript } from './uploads.ts'
 
 const read = async (source: AsyncIterable<Uint8Array>): Promise<string> => {
@@ -46,8 +45,9 @@ test('applies backpressure to a fast client, and rejects its writes if the uploa
   await expect(buffer.push(Buffer.from('x'))).rejects.toMatchObject({ code: 'link.lost' })
 })
 
-test.skipIf(isWindows)(
+test(
   'merging into an existing folder keeps its other files and the permissions of replaced files',
+  { tags: 'linux' },
   () => {
     const folder = mkdtempSync(join(tmpdir(), 'uploads-'))
     const files = (path: string, content: Readonly<Record<string, string>>): void => {

@@ -1,4 +1,5 @@
 // Runs the real fetch script in a shell, with a fake `nc` command instead of a network.
+// @module-tag linux
 import { execFileSync } from 'node:child_process'
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

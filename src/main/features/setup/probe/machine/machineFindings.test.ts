@@ -249,29 +249,26 @@ describe('server findings', () => {
     expect(found).toMatchObject({ severity: 'blocking', text: 'The clock is 95 s ahead' })
   })
 
-  it.skipIf(process.platform !== 'linux')(
-    'shifts the clock exactly, unless it has synchronized since the check',
-    () => {
-      const fix = commands(withFacts(loadInspection('rocky9'), { clockOffsetMs: 95_300 }), 'clock')
-      // This `date` prints the new time instead of setting it. Without a PATH, the real programs cannot run.
-      const run = (synchronized: string): string =>
-        execFileSync(
-          'sh',
+  it('shifts the clock exactly, unless it has synchronized since the check', { tags: 'linux' }, () => {
+    const fix = commands(withFacts(loadInspection('rocky9'), { clockOffsetMs: 95_300 }), 'clock')
+    // This `date` prints the new time instead of setting it. Without a PATH, the real programs cannot run.
+    const run = (synchronized: string): string =>
+      execFileSync(
+        'sh',
+        [
+          '-ec',
           [
-            '-ec',
-            [
-              'PATH=/nonexistent; grep() { /bin/grep "$@"; }',
-              'date() { /bin/date -u -d "2026-01-01 12:00:00.9 UTC $2" +%T.%1N; }',
-              `timedatectl() { [ "$1" = show ] && echo NTPSynchronized=${synchronized}; }`,
-              ...fix,
-            ].join('\n'),
-          ],
-          { encoding: 'utf8' },
-        )
-      expect(run('no')).toMatch(/^11:58:25.6\n.*Install chrony/)
-      expect(run('yes')).not.toContain('11:58')
-    },
-  )
+            'PATH=/nonexistent; grep() { /bin/grep "$@"; }',
+            'date() { /bin/date -u -d "2026-01-01 12:00:00.9 UTC $2" +%T.%1N; }',
+            `timedatectl() { [ "$1" = show ] && echo NTPSynchronized=${synchronized}; }`,
+            ...fix,
+          ].join('\n'),
+        ],
+        { encoding: 'utf8' },
+      )
+    expect(run('no')).toMatch(/^11:58:25.6\n.*Install chrony/)
+    expect(run('yes')).not.toContain('11:58')
+  })
 
   it('explains why root access is missing and how to grant it', () => {
     expect(findingFor(loadInspection('rocky9'), 'root')).toMatchObject({

@@ -7,6 +7,7 @@ import { machineFacts } from '../../../../../shared/model/setup/setup.ts'
 import { machineScript } from './inspectMachine.ts'
 import { parseInspectionOutput } from './parseInspectionOutput.ts'
 import type { MachineReading } from './inspectionResult.ts'
+import { isLinux } from '../../../../../testing/platform/needs.ts'
 
 const read = (name: string): MachineReading =>
   parseInspectionOutput(
@@ -109,8 +110,8 @@ const shells: ReadonlyArray<{ name: string; path: string; args: readonly string[
   { name: 'busybox’s ash', path: '/bin/busybox', args: ['sh'] },
 ]
 
-describe.skipIf(process.platform !== 'linux')('the inspection script', () => {
-  it.each(shells.filter(({ path }) => existsSync(path)))('runs in $name', ({ path, args }) => {
+describe('the inspection script', { tags: 'linux' }, () => {
+  it.each(shells.filter(({ path }) => !isLinux || existsSync(path)))('runs in $name', ({ path, args }) => {
     const output = execFileSync(path, [...args, '-c', machineScript], { encoding: 'utf8' })
     const { facts, system } = parseInspectionOutput(output)
     expect(system).toBe('Linux')
