@@ -2,6 +2,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { getNode } from '../state/read/nodes.ts'
+import { isNotFound } from '../docker/notFound.ts'
 import type { ProgressPoller, PollStatus } from './progressPoller.ts'
 
 type Role = SwarmNode['role']
@@ -42,7 +43,7 @@ export function watchRoleChange(nodeId: string, role: Role, isConnectedNode: boo
         return { ...status, detail, log }
       } catch (error) {
         if (!(error instanceof AppError)) throw error
-        if (error.code === 'engine.notFound')
+        if (isNotFound(error))
           return finalStatus('superseded', `Someone removed ${name} during the role change`)
         // Only managers can inspect nodes, so this error confirms that the connected node is now a worker.
         if (isConnectedNode && role === 'worker' && error.code === 'swarm.notManager') {

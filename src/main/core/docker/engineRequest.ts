@@ -1,6 +1,4 @@
 // Sends raw Docker API requests. Features use the typed calls in `api` instead.
-import { AppError } from '../../../shared/errors.ts'
-import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { tryParseJson } from '../platform/tryParseJson.ts'
 import { retryOnce } from './retryOnce.ts'
 import { toSwarmError } from './swarmError.ts'
@@ -55,16 +53,3 @@ function dial(engine: Engine, request: EngineRequest, signal: AbortSignal): Prom
 /** Parses newline-delimited JSON, which docker-modem returns as bytes because it is not one JSON document. */
 export const parseJsonMessages = (response: unknown): unknown[] =>
   response instanceof Uint8Array ? Buffer.from(response).toString().split('\n').map(tryParseJson) : [response]
-
-/** Extracts Docker's message from a request error. */
-export function getDockerMessage(error: unknown): string {
-  if (error instanceof AppError && typeof error.details?.['engine'] === 'string')
-    return error.details['engine']
-  if (typeof error === 'object' && error !== null && 'json' in error) {
-    const { json } = error
-    if (typeof json === 'object' && json !== null && 'message' in json && typeof json.message === 'string') {
-      return json.message
-    }
-  }
-  return errorMessage(error)
-}

@@ -3,7 +3,7 @@
 // error.
 import { AppError } from '../../../shared/errors.ts'
 import { withoutSecrets } from './redactSecrets.ts'
-import { getDockerMessage } from './engineRequest.ts'
+import { getDockerMessage } from './toAppError.ts'
 import { toSwarmError } from './swarmError.ts'
 
 const messageOf = (error: unknown): string => (typeof error === 'string' ? error : getDockerMessage(error))

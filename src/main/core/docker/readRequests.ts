@@ -155,5 +155,5 @@ function toRequestError(
   return toSwarmError(error, request.about)
 }
 
-const isResponse = (response: unknown): response is IncomingMessage =>
+export const isResponse = (response: unknown): response is IncomingMessage =>
   typeof response === 'object' && response !== null && Symbol.asyncIterator in response

@@ -1,6 +1,7 @@
 // Converts Docker, SSH and system errors to AppErrors.
 import { z } from 'zod'
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { CommandEnded } from '../ssh/channelSocket.ts'
 
 /** The error that docker-modem throws for an unsuccessful response. */
@@ -117,3 +118,16 @@ function toErrorCode(status: number, text: string): ErrorCode {
 
 const formatMessage = (subject: string, text: string): string =>
   `${subject}: ${text}${/[.!?]$/.test(text) ? '' : '.'}`
+
+/** Extracts Docker's message from a request error. */
+export function getDockerMessage(error: unknown): string {
+  if (error instanceof AppError && typeof error.details?.['engine'] === 'string')
+    return error.details['engine']
+  if (typeof error === 'object' && error !== null && 'json' in error) {
+    const { json } = error
+    if (typeof json === 'object' && json !== null && 'message' in json && typeof json.message === 'string') {
+      return json.message
+    }
+  }
+  return errorMessage(error)
+}

@@ -1,11 +1,11 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
-import { getDockerMessage, parseJsonMessages, rawRequest } from '../docker/engineRequest.ts'
+import { parseJsonMessages, rawRequest } from '../docker/engineRequest.ts'
 import { getStreamError } from '../docker/streamError.ts'
 import { parseImage } from '../docker/imageReference.ts'
 import type { RegistryAuthProvider } from './credentials.ts'
 import { classifyPullFailure } from './pullFailure.ts'
-import { toAppError } from '../docker/toAppError.ts'
+import { toAppError, getDockerMessage } from '../docker/toAppError.ts'
 
 /**
  * Sends POST /images/create. Reads the whole response, because Docker reports failures in the response body.

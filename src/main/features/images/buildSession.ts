@@ -2,10 +2,10 @@
 // the POST /session connection to HTTP/2. Swarmdeck then acts as a gRPC server on that connection and provides
 // moby.filesync.v1.Auth and moby.buildkit.secrets.v1.Secrets.
 import { randomUUID } from 'node:crypto'
-import { Duplex } from 'node:stream'
 import { Server, ServerCredentials, status, type handleUnaryCall } from '@grpc/grpc-js'
 import protobuf from 'protobufjs/minimal.js'
 import type { Engine } from '../../core/docker/engine.ts'
+import { openSessionSocket } from '../../core/docker/api/builds.ts'
 
 export interface SessionProviders {
   /** Returns the credentials for a host such as `registry-1.docker.io`. Null makes BuildKit pull anonymously. */
@@ -44,7 +44,7 @@ export async function openBuildSession(
     }),
   ]
   const id = randomUUID()
-  const socket = await upgradeConnection(engine, id, methods, signal).catch((error: unknown) => {
+  const socket = await openSessionSocket(engine, id, methods, signal).catch((error: unknown) => {
     if (error instanceof Error && 'statusCode' in error && error.statusCode === 404) return null
     throw error
   })
@@ -109,33 +109,3 @@ function decodeFirstString(message: Buffer): TextRequest {
   }
   return { text: '' }
 }
-
-const upgradeConnection = (
-  engine: Engine,
-  id: string,
-  methods: readonly string[],
-  signal: AbortSignal,
-): Promise<Duplex> =>
-  new Promise((resolve, reject) => {
-    engine.docker.modem.dial(
-      {
-        method: 'POST',
-        path: '/session',
-        headers: {
-          Upgrade: 'h2c',
-          'X-Docker-Expose-Session-Uuid': id,
-          'X-Docker-Expose-Session-Name': 'swarmdeck',
-          'X-Docker-Expose-Session-Grpc-Method': [...methods],
-        },
-        // Send an empty body with a known length. With chunked encoding, Docker would read the final chunk as HTTP/2 data.
-        file: Buffer.alloc(0),
-        hijack: true,
-        abortSignal: signal,
-        statusCodes: { 101: true },
-      },
-      (error: unknown, socket: unknown) => {
-        if (socket instanceof Duplex) resolve(socket)
-        else reject(error instanceof Error ? error : new Error('Docker did not open a session'))
-      },
-    )
-  })

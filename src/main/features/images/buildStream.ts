@@ -1,5 +1,4 @@
 // Builds and pushes images through the Engine API, streams the output, and explains failures.
-import type { IncomingMessage } from 'node:http'
 import { Readable } from 'node:stream'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
@@ -11,6 +10,7 @@ import { jsonLines } from '../../core/state/read/jsonLines.ts'
 import { getStreamError } from '../../core/docker/streamError.ts'
 import { toSwarmError } from '../../core/docker/swarmError.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
+import { startBuild, startPush } from '../../core/docker/api/builds.ts'
 import type { BuildProgress } from './buildProgress.ts'
 import type { BuildSession } from './buildSession.ts'
 import { classifyPullFailure } from '../../core/images/pullFailure.ts'
@@ -88,7 +88,7 @@ export async function runBuild(
       ...(target === undefined || target === '' ? {} : { target }),
       ...(Object.keys(args).length === 0 ? {} : { buildargs: JSON.stringify(args) }),
     }
-    const response = await openStream(engine, { path: '/build?', options: query, file: tar }, signal)
+    const response = await startBuild(engine, tar, signal, query)
     for await (const each of jsonLines(response, signal)) {
       const { aux, stream } = streamMessage.parse(each)
       if (typeof aux === 'string') progress.read(Buffer.from(aux, 'base64'))
@@ -131,15 +131,10 @@ export async function pushImage(
   let digest = ''
   const lastStatus = new Map<string, string>()
   try {
-    const response = await openStream(
-      engine,
-      {
-        path: `/images/${name}/push?`,
-        options: { tag: tag ?? 'latest' },
-        authconfig: { base64: registryAuth ?? Buffer.from('{}').toString('base64url') },
-      },
-      signal,
-    )
+    const response = await startPush(engine, name, signal, {
+      tag: tag ?? 'latest',
+      registryAuth: registryAuth ?? Buffer.from('{}').toString('base64url'),
+    })
     for await (const each of jsonLines(response, signal)) {
       const { status: text, id, aux, progressDetail: sent } = streamMessage.parse(each)
       const status = text === 'Pushing' ? formatPushProgress(sent) : text
@@ -247,35 +242,3 @@ function pushError(reason: string, registry: string, hasCredentials: boolean): A
     })
   return new AppError('engine.failed', `The push to ${registry} failed: ${text}.`)
 }
-
-interface DialOptions {
-  readonly path: string
-  readonly options: Readonly<Record<string, string | boolean>>
-  readonly file?: Readable
-  readonly authconfig?: { readonly base64: string }
-}
-
-function openStream(engine: Engine, dial: DialOptions, signal: AbortSignal): Promise<IncomingMessage> {
-  signal.throwIfAborted()
-  return new Promise((resolve, reject) => {
-    engine.docker.modem.dial(
-      {
-        method: 'POST',
-        ...dial,
-        options: { ...dial.options },
-        abortSignal: signal,
-        isStream: true,
-        statusCodes: { 200: true },
-      },
-      (error: unknown, response: unknown) => {
-        if (error !== null && error !== undefined)
-          reject(error instanceof Error ? error : new Error('the request failed', { cause: error }))
-        else if (isResponse(response)) resolve(response)
-        else reject(new Error('Docker did not return a stream'))
-      },
-    )
-  })
-}
-
-const isResponse = (response: unknown): response is IncomingMessage =>
-  typeof response === 'object' && response !== null && Symbol.asyncIterator in response

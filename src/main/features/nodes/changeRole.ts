@@ -9,7 +9,7 @@ import type { AcceptedAction, StepTools } from '../../core/actions/acceptedActio
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { preparePromotion } from './network/preparePromotion.ts'
 import { staleValueError } from '../services/index.ts'
-import { getDockerMessage } from '../../core/docker/engineRequest.ts'
+import { getDockerMessage } from '../../core/docker/toAppError.ts'
 import { getNodeCommands } from './nodeCommands.ts'
 import { changeNode, hostnameOf, type RawNode } from './nodeRequests.ts'
 import { retryRequest, type StepProgress } from '../../core/actions/steps.ts'

@@ -3,6 +3,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { watchDrain } from '../../core/actions/watchDrain.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import type { Engine } from '../../core/docker/engine.ts'
+import { isNotFound } from '../../core/docker/notFound.ts'
 import type { Availability, SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
@@ -227,8 +228,8 @@ export function waitUntilEmptyStep(node: SwarmNode, { moves }: DrainPlan, status
  */
 function toSupersededOutcome(error: unknown, { hostname }: SwarmNode, status: NodeOperationStatus): Outcome {
   if (!(error instanceof AppError)) throw error
-  if (error.code !== 'engine.notFound' && error.code !== 'engine.conflict') throw error
-  const isGone = error.code === 'engine.notFound'
+  const isGone = isNotFound(error)
+  if (!isGone && error.code !== 'engine.conflict') throw error
   status.summary = isGone ? `${hostname} is no longer in the swarm` : error.message
   if (isGone) status.demoted = false
   return { state: 'superseded', detail: status.summary }

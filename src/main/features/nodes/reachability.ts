@@ -3,6 +3,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { readMembership } from '../../core/docker/swarmMembership.ts'
+import { isNotFound } from '../../core/docker/notFound.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
@@ -52,7 +53,7 @@ export async function checkReachability(
       if (!(error instanceof AppError)) throw error
       // Retry if the node is not found: a new node appears in the cached cluster state only after a short
       // delay.
-      if (error.code !== 'engine.notFound') return { kind: 'failed', error }
+      if (!isNotFound(error)) return { kind: 'failed', error }
       await pause(RETRY_DELAY_MS, timeoutSignal)
     }
   }

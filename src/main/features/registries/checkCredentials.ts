@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { getDockerMessage } from '../../core/docker/engineRequest.ts'
+import { getDockerMessage } from '../../core/docker/toAppError.ts'
 import type { RegistryAuthConfig } from '../../core/images/credentials.ts'
 import { toSwarmError } from '../../core/docker/swarmError.ts'
 import { checkRegistryAuth } from '../../core/docker/api/system.ts'

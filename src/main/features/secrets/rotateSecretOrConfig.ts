@@ -147,7 +147,7 @@ function pruneStep({ kind }: RotationPlan, object: ObjectRef): Step {
         return removed === null ? { state: 'stopped' } : { state: 'done', detail: 'Removed' }
       } catch (error) {
         if (!(error instanceof AppError)) throw error
-        if (error.code === 'engine.notFound') return { state: 'done', detail: 'Already removed' }
+        if (isNotFound(error)) return { state: 'done', detail: 'Already removed' }
         if (error.code === 'object.inUse')
           return { state: 'skipped', detail: 'Kept because a service now uses this version' }
         throw error

@@ -6,7 +6,7 @@ import { textOf } from '../../../shared/util/json.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { isNotFound } from '../../core/docker/notFound.ts'
+import { isNotFound, orNull } from '../../core/docker/notFound.ts'
 import { readService, replicasOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import type { Pin, PinJournal } from '../../core/actions/actionTools.ts'
 import {
@@ -147,13 +147,8 @@ export async function checkPin(
   nodes: Nodes,
   signal: AbortSignal,
 ): Promise<PinStatus> {
-  let service: RawService
-  try {
-    service = await readService(engine, pin.id, signal)
-  } catch (error) {
-    if (isNotFound(error)) return { state: 'removed' }
-    throw error
-  }
+  const service = await orNull(readService(engine, pin.id, signal))
+  if (service === null) return { state: 'removed' }
   const replicas = replicasOf(service.Spec) ?? 0
   if (replicas === 0) return { state: 'stopped' }
   const update = service.UpdateStatus?.State ?? ''

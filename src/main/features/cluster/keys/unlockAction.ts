@@ -9,7 +9,7 @@ import { lacksOverlays, overlaysHint } from '../../../core/state/overlayCheck.ts
 import { checkManager } from '../../../core/state/records/clusterRecord.ts'
 import { toSwarmError } from '../../../core/docker/swarmError.ts'
 import type { AcceptedAction, StepStatus, StepTools } from '../../../core/actions/acceptedAction.ts'
-import { getDockerMessage } from '../../../core/docker/engineRequest.ts'
+import { getDockerMessage } from '../../../core/docker/toAppError.ts'
 import { assertNotRedacted } from '../../../core/docker/redactSecrets.ts'
 import { readInfo, unlockManager } from '../../../core/docker/api/system.ts'
 import { pause } from '../../../../shared/util/pause.ts'

@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Json } from '../../../core/compose/buildDeployRequests.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { getDockerMessage } from '../../../core/docker/engineRequest.ts'
+import { getDockerMessage } from '../../../core/docker/toAppError.ts'
 import { explainOverlayError } from '../../../core/state/overlayCheck.ts'
 import {
   inspectNetworkById,

@@ -11,7 +11,7 @@ import {
   type NetworkNames,
   restartsTasks,
 } from '../../services/index.ts'
-import { getDockerMessage } from '../../../core/docker/engineRequest.ts'
+import { getDockerMessage } from '../../../core/docker/toAppError.ts'
 import { getUpdateAuth } from '../../registries/index.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { toSwarmError } from '../../../core/docker/swarmError.ts'

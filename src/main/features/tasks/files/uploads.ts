@@ -11,6 +11,7 @@ import {
 import { execInContainer } from '../../../core/docker/containerExec.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import { createFileEntry, createTarStream, type TarEntry } from '../../../core/docker/tar.ts'
+import { isNotFound } from '../../../core/docker/notFound.ts'
 import type { TaskContainer } from '../taskContainer.ts'
 import { listFolder, type ListedFile } from './listFolder.ts'
 
@@ -301,7 +302,7 @@ const moveFailedError = (stderr: string): AppError =>
 
 function toUploadError(error: unknown, name: string, folder: string): AppError {
   const appError = toAppError(error, `Uploading to ${folder} in ${name}`)
-  if (/read-only/i.test(appError.message) && appError.code !== 'engine.notFound')
+  if (/read-only/i.test(appError.message) && !isNotFound(appError))
     return new AppError('engine.invalid', `${folder} in ${name} is read-only.`, {
       hint: 'Upload to a writable volume instead.',
       cause: error,
