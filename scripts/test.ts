@@ -67,7 +67,7 @@ async function runSpecs(hosts: SpecHosts): Promise<void> {
     part('e2e', () => playwright('demo', hosts, { tag: 'core', engine: 'demo', grep, show: true, workers })),
     useLab
       ? core.then(() =>
-          part('e2e', () =>
+          run.part('e2e lab', () =>
             onLab((env) => playwright('smoke', hosts, { tag: 'core', engine: 'lab', grep, show: true, env })),
           ),
         )
