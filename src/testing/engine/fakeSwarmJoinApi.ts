@@ -415,6 +415,8 @@ export class MachinesApi {
     return [...nodes.values()]
       .filter((node) => this.#isUp(node))
       .map((node, index) => ({
+        ID: `task-${node.id}`,
+        ServiceID: serviceId,
         NodeID: node.id,
         DesiredState: 'running',
         Status: { State: 'running', Err: '', ContainerStatus: { ContainerID: `container-${node.id}` } },

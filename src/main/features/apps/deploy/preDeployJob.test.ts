@@ -48,6 +48,7 @@ test.each([
     const advance = mockClock()
     const fake = await fakeEngine(({ path }) => {
       if (path.endsWith('/logs')) return { body: Buffer.alloc(0) }
+      if (path === '/services') return { body: [] }
       if (path !== '/tasks') return { body: { ID: 'job' } }
       advance(minutes * 60_000)
       return { body: [{ ID: 't', ServiceID: 'job', DesiredState: 'complete', Status: { State }, Spec: {} }] }

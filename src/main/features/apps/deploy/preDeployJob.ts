@@ -3,19 +3,17 @@
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import { formatTimeout, JOB_TIMEOUT_MS, STALL_TIMEOUT_MS } from '../../../core/actions/timeouts.ts'
-import { readTasks } from '../../../core/actions/readTasks.ts'
 import { StallTimer } from '../../../core/actions/progressPoller.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { engineRequest } from '../../../core/docker/engineRequest.ts'
+import {
+  runTemporaryService,
+  type TemporaryService,
+  type TemporarySpec,
+} from '../../../core/containers/temporaryService.ts'
 import { hasEnded } from '../../../core/state/taskPhase.ts'
-import { createResponse } from '../appSpec.ts'
-import { readLogTail } from './logTail.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 
 const POLL_INTERVAL_MS = 1500
-const REMOVE_TIMEOUT_MS = 20_000
-/** Each poll rereads the log, up to this many lines from the end. */
-const MAX_LOG_LINES = 2000
 
 const template = z.looseObject({
   ContainerSpec: z.looseObject({}),
@@ -36,11 +34,7 @@ export interface PreDeployJob {
  * Builds the job's service spec. Network aliases are dropped, so that the job never receives the app's
  * traffic.
  */
-export function createJobSpec({
-  name,
-  command,
-  template: taskTemplate,
-}: PreDeployJob): Readonly<Record<string, unknown>> {
+export function createJobSpec({ name, command, template: taskTemplate }: PreDeployJob): TemporarySpec {
   const {
     ContainerSpec: container,
     Networks: networks,
@@ -76,48 +70,51 @@ export async function runPreDeployJob(
   log: (line: string) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  const about = `the job ${job.name}`
-  const { registryAuth } = job
-  const body = createJobSpec(job)
-  const request = { method: 'POST', path: '/services/create', body, registryAuth, about } as const
-  const { ID: id } = createResponse.parse(await engineRequest(await engine(signal), request, signal))
-  try {
-    let loggedCount = 0
-    const forwardLog = async (): Promise<void> => {
-      const lines = await readLogTail(await engine(signal), { kind: 'service', id }, MAX_LOG_LINES, signal)
-      for (const line of lines.slice(loggedCount)) log(line)
-      loggedCount = Math.max(loggedCount, lines.length)
-    }
-    const stall = new StallTimer()
-    for (;;) {
-      await pause(POLL_INTERVAL_MS, signal)
-      signal.throwIfAborted()
-      const names = { service: () => undefined, nodeName: () => undefined }
-      const [task] = await readTasks(await engine(signal), { service: [id] }, names, signal)
-      if (task !== undefined && task.phase !== 'pending') await forwardLog()
-      if (task === undefined || !hasEnded(task.phase)) {
-        const isRunning = task?.phase === 'running'
-        const waitedMs = stall.check(isRunning ? 'running' : 'starting', Date.now(), task && [task])
-        const timeoutMs = isRunning ? JOB_TIMEOUT_MS : STALL_TIMEOUT_MS + stall.pullMs
-        if (waitedMs < timeoutMs) continue
-        const reason = task?.error ?? task?.message ?? 'no task was created'
-        const limit = formatTimeout(timeoutMs)
-        const problem = isRunning
-          ? `did not finish within ${limit}`
-          : `did not start within ${limit}: ${reason}`
-        throw new AppError('timeout', `“${job.command}” ${problem}.`, {
-          hint: 'The previous version keeps running.',
-        })
-      }
-      if (task.phase === 'complete') return
-      const cause = task.exitCode === null ? (task.error ?? task.message) : `exit code ${task.exitCode}`
-      throw new AppError('engine.failed', `“${job.command}” failed: ${cause}.`, {
-        hint: 'The previous version keeps running. See the build log for the command’s output.',
+  const options = {
+    engine,
+    spec: createJobSpec(job),
+    registryAuth: job.registryAuth,
+    about: `the job ${job.name}`,
+  }
+  await runTemporaryService(options, (service) => waitForJob(service, job, log, signal), signal)
+}
+
+async function waitForJob(
+  service: TemporaryService,
+  job: PreDeployJob,
+  log: (line: string) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  let loggedCount = 0
+  const forwardLog = async (): Promise<void> => {
+    const lines = await service.readOutput()
+    for (const line of lines.slice(loggedCount)) log(line)
+    loggedCount = Math.max(loggedCount, lines.length)
+  }
+  const stall = new StallTimer()
+  for (;;) {
+    await pause(POLL_INTERVAL_MS, signal)
+    signal.throwIfAborted()
+    const [task] = await service.readTasks()
+    if (task !== undefined && task.phase !== 'pending') await forwardLog()
+    if (task === undefined || !hasEnded(task.phase)) {
+      const isRunning = task?.phase === 'running'
+      const waitedMs = stall.check(isRunning ? 'running' : 'starting', Date.now(), task && [task])
+      const timeoutMs = isRunning ? JOB_TIMEOUT_MS : STALL_TIMEOUT_MS + stall.pullMs
+      if (waitedMs < timeoutMs) continue
+      const reason = task?.error ?? task?.message ?? 'no task was created'
+      const limit = formatTimeout(timeoutMs)
+      const problem = isRunning
+        ? `did not finish within ${limit}`
+        : `did not start within ${limit}: ${reason}`
+      throw new AppError('timeout', `“${job.command}” ${problem}.`, {
+        hint: 'The previous version keeps running.',
       })
     }
-  } finally {
-    const cleanupSignal = AbortSignal.timeout(REMOVE_TIMEOUT_MS)
-    const removal = { method: 'DELETE', path: `/services/${id}`, about } as const
-    await engineRequest(await engine(cleanupSignal), removal, cleanupSignal)
+    if (task.phase === 'complete') return
+    const cause = task.exitCode === null ? (task.error ?? task.message) : `exit code ${task.exitCode}`
+    throw new AppError('engine.failed', `“${job.command}” failed: ${cause}.`, {
+      hint: 'The previous version keeps running. See the build log for the command’s output.',
+    })
   }
 }

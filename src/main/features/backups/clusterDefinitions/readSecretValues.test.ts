@@ -9,7 +9,8 @@ test('warns if the temporary service cannot be removed', async () => {
   const fake = await fakeEngine(({ method, path }) => {
     if (method === 'DELETE') return { status: 500, body: { message: 'no leader' } }
     if (path.includes('/images/')) return { status: 404, body: { message: 'No such image' } }
-    if (path.includes('/tasks')) return { body: [{ Status: { State: 'rejected' }, Spec: {} }] }
+    if (path.includes('/tasks'))
+      return { body: [{ ID: 'task', ServiceID: 'reader', Status: { State: 'rejected' }, Spec: {} }] }
     return { body: method === 'POST' ? { ID: 'reader' } : [] }
   })
   onTestFinished(() => fake.close())

@@ -6,16 +6,19 @@ import { pathInContainer } from '../../../../shared/model/swarm/secretOrConfig.t
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
+import {
+  removeLeftoverServices,
+  runTemporaryService,
+  type TemporaryService,
+} from '../../../core/containers/temporaryService.ts'
+import { listTasks } from '../../../core/docker/api/services.ts'
 import { execStream } from '../../../core/docker/containerExec.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { engineRequest } from '../../../core/docker/engineRequest.ts'
-import { labelMap, list, parseList, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
-import { requestJson } from '../../../core/docker/readRequests.ts'
+import { list, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 import { isAbandoned, scratchLabel, scratchLabels, createScratchName } from '../../storage/index.ts'
 import { findImage } from './saveImages.ts'
-import { finishRequest } from '../../../core/docker/finishRequestAfterAbort.ts'
 
 /**
  * The image of the temporary service that reads secrets. Never use an application's image here: the
@@ -31,22 +34,38 @@ const PARALLEL_READS = 4
 
 const taskRecord = z.object({
   NodeID: text,
-  Status: z.object({ State: text, Err: text, ContainerStatus: z.object({ ContainerID: text }).nullish() }),
+  Status: z.object({ State: text, ContainerStatus: z.object({ ContainerID: text }).nullish() }),
   Spec: z.object({
     ContainerSpec: z
       .object({ Secrets: list(z.object({ SecretID: text, File: z.object({ Name: text }).nullish() })) })
       .nullish(),
   }),
 })
-type TaskRecord = z.infer<typeof taskRecord>
 
-async function listTasks(
-  filters: Record<string, string[]>,
-  { engine, signal }: ActionContext,
-): Promise<TaskRecord[]> {
-  const about = 'the tasks'
-  const raw = await requestJson(engine, { path: '/tasks', query: { filters }, about }, signal)
-  return parseList(raw, about).map((each) => parseRecord(taskRecord, each, about))
+interface SecretMount {
+  readonly secretId: string
+  readonly nodeId: string
+  readonly containerId: string
+  readonly target: string
+}
+
+/**
+ * Read the secret mounts from the tasks, not from the service spec. During an update, a task can still have
+ * an older secret at the same path.
+ */
+async function listMounts({ engine, signal }: ActionContext): Promise<SecretMount[]> {
+  const tasks = await listTasks(engine, signal, { filters: { 'desired-state': ['running'] } })
+  return tasks
+    .map((raw) => parseRecord(taskRecord, raw, 'the tasks'))
+    .filter(({ Status }) => Status.State === 'running')
+    .flatMap(({ NodeID, Status, Spec }) =>
+      (Spec.ContainerSpec?.Secrets ?? []).map(({ SecretID, File }) => ({
+        secretId: SecretID,
+        nodeId: NodeID,
+        containerId: Status.ContainerStatus?.ContainerID ?? '',
+        target: File?.Name ?? '',
+      })),
+    )
 }
 
 /**
@@ -61,16 +80,11 @@ export async function readSecretValues(
 ) {
   const values = new Map<string, string>()
   const unread = (): SavedObject[] => secrets.filter(({ id }) => !values.has(id))
-  const readFrom = (tasks: readonly TaskRecord[]): Promise<void> => {
-    // Read the secret mounts from the tasks, not from the service spec. During an update, a task can still have
-    // an older secret at the same path.
-    const mounts = tasks
-      .filter(({ Status }) => Status.State === 'running')
-      .flatMap((task) => (task.Spec.ContainerSpec?.Secrets ?? []).map((use) => ({ ...use, task })))
-    const byId = Map.groupBy(mounts, ({ SecretID }) => SecretID)
+  const readFrom = (mounts: readonly SecretMount[]): Promise<void> => {
+    const byId = Map.groupBy(mounts, ({ secretId }) => secretId)
     return forEachConcurrent(unread(), PARALLEL_READS, async ({ id }) => {
-      for (const { task, File } of byId.get(id)?.slice(0, MAX_TASKS_TRIED) ?? []) {
-        const value = await readFile(task, File?.Name ?? '', context).catch(() => null)
+      for (const mount of byId.get(id)?.slice(0, MAX_TASKS_TRIED) ?? []) {
+        const value = await readFile(mount, context).catch(() => null)
         context.signal.throwIfAborted()
         if (value === null) continue
         values.set(id, value)
@@ -79,7 +93,7 @@ export async function readSecretValues(
     })
   }
   try {
-    if (secrets.length > 0) await readFrom(await listTasks({ 'desired-state': ['running'] }, context))
+    if (secrets.length > 0) await readFrom(await listMounts(context))
     if (unread().length > 0) await withReader(unread(), readFrom, warn, context)
     return { values, problem: 'No container returned the secret’s value.' }
   } catch (error) {
@@ -92,14 +106,13 @@ export async function readSecretValues(
  * Reads a secret by running `cat` in the container, because Docker's archive API cannot read mounted secrets.
  */
 async function readFile(
-  { NodeID, Status }: TaskRecord,
-  target: string,
+  { nodeId, containerId, target }: SecretMount,
   context: ActionContext,
 ): Promise<string | null> {
   const signal = withTimeout(context.signal, REQUEST_TIMEOUT_MS)
-  const engine = await (await context.tools.nodeHost(NodeID, signal)).engine(signal)
+  const engine = await (await context.tools.nodeHost(nodeId, signal)).engine(signal)
   const command = ['cat', pathInContainer('secret', { target, mode: 0 })]
-  const output = execStream(engine, Status.ContainerStatus?.ContainerID ?? '', command, { signal, user: '0' })
+  const output = execStream(engine, containerId, command, { signal, user: '0' })
   let value = Buffer.alloc(0)
   while (value.length <= MAX_VALUE_BYTES) {
     const next = await output.next()
@@ -116,7 +129,7 @@ async function readFile(
  */
 async function withReader(
   secrets: readonly SavedObject[],
-  read: (tasks: readonly TaskRecord[]) => Promise<void>,
+  read: (mounts: readonly SecretMount[]) => Promise<void>,
   warn: (message: string) => void,
   context: ActionContext,
 ): Promise<void> {
@@ -144,7 +157,7 @@ async function withReader(
       File: { Name: each.id, UID: '0', GID: '0', Mode: 0o400 },
     })),
   }
-  const body = {
+  const spec = {
     Name: name,
     Labels: scratchLabels(),
     Mode: { Replicated: { Replicas: 1 } },
@@ -154,54 +167,46 @@ async function withReader(
       Placement: { Constraints: [`node.id==${node.id}`] },
     },
   }
-  try {
-    const request = { method: 'POST', path: '/services/create', body, about: `service ${name}` } as const
-    await finishRequest(signal, (limit) =>
-      engineRequest(engine, request, withTimeout(limit, REQUEST_TIMEOUT_MS)),
-    )
+  const readFromService = async (service: TemporaryService): Promise<void> => {
     const [task] = await waitUntil({
-      read: () => listTasks({ service: [name] }, context),
-      isDone: (tasks) => tasks.some(({ Status }) => ['running', 'failed', 'rejected'].includes(Status.State)),
+      read: () => service.readTasks(),
+      isDone: (tasks) => tasks.some(({ state }) => ['running', 'failed', 'rejected'].includes(state)),
       intervalMs: 500,
       timeoutMs: START_TIMEOUT_MS,
       signal,
     })
-    if (task?.Status.State !== 'running')
+    if (task?.state !== 'running')
       throw new AppError(
         'engine.failed',
-        `${READER_IMAGE} did not start on ${node.hostname}: ${task?.Status.Err || 'timed out'}.`,
+        `${READER_IMAGE} did not start on ${node.hostname}: ${task?.error ?? 'timed out'}.`,
       )
-    await read([task])
-  } finally {
-    await removeService(engine, name, AbortSignal.timeout(REQUEST_TIMEOUT_MS)).catch((error: unknown) => {
-      if (error instanceof AppError && error.code === 'engine.notFound') return
-      const reason = errorMessage(error).replace(/\.$/, '')
-      warn(
-        `The temporary service that reads secrets could not be removed: ${reason}. Run \`docker service rm ${name}\` on a manager`,
-      )
-    })
+    const containerId = task.containerId ?? ''
+    await read(secrets.map(({ id }) => ({ secretId: id, nodeId: node.id, containerId, target: id })))
   }
-}
-
-const removeService = (engine: Engine, reference: string, signal: AbortSignal): Promise<unknown> =>
-  engineRequest(
+  const onRemoveError = (error: unknown): void => {
+    const reason = errorMessage(error).replace(/\.$/, '')
+    warn(
+      `The temporary service that reads secrets could not be removed: ${reason}. Run \`docker service rm ${name}\` on a manager`,
+    )
+  }
+  const options = {
     engine,
-    { method: 'DELETE', path: `/services/${reference}`, about: 'a temporary service' },
-    signal,
-  )
-
-const readerRecord = z.object({ ID: z.string(), CreatedAt: text, Spec: z.object({ Labels: labelMap }) })
+    spec,
+    about: `service ${name}`,
+    createTimeoutMs: REQUEST_TIMEOUT_MS,
+    onRemoveError,
+  }
+  await runTemporaryService(options, readFromService, signal)
+}
 
 /** Removes the temporary services that a Swarmdeck process left behind when it exited. */
-export async function removeAbandonedReaders(engine: Engine, signal: AbortSignal): Promise<void> {
-  const about = 'temporary services'
-  const query = { filters: { label: [scratchLabel] } }
-  for (const raw of parseList(
-    await requestJson(engine, { path: '/services', query, about }, signal),
-    about,
-  )) {
-    const { ID, CreatedAt, Spec } = parseRecord(readerRecord, raw, about)
-    if (scratchLabel in Spec.Labels && isAbandoned(Spec.Labels, CreatedAt))
-      await removeService(engine, ID, signal)
-  }
-}
+export const removeAbandonedReaders = (engine: Engine, signal: AbortSignal): Promise<void> =>
+  removeLeftoverServices(
+    engine,
+    {
+      label: scratchLabel,
+      about: 'temporary services',
+      isLeftover: (createdAt, labels) => scratchLabel in labels && isAbandoned(labels, createdAt),
+    },
+    signal,
+  )

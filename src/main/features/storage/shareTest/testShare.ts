@@ -4,9 +4,15 @@
 import { randomBytes } from 'node:crypto'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Share, ShareFix, ShareTest, ShareTestLine } from '../../../../shared/model/data/networkShare.ts'
+import type { Task } from '../../../../shared/model/swarm/task.ts'
 import { capitalize } from '../../../../shared/text/strings.ts'
 import { shareOptions } from '../../../../shared/storage/shareOptions.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
+import {
+  removeLeftoverServices,
+  runTemporaryServiceWithProgress,
+  type TemporaryService,
+} from '../../../core/containers/temporaryService.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { Semaphore } from '../../../core/jobs/semaphore.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
@@ -14,13 +20,11 @@ import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { parseMountFailure, withoutMountPasswords } from '../../../core/state/health/mountFailure.ts'
 import { checkShareMount, containerRunner, describeShareFix, findShareFix } from '../checkShareMount.ts'
 import {
-  removeLeftovers,
-  createJob,
+  createJobSpec,
   hasFinished,
   readJobTasks,
-  removeJobs,
-  readTaskOutput,
-  type JobTask,
+  removeLeftovers,
+  testLabel,
   type TestJob,
 } from './testJob.ts'
 import {
@@ -131,40 +135,51 @@ export async function* testShare(
       ...excluded,
       ...eligible.map(({ id }) => id).filter((id) => !pendingNodes().includes(id)),
     ],
-    registryAuth,
   })
-  let registryAuth: string | null = null
+  let registryAuth: string | undefined
+  let removeFailure: string | null = null
+  const onRemoveError = (error: unknown): void => {
+    removeFailure = `The test services could not be removed: ${toAppError(error, 'removing the test').message}`
+  }
 
   /** Calls `onEnd` for each finished task, and `onTimeout` if a node makes no progress for `limitMs`. */
-  async function* runJob(
+  function runJob(
     testJob: TestJob,
     limitMs: number,
-    onEnd: (task: JobTask) => Promise<void>,
-    onTimeout: (nodeId: string, task: JobTask | undefined) => void,
+    onEnd: (nodeId: string, task: Task, readOutput: () => Promise<string>) => Promise<void>,
+    onTimeout: (nodeId: string, task: Task | undefined) => void,
   ): AsyncGenerator<ShareTest> {
-    const serviceId = await createJob(engine, testJob, signal)
-    const unfinished = new Map(pendingNodes().map((id) => [id, { state: '', since: Date.now() }]))
-    while (!signal.aborted) {
-      const tasks = new Map(
-        (await readJobTasks(engine, serviceId, signal)).map((task) => [task.nodeId, task]),
-      )
-      for (const [id, { state, since }] of unfinished) {
-        const task = tasks.get(id)
-        const unchangedSince = task === undefined || task.state === state ? since : Date.now()
-        if (task !== undefined && hasFinished(task)) {
-          unfinished.delete(id)
-          await onEnd(task)
-        } else if (Date.now() - unchangedSince > limitMs) {
-          unfinished.delete(id)
-          onTimeout(id, task)
-        } else if (task !== undefined) {
-          unfinished.set(id, { state: task.state, since: unchangedSince })
-          updateLine(id, { state: 'running', plain: describeTaskState(task) })
+    const options = {
+      engine,
+      spec: createJobSpec(testJob),
+      about: 'the share test',
+      registryAuth,
+      onRemoveError,
+    }
+    return runTemporaryServiceWithProgress(options, watchJob, signal)
+
+    async function* watchJob(service: TemporaryService): AsyncGenerator<ShareTest> {
+      const unfinished = new Map(pendingNodes().map((id) => [id, { state: '', since: Date.now() }]))
+      while (!signal.aborted) {
+        const tasks = await readJobTasks(service)
+        for (const [id, { state, since }] of unfinished) {
+          const task = tasks.get(id)
+          const unchangedSince = task === undefined || task.state === state ? since : Date.now()
+          if (task !== undefined && hasFinished(task)) {
+            unfinished.delete(id)
+            await onEnd(id, task, async () => (await service.readOutput(task.id)).join('\n'))
+          } else if (Date.now() - unchangedSince > limitMs) {
+            unfinished.delete(id)
+            onTimeout(id, task)
+          } else if (task !== undefined) {
+            unfinished.set(id, { state: task.state, since: unchangedSince })
+            updateLine(id, { state: 'running', plain: describeTaskState(task) })
+          }
         }
+        yield snapshot()
+        if (unfinished.size === 0) return
+        await pause(POLL_INTERVAL_MS, signal)
       }
-      yield snapshot()
-      if (unfinished.size === 0) return
-      await pause(POLL_INTERVAL_MS, signal)
     }
   }
 
@@ -174,9 +189,9 @@ export async function* testShare(
     if (eligible.length === 0)
       throw new AppError('input.invalid', 'The test cannot run, because none of these nodes accepts tasks.')
     yield snapshot()
-    registryAuth = await tools.logins(image)
+    registryAuth = (await tools.logins(image)) ?? undefined
     needsCleanup = true
-    await removeJobs(engine, { olderThanMs: LEFTOVER_AGE_MS }, signal)
+    await removeOldJobs(engine, signal)
     const port = portOf(share)
     if (port !== null) {
       detail = `Checking whether ${share.server} responds on port ${port}`
@@ -184,15 +199,15 @@ export async function* testShare(
       yield* runJob(
         portJob,
         limits.portMs,
-        async (task) => {
-          if (task.state !== 'complete' && isPullFailure(task.error)) {
-            recordOutcome(task.nodeId, 'no-image', { engine: task.error })
+        async (nodeId, task, readOutput) => {
+          if (task.state !== 'complete' && isPullFailure(task.error ?? '')) {
+            recordOutcome(nodeId, 'no-image', { engine: task.error })
             return
           }
-          const portResult = parsePortOutput(await readTaskOutput(engine, task.id, signal))
+          const portResult = parsePortOutput(await readOutput())
           // Skip the mount test if the port check timed out, because mounting would block for minutes.
           if (portResult.kind === 'closed' && portResult.outcome === 'silent')
-            recordOutcome(task.nodeId, 'silent', { engine: portResult.message })
+            recordOutcome(nodeId, 'silent', { engine: portResult.message })
         },
         (nodeId, task) => recordOutcome(nodeId, 'not-tried', { engine: task?.message ?? null }),
       )
@@ -219,15 +234,11 @@ export async function* testShare(
           readOnly: share.readOnly,
         },
       })
-      yield* runJob(
-        mountJob,
-        limits.mountMs,
-        async (task) => recordMountOutcome(task),
-        (nodeId, task) =>
-          recordOutcome(nodeId, 'failed', {
-            cause: `the mount made no progress for ${limits.mountMs / 1000} s`,
-            engine: task?.message ?? null,
-          }),
+      yield* runJob(mountJob, limits.mountMs, recordMountOutcome, (nodeId, task) =>
+        recordOutcome(nodeId, 'failed', {
+          cause: `the mount made no progress for ${limits.mountMs / 1000} s`,
+          engine: task?.message ?? null,
+        }),
       )
     }
     detail = summarizeResults([...lines.values()])
@@ -264,47 +275,55 @@ export async function* testShare(
     }
   }
 
-  async function recordMountOutcome(task: JobTask): Promise<void> {
+  async function recordMountOutcome(
+    nodeId: string,
+    task: Task,
+    readOutput: () => Promise<string>,
+  ): Promise<void> {
+    const error = task.error ?? ''
     if (
       task.state === 'complete' ||
-      (task.exitCode !== null && task.exitCode > 0 && parseMountFailure(task.error) === null)
+      (task.exitCode !== null && task.exitCode > 0 && parseMountFailure(error) === null)
     ) {
-      const result = parseShareOutput(await readTaskOutput(engine, task.id, signal), task.exitCode)
+      const result = parseShareOutput(await readOutput(), task.exitCode)
       const { outcome, message, writeBytesPerSecond, latencyMs, rootSquash } = result
       const note = rootSquash === true && outcome === 'ok' ? { rootSquash, plain: ROOT_SQUASH_NOTE } : {}
-      recordOutcome(task.nodeId, outcome, { engine: message, writeBytesPerSecond, latencyMs, ...note })
+      recordOutcome(nodeId, outcome, { engine: message, writeBytesPerSecond, latencyMs, ...note })
       return
     }
-    const failure = parseMountFailure(task.error)
-    if (failure !== null)
-      recordOutcome(task.nodeId, failure.outcome, { cause: failure.cause, engine: task.error })
-    else if (isPullFailure(task.error)) recordOutcome(task.nodeId, 'no-image', { engine: task.error })
+    const failure = parseMountFailure(error)
+    if (failure !== null) recordOutcome(nodeId, failure.outcome, { cause: failure.cause, engine: task.error })
+    else if (isPullFailure(error)) recordOutcome(nodeId, 'no-image', { engine: task.error })
     else
-      recordOutcome(task.nodeId, 'failed', {
+      recordOutcome(nodeId, 'failed', {
         cause: 'the test container did not run',
-        engine: task.error || task.message,
+        engine: error || task.message,
       })
   }
 
   async function cleanUp(): Promise<readonly string[]> {
     const timeout = AbortSignal.timeout(CLEANUP_TIMEOUT_MS)
     const nodes = eligible.map(({ id, hostname }) => ({ id, hostname }))
-    const leftovers: string[] = []
-    try {
-      await removeJobs(engine, { testId }, timeout)
-    } catch (error) {
-      leftovers.push(
-        `The test services could not be removed: ${toAppError(error, 'removing the test').message}`,
-      )
-    }
     return [
-      ...leftovers,
+      ...(removeFailure === null ? [] : [removeFailure]),
       ...(await removeFromNodes(tools, nodes, testId, LEFTOVER_AGE_MS, signal.aborted ? 4 : 1, timeout)),
     ]
   }
 }
 
-function describeTaskState({ state, message }: JobTask): string {
+const removeOldJobs = (engine: Engine, signal: AbortSignal): Promise<void> =>
+  removeLeftoverServices(
+    engine,
+    {
+      label: testLabel,
+      about: 'the share tests',
+      noTimeout: true,
+      isLeftover: (createdAt) => Date.now() - Date.parse(createdAt) >= LEFTOVER_AGE_MS,
+    },
+    signal,
+  )
+
+function describeTaskState({ state, message }: Task): string {
   if (state === 'preparing') return 'Preparing the image and volume'
   if (state === 'starting') return 'Mounting'
   if (state === 'running') return 'Writing and reading'

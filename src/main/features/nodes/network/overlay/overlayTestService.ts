@@ -2,9 +2,16 @@
 import { z } from 'zod'
 import { AppError } from '../../../../../shared/errors.ts'
 import type { Engine } from '../../../../core/docker/engine.ts'
-import { engineRequest } from '../../../../core/docker/engineRequest.ts'
+import {
+  removeLeftoverServices,
+  runTemporaryService,
+  type TemporaryService,
+  type TemporaryTask,
+} from '../../../../core/containers/temporaryService.ts'
+import { createNetwork, listRawNetworks, removeNetwork } from '../../../../core/docker/api/networks.ts'
+import { orNull } from '../../../../core/docker/notFound.ts'
 import { explainOverlayError } from '../../../../core/state/overlayCheck.ts'
-import { list, parseList, parseRecord, text } from '../../../../core/docker/fieldSchemas.ts'
+import { parseRecord } from '../../../../core/docker/fieldSchemas.ts'
 import { serveScript } from './overlayTestScript.ts'
 import { retry, waitUntil } from '../../../../core/jobs/waitUntil.ts'
 import { isPoolOverlapError } from '../../../../../shared/network/addresses.ts'
@@ -20,32 +27,17 @@ export interface TestTask {
   readonly address: string
 }
 
-const serviceRef = z.object({ ID: z.string() })
 const networkRef = z.object({ Id: z.string() })
-const taskRecord = z.object({
-  NodeID: text,
-  DesiredState: text,
-  CreatedAt: text,
-  Status: z.object({
-    State: text,
-    Err: text,
-    ContainerStatus: z.object({ ContainerID: text }).nullish(),
-  }),
-  NetworksAttachments: list(
-    z.object({ Network: z.object({ ID: text }).nullish(), Addresses: list(z.string()) }),
-  ),
-})
-type TaskRecord = z.infer<typeof taskRecord>
 
-export interface TestService {
-  readonly serviceId: string
+export interface TestService extends TemporaryService {
   readonly networkId: string
 }
 
 /**
  * The service uses DNS round robin instead of a virtual IP, so the test also works on kernels without IPVS.
+ * The caller must call `removeTestServices` afterward, which removes the network.
  */
-export async function createTestService(
+export async function runTestService<T>(
   engine: Engine,
   spec: {
     readonly name: string
@@ -54,51 +46,43 @@ export async function createTestService(
     /** Driver options for the network. */
     readonly options: Readonly<Record<string, string>>
   },
+  work: (test: TestService) => Promise<T>,
   signal: AbortSignal,
-): Promise<TestService> {
+): Promise<T> {
   const { name, image, setupId, options } = spec
   const labels = { [verifyLabel]: setupId }
   const networkId = networkRef.parse(
-    await engineRequest(
+    await createNetwork(
       engine,
-      {
-        method: 'POST',
-        path: '/networks/create',
-        body: { Name: name, Driver: 'overlay', Labels: labels, Options: options },
-        about: `network ${name}`,
-      },
+      { Name: name, Driver: 'overlay', Labels: labels, Options: options },
       signal,
     ).catch(async (error: unknown) => {
       throw await explainOverlayError(engine, error, signal)
     }),
   ).Id
-  const service = await engineRequest(
-    engine,
-    {
-      method: 'POST',
-      path: '/services/create',
-      body: {
-        Name: name,
-        Labels: labels,
-        TaskTemplate: {
-          ContainerSpec: {
-            Image: image,
-            Command: ['sh', '-c', serveScript],
-            // As PID 1, httpd ignores the stop signal, so a grace period would only waste time.
-            StopGracePeriod: 1_000_000,
-            DNSConfig: {},
-          },
-          RestartPolicy: { Condition: 'on-failure', Delay: 500_000_000, MaxAttempts: 2 },
-          Networks: [{ Target: networkId }],
-        },
-        Mode: { Global: {} },
-        EndpointSpec: { Mode: 'dnsrr' },
+  const serviceSpec = {
+    Name: name,
+    Labels: labels,
+    TaskTemplate: {
+      ContainerSpec: {
+        Image: image,
+        Command: ['sh', '-c', serveScript],
+        // As PID 1, httpd ignores the stop signal, so a grace period would only waste time.
+        StopGracePeriod: 1_000_000,
+        DNSConfig: {},
       },
-      about: `service ${name}`,
+      RestartPolicy: { Condition: 'on-failure', Delay: 500_000_000, MaxAttempts: 2 },
+      Networks: [{ Target: networkId }],
     },
+    Mode: { Global: {} },
+    EndpointSpec: { Mode: 'dnsrr' },
+  }
+  return runTemporaryService(
+    // If the removal fails, `removeTestServices` tries again and reports the error.
+    { engine, spec: serviceSpec, about: `service ${name}`, onRemoveError: () => {} },
+    (service) => work({ ...service, networkId }),
     signal,
   )
-  return { networkId, serviceId: serviceRef.parse(service).ID }
 }
 
 /**
@@ -107,7 +91,6 @@ export async function createTestService(
  * fails to start, and `timeout` if the tasks take too long.
  */
 export async function waitForTestTasks(
-  engine: Engine,
   test: TestService,
   nodes: ReadonlyMap<string, string>,
   image: string,
@@ -125,7 +108,7 @@ export async function waitForTestTasks(
   signal: AbortSignal,
 ): Promise<TestTask[]> {
   const readRunning = async (attempt: number): Promise<TestTask[]> => {
-    const tasks = await readTasks(engine, test.serviceId, signal)
+    const tasks = await test.readTasks({ about: 'the tasks of the overlay test', noTimeout: true })
     const running = [...nodes.keys()].flatMap(
       (nodeId) => findRunningTask(tasks, nodeId, test.networkId) ?? [],
     )
@@ -133,7 +116,7 @@ export async function waitForTestTasks(
     options.onCount(running.length)
     if (attempt % 4 === 0) await options.checkNodes()
     for (const [nodeId, name] of nodes) {
-      const failed = findRepeatedFailure(tasks.filter((task) => task.NodeID === nodeId))
+      const failed = findRepeatedFailure(tasks.filter((task) => task.nodeId === nodeId))
       if (failed !== null)
         throw createStartError(
           name,
@@ -164,31 +147,22 @@ export async function waitForTestTasks(
   })
 }
 
-async function readTasks(engine: Engine, serviceId: string, signal: AbortSignal): Promise<TaskRecord[]> {
-  const filters = JSON.stringify({ service: [serviceId] })
-  const about = 'the tasks of the overlay test'
-  const response = await engineRequest(
-    engine,
-    { method: 'GET', path: '/tasks', query: { filters }, about },
-    signal,
-  )
-  return parseList(response, about).map((each) => parseRecord(taskRecord, each, about))
-}
-
-function findRunningTask(tasks: readonly TaskRecord[], nodeId: string, networkId: string): TestTask | null {
-  const task = tasks.find((each) => each.NodeID === nodeId && each.Status.State === 'running')
-  const attached = task?.NetworksAttachments.find(({ Network }) => Network?.ID === networkId)
-  const address = attached?.Addresses[0]?.split('/')[0]
-  const containerId = task?.Status.ContainerStatus?.ContainerID
-  if (address === undefined || containerId === undefined || containerId === '') return null
-  return { nodeId, containerId, address }
+function findRunningTask(
+  tasks: readonly TemporaryTask[],
+  nodeId: string,
+  networkId: string,
+): TestTask | null {
+  const task = tasks.find((each) => each.nodeId === nodeId && each.state === 'running')
+  const address = task?.addresses.get(networkId)
+  const containerId = task?.containerId ?? null
+  return address === undefined || containerId === null ? null : { nodeId, containerId, address }
 }
 
 /** Returns the last error once at least two tasks have failed and none is running. */
-function findRepeatedFailure(tasks: readonly TaskRecord[]): string | null {
-  const failed = tasks.filter(({ Status }) => Status.State === 'rejected' || Status.State === 'failed')
-  if (failed.length < 2 || tasks.some(({ Status }) => Status.State === 'running')) return null
-  return failed.at(-1)?.Status.Err ?? ''
+function findRepeatedFailure(tasks: readonly TemporaryTask[]): string | null {
+  const failed = tasks.filter(({ phase }) => phase === 'failed')
+  if (failed.length < 2 || tasks.some(({ state }) => state === 'running')) return null
+  return failed.at(-1)?.error ?? ''
 }
 
 function createStartError(name: string, image: string, reason: string | null, message: string): AppError {
@@ -217,50 +191,23 @@ export async function removeTestServices(
   setupId: string,
   signal: AbortSignal,
 ): Promise<void> {
-  const filters = JSON.stringify({ label: [`${verifyLabel}=${setupId}`] })
-  const services = await engineRequest(
-    engine,
-    { method: 'GET', path: '/services', query: { filters }, about: 'the overlay test' },
-    signal,
-  )
+  const label = `${verifyLabel}=${setupId}`
+  const options = { about: 'the overlay test', noTimeout: true }
+  await removeLeftoverServices(engine, { ...options, label }, signal)
+  const networks = await listRawNetworks(engine, signal, { ...options, filters: { label: [label] } })
   await Promise.all(
-    parseList(services, 'the services').map(async (each) => {
-      const { ID } = parseRecord(serviceRef, each, 'a service')
-      await ignoreNotFound(
-        engineRequest(engine, { method: 'DELETE', path: `/services/${ID}`, about: 'service' }, signal),
-      )
-    }),
-  )
-  const networks = await engineRequest(
-    engine,
-    { method: 'GET', path: '/networks', query: { filters }, about: 'the overlay test' },
-    signal,
-  )
-  await Promise.all(
-    parseList(networks, 'the networks').map((each) => {
-      const { Id } = parseRecord(networkRef, each, 'a network')
-      return removeNetwork(engine, Id, signal)
-    }),
+    networks.map((each) => removeTestNetwork(engine, parseRecord(networkRef, each, 'a network').Id, signal)),
   )
 }
 
 const MAX_REMOVE_ATTEMPTS = 50
 
-async function removeNetwork(engine: Engine, id: string, signal: AbortSignal): Promise<void> {
-  const request = { method: 'DELETE', path: `/networks/${id}`, about: 'network' } as const
-  await retry(() => ignoreNotFound(engineRequest(engine, request, signal)), {
+async function removeTestNetwork(engine: Engine, id: string, signal: AbortSignal): Promise<void> {
+  await retry(() => orNull(removeNetwork(engine, id, signal, { about: 'network' })), {
     isRetryable: () => true,
     intervalMs: 250,
     maxAttempts: MAX_REMOVE_ATTEMPTS,
     signal,
     attemptAfterAbort: true,
   })
-}
-
-async function ignoreNotFound(removing: Promise<unknown>): Promise<void> {
-  try {
-    await removing
-  } catch (error) {
-    if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
-  }
 }

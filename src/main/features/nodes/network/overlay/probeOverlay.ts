@@ -6,9 +6,10 @@ import { execInContainer } from '../../../../core/docker/containerExec.ts'
 import { waitUntil } from '../../../../core/jobs/waitUntil.ts'
 import { buildFetchScript, parseFetchResults, type FetchResult } from './overlayTestScript.ts'
 import {
-  createTestService,
   removeTestServices,
+  runTestService,
   waitForTestTasks,
+  type TestService,
   type TestTask,
 } from './overlayTestService.ts'
 import { explainPullFailure } from './explainPullFailure.ts'
@@ -71,25 +72,28 @@ export async function probeOverlay(
   plan: OverlayProbeOptions,
   signal: AbortSignal,
 ): Promise<OverlayProbeResult> {
-  const { engine, id, report } = plan
+  const { engine, image, name, id, options, report } = plan
   await removeTestServices(engine, id, signal)
-  const result = await fetchAll(plan, signal).catch(async (error: unknown) => {
+  report('Starting a container on every node')
+  const spec = { name, image, setupId: id, options }
+  const running = runTestService(engine, spec, (test) => fetchAll(plan, test, signal), signal)
+  const result = await running.catch(async (error: unknown) => {
     // A cleanup failure must not hide the original error. The next run finds the leftovers by their label.
     await removeTestServices(engine, id, AbortSignal.timeout(CLEANUP_TIMEOUT_MS)).catch(() => {})
     throw error
   })
-  report('Removing the test containers')
   await removeTestServices(engine, id, signal)
   return result
 }
 
-async function fetchAll(plan: OverlayProbeOptions, signal: AbortSignal): Promise<OverlayProbeResult> {
-  const { engine, names, image, name, id, options, report } = plan
-  report('Starting a container on every node')
-  const test = await createTestService(engine, { name, image, setupId: id, options }, signal)
+async function fetchAll(
+  plan: OverlayProbeOptions,
+  test: TestService,
+  signal: AbortSignal,
+): Promise<OverlayProbeResult> {
+  const { names, image, report } = plan
   let progressSuffix = ''
   const tasks = await waitForTestTasks(
-    engine,
     test,
     names,
     image,
@@ -111,6 +115,7 @@ async function fetchAll(plan: OverlayProbeOptions, signal: AbortSignal): Promise
   const skippedNodes = tasks.flatMap(({ nodeId }, index) =>
     results[index] === null ? [names.get(nodeId) ?? nodeId] : [],
   )
+  report('Removing the test containers')
   return { pairs: results.flatMap((pairs) => pairs ?? []), skippedNodes }
 }
 
