@@ -38,7 +38,10 @@ const unit = prepared.then(() => part('unit', () => vitest('unit', ['node', 'ren
 await Promise.all([
   // Use one type checker thread. The default of four threads duplicates work and takes twice the CPU time.
   part('types', () => check('typescript/bin/tsc', '--noEmit', '--checkers', '1')),
-  part('lint', () => check('oxlint/bin/oxlint', '--type-aware', '--deny-warnings')),
+  part('lint', async () => {
+    const oxlint = await check('oxlint/bin/oxlint', '--type-aware', '--deny-warnings')
+    return oxlint.counts.failed > 0 ? oxlint : check('knip/bin/knip.js', '--no-progress')
+  }),
   part('format', () => check('prettier/bin/prettier.cjs', '--check', '--log-level', 'warn', '.')),
 ])
 await Promise.all([testBuild(), unit, core])

@@ -104,7 +104,6 @@ export const installPlan = z.object({
   port: z.number(),
   moves: z.array(alwaysOnMove),
 })
-export type InstallPlan = z.infer<typeof installPlan>
 
 /** The result of an install, an update or an uninstall. `isComplete` is false if the user stopped it. */
 export const hostTaskResult = z.object({ isComplete: z.boolean(), detail: z.string() })

@@ -12,4 +12,3 @@ export const backupFolder = z.object({
   /** True if the folder has more than `MAX_LISTED_FILES` entries. `files` then has the first ones by name. */
   truncated: z.boolean(),
 })
-export type BackupFolder = z.infer<typeof backupFolder>

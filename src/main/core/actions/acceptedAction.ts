@@ -5,7 +5,6 @@ import type { TargetKind } from '../../../shared/actions/describeAction.ts'
 import type { ClusterState } from '../state/clusterState.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
-import type { RawSpec } from '../state/read/rawService.ts'
 import type { FeedHistory } from '../state/read/services.ts'
 import type { SiteGuard } from './siteCheckAfterDeploy.ts'
 import type { CertificateCheck } from './watchRoleChange.ts'
@@ -124,5 +123,3 @@ export interface AcceptedAction {
    */
   readonly revertOnQuit?: (engine: Engine, signal: AbortSignal) => Promise<string | null>
 }
-
-export type { RawSpec }

@@ -10,14 +10,7 @@ import { createId, runNodePipe } from './nodePipe.ts'
 import type { PipeCommand, PipeOptions, PipeResult, TransferEnds, TransferRoute } from './pipe.ts'
 import { relayPipe } from './relayPipe.ts'
 
-export type {
-  CommandExit,
-  PipeCommand,
-  PipeOptions,
-  PipeResult,
-  TransferEnds,
-  TransferRoute,
-} from './pipe.ts'
+export type { CommandExit, PipeCommand, PipeOptions, TransferEnds, TransferRoute } from './pipe.ts'
 
 /** fail2ban counts failed logins over 10 minutes by default. */
 const FAILURE_MEMORY_MS = 15 * 60_000

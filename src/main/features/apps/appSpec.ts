@@ -332,9 +332,6 @@ export function withAddress(
   return previousNetwork ? detachNetwork(next, previousNetwork) : next
 }
 
-/** The response to `POST /services/create`. */
-export const createResponse = z.looseObject({ ID: z.string() })
-
 const endpointSpec = z
   .looseObject({ Ports: z.array(z.looseObject({ TargetPort: z.number().nullish() })).nullish() })
   .nullish()

@@ -35,12 +35,11 @@ export { preparePromotion } from './network/preparePromotion.ts'
 export { probeServers, type ProbeServer } from './network/probeServers.ts'
 export { findStaleAddress, findStaleAddresses, assertNoStaleAddress } from './staleManagerAddress.ts'
 export { isAvailableManager, forcible, quorumOf } from './quorum.ts'
-export { changeNode, readNode } from './nodeRequests.ts'
+export { changeNode } from './nodeRequests.ts'
 export { checkReachability } from './reachability.ts'
 export { describeRoleEffects } from './roleEffects.ts'
 export { waitForManagers, waitForNewManagers } from './waitForManagers.ts'
 export { getSinglePointsOfFailure } from './singlePointsOfFailure.ts'
-export { mergeLabels } from './updateNode.ts'
 
 interface NodesFeatureDeps {
   /** Returns the IDs of the connections for which this process runs scheduled network tests. */

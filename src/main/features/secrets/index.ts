@@ -6,7 +6,6 @@ import { secretActions } from './actions.ts'
 export { labelSecretOrConfig } from './labelSecretOrConfig.ts'
 export { MAX_OBJECT_BYTES } from './secretOrConfigValue.ts'
 export { deleteObject, postObject, nameTakenError, readObject } from './secretAndConfigRequests.ts'
-export { planRotation } from './rotationPlan.ts'
 
 export function createSecretsFeature({ clusters }: Core) {
   return {

@@ -25,7 +25,6 @@ export {
 } from './proposals.ts'
 export { isPreviousTaskConstraint, previousTaskConstraint, splitUpdatePin } from './previousSpec.ts'
 export { checkFloatingDatabase, checkMajorVersion, checkManagedVersion } from './databaseVersionGuard.ts'
-export { applyEdits } from './editService.ts'
 export { digestsOf, findDrift, diffFields, type FieldDigests } from './fieldDiff.ts'
 export {
   findUnschedulable,
@@ -43,13 +42,11 @@ export {
 } from './portConflicts.ts'
 export { prepareImage } from './changeImage.ts'
 export { causesDowntime, formatPace, describeRollingUpdate } from './describeRollingUpdate.ts'
-export { specForRestart } from './restart.ts'
 export { rollbackService } from './rollBack.ts'
 export { estimateCapacity, type CapacityEstimate } from './estimateCapacity.ts'
 export { isLive, liveTasks, loadServiceContext, type ServiceContext } from './servicePreviewContext.ts'
 export { MASKED_VALUE, serviceFields, type FieldValue, type Fields } from './serviceFields.ts'
 export { summarizeSpec, getSpec, type SpecSummary } from './specSummary.ts'
-export { loadSpecNames } from './referenceResolver.ts'
 
 export function createServicesFeature({ clusters }: Core) {
   return { handlers: { services: servicesHandlers(clusters) }, actions: serviceActions }

@@ -18,7 +18,6 @@ export {
   createScratchName,
   isAbandoned,
   isScratch,
-  MOVE_HELPER_PREFIX,
   pauseContainer,
   scratchLabel,
   scratchLabels,
@@ -55,7 +54,6 @@ export {
   setAsideFolder,
   resolveHostTarget,
   type PathToKeep,
-  type HostTarget,
 } from './replaceData/replaceHostPath.ts'
 export { findOverlapping, hostMounts, listBoundVolumes, readDataMounts, usesPath } from './hostMounts.ts'
 export { resolveVolumeOptions } from './resolveVolumeOptions.ts'
@@ -76,7 +74,7 @@ export { createPinStore, type PinStore } from './serviceLocationStore.ts'
 export { readVolumes, type ReadVolumesDeps } from './readVolumes.ts'
 export { describeLeftoverVolume } from './leftoverVolume.ts'
 export { assertNotMounted } from './removeVolumes.ts'
-export { groupByVolume, readServiceMounts, volumeMounts, type ServiceMounts } from './serviceMounts.ts'
+export { groupByVolume, volumeMounts, type ServiceMounts } from './serviceMounts.ts'
 export { getVolumeLocation, compareLocations, type DriverConfig } from './volumeLocation.ts'
 export type { ShareProfiles } from './shareProfiles.ts'
 export {

@@ -165,20 +165,3 @@ export const reachProbe = z.object({
   remedies: z.array(remedy),
 })
 export type ReachProbe = z.infer<typeof reachProbe>
-
-/** The progress and result of applying a fix to a server. */
-export const remedyRun = z.object({
-  id: z.string(),
-  machineId: z.string(),
-  remedyId: z.string(),
-  label: z.string(),
-  commands: z.array(z.string()),
-  keep,
-  state: z.enum(['running', 'done', 'failed', 'cancelled']),
-  /** The last 64 KiB of output. */
-  output: z.string(),
-  error: appErrorData.nullable(),
-  startedAt: z.iso.datetime(),
-  endedAt: z.iso.datetime().nullable(),
-})
-export type RemedyRun = z.infer<typeof remedyRun>
