@@ -122,11 +122,11 @@ export async function* runCanary(
   // Another change, such as a new traffic split, interrupted the rollout. That is not a failure.
   if (startResult.state === 'superseded') return { state: 'runs', finding: null }
   if (startResult.state !== 'runs' && existing === null)
-    await removeCanary(await stepTools.engine(AbortSignal.timeout(TRAEFIK_REFRESH_MS)), id)
+    await removeNewVersion(await stepTools.engine(AbortSignal.timeout(TRAEFIK_REFRESH_MS)), id)
   return startResult
 }
 
-const removeCanary = (engine: Engine, id: string): Promise<unknown> =>
+const removeNewVersion = (engine: Engine, id: string): Promise<unknown> =>
   removeService(engine, id, AbortSignal.timeout(TRAEFIK_REFRESH_MS), { about: 'the new version' })
 
 /** Throws AppError `input.invalid` for the `image` field if no version of the app has this image. */
@@ -312,7 +312,7 @@ export async function finishCanary(
   const removeCanary: Step = {
     title: `Remove ${canaryName(app)}`,
     async *run(stepTools, stopSignal) {
-      await removeCanary(await stepTools.engine(stopSignal), next.ID)
+      await removeNewVersion(await stepTools.engine(stopSignal), next.ID)
       const outcome = yield* watch(stepTools, stopSignal, watchRemoval(next.ID, canaryName(app)))
       return outcome === null ? { state: 'stopped' } : { state: 'done', detail: 'Removed' }
     },

@@ -8,6 +8,7 @@ import type { PollStatus } from '../../../core/actions/progressPoller.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { listRawNetworks } from '../../../core/docker/api/networks.ts'
 import { isNotFound } from '../../../core/docker/notFound.ts'
+import { removeVolume as removeDockerVolume } from '../../../core/docker/api/volumes.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { pluralize, formatList } from '../../../core/actions/previewText.ts'
@@ -282,7 +283,7 @@ async function removeVolume(
   const remove = async (): Promise<void> => {
     const requestSignal = withTimeout(signal, VOLUME_TIMEOUT_MS)
     const engine = await (await deps.nodeHost(node, requestSignal)).engine(requestSignal)
-    await removeVolume(engine, name, requestSignal)
+    await removeDockerVolume(engine, name, requestSignal)
   }
   try {
     await retry(remove, {
