@@ -15,6 +15,8 @@ const LAYERS = [
 ]
 /** Matches static, type, side-effect and dynamic imports, and re-exports. */
 const RELATIVE_IMPORT = /\b(?:from|import|import\s*\()\s*['"`](\.[^'"`]+)/g
+/** Outside `main/core`, use the typed calls in `main/core/docker/api` instead of these files. */
+const RAW_DOCKER_REQUEST = /^main\/core\/docker\/(?:engineRequest|readRequests|api\/request)\.ts$/
 
 const isProductCode = (file: string) =>
   /(?<!\.(?:test|lab|vm))\.(?:tsx?|m[jt]s)$/.test(file) && !file.startsWith('testing/')
@@ -41,6 +43,7 @@ function findViolations(sources: Sources): string[] {
       const report = (rule: string) => violations.push(`${rule}: ${from} > ${to}`)
       if (to.startsWith('testing/')) report('imports test support')
       if (isUpward(from, to)) report('upward import')
+      if (RAW_DOCKER_REQUEST.test(to) && !from.startsWith('main/core/')) report('raw Docker request')
       const [source, target] = [getModule(from), getModule(to)]
       if (target === undefined || target === source) continue
       if (target.startsWith('main/features/') && to !== `${target}/index.ts`) report('bypasses index.ts')
@@ -93,6 +96,8 @@ test.each([
   ['upward import', 'shared/model/a.ts', 'renderer/ui/b.ts'],
   ['bypasses index.ts', 'main/features/a/a.ts', 'main/features/b/b.ts'],
   ['bypasses index.ts', 'main/server/a.ts', 'main/features/b/nested/index.ts'],
+  ['raw Docker request', 'main/features/a/a.ts', 'main/core/docker/engineRequest.ts'],
+  ['raw Docker request', 'main/server/a.ts', 'main/core/docker/readRequests.ts'],
   ['imports test support', 'main/core/a.ts', 'testing/b.ts'],
   ['imports test support', 'renderer/A.tsx', 'testing/b.ts'],
 ])('reports "%s" from %s to %s, except in tests', (rule, from, to) => {
