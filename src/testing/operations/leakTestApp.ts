@@ -9,6 +9,7 @@ import { connectionDraft } from '../../shared/model/connection.ts'
 import type { App } from '../../main/app.ts'
 import { keychain, testApp } from '../appFixture.ts'
 import { fakeSwarm, type FakeSwarm } from '../engine/fakeSwarm.ts'
+import { isLinux } from '../platform/needs.ts'
 
 export const context: HandlerContext = {
   signal: new AbortController().signal,
@@ -53,7 +54,9 @@ export async function createLeakTestApp(intercept: FakeSwarm['intercept']): Prom
   const fake = await fakeSwarm()
   fake.intercept = intercept
   const seen: unknown[] = []
-  const app = await testApp({ user: 'ana', secrets: keychain })
+  // On Linux, Swarmdeck could take this computer for the node, and run the actions' scripts on it as root.
+  const platform = isLinux ? 'darwin' : process.platform
+  const app = await testApp({ user: 'ana', secrets: keychain, platform })
   const draft = connectionDraft.parse({
     name: 'prod',
     endpoint: { kind: 'local', socket: fake.socketPath },

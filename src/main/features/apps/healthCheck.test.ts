@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { afterEach, expect, it } from 'vitest'
 import { buildHealthCheck, getHealthTiming } from './healthCheck.ts'
 import { parseListeners } from '../../core/hosts/containerListeners.ts'
+import { needs } from '../../../testing/platform/needs.ts'
 
 const servers: Server[] = []
 afterEach(() => {
@@ -42,31 +43,35 @@ it('ignores Docker’s DNS server and established connections', () => {
   expect(parseListeners(singleInterface)).toEqual([{ port: 3000, isLocal: false, address: '10.0.0.2' }])
 })
 
-it.each(['curl', 'node', 'python3'])(
-  'an app that accepts only its own hostname passes the check with %s',
-  async (client) => {
-    if (spawnSync(client, ['--version']).status !== 0) return
-    const server = createServer((request, response) => {
-      response.statusCode = request.headers.host === 'shop.example' ? 200 : 400
-      response.end()
-    })
-    servers.push(server)
-    await new Promise<void>((done) => {
-      server.listen(0, '127.0.0.1', done)
-    })
-    // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-    const { port } = server.address() as AddressInfo
-    const codeFor = async (host?: string): Promise<number | null> => {
-      const [, script = ''] = buildHealthCheck('/', port, {}, null, host)?.Test ?? []
-      // Simulate an image that has only this client.
-      const only = `command() { [ "$2" = ${client} ]; }; ${script}`
-      return new Promise((done) => {
-        spawn('sh', ['-c', only]).on('exit', done)
+for (const client of ['curl', 'node', 'python3'])
+  it(
+    `an app that accepts only its own hostname passes the check with ${client}`,
+    { tags: 'linux', ...needs(client, spawnSync(client, ['--version']).status === 0) },
+    async () => {
+      const server = createServer((request, response) => {
+        response.statusCode = request.headers.host === 'shop.example' ? 200 : 400
+        response.end()
       })
-    }
-    expect([await codeFor('shop.example'), await codeFor()].map((code) => code === 0)).toEqual([true, false])
-  },
-)
+      servers.push(server)
+      await new Promise<void>((done) => {
+        server.listen(0, '127.0.0.1', done)
+      })
+      // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+      const { port } = server.address() as AddressInfo
+      const codeFor = async (host?: string): Promise<number | null> => {
+        const [, script = ''] = buildHealthCheck('/', port, {}, null, host)?.Test ?? []
+        // Simulate an image that has only this client.
+        const only = `command() { [ "$2" = ${client} ]; }; ${script}`
+        return new Promise((done) => {
+          spawn('sh', ['-c', only]).on('exit', done)
+        })
+      }
+      expect([await codeFor('shop.example'), await codeFor()].map((code) => code === 0)).toEqual([
+        true,
+        false,
+      ])
+    },
+  )
 
 it('supports path and command checks, and keeps an existing custom check', () => {
   const timing = getHealthTiming([{ engineVersion: '28.5.2' }])
