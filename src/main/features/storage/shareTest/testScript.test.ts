@@ -20,11 +20,15 @@ let folder = ''
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'share-'))
 })
-afterEach(() => rmSync(folder, { recursive: true, force: true }))
+afterEach(() => {
+  for (const path of [folder, `${folder}.errors`]) rmSync(path, { recursive: true, force: true })
+})
 
 const run = (script: string): Promise<{ code: number; output: string }> =>
   new Promise((resolve) => {
-    const child = execFile('sh', ['-c', script.replaceAll(mountPoint, folder)], (_, stdout, stderr) =>
+    // The script expects its container's /tmp. On this computer, /tmp/e may belong to another user.
+    const local = script.replaceAll('/tmp/e', `${folder}.errors`).replaceAll(mountPoint, folder)
+    const child = execFile('sh', ['-c', local], (_, stdout, stderr) =>
       resolve({ code: child.exitCode ?? 0, output: stdout + stderr }),
     )
   })
