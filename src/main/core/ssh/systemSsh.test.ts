@@ -139,23 +139,28 @@ describe('sshd', { tags: 'linux', ...needs('sshd', existsSync(sshd)) }, () => {
     await host.close()
   })
 
-  it('opens a terminal over a certificate login and stops its process on close', async () => {
-    const host = openHost(getDeps())(to('corp'), { hops: [] })
-    const terminal = await host.terminal?.(
-      ['-c', 'stty sane; tty; echo $$; cat'],
-      { cols: 80, rows: 24 },
-      never,
-    )
-    let text = ''
-    terminal?.stream.on('data', (chunk: Buffer) => (text += chunk.toString()))
-    await vi.waitFor(() => expect(text).toMatch(/^\/dev\/\S+\r\n\d+\r\n$/), 10_000)
-    const pid = Number(text.split('\n')[1])
-    terminal?.stream.write('typed\r')
-    await vi.waitFor(() => expect(text).toMatch(/typed\r\ntyped\r\n$/), 10_000)
-    terminal?.close()
-    await vi.waitFor(() => expect(() => process.kill(pid, 0)).toThrow(), 10_000)
-    await host.close()
-  })
+  // Without root, sshd cannot always set the terminal's group, and then closes the connection.
+  it(
+    'opens a terminal over a certificate login and stops its process on close',
+    { tags: 'root' },
+    async () => {
+      const host = openHost(getDeps())(to('corp'), { hops: [] })
+      const terminal = await host.terminal?.(
+        ['-c', 'stty sane; tty; echo $$; cat'],
+        { cols: 80, rows: 24 },
+        never,
+      )
+      let text = ''
+      terminal?.stream.on('data', (chunk: Buffer) => (text += chunk.toString()))
+      await vi.waitFor(() => expect(text).toMatch(/^\/dev\/\S+\r\n\d+\r\n$/), 10_000)
+      const pid = Number(text.split('\n')[1])
+      terminal?.stream.write('typed\r')
+      await vi.waitFor(() => expect(text).toMatch(/typed\r\ntyped\r\n$/), 10_000)
+      terminal?.close()
+      await vi.waitFor(() => expect(() => process.kill(pid, 0)).toThrow(), 10_000)
+      await host.close()
+    },
+  )
 
   it('retries a failed forward without reusing the socket of another forward', async () => {
     const deps = getDeps()
