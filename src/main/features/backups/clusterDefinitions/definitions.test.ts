@@ -17,6 +17,7 @@ import { DEMO_PASSPHRASE } from '../encryption/demoEncryption.ts'
 import { isDataPath, isManifestPath } from '../manifests.ts'
 import { contentPath } from './definitionPaths.ts'
 import { findExpiredDefinitions } from './definitionRetention.ts'
+import { getPath, textOf } from '../../../../shared/util/json.ts'
 
 const TIMEOUT_MS = 120_000
 const root = mkdtempSync(join(tmpdir(), 'swarmdeck-definitions-'))
@@ -128,6 +129,7 @@ test.each([
     const { engineRequest } = requests
     onTestFinished(() => void vi.restoreAllMocks())
     let isCreated = false
+    let isRemoved = false
     let name = ''
     // Make `cat` fail in the stack's own containers, so that the backup must create a temporary service to
     // read the secret.
@@ -138,17 +140,19 @@ test.each([
     vi.spyOn(requests, 'engineRequest').mockImplementation(async (engine, request, signal) => {
       if (request.path === '/services/create') {
         isCreated = true
+        name = textOf(getPath(request.body, 'Name'))
         if (state === 'stopped')
           await demo.app.handlers.actions.detach({ operationId: started.id }, demo.context)
       }
       const response = await engineRequest(engine, request, signal)
       if (request.method !== 'DELETE' || !request.path.startsWith('/services/')) return response
-      name = request.path.slice('/services/'.length)
+      isRemoved = true
       throw new AppError(code, 'The removal failed.')
     })
     const started = await demo.run({ ...action, secretValues: true })
     const operation = await demo.until(started, (now) => now.state !== 'running', TIMEOUT_MS)
     expect(operation.state, formatOperation(operation)).toBe(state)
+    expect(isRemoved).toBe(true)
     expect(name).toMatch(/^swarmdeck-backup-/)
     expect(operation.detail.includes(`docker service rm ${name}`)).toBe(isReported)
   },
