@@ -1,10 +1,10 @@
 // Tests the always-on host (Swarmdeck running as a service on a server): connecting to it, moving a cluster to
 // it, and reconnecting after an outage.
-import { expect, test } from '../fixtures/machines.ts'
-import { installService } from '../lab/swarmdeckService.ts'
-import { AddressDialog } from '../pages/addressDialog.ts'
-import { HostKeyDialog } from '../pages/hostKeyDialog.ts'
-import { ConnectionStatus } from '../pages/connectionStatus.ts'
+import { expect, test } from '../../fixtures/machines.ts'
+import { installService } from '../../lab/swarmdeckService.ts'
+import { AddressDialog } from '../../pages/addressDialog.ts'
+import { HostKeyDialog } from '../../pages/hostKeyDialog.ts'
+import { ConnectionStatus } from '../../pages/connectionStatus.ts'
 
 test.use({ hosts: { hosts: 2, system: 'server', managers: 1 } })
 

@@ -1,8 +1,8 @@
 // Installs the always-on host from the one-time offer, on a server outside the swarm. Then updates and uninstalls it.
-import { expect, test as base } from '../fixtures/machines.ts'
-import { startNodeRegistry } from '../lab/nodeRegistry.ts'
-import { AddressDialog } from '../pages/addressDialog.ts'
-import { HostKeyDialog } from '../pages/hostKeyDialog.ts'
+import { expect, test as base } from '../../fixtures/machines.ts'
+import { startNodeRegistry } from '../../lab/nodeRegistry.ts'
+import { AddressDialog } from '../../pages/addressDialog.ts'
+import { HostKeyDialog } from '../../pages/hostKeyDialog.ts'
 
 const test = base.extend({
   hostEnv: async ({}, provide) => {
