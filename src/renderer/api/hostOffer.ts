@@ -5,7 +5,7 @@ import { useConnections } from './clusterHooks.ts'
 interface HostOffer {
   /** The cluster for which the offer is shown, or null if it is not shown. */
   readonly connectionId: string | null
-  /** Does nothing if the offer was made before, or if the cluster (default: any) could not move to a host. */
+  /** Shows the offer once, and only for an SSH cluster. Without an ID, it uses the first SSH cluster. */
   readonly make: (connectionId?: string) => void
   readonly dismiss: () => void
 }

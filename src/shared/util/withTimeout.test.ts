@@ -6,7 +6,7 @@ const hang = (signal: AbortSignal): Promise<never> =>
   new Promise((_, reject) => signal.addEventListener('abort', () => reject(interrupted)))
 
 describe('runWithTimeout', () => {
-  it('returns the fallback after a timeout, or throws if there is none', async () => {
+  it('returns the fallback after a timeout, or throws without a fallback', async () => {
     expect(await runWithTimeout(undefined, 1, hang, (cause) => ({ cause }))).toEqual({ cause: interrupted })
     await expect(runWithTimeout(new AbortController().signal, 1, hang)).rejects.toMatchObject({
       code: 'timeout',

@@ -10,6 +10,7 @@ import { createClient } from '../../../shared/rpc/client.ts'
 import { buildTypedClient } from '../../../shared/rpc/dispatch.ts'
 import type { RpcTransport } from '../../../shared/rpc/transport.ts'
 import type { Host } from '../../core/hosts/host.ts'
+import { ScriptLines } from '../../core/hosts/scriptOutputLines.ts'
 import { listenOnPreferredPort } from '../portForwarding/index.ts'
 import { createSocketTransport } from '../../core/platform/socketTransport.ts'
 import {
@@ -107,11 +108,9 @@ const CONNECT_TIMEOUT_MS = 20_000
  */
 export async function connectRemoteHost(host: Host, signal: AbortSignal): Promise<RemoteHost> {
   const shell = await host.shell(signal)
-  const output = await shell.runOrThrow(READ_INSTALLATION_SCRIPT, { signal, asRoot: true })
-  const readField = (name: string): string =>
-    new RegExp(`^${name} (.+)$`, 'm').exec(output)?.[1]?.trim() ?? ''
-  const token = readField('token')
-  if (readField('uninstalling') !== '')
+  const lines = new ScriptLines(await shell.runOrThrow(READ_INSTALLATION_SCRIPT, { signal, asRoot: true }))
+  const token = lines.first('token')
+  if (lines.has('uninstalling'))
     throw new AppError('host.commandFailed', `The uninstall on ${host.address} is not finished.`, {
       hint: 'Open Settings ▸ Always-on host, and run Uninstall again.',
     })
@@ -119,7 +118,7 @@ export async function connectRemoteHost(host: Host, signal: AbortSignal): Promis
     throw new AppError('host.commandFailed', `Swarmdeck is not installed as a service on ${host.address}.`, {
       hint: 'Install it in Settings ▸ Always-on host.',
     })
-  const port = Number(readField('port')) || DEFAULT_SERVICE_PORT
+  const port = Number(lines.first('port')) || DEFAULT_SERVICE_PORT
   const connect = async (connectSignal: AbortSignal) => {
     if (host.connect === undefined)
       throw new AppError(
@@ -162,9 +161,9 @@ export async function connectRemoteHost(host: Host, signal: AbortSignal): Promis
   }
   try {
     return {
-      name: readField('name') || host.address,
-      account: readField('account') || 'root',
-      key: readField('key') || null,
+      name: lines.first('name') || host.address,
+      account: lines.first('account') || 'root',
+      key: lines.first('key') || null,
       uiUrl: `http://${address}/#token=${token}`,
       client: createClient(contract, await connectTransport(signal)),
       openTransport: () =>

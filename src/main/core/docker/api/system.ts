@@ -26,7 +26,7 @@ export const updateSwarm = (
   query: NonNullable<EngineRequest['query']>,
 ): Promise<unknown> => post(engine, { path: '/swarm/update', query, body: spec, about: 'the swarm' }, signal)
 
-/** Rejects with Docker's original error. */
+/** Errors are not converted to AppError, so the caller must convert them. */
 export const unlockManager = (engine: Engine, key: string, signal: AbortSignal): Promise<unknown> =>
   rawRequest(
     engine,

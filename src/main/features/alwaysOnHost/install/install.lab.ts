@@ -53,7 +53,7 @@ describe.skipIf(!canStartLab)('installing the always-on host', { timeout: TIMEOU
   const listRules = async (from: Client, id: string) =>
     Object.fromEntries((await readRules(from, id)).rules.map(({ name, on }) => [name, on]))
 
-  /** Gives the app another build, in which `headless.js` starts with `prefix`. */
+  /** Makes the app upload a copy of its build under a new ID. `prefix` is code that the host runs at startup. */
   function useBuild(id: string, prefix = ''): void {
     cpSync(join(root, 'out'), build.outDir, { recursive: true, filter: (path) => !path.endsWith('.map') })
     writeFileSync(join(build.outDir, 'main/build-id'), (build.id = id))

@@ -103,10 +103,7 @@ export function createInstallTask(
     }),
     taskStep('Start the service', async (signal, report) => {
       const { server, installation, build, isCurrent } = checked.get()
-      if (!isCurrent) {
-        await waitForOperations(server, signal, (titles) => report(titles && `Waiting for: ${titles}`))
-        report('')
-      }
+      if (!isCurrent) await waitForOperations(server, signal, report)
       state = 'You can run this again'
       // From here on, the server finishes the switch whatever happens, so a stop would only hide the result.
       if (!isCurrent)

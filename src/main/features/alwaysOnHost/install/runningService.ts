@@ -1,4 +1,4 @@
-// Questions to a service that may be stopped, or may run another build.
+// Queries the service on a server. The service may be stopped, or may run another build.
 import { AppError } from '../../../../shared/errors.ts'
 import { firstOf } from '../../../../shared/util/streams.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
@@ -44,7 +44,8 @@ export async function waitForOperations(
       read: async () =>
         (await firstOf(client.actions.watch())).operations.filter(({ state }) => state === 'running'),
       isDone: ({ length }) => (idleChecks = length === 0 ? idleChecks + 1 : 0) === 2,
-      onWait: (running) => report(formatList(running.map(({ title }) => title))),
+      onWait: (running) =>
+        report(running.length === 0 ? '' : `Waiting for: ${formatList(running.map(({ title }) => title))}`),
       intervalMs: 2_000,
       signal,
     }),

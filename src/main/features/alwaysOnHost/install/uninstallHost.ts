@@ -85,7 +85,7 @@ export function createUninstallTask(host: Host, name: string, deps: UninstallDep
   let copy: ScratchApp | null = null
   let plans: readonly ReturnPlan[] = []
   let state = 'Nothing was changed'
-  /** Ignores the user's stop, because the script would leave the server between two states. */
+  /** Cannot be canceled, because a half-finished script would leave the service partly removed. */
   const runAsRoot = (script: string): Promise<string> =>
     server.get().shell.runOrThrow(script, { signal: AbortSignal.timeout(SCRIPT_TIMEOUT_MS), asRoot: true })
 
@@ -171,7 +171,7 @@ export function createUninstallTask(host: Host, name: string, deps: UninstallDep
           },
         )
       assertStandardService(found)
-      await waitForOperations(found, signal, (titles) => report(titles && `Waiting for: ${titles}`))
+      await waitForOperations(found, signal, report)
       return name
     }),
     taskStep('Bring the rules back', bringRulesBack),
