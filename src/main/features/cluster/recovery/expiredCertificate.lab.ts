@@ -142,6 +142,10 @@ describe.skipIf(!canStartLab)(
       const ended = await swarmdeck.runToEnd(connection, action)
       expect(ended.state, formatOperation(ended)).toBe('converged')
       await eventually(async () => expect(await kinds()).toEqual(['done']))
+      // A manager counts toward quorum before it leaves the `pending` state, in which a restart is still allowed.
+      await eventually(async () =>
+        expect(await docker('node2', 'info', '--format', '{{.Swarm.LocalNodeState}}')).toBe('active'),
+      )
       await expect(swarmdeck.run(connection, action)).rejects.toMatchObject({ code: 'engine.conflict' })
     })
 
