@@ -1,9 +1,35 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { runWithTimeout, waitAtMost } from './withTimeout.ts'
+import { collectGarbage } from '../../testing/platform/collectGarbage.ts'
+import { runWithTimeout, waitAtMost, withTimeout } from './withTimeout.ts'
 
 const interrupted = new Error('interrupted')
 const hang = (signal: AbortSignal): Promise<never> =>
   new Promise((_, reject) => signal.addEventListener('abort', () => reject(interrupted)))
+
+describe('withTimeout after a garbage collection', () => {
+  const { signal } = new AbortController()
+
+  it('has timed out even without a listener', async () => {
+    const deadline = withTimeout(signal, 1)
+    await collectGarbage(10)
+    expect(deadline.reason).toMatchObject({ name: 'TimeoutError' })
+  })
+
+  it('still times out after a derived signal has aborted', async () => {
+    const deadline = withTimeout(signal, 200)
+    const hasTimedOut = hang(deadline).catch(() => true)
+    AbortSignal.any([deadline, AbortSignal.abort()])
+    await collectGarbage()
+    expect(await waitAtMost(hasTimedOut, 1000)).toBe(true)
+  })
+
+  it('releases an expired signal from which another was derived', async () => {
+    const deadline = new WeakRef(withTimeout(signal, 1))
+    AbortSignal.any([deadline.deref()!, signal])
+    await collectGarbage(10)
+    expect(deadline.deref()).toBeUndefined()
+  })
+})
 
 describe('runWithTimeout', () => {
   it('returns the fallback after a timeout, or throws without a fallback', async () => {

@@ -2,8 +2,15 @@ import { AppError } from '../errors.ts'
 import { pause } from './pause.ts'
 
 /** Returns a signal that aborts when `signal` does, or after the timeout. */
-export const withTimeout = (signal: AbortSignal | undefined, timeoutMs: number): AbortSignal =>
-  signal ? AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]) : AbortSignal.timeout(timeoutMs)
+export function withTimeout(signal: AbortSignal | undefined, timeoutMs: number): AbortSignal {
+  const timeout = AbortSignal.timeout(timeoutMs)
+  if (!signal) return timeout
+  const deadline = AbortSignal.any([signal, timeout])
+  // Node.js references the sources of a combined signal weakly, so a garbage collection can drop the timeout.
+  // This listener retains it until the deadline aborts.
+  deadline.addEventListener('abort', () => timeout, { once: true })
+  return deadline
+}
 
 /**
  * Runs `work` with a time limit. If `signal` aborts, the error from `work` is thrown unchanged.

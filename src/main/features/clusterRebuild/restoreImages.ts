@@ -6,6 +6,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { SavedImage } from '../../../shared/state/clusterDefinition.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { getPath, textOf } from '../../../shared/util/json.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { PULL_ALLOWANCE_MS } from '../../core/actions/timeouts.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import { tryParseJson } from '../../core/platform/tryParseJson.ts'
@@ -57,7 +58,7 @@ async function loadImage(
   stop: AbortSignal,
 ): Promise<void> {
   const failed = new AbortController()
-  const signal = AbortSignal.any([stop, failed.signal, AbortSignal.timeout(PULL_ALLOWANCE_MS)])
+  const signal = withTimeout(AbortSignal.any([stop, failed.signal]), PULL_ALLOWANCE_MS)
   const engine = await (await tools.nodeHost(node.id, signal)).engine(signal)
   const body = Readable.from(tools.definitions.readImage(destination, path, signal))
   body.once('error', (error) => failed.abort(error))
