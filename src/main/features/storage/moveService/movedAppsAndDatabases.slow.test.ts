@@ -89,7 +89,8 @@ it('a database keeps its dumps, and each of its versions keeps its own volume', 
   const move = { kind: 'service.move', service, node: 'demo-node3' } as const
   expect(JSON.stringify(await demo.preview(move))).toMatch(/orders-18 .* will stay on demo-node2.*ACLs/)
   await run(move)
-  expect(JSON.stringify(await demo.preview(upgrade))).toContain('orders-18-2 on demo-node3')
+  await run(upgrade)
+  await expectLocation(service, 'demo-node3', 'orders-18-2')
   const switchBack = { kind: 'database.switch', service, volume: 'orders-18' } as const
   expect(JSON.stringify(await demo.preview(switchBack))).toContain('orders will move to demo-node2')
 }, 120_000)
