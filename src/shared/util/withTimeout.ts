@@ -7,7 +7,7 @@ export function withTimeout(signal: AbortSignal | undefined, timeoutMs: number):
   if (!signal) return timeout
   const deadline = AbortSignal.any([signal, timeout])
   // Node.js references the sources of a combined signal weakly, so a garbage collection can drop the timeout.
-  // This listener retains it until the deadline aborts.
+  // This listener keeps `timeout` alive until the deadline aborts.
   deadline.addEventListener('abort', () => timeout, { once: true })
   return deadline
 }

@@ -2,10 +2,10 @@ import { setImmediate, setTimeout } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
-/** Waits before it collects, because a `WeakRef` retains its target until the current task ends. */
+/** Runs a full garbage collection after the delay. */
 export async function collectGarbage(delayMs = 0): Promise<void> {
   await setTimeout(delayMs)
-  // Timers that are due together can run in one task.
+  // A `WeakRef` that a timer has just read keeps its target alive until the event loop continues.
   await setImmediate()
   setFlagsFromString('--expose-gc')
   runInNewContext('gc()')
