@@ -2,7 +2,7 @@
 COMMON_PACKAGES=openssh-server,openssh-client,iproute2,iptables,procps,kmod,nftables,busybox-static,openssl,ca-certificates,python3-minimal
 DOCKER_PACKAGES=docker.io,docker-cli,docker-compose
 SERVER_PACKAGES=systemd-sysv,dbus,libpam-systemd,sudo,ufw,curl,needrestart
-DATABASE_PACKAGES=postgresql,mariadb-server,redis-server
+DATABASE_PACKAGES=postgresql,mariadb-server,redis-server,libnss-wrapper
 
 base_of() { [ "$1" = local ] && echo / || echo "${BASES:-/var/tmp}/lab-base-${1%-overlay2}"; }
 system_of() { echo "$(<"$LAB/$1/system")"; }
