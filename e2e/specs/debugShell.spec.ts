@@ -1,4 +1,5 @@
 // A debug shell for a task whose image has no shell.
+import { pinnedImage } from '../../src/shared/imageTags.ts'
 import { expect, test } from '../fixtures/cluster.ts'
 import { waitUntilRunning } from '../fixtures/docker.ts'
 
@@ -6,7 +7,7 @@ const image = 'registry.lab:5000/bare:1.0'
 const tools = 'registry.lab:5000/web:1.0'
 const prepareImages = `set -e; cd $(mktemp -d); mkdir www; cp /bin/busybox httpd; echo from-the-task >www/index.html
 tar -c www httpd | docker import -c 'CMD ["/httpd","-f","-p","8080","-h","/www"]' - ${image}; docker push -q ${image}
-docker pull -q ${tools}; docker tag ${tools} busybox:stable`
+docker pull -q ${tools}; docker tag ${tools} ${pinnedImage('busybox')}`
 const timeout = { timeout: 60_000 }
 
 test(

@@ -1,6 +1,7 @@
 // Picks a small image with a shell for a helper container. To avoid a pull, it prefers a BusyBox or Alpine
 // image that the swarm already has.
 import { z } from 'zod'
+import { pinnedImage } from '../../../shared/imageTags.ts'
 import type { Engine } from '../docker/engine.ts'
 import { list, parseRecord } from '../docker/fieldSchemas.ts'
 import { listImages } from '../docker/api/images.ts'
@@ -8,12 +9,16 @@ import { listImages } from '../docker/api/images.ts'
 const imageRecord = z.object({ RepoTags: list(z.string()) })
 const SMALL_IMAGE = /(?:^|\/)(?:busybox|alpine)(?::|@|$)/
 const OFFICIAL_SMALL_IMAGE = /^(?:busybox|alpine):/
-const FALLBACK_IMAGE = 'busybox:stable'
+
+/** The image that a node pulls if it has no other image for a helper container. */
+export const HELPER_IMAGE = pinnedImage('busybox')
+/** Earlier releases told users to load `busybox:stable` on nodes that have no internet access. */
+export const HELPER_IMAGES = [HELPER_IMAGE, 'busybox:stable'] as const
 
 async function findOnNode(engine: Engine, pattern: RegExp, signal: AbortSignal): Promise<string> {
   const images = await listImages(engine, signal)
   const tags = images.flatMap((raw) => parseRecord(imageRecord, raw, 'an image').RepoTags)
-  return tags.find((tag) => pattern.test(tag)) ?? FALLBACK_IMAGE
+  return tags.find((tag) => pattern.test(tag)) ?? HELPER_IMAGE
 }
 
 /** Looks first among the images of the services, and then on the node. */

@@ -1,9 +1,9 @@
 // Finds an image in which the scripts of a restore can run.
 import type { Engine } from '../../core/docker/engine.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
+import { HELPER_IMAGES } from '../../core/images/helperImage.ts'
 import { pullImage } from '../../core/images/pullImage.ts'
 import { detectImageCapabilities } from '../apps/index.ts'
-import { FALLBACK_IMAGE } from '../storage/index.ts'
 
 /**
  * Finds an image with a shell. If the node has none, pulls `needed`, because the node needs that image anyway.
@@ -15,7 +15,7 @@ export async function findScriptImage(
   { others, logins }: { readonly others: readonly string[]; readonly logins: RegistryAuthProvider },
   signal: AbortSignal,
 ): Promise<string | null> {
-  const found = await findImageWithShell(engine, [needed ?? [], others, FALLBACK_IMAGE].flat(), signal)
+  const found = await findImageWithShell(engine, [needed ?? [], others, HELPER_IMAGES].flat(), signal)
   if (found !== null || needed === undefined) return found
   return pullImage(engine, needed, logins, signal).then(
     () => findImageWithShell(engine, [needed], signal),

@@ -13,6 +13,7 @@ import { isNotFound } from '../../core/docker/notFound.ts'
 import { readContainerArchive } from '../../core/docker/api/containers.ts'
 import { removeContainer, createContainer } from '../../core/containers/createContainer.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
+import { HELPER_IMAGE } from '../../core/images/helperImage.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import {
   inspectVolume,
@@ -314,7 +315,7 @@ export async function createHelperContainer(
       if (!isNotFound(error)) throw error
     }
   }
-  return create('busybox:stable')
+  return create(HELPER_IMAGE)
 }
 
 const imageRecord = z.object({ Id: z.string(), Size: numberOrZero })

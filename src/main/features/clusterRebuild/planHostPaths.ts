@@ -11,7 +11,8 @@ import type { Step } from '../../core/actions/steps.ts'
 import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
 import { imageOf, type RawSpec } from '../../core/state/read/rawService.ts'
 import { findScriptImage, type DefinitionData, type SavedMount } from '../backups/index.ts'
-import { createHostFolder, FALLBACK_IMAGE } from '../storage/index.ts'
+import { HELPER_IMAGE } from '../../core/images/helperImage.ts'
+import { createHostFolder } from '../storage/index.ts'
 import { inspectOnNode } from './hostPathState.ts'
 import { isCopiedEverywhere, toRestore } from './planVolumeRestores.ts'
 import { describeList } from './rebuildPlan.ts'
@@ -168,7 +169,7 @@ export const createFolderStep = (
       signal,
     )
     await createHostFolder(
-      { host, image: image ?? FALLBACK_IMAGE, logins, volume: path },
+      { host, image: image ?? HELPER_IMAGE, logins, volume: path },
       path,
       attributes,
       signal,

@@ -38,7 +38,6 @@ export {
 export {
   createStamp,
   EXIT_SWAP_NOT_STARTED,
-  FALLBACK_IMAGE,
   describeFileFailure,
   notSwappableError,
   runVolumeScript,

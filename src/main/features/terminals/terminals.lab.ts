@@ -9,6 +9,7 @@ import type { App } from '../../app.ts'
 import { testApp } from '../../../testing/appFixture.ts'
 import { hasLab, labDeps, labScript, sshTo, tryOn } from '../../../testing/lab/labMachines.ts'
 import type { TransportDeps } from '../../core/dockerEndpoints/transportDeps.ts'
+import { HELPER_IMAGE } from '../../core/images/helperImage.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 
 const context: HandlerContext = {
@@ -122,7 +123,7 @@ describe.skipIf(!hasLab)('terminals on the lab', () => {
   })
 
   it('keep running through a 10 s network outage, in a task, in a debug shell and on a node', async () => {
-    labScript('exec', 'node2', 'sh', '-c', `docker pull -q ${image} && docker tag ${image} busybox:stable`)
+    labScript('exec', 'node2', 'sh', '-c', `docker pull -q ${image} && docker tag ${image} ${HELPER_IMAGE}`)
     const task = (await running()).find(({ name }) => name.endsWith('node2'))
     const targets: readonly TerminalTarget[] = [
       { kind: 'task', id: task?.id ?? '' },

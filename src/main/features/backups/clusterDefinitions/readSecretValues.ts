@@ -15,6 +15,7 @@ import { listTasks } from '../../../core/docker/api/services.ts'
 import { execStream } from '../../../core/docker/containerExec.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { list, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
+import { HELPER_IMAGE, HELPER_IMAGES } from '../../../core/images/helperImage.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 import { isAbandoned, scratchLabel, scratchLabels, createScratchName } from '../../storage/index.ts'
@@ -24,7 +25,7 @@ import { findImage } from './saveImages.ts'
  * The image of the temporary service that reads secrets. Never use an application's image here: the
  * application's code would get access to the secrets of other stacks.
  */
-export const READER_IMAGE = 'busybox:stable'
+export const READER_IMAGE = HELPER_IMAGE
 const READER_LIFETIME_SECONDS = 900
 const START_TIMEOUT_MS = 120_000
 const REQUEST_TIMEOUT_MS = 20_000
@@ -144,10 +145,11 @@ async function withReader(
   if (node === undefined)
     throw new AppError('engine.conflict', 'No active node can run the temporary service that reads secrets.')
   const name = createScratchName()
+  const loaded = await Promise.all(HELPER_IMAGES.map((image) => findImage(image, [node.id], context)))
   const ContainerSpec = {
     // Use the image ID if the node already has the image. Swarm then skips the pull, so no internet access is
     // needed.
-    Image: (await findImage(READER_IMAGE, [node.id], context))?.Id ?? READER_IMAGE,
+    Image: loaded.find((image) => image !== null)?.Id ?? READER_IMAGE,
     Command: ['sleep', String(READER_LIFETIME_SECONDS)],
     StopSignal: 'SIGKILL',
     Healthcheck: { Test: ['NONE'] },

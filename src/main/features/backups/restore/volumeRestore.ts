@@ -30,7 +30,6 @@ import {
   resolveHostTarget,
   setAsideFolder,
   createStamp,
-  FALLBACK_IMAGE,
 } from '../../storage/index.ts'
 import { explainLoadError, loadBackup, type ExpectedFile, type LoadResult } from './loadBackup.ts'
 import { hasStarted, volumeExistsError, type RestorePlan } from './restorePlan.ts'
@@ -46,6 +45,7 @@ import {
 } from './restoreStaging.ts'
 import { verifyVolume } from './verifyRestore.ts'
 import type { BackupTools } from '../backupTools.ts'
+import { HELPER_IMAGE } from '../../../core/images/helperImage.ts'
 import { findScriptImage } from '../scriptImage.ts'
 import { isWithin } from '../../../../shared/storage/hostPaths.ts'
 
@@ -121,7 +121,7 @@ export class VolumeRestore {
 
   async checkShareEmpty(signal: AbortSignal): Promise<ScriptResult> {
     const host = await this.#tools.nodeHost(this.#plan.node.id, signal)
-    const image = (await this.#findImage(await host.engine(signal), signal)) ?? FALLBACK_IMAGE
+    const image = (await this.#findImage(await host.engine(signal), signal)) ?? HELPER_IMAGE
     const job = this.#createScriptJob(host, { image })
     if (this.#plan.hostPath === undefined) return checkShareEmpty(job, signal)
     const { kind } = await resolveHostTarget(job, this.#plan.hostPath.path, signal)
@@ -252,7 +252,7 @@ export class VolumeRestore {
       // Ignore the error: failing to clean up after an earlier restore must not block this restore.
     })
     const needsStaging = isInPlace || isInFolder
-    const image = (await this.#findImage(engine, signal)) ?? (needsStaging ? FALLBACK_IMAGE : null)
+    const image = (await this.#findImage(engine, signal)) ?? (needsStaging ? HELPER_IMAGE : null)
     if (image !== null) {
       const target =
         hostPath && (await resolveHostTarget(this.#createScriptJob(host, { image }), hostPath.path, signal))

@@ -7,6 +7,7 @@ import { isNetworkFileSystem } from '../../../../shared/storage/classifyMount.ts
 import { isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import { awaitAll } from '../../../../shared/util/awaitAll.ts'
+import { HELPER_IMAGE, HELPER_IMAGES } from '../../../core/images/helperImage.ts'
 import { removeContainer } from '../../../core/containers/createContainer.ts'
 import { imageOf } from '../../../core/state/read/rawService.ts'
 import { openTransfer } from '../../../core/transfer/transfer.ts'
@@ -23,7 +24,6 @@ import {
   runScript as runContainerScript,
   runVolumeScript,
   createStamp,
-  FALLBACK_IMAGE,
 } from '../replaceData/replaceVolumeContents.ts'
 import { createVolume, inspectVolume } from '../volumeApi.ts'
 import { tooLargeError } from './fileList.ts'
@@ -67,7 +67,7 @@ export async function prepareCopy(
   image: string | undefined,
   signal: AbortSignal,
 ): Promise<PreparedCopy> {
-  const images = image ? [image] : [imageOf(plan.requested.Spec), FALLBACK_IMAGE]
+  const images = image ? [image] : [imageOf(plan.requested.Spec), ...HELPER_IMAGES]
   const preparation = new CopyPreparation(move, plan, images, signal)
   for (const { source } of move.record.volumes) await preparation.addVolume(source)
   for (const path of plan.paths) await preparation.addPath(path)
@@ -338,7 +338,7 @@ class CopyPreparation {
   async #findImage(side: Side): Promise<string> {
     if (this.#workingImages[side] === undefined)
       await this.#open(side, '', { mounts: [], workingDir: '/volume' })
-    return this.#workingImages[side] ?? FALLBACK_IMAGE
+    return this.#workingImages[side] ?? HELPER_IMAGE
   }
 
   async #job(side: Side, target: string) {

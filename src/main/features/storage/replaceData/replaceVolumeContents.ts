@@ -47,9 +47,6 @@ export const volumeScripts = {
   ].join('\n'),
 } as const
 
-/** Runs the scripts if no other image on the node has a shell. */
-export const FALLBACK_IMAGE = 'busybox:stable'
-
 /** The date in the name of data that is set aside, as in `2026-12-23-030000`. */
 export const createStamp = (): string =>
   new Date().toISOString().slice(0, 19).replace('T', '-').replaceAll(':', '')
