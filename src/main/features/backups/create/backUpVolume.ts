@@ -31,7 +31,7 @@ import {
 import type { TransferProgress } from '../transferProgress.ts'
 import { proposeStops } from '../../services/index.ts'
 import type { BackupTools } from '../backupTools.ts'
-import { inspectHostPaths } from '../../../core/hosts/inspectHostPaths.ts'
+import { describeHostPath } from './describeHostPath.ts'
 import type { DataInstance } from '../inventory/hostPathData.ts'
 import { snapshotFiles, withSnapshotWriter } from '../restic/createSnapshot.ts'
 import type { Repository, Snapshot } from '../restic/repository.ts'
@@ -213,9 +213,10 @@ async function readOnNode(
   const volume = item.volume.name
   const shouldPause = action.meanwhile !== 'run' || databases.length > 0
   const reader = await tools.nodeHost(on.nodeId, signal)
-  const hostPath =
-    on.hostPath === undefined ? undefined : await describeHostPath(reader, on.hostPath, omitted, signal)
-  const hidden = (hostPath?.excluded ?? []).map(({ path }) => path)
+  const { hostPath, hidden } =
+    on.hostPath === undefined
+      ? { hostPath: undefined, hidden: [] }
+      : await describeHostPath(reader, on.hostPath, omitted, signal)
   async function* mountAndRead(use: VolumeUse, read: Read): AsyncGenerator<Uint8Array> {
     const host = await tools.nodeHost(use.on.nodeId, signal)
     await cleanUpScratch(await host.engine(signal), signal)
@@ -323,22 +324,3 @@ const writerOptions = (
   checked: checkedRepository,
   setStatus,
 })
-
-/** Omits only folders that exist on the node. Their owner and mode are recorded, so that a restore can create them. */
-async function describeHostPath(
-  host: Host,
-  path: string,
-  omitted: readonly string[],
-  signal: AbortSignal,
-): Promise<NonNullable<NewBackup['hostPath']>> {
-  const found = await inspectHostPaths(host, [path, ...omitted], signal)
-  const root = found.get(path)
-  const excluded = omitted.flatMap((each) => {
-    const { kind = 'unknown', realPath = each, attributes = root?.attributes } = found.get(each) ?? {}
-    const relative = each.slice(path.length + 1)
-    // The archive holds a link as a link, so nothing needs to be hidden for it.
-    const isFolder = kind === 'folder' && realPath === `${root?.realPath ?? path}/${relative}`
-    return isFolder || kind === 'unknown' ? { path: relative, ...attributes } : []
-  })
-  return { path, isFile: root?.kind === 'file', excluded }
-}

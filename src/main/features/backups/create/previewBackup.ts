@@ -76,7 +76,9 @@ export function describePlan(
 ): Consequence[] {
   const { items } = plan
   const volumes = items.filter((item) => item.kind === 'volume')
-  const omitted = [...new Set(volumes.flatMap((item) => item.omitted ?? []))]
+  const omitted = [...new Set(volumes.flatMap((item) => item.omitted ?? []))].filter(
+    (path) => !volumes.some(({ data }) => data.hostPath === path),
+  )
   const summary = (group: readonly BackupItem[], noun: string, verb: string): Consequence[] => {
     const names = formatList([...new Set(group.map(nameOf))], MAX_LISTED_NAMES)
     const text = `${pluralize(group.length, noun)} will be ${verb}: ${names}.`
