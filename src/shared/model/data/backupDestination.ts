@@ -31,10 +31,10 @@ export const backupLocation = z.discriminatedUnion('kind', [
   /** Amazon S3 or any S3-compatible storage. */
   z.object({
     kind: z.literal('s3'),
-    url: required('the URL').regex(
-      /^https?:\/\/[^/\s]+\/?$/,
-      'Enter the URL without a path, such as https://s3.eu-central-1.amazonaws.com.',
-    ),
+    url: required('the URL').regex(/^https?:\/\/[^/\s]+\/?$/, {
+      error: ({ input }) =>
+        `Enter the URL ${/^https?:\/\//.test(String(input)) ? 'without a path' : 'with https:// or http://'}, such as https://s3.eu-central-1.amazonaws.com.`,
+    }),
     region: z.string().trim().max(100).default('us-east-1'),
     bucket: required('the name of the bucket').regex(
       /^[A-Za-z0-9][A-Za-z0-9._-]+$/,

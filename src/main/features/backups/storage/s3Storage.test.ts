@@ -1,6 +1,7 @@
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { expect, onTestFinished, test } from 'vitest'
+import { backupLocation } from '../../../../shared/model/data/backupDestination.ts'
 import { s3Error, startFakeBucket } from '../../../../testing/backups/bucketFixture.ts'
 import { choosePartBytes, createS3Storage } from './s3Storage.ts'
 
@@ -78,6 +79,44 @@ test.each([
     code: 'backup.destinationRefused',
     message: expect.stringMatching(/Storage cap exceeded for (?!AKID)/),
   })
+})
+
+const location = { kind: 's3', region: 'us-east-1', bucket: 'b1', folder: '', accessKey: 'AKID' } as const
+const AMAZON = 'https://s3.amazonaws.com'
+const redirect = { ...s3Error(301, 'PermanentRedirect'), headers: { 'x-amz-bucket-region': 'eu-west-1' } }
+const optInRegion = s3Error(
+  400,
+  'IllegalLocationConstraintException',
+  'The eu-central-2 location constraint is incompatible for the region specific endpoint this request was sent to.',
+)
+const wrongScope = {
+  status: 400,
+  body: '<Error><Code>AuthorizationHeaderMalformed</Code><Region>garage</Region></Error>',
+}
+const forbidden = (reason: string) => s3Error(403, 'AccessDenied', `Forbidden: ${reason}`)
+
+test.each([
+  ['place.url', 'Enter https://s3.eu-west-1.amazonaws.com,', AMAZON, redirect],
+  ['place.url', 'Enter https://s3.eu-central-2.amazonaws.com,', AMAZON, optInRegion],
+  ['place.url', 'eu-west-1. Enter that region’s address', 'https://s3.example', redirect],
+  ['place.region', 'This address needs the region garage.', 'https://s3.example', wrongScope],
+  ['secretKey', 'does not match', 'https://s3.example', forbidden('Invalid signature')],
+  ['place.accessKey', 'does not recognize', 'https://s3.example', forbidden('No such key: AKID')],
+])('reports at %s: %s', async (field, message, url, { body, ...init }) => {
+  const send = async () => new Response(String(body), init)
+  const place = createS3Storage({ ...location, url }, 'secret', { send, maxAttempts: 1 })
+  const error = { field, message: expect.stringContaining(message) }
+  await expect(place.write('a/b', small(), signal)).rejects.toMatchObject(error)
+  await expect(place.list('a', signal)).rejects.toMatchObject(error)
+})
+
+test.each([
+  ['s3.example', 'with https:// or http://'],
+  ['https://s3.example/b1', 'without a path'],
+])('explains why %s is not an address', (url, message) => {
+  expect(backupLocation.safeParse({ ...location, url }).error?.issues).toMatchObject([
+    { message: expect.stringContaining(message) },
+  ])
 })
 
 test('deletes all versions of a removed object, and leaves other objects alone', async () => {

@@ -60,6 +60,8 @@ export function createS3Storage(
   { send, maxAttempts, retryDelayMs = 1000 }: S3Options,
 ): BackupStorage {
   const keyOf = (path: string): string => (bucket.folder === '' ? path : `${bucket.folder}/${path}`)
+  /** s3mini's errors omit the headers, in which Amazon S3 names the bucket's region. */
+  let bucketRegion: string | null = null
   const client = (signal: AbortSignal): S3mini =>
     createClient({
       accessKeyId: bucket.accessKey,
@@ -68,6 +70,7 @@ export function createS3Storage(
       region: bucket.region,
       fetch: async (input, init) => {
         const response = await send(input, { ...init, signal })
+        bucketRegion = response.headers.get('x-amz-bucket-region') ?? bucketRegion
         return typeof input === 'string' && /[?&]prefix=/.test(input) ? withNamedEntities(response) : response
       },
     })
@@ -79,7 +82,7 @@ export function createS3Storage(
       signal,
     }).catch((error: unknown) => {
       signal.throwIfAborted()
-      throw toStorageError(error, bucket)
+      throw toStorageError(error, bucket, bucketRegion)
     })
   /**
    * Deletes an object and all its versions. In a versioned bucket, as on Backblaze B2, a plain delete only
@@ -325,8 +328,14 @@ const isTransient = (error: unknown): boolean =>
       ['RequestTimeout', 'BadDigest'].includes(readXmlField(error, 'Code') ?? '')
     : error instanceof S3NetworkError || error instanceof TypeError
 
+/** Garage reports wrong keys as `AccessDenied`. Returns the code that Amazon S3 would use. */
+function refineAccessDenied(message: string): string {
+  if (message.includes('Invalid signature')) return 'SignatureDoesNotMatch'
+  return message.includes('No such key') ? 'InvalidAccessKeyId' : 'AccessDenied'
+}
+
 /** Converts S3 errors to an `AppError` that names the field to correct, and returns other errors unchanged. */
-function toStorageError(error: unknown, bucket: Bucket): unknown {
+function toStorageError(error: unknown, bucket: Bucket, bucketRegion: string | null = null): unknown {
   const fieldError = (field: string, message: string, hint?: string): AppError =>
     new AppError('backup.destinationRefused', message, {
       field,
@@ -344,7 +353,7 @@ function toStorageError(error: unknown, bucket: Bucket): unknown {
   const region = readXmlField(error, 'Region')
   const message = readXmlField(error, 'Message')?.replaceAll(bucket.accessKey, '…').slice(0, 300).trim()
   const reason = message === undefined ? '' : ` The server reports: ${message.replace(/\.$/, '')}.`
-  switch (code) {
+  switch (code === 'AccessDenied' ? refineAccessDenied(message ?? '') : code) {
     case 'NoSuchBucket':
       return bucketNotFoundError(bucket)
     case 'InvalidAccessKeyId':
@@ -358,12 +367,25 @@ function toStorageError(error: unknown, bucket: Bucket): unknown {
         'Correct the clock on this computer.',
       )
     case 'AuthorizationHeaderMalformed':
-    case 'PermanentRedirect':
-    case 'IllegalLocationConstraintException':
       return fieldError(
         'place.region',
-        `The bucket ${bucket.bucket} is in ${region === undefined ? 'another region' : `the region ${region}`}.`,
+        region === undefined
+          ? `This address needs another region.${reason}`
+          : `This address needs the region ${region}.`,
       )
+    // With path-style requests, only the address of the bucket's region serves the bucket.
+    case 'PermanentRedirect':
+    case 'IllegalLocationConstraintException': {
+      const actual = bucketRegion ?? /^The (\S+-\d+) location/.exec(message ?? '')?.[1]
+      const address =
+        actual !== undefined && /\.amazonaws\.com\/?$/.test(bucket.url)
+          ? `https://s3.${actual}.amazonaws.com`
+          : 'that region’s address'
+      return fieldError(
+        'place.url',
+        `The bucket ${bucket.bucket} is in ${actual === undefined ? 'another region' : `the region ${actual}`}. Enter ${address}, and change the region to match.`,
+      )
+    }
     case 'AccessDenied':
       return fieldError(
         'place.accessKey',
