@@ -24,6 +24,7 @@ export {
   unpauseContainer,
 } from './replaceData/scratchContainers.ts'
 export {
+  EXIT_FOUND_INTERRUPTED,
   EXIT_SHARE_HAS_FILES,
   EXIT_SHARE_UNREADABLE,
   EXIT_SWAP_INCOMPLETE,

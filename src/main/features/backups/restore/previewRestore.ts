@@ -131,9 +131,7 @@ export async function previewRestore(
       ),
       loadConsequence,
       ...(isInPlace ? replaceConsequences : moveConsequences),
-      // Files restored to a network share need no space on the node. A database dump always does, because it
-      // is loaded on the node's disk first.
-      ...(share === null || server !== null ? checkDiskSpace(node, backup.bytes, tools) : []),
+      ...checkRestoreSpace(plan, tools),
     ],
     confirm: !isInPlace
       ? 'Restore into new volume'
@@ -152,6 +150,19 @@ export async function previewRestore(
     }),
   )
   return withStackFiles(body, context, action.stackFile, changes, staleStackFileWarning)
+}
+
+/**
+ * Only the free space on Docker's disk is known, and a share or host path may be on another disk. A dump is loaded on
+ * Docker's disk first, so too little space there is a problem for any target.
+ */
+function checkRestoreSpace(
+  { node, backup, share, hostPath, server }: RestorePlan,
+  tools: BackupTools,
+): Consequence[] {
+  const space = checkDiskSpace(node, backup.bytes, tools)
+  if (share === null && hostPath === undefined) return space
+  return server === null ? [] : space.filter(({ tone }) => tone !== 'ok')
 }
 
 /** Warns if the user may have selected the wrong backup. */

@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Service } from '../../../../shared/model/swarm/service.ts'
+import { consequence } from '../../../core/actions/previewText.ts'
 import { runToEnd } from '../../../core/actions/steps.ts'
 import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
 import { fakeEngine, type FakeEngine } from '../../../../testing/engine/fakeEngine.ts'
@@ -10,10 +11,13 @@ import { rawSpec, replicasOf } from '../../../core/state/read/rawService.ts'
 import { ScaledServices } from '../../operations/cleanupOnQuit.ts'
 import { byId, manager, serviceOf } from '../../../../testing/services/swarmFixtures.ts'
 import { backupAt } from '../../../../testing/backups/backupFixture.ts'
+import * as diskSpace from '../diskSpace.ts'
 import * as loading from './loadBackup.ts'
+import { previewRestore } from './previewRestore.ts'
 import { restoreBackup } from './restoreBackup.ts'
 import * as planning from './restorePlan.ts'
 import * as swapShare from '../../storage/replaceData/replaceShareContents.ts'
+import * as swapHostPath from '../../storage/replaceData/replaceHostPath.ts'
 import * as scriptImage from '../scriptImage.ts'
 import * as verifyRestore from './verifyRestore.ts'
 
@@ -35,7 +39,7 @@ let fake: FakeEngine
 let replicas: number
 let scaled: ScaledServices
 
-const planFor = (user: Service) =>
+const planFor = (user: Service, changes: Partial<planning.RestorePlan> = {}) =>
   vi.spyOn(planning, 'planRestore').mockResolvedValue({
     backup: backupAt('2026-01-01T00:00:00.000Z'),
     node,
@@ -49,6 +53,7 @@ const planFor = (user: Service) =>
     from: 'uploads',
     leftShare: null,
     mounted: [],
+    ...changes,
   })
 
 beforeEach(async () => {
@@ -117,7 +122,7 @@ describe('replacing the data on a network share', () => {
         duringSwap = { journal: [...scaled.pending, ...scaled.restarted], leftovers: leftovers?.() }
       const { [script]: status = 0 } = statuses
       if (status === null) throw new AppError('link.lost', 'The connection was lost.')
-      return { status, output: '' }
+      return { status, output: status === swapShare.EXIT_FOUND_INTERRUPTED ? '.swarmdeck-before-first/' : '' }
     })
     try {
       for await (const _ of follow.run({ engine: async () => fake.engine, state: () => state }, signal));
@@ -144,6 +149,29 @@ describe('replacing the data on a network share', () => {
     expect(replicas).toBe(1)
   })
 
+  it('names the original files of an earlier, interrupted restore', async () => {
+    const { error } = await restore({
+      findInterrupted: swapShare.EXIT_FOUND_INTERRUPTED,
+      closeInterrupted: 1,
+    })
+    expect(error).toContain('an interrupted restore are in .swarmdeck-before-first')
+  })
+
+  it('names the omitted folders that an interrupted swap may have set aside', async () => {
+    const path = '/srv/app'
+    planFor(serviceOf('web'), { hostPath: { path, keep: [{ path: 'lib/media' }, { path: 'cache' }] } })
+    vi.spyOn(swapHostPath, 'resolveHostTarget').mockResolvedValue({
+      path,
+      workFolder: '/srv',
+      kind: 'folder',
+    })
+    vi.spyOn(swapHostPath, 'runHostScript').mockImplementation(async (_, script) => ({
+      status: ['swap', 'check'].includes(script) ? swapShare.EXIT_SWAP_INCOMPLETE : 0,
+      output: '',
+    }))
+    expect((await restore({})).error).toContain('The backup omits lib/media, so the only copy')
+  })
+
   it('does not run an idle job', async () => {
     planFor(idleJob)
     expect((await restore({})).error).toBe('')
@@ -157,6 +185,15 @@ describe('replacing the data on a network share', () => {
     })
     expect([replicas, [...scaled.restarted.keys()]]).toEqual([1, ['id-web']])
   })
+})
+
+it.each([
+  [undefined, true],
+  [{ path: '/srv/app', keep: [] }, false],
+])('previews the free space of Docker’s disk for the host path %j: %s', async (hostPath, isShown) => {
+  planFor(serviceOf('web'), { share: null, hostPath })
+  vi.spyOn(diskSpace, 'checkDiskSpace').mockReturnValue([consequence('ok', 'node1 has 1 TiB free.')])
+  expect(JSON.stringify(await previewRestore(action, context())).includes('TiB free')).toBe(isShown)
 })
 
 it('does not wait for a job to keep running after the restore', async () => {

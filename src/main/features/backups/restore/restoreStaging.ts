@@ -1,8 +1,10 @@
 // Manages the temporary staging volume that a backup is loaded into during a restore. The volume's labels
 // describe the restore. After a crash, Swarmdeck uses them to clean up at its next start.
 import { randomBytes } from 'node:crypto'
+import { posix } from 'node:path'
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
+import { removeContainer } from '../../../core/containers/createContainer.ts'
 import { labelMap, list, parseRecord } from '../../../core/docker/fieldSchemas.ts'
 import { listVolumes } from '../../../core/docker/api/volumes.ts'
 import type { Host } from '../../../core/hosts/host.ts'
@@ -16,6 +18,7 @@ import {
   scratchLabel,
   scratchLabels,
   runShareScript,
+  EXIT_FOUND_INTERRUPTED,
   EXIT_SWAP_INCOMPLETE,
   shareStagingFolder,
   EXIT_SWAP_NOT_STARTED,
@@ -79,6 +82,20 @@ export function runFolderScript(
   return runHostScript(job, script, { ...names, host }, signal, [mount])
 }
 
+/** Returns the folders that hold the old files of earlier, interrupted swaps of the same share or host path. */
+export async function findInterruptedSwaps(
+  job: ScriptJob,
+  staging: Staging,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const result = await runFolderScript(job, 'findInterrupted', staging, signal)
+  if (result.status === 0) return []
+  const names = result.output.split('/').slice(0, -1)
+  if (result.status !== EXIT_FOUND_INTERRUPTED || names.length === 0)
+    throw new AppError('host.commandFailed', `${job.volume} cannot be read: ${describeFileFailure(result)}.`)
+  return names.map((name) => posix.join(staging.host?.workFolder ?? '', name))
+}
+
 /** The hidden folder with the staged backup: a path on the node, or a name in the share. */
 export const stagingFolderOf = ({ host, staging }: Staging): string =>
   host === undefined ? shareStagingFolder(staging) : hostStagingFolder({ host, staging })
@@ -134,11 +151,13 @@ const volumeList = list(z.object({ Name: z.string(), Labels: labelMap }))
 /**
  * Removes staging volumes that no running restore uses. If a removal fails, the remaining volumes are still
  * removed, and the first error is thrown at the end.
+ * @param repaired the `before` folders of restores that are known to have ended, whichever process ran them
  */
 export async function removeAbandonedStaging(
   host: Host,
   logins: RegistryAuthProvider,
   signal: AbortSignal,
+  repaired: readonly string[] = [],
 ): Promise<void> {
   const engine = await host.engine(signal)
   const subject = 'the staging volumes of restores'
@@ -150,9 +169,13 @@ export async function removeAbandonedStaging(
     // ordinary volume, which must not be removed.
     if (staging?.staging !== Name || activeStagingVolumes.has(Name)) continue
     const isFromThisProcess = Labels[scratchLabel] === scratchLabels()[scratchLabel]
-    if (!isFromThisProcess && !isAbandoned(Labels, staging.createdAt)) continue
+    const isRepaired = staging.isShare && repaired.includes(staging.before ?? '')
+    if (!isFromThisProcess && !isRepaired && !isAbandoned(Labels, staging.createdAt)) continue
     try {
-      if ((await listVolumeContainers(engine, Name, signal)).length > 0) continue
+      const containers = await listVolumeContainers(engine, Name, signal)
+      if (containers.some(({ running }) => running)) continue
+      // A node failure leaves the container of the interrupted script behind.
+      for (const { id } of containers) await removeContainer(engine, id, signal)
       await removeStaging(host, staging, { logins, needsRepair: true }, signal)
     } catch (error) {
       errors.push(error)

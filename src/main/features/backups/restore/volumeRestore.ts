@@ -35,6 +35,7 @@ import { explainLoadError, loadBackup, type ExpectedFile, type LoadResult } from
 import { hasStarted, volumeExistsError, type RestorePlan } from './restorePlan.ts'
 import {
   createStaging,
+  findInterruptedSwaps,
   newStaging,
   releaseStaging,
   removeAbandonedStaging,
@@ -73,6 +74,8 @@ export class VolumeRestore {
   /** True while the share may contain a mix of old and restored files. Services must stay stopped. */
   #mayBeMixed = false
   #expected: readonly ExpectedFile[] = []
+  /** The folders with the original files of earlier restores whose swap was interrupted. */
+  #interrupted: readonly string[] = []
 
   constructor(plan: RestorePlan, stoppedServices: readonly StoppedService[], tools: BackupTools) {
     this.#plan = plan
@@ -84,12 +87,21 @@ export class VolumeRestore {
 
   /** Tells the user where the previous data and the restored data are at this point of the restore. */
   describe(): string {
+    return this.#mayBeMixed ? this.#describeMixedShare() : this.#describeData() + this.#describeInterrupted()
+  }
+
+  #describeInterrupted(): string {
+    return this.#interrupted.length === 0
+      ? ''
+      : `. Files from before an interrupted restore are in ${formatList(this.#interrupted)}`
+  }
+
+  #describeData(): string {
     const { volume, node, share, hostPath } = this.#plan
     const before =
       share === null || hostPath !== undefined
         ? this.#previousDataName
         : `the share’s folder ${this.#previousDataName ?? ''}`
-    if (this.#mayBeMixed) return this.#describeMixedShare()
     if (this.#phase === 'unchanged') return 'The current data was not changed'
     if (before === null || !this.#hasPreviousData)
       return `${volume} on ${node.hostname} contains the restored data`
@@ -99,10 +111,14 @@ export class VolumeRestore {
   }
 
   #describeMixedShare(): string {
-    const { share, volume } = this.#plan
+    const { share, volume, hostPath } = this.#plan
     const stoppedServices = this.#stoppedServices
-    const files = `${share?.address ?? volume} may contain a mix of original and restored files. Nothing was deleted. The remaining original files are in the folder ${this.#previousDataName ?? ''}. The remaining backup files are in ${this.#staging === null ? '' : stagingFolderOf(this.#staging)}`
-    const repair = 'If files are missing, restore in place again or move the files manually'
+    const files = `${share?.address ?? volume} may contain a mix of original and restored files. Nothing was deleted. The remaining original files are in the folder ${this.#previousDataName ?? ''}. The remaining backup files are in ${this.#staging === null ? '' : stagingFolderOf(this.#staging)}${this.#describeInterrupted()}`
+    // The swap never moves a top-level path that the backup omits.
+    const omitted = (hostPath?.keep ?? []).flatMap(({ path, ifMissing }) =>
+      ifMissing !== true && path.includes('/') ? path : [],
+    )
+    const repair = `${omitted.length === 0 ? '' : `The backup omits ${formatList(omitted)}, so the only copy may be among the original files. `}If files are missing, restore in place again or move the files manually`
     if (stoppedServices.length === 0) return `${files}. ${repair}`
     const names = formatList(stoppedServices.map(({ name }) => name))
     const counts = stoppedServices.map(({ name, replicas }) => `${name}=${replicas}`)
@@ -219,6 +235,8 @@ export class VolumeRestore {
         await runFolderScript(this.#createScriptJob(host, staging), 'upload', staging, signal),
       )
     }
+    if (isInPlace && staging?.isShare === true)
+      this.#interrupted = await findInterruptedSwaps(this.#createScriptJob(host, staging), staging, signal)
     const location =
       inFolder === null
         ? { volume: target.volume, folder: '' }
@@ -356,16 +374,13 @@ export class VolumeRestore {
     const resumeRecovery = suspendRecovery(this.#stoppedServices, this.#tools.replicaJournal)
     let result: ScriptResult | undefined
     try {
-      const script = staging.before === null ? 'fill' : 'swap'
-      result = await runFolderScript(
-        this.#createScriptJob(host, staging),
-        script,
-        { ...staging, keep: this.#plan.hostPath?.keep },
-        signal,
-      )
+      const job = this.#createScriptJob(host, staging)
+      const names = { ...staging, keep: this.#plan.hostPath?.keep }
+      result = await runFolderScript(job, staging.before === null ? 'fill' : 'swap', names, signal)
       // Exit status 1 means that the script rolled back its changes.
       if (result.status === 1) this.#phase = 'unchanged'
-      return result
+      if (result.status !== 0 || this.#interrupted.length === 0) return result
+      return await runFolderScript(job, 'closeInterrupted', names, signal)
     } finally {
       if (result?.status === 0 || result?.status === 1 || (await this.#isShareIntact(host, staging))) {
         this.#mayBeMixed = false
@@ -403,6 +418,10 @@ export class VolumeRestore {
       const options = { logins: this.#tools.logins, needsRepair: this.#phase === 'swapping' }
       const removed = staging === null ? null : await removeStaging(host, staging, options, signal)
       if (removed?.isUntouched === true) this.#phase = 'unchanged'
+      if (this.#phase === 'restored' && this.#interrupted.length > 0)
+        await removeAbandonedStaging(host, options.logins, signal, this.#interrupted).catch(() => {
+          // Ignore the error: it may be about other data, and the staging volumes of this data are empty.
+        })
       if (this.#isPartial) await removeVolume(await host.engine(signal), volume, false, signal)
       this.#isPartial = false
       return { state: 'done', detail: '' }
@@ -429,7 +448,7 @@ export class VolumeRestore {
         'operation.failed',
         `${volume} was restored, but a path that the backup omits could not be put back.`,
         {
-          hint: `Move it back from ${this.#previousDataName ?? ''}.`,
+          hint: `Move it back from ${[this.#previousDataName, ...this.#interrupted].join(' or ')}.`,
         },
       )
     const error = new AppError(

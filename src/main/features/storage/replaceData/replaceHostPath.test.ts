@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { EXIT_KEPT_PATH_SET_ASIDE, hostScripts } from './replaceHostPath.ts'
-import { EXIT_SHARE_HAS_FILES } from './replaceShareContents.ts'
+import { EXIT_FOUND_INTERRUPTED, EXIT_SHARE_HAS_FILES, EXIT_SWAP_INCOMPLETE } from './replaceShareContents.ts'
 
 const STAGE = '.swarmdeck-restoring-1'
 
@@ -18,6 +18,8 @@ function nodeWith(setup: string) {
   sh(`put() { mkdir -p "$(dirname "$1")"; printf %s "$2" >"$1"; }; staged=srv/${STAGE}/volume; ${setup}`)
   const paths = [`${root}/srv`, STAGE, `${root}/srv/before`, `${root}/srv/data`]
   return {
+    root,
+    sh,
     output: (script: string) => sh(script).stdout.trim(),
     resolve: (path: string) => sh(hostScripts.resolve, root, path).stdout.trim(),
     run: (script: string, ...kept: string[]) => sh(script, ...paths, ...kept).status,
@@ -30,7 +32,7 @@ function nodeWith(setup: string) {
 describe('replacing a host path', { tags: 'linux' }, () => {
   it('resolves links inside the node’s root', () => {
     const node = nodeWith(
-      'put mnt/disk/data/file x; mkdir -p srv/empty/lost+found etc; ln -s /mnt/disk srv/disk; ln -s ../etc srv/up; ln -s loop loop',
+      'put mnt/disk/data/file x; mkdir -p srv/empty/.swarmdeck-before-1 etc; ln -s /mnt/disk srv/disk; ln -s ../etc srv/up; ln -s loop loop',
     )
     const paths = ['/srv/disk/data', '/srv/disk/data/file', '/srv/empty', '/srv/up/new/folder', '/loop']
     expect(paths.map(node.resolve)).toEqual([
@@ -109,6 +111,97 @@ describe('replacing a host path', { tags: 'linux' }, () => {
       './srv/data/media/song:old',
     ])
     expect(node.output('stat -c %a srv/data/cache')).toBe('710')
+  })
+
+  describe('a file server’s entry', () => {
+    const setup = 'put $staged/@eaDir/thumb backup; put srv/data/@eaDir/thumb old'
+
+    it('is data in an ordinary folder', () => {
+      const node = nodeWith(setup)
+      expect(node.resolve('/srv/data')).toBe('folder 0 /srv/data')
+      expect(node.run(hostScripts.swap)).toBe(0)
+      expect(node.files()).toEqual(['./srv/before/@eaDir/thumb:old', './srv/data/@eaDir/thumb:backup'])
+    })
+
+    it('is left alone on NFS', () => {
+      const node = nodeWith(setup)
+      const onNfs = 'stat() { if [ "$1" = -f ]; then echo 6969; else command stat "$@"; fi; }'
+      expect(node.run(`${onNfs}\n${hostScripts.swap}`)).toBe(0)
+      expect(node.files()).toEqual(['./srv/data/@eaDir/thumb:old'])
+    })
+
+    it('is left alone in a mount point, which is its own work folder', () => {
+      const node = nodeWith('put $staged/lost+found/1 backup; put srv/lost+found/1 old')
+      const path = `${node.root}/srv`
+      expect(node.sh(hostScripts.swap, path, STAGE, `${path}/.swarmdeck-before-1`, path).status).toBe(0)
+      expect(node.files()).toEqual(['./srv/lost+found/1:old'])
+    })
+  })
+
+  describe('after an interrupted swap', () => {
+    const beforeOf = (attempt: number, name = 'data') =>
+      `.swarmdeck-before-2026-01-01-00000${attempt}-${name}`
+
+    /** The backup omits `lib/media`. */
+    function interruptedNode() {
+      const node = nodeWith('put srv/data/lib/media/film only; put srv/data/lib/file old')
+      const run = (attempt: number, script: string, name = 'data') => {
+        const srv = `${node.root}/srv`
+        const folders = [`.swarmdeck-restoring-${attempt}`, `${srv}/${beforeOf(attempt, name)}`]
+        return node.sh(script, srv, ...folders, `${srv}/${name}`, '', '', 'lib/media')
+      }
+      /** @param crashAt a pattern for the source of the `mv` command at which the node fails */
+      const swap = (attempt: number, crashAt = 'never') => {
+        const lib = `srv/.swarmdeck-restoring-${attempt}/volume/lib`
+        node.sh(`mkdir -p ${lib}/media; printf backup >${lib}/file`)
+        const crash = `mv() { case $1 in ${crashAt}) kill -9 $$; exit 137 ;; esac; command mv "$@"; }`
+        return run(attempt, `${crash}\n${hostScripts.swap}`).status
+      }
+      return { ...node, run, swap }
+    }
+
+    it.each([
+      [['*/volume/lib']],
+      [['*/data/lib/media']],
+      [['*before*/lib/media']],
+      [['*/data/lib/media', '*/volume/lib']],
+    ])(
+      'the next restore moves an omitted folder back and removes the staged backups: crash at %j',
+      (crashes) => {
+        const node = interruptedNode()
+        for (const [attempt, crashAt] of crashes.entries()) {
+          node.swap(attempt, crashAt)
+          expect(node.run(attempt, hostScripts.clean).status).toBe(EXIT_SWAP_INCOMPLETE)
+        }
+        expect(node.run(5, hostScripts.findInterrupted)).toMatchObject({
+          status: EXIT_FOUND_INTERRUPTED,
+          stdout: crashes.map((_, attempt) => `${beforeOf(attempt)}/`).join(''),
+        })
+        expect(node.swap(5)).toBe(0)
+        expect(node.run(5, hostScripts.closeInterrupted).status).toBe(0)
+        expect(node.run(5, hostScripts.clean).status).toBe(0)
+        expect(node.output('cat srv/data/lib/media/film srv/data/lib/file')).toBe('onlybackup')
+        expect(node.output(`cat srv/${beforeOf(0)}/lib/file; ls -A srv | grep restoring`)).toBe('old')
+      },
+    )
+
+    it('keeps both versions if the omitted folder has new files', () => {
+      const node = interruptedNode()
+      node.swap(0, '*/data/lib/media')
+      node.sh('printf new >srv/data/lib/media/film')
+      node.swap(1)
+      expect(node.run(1, hostScripts.closeInterrupted).status).toBe(EXIT_KEPT_PATH_SET_ASIDE)
+      expect(node.output(`cat srv/data/lib/media/film srv/${beforeOf(0)}/lib/media/film`)).toBe('newonly')
+    })
+
+    it('ignores the swaps of other paths, and swaps that finished', () => {
+      const node = interruptedNode()
+      node.swap(0)
+      expect(node.run(2, hostScripts.findInterrupted).status).toBe(0)
+      node.swap(1, '*/volume/lib')
+      for (const name of ['dat', '*', 'a-data'])
+        expect(node.run(2, hostScripts.findInterrupted, name).status).toBe(0)
+    })
   })
 
   it('follows no link in the old content or in the backup', () => {

@@ -9,6 +9,7 @@ import { isLogFolder, isSystemPath, type HostPathInfo } from '../../../../shared
 import { cleanPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { readDockerRootDir } from '../../../core/docker/readDockerRootDir.ts'
 import {
+  EACH_INTERRUPTED,
   EXIT_SHARE_HAS_FILES,
   EXIT_SWAP_INCOMPLETE,
   EXIT_UNLESS_EMPTY,
@@ -16,6 +17,7 @@ import {
   SHARE_BEFORE_PREFIX,
   shareScripts,
   shareStagingFolder,
+  SWAP_FILES,
 } from './replaceShareContents.ts'
 import { describeFileFailure, runScript, type ScriptJob, type ScriptResult } from './replaceVolumeContents.ts'
 
@@ -58,6 +60,13 @@ export const setAsideFolder = ({ path, workFolder }: HostTarget, stamp: string):
 const ENTER = 'enter() { cd -P "$1" && [ "$PWD" = "$1" ]; }'
 const IN_WORK_FOLDER = `${ENTER}; enter "$1" && [ ! -L "$2" ] || exit 1`
 
+/**
+ * Sets `$ordinary` unless the folder is a mount point, or is on NFS or CIFS. Some file servers have entries of their
+ * own in every folder. The numbers are Linux's file system types.
+ */
+const DETECT_ORDINARY =
+  'case $own$(stat -f -c %t "$path" 2>/dev/null) in 1*|06969|0ff534d42|0fe534d42) ordinary= ;; *) ordinary=1 ;; esac'
+
 /** Takes the root folder and a path. Resolves links as the node would, and prints the result. */
 const RESOLVE = [
   'root=$1 rest=${2#/}/ real= links=0',
@@ -73,6 +82,7 @@ const RESOLVE = [
   'if [ -d "$path" ]; then kind=folder; elif [ -f "$path" ]; then kind=file; elif [ -e "$path" ]; then kind=special; fi',
   'if [ $kind = folder ]; then',
   '  [ "$(stat -c %d "$path")" = "$(stat -c %d "$path/..")" ] && ! grep -qsF " $path " /proc/self/mountinfo || own=1',
+  DETECT_ORDINARY,
   `  (set -- "$path"\n${FUNCTIONS}\n${EXIT_UNLESS_EMPTY}\n) >/dev/null 2>&1 && kind=empty`,
   'fi',
   `echo "$kind $own \${real:-/}"; exit ${EXIT_RESOLVED}`,
@@ -82,12 +92,28 @@ const RESOLVE = [
  * The arguments after the first four are the owner, mode and path of each kept path.
  * The owner `?` stands for `ifMissing`.
  */
-const SWAP_START = [
+const READ_ARGUMENTS = [
   IN_WORK_FOLDER,
   FUNCTIONS,
-  'stage=$1/$2 before=$3 path=$4; staged=$stage/volume; shift 4',
+  'work=$1 stage=$1/$2 before=$3 path=$4 status=0; staged=$stage/volume; shift 4',
+  'each_kept() {',
+  '  action=$1; shift',
+  `  while [ $# -gt 2 ]; do "$action" "$1" "$2" "$3" || status=${EXIT_KEPT_PATH_SET_ASIDE}; shift 3; done`,
+  '}',
+  // Moves a kept path back from the folder `$from`. The function `make_way` removes whatever is in its place.
+  'move_back() (',
+  '  old=$from/$3 new=$path/$3',
+  '  enter "${old%/*}" 2>/dev/null && exists "$old" || exit 0',
+  '  [ "$1" = "?" ] && exists "$new" && exit 0',
+  '  enter "${new%/*}" && { ! exists "$new" || make_way; } && mv "$old" "$new"',
+  ')',
+].join('\n')
+
+const SWAP_START = [
+  READ_ARGUMENTS,
   '[ -e "$staged" ] && [ ! -L "$staged" ] && [ ! -L "$path" ] || exit 1',
-  'each_kept() { action=$1; shift; while [ $# -gt 2 ]; do "$action" "$1" "$2" "$3" || return 1; shift 3; done; }',
+  'own=0; [ "$path" != "$work" ] || own=1',
+  DETECT_ORDINARY,
   // A kept folder is empty in the staged data. It is used if the node does not have that folder.
   'set_attributes() { ([ -n "$2" ] && enter "$staged/$3" && chown "$1" . && chmod "$2" .) 2>/dev/null || true; }',
   'each_kept set_attributes "$@"',
@@ -123,17 +149,22 @@ export const hostScripts = {
     '  case $3 in */*) ;; *) ! exists "$path/$3" || skipped="$skipped/$3/" ;; esac',
     '}',
     'skipped=; each_kept skip "$@"',
-    `(set -- "$path" "$stage" "$before"\n${shareScripts.swap}\n) || exit`,
+    `(set -- "$path" "$stage" "$before"\n${SWAP_FILES}\n) || exit`,
     SET_ROOT_ATTRIBUTES,
-    'move_back() (',
-    '  old=$before/$3 new=$path/$3',
-    '  enter "${old%/*}" 2>/dev/null && exists "$old" || exit 0',
-    '  [ "$1" = "?" ] && exists "$new" && exit 0',
-    '  enter "${new%/*}" && { ! exists "$new" || mv "$new" "$stage/placeholder"; } && mv "$old" "$new" || exit 1',
-    '  rm -rf "$stage/placeholder"',
-    ')',
-    `each_kept move_back "$@" || exit ${EXIT_KEPT_PATH_SET_ASIDE}`,
-    'rmdir "$before" 2>/dev/null; exit 0',
+    'make_way() { rm -rf "$stage/placeholder"; mv "$new" "$stage/placeholder"; }',
+    'from=$before; each_kept move_back "$@"',
+    'rm "$stage/swapping"; rmdir "$before" 2>/dev/null; exit $status',
+  ].join('\n'),
+  findInterrupted: [IN_WORK_FOLDER, shareScripts.findInterrupted].join('\n'),
+  /** Also moves back the kept paths that the interrupted swaps had set aside. They replace only empty folders. */
+  closeInterrupted: [
+    READ_ARGUMENTS,
+    EACH_INTERRUPTED,
+    'make_way() { if rmdir "$old" 2>/dev/null; then exit 0; fi; rmdir "$new"; }',
+    'recover() { from=$work/$old_before; each_kept move_back "$@"; }',
+    'each_interrupted recover "$@"',
+    `(set -- "$work" "$stage" "$before"\n${shareScripts.closeInterrupted}\n) || exit`,
+    'exit $status',
   ].join('\n'),
   /** Like `swap`, but changes nothing if the path has content. */
   fill: [

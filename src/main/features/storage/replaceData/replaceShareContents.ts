@@ -11,12 +11,12 @@ export const SHARE_BEFORE_PREFIX = '.swarmdeck-before-'
 export const EXIT_SWAP_INCOMPLETE = 81
 export const EXIT_SHARE_HAS_FILES = 82
 export const EXIT_SHARE_UNREADABLE = 83
+/** The `findInterrupted` script exits with this status if it has printed something. */
+export const EXIT_FOUND_INTERRUPTED = 86
 
-/**
- * Name prefixes of top-level entries that belong to Swarmdeck or the file server. A restore does not move or
- * overwrite these entries.
- */
+/** A restore does not move or overwrite Swarmdeck's top-level entries. */
 const RESERVED_PREFIXES = [SHARE_STAGING_PREFIX, SHARE_BEFORE_PREFIX]
+/** At the top of a share or a disk, these entries belong to the file server or the file system. */
 const RESERVED_NAMES = ['lost+found', '.snapshot', '.zfs', '#snapshot', '#recycle', '@eaDir']
 
 export const isReservedName = (name: string): boolean =>
@@ -24,21 +24,22 @@ export const isReservedName = (name: string): boolean =>
 
 export const RESERVED_NAME_PATTERNS = [...RESERVED_PREFIXES.map((prefix) => `${prefix}*`), ...RESERVED_NAMES]
 
-const RESERVED_PATTERN = [
-  ...RESERVED_PREFIXES.map((prefix) => `${prefix}*`),
-  ...RESERVED_NAMES.map((name) => `'${name}'`),
-].join('|')
-
 const START = 'cd "$1" || exit 1; stage=$2 before=$3'
 const EXIT_IF_MIXED = `[ ! -e "$stage/swapping" ] || exit ${EXIT_SWAP_INCOMPLETE}`
-/** `move` leaves the names in `$skipped` in place. Each name has a slash on both sides. */
+/**
+ * `move` leaves the names in `$skipped` in place. Each name has a slash on both sides. If `$ordinary` is set,
+ * `RESERVED_NAMES` count as data.
+ */
 export const FUNCTIONS = [
   'exists() { [ -e "$1" ] || [ -L "$1" ]; }',
+  'reserved() {',
+  `  case $1 in ${RESERVED_PREFIXES.map((prefix) => `${prefix}*`).join('|')}) return 0 ;; esac`,
+  `  case $1 in ${RESERVED_NAMES.map((name) => `'${name}'`).join('|')}) [ -z "$ordinary" ] ;; *) return 1 ;; esac`,
+  '}',
   'move() {',
   '  for each in "$1"/* "$1"/.[!.]* "$1"/..?*; do',
   '    name=${each##*/}',
-  '    exists "$each" || continue',
-  `    case $name in ${RESERVED_PATTERN}) continue ;; esac`,
+  '    exists "$each" && ! reserved "$name" || continue',
   '    case $skipped in *"/$name/"*) continue ;; esac',
   '    ! exists "$2/$name" && mv "$each" "$2/" || return 1',
   '  done',
@@ -48,9 +49,41 @@ export const EXIT_UNLESS_EMPTY = [
   `cd "$1" && ls -A >/dev/null || exit ${EXIT_SHARE_UNREADABLE}`,
   `for each in ${SHARE_STAGING_PREFIX}*/swapping; do [ ! -e "$each" ] || exit ${EXIT_SWAP_INCOMPLETE}; done`,
   'for each in * .[!.]* ..?*; do',
-  `  case $each in ${RESERVED_PATTERN}) continue ;; esac`,
+  '  reserved "$each" && continue',
   `  if exists "$each"; then echo 'Directory not empty'; exit ${EXIT_SHARE_HAS_FILES}; fi`,
   'done',
+].join('\n')
+
+/**
+ * Leaves the file `swapping` in the staging folder unless it undoes its changes. An empty file next to it is named
+ * after the folder with the old files, so that a later restore from any node can find them. The name is not in the
+ * marker's content, which a power failure could lose.
+ */
+export const SWAP_FILES = [
+  START,
+  FUNCTIONS,
+  '[ -d "$stage/volume" ] && mkdir -m 700 "$before" && touch "$stage/${before##*/}" "$stage/swapping" || exit 1',
+  'if move . "$before"; then',
+  '  move "$stage/volume" . && exit 0',
+  `  move . "$stage/volume" || exit ${EXIT_SWAP_INCOMPLETE}`,
+  'fi',
+  `move "$before" . || exit ${EXIT_SWAP_INCOMPLETE}`,
+  'rmdir "$before"; rm "$stage/swapping"; exit 1',
+].join('\n')
+
+const BEFORE_PATTERN = `${SHARE_BEFORE_PREFIX}????-??-??-??????`
+/**
+ * Runs a command for each interrupted swap of the same data. `$old_stage` and `$old_before` are the names of its two
+ * hidden folders. For a host path, `$old_before` ends in the path's name.
+ */
+export const EACH_INTERRUPTED = [
+  'each_interrupted() {',
+  `  suffix=\${before##*/}; suffix=\${suffix#${BEFORE_PATTERN}}`,
+  `  for record in ${SHARE_STAGING_PREFIX}*/${BEFORE_PATTERN}"$suffix"; do`,
+  '    old_stage=${record%/*} old_before=${record#*/}',
+  '    if [ -e "$old_stage/swapping" ]; then "$@"; fi',
+  '  done',
+  '}',
 ].join('\n')
 
 /**
@@ -61,16 +94,20 @@ export const shareScripts = {
   prepare: [START, 'mkdir -m 700 "$stage"'].join('\n'),
   /** Copies a restored database from the local staging volume to the share. */
   upload: [START, 'cp -a /staging "$stage/volume"'].join('\n'),
-  swap: [
+  swap: [START, `(${SWAP_FILES}\n) || exit`, 'rm "$stage/swapping"; exit 0'].join('\n'),
+  /** Prints the folders with the old files of interrupted swaps. A slash follows each name. */
+  findInterrupted: [
     START,
-    FUNCTIONS,
-    '[ -d "$stage/volume" ] && mkdir -m 700 "$before" && touch "$stage/swapping" || exit 1',
-    'if move . "$before"; then',
-    '  if move "$stage/volume" .; then rm "$stage/swapping"; exit 0; fi',
-    `  move . "$stage/volume" || exit ${EXIT_SWAP_INCOMPLETE}`,
-    'fi',
-    `move "$before" . || exit ${EXIT_SWAP_INCOMPLETE}`,
-    'rmdir "$before"; rm "$stage/swapping"; exit 1',
+    EACH_INTERRUPTED,
+    `print() { printf %s/ "$old_before"; status=${EXIT_FOUND_INTERRUPTED}; }`,
+    'status=0; each_interrupted print; exit $status',
+  ].join('\n'),
+  /** After a swap, moves the staging folders of interrupted swaps into its own, so that `clean` removes them. */
+  closeInterrupted: [
+    START,
+    EACH_INTERRUPTED,
+    'close() { mv "$old_stage" "$stage/" || exit 1; }',
+    'each_interrupted close',
   ].join('\n'),
   checkEmpty: [FUNCTIONS, EXIT_UNLESS_EMPTY].join('\n'),
   /**

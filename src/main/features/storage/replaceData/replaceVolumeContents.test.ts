@@ -13,7 +13,12 @@ import {
 import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { EXIT_SHARE_HAS_FILES, EXIT_SWAP_INCOMPLETE, shareScripts } from './replaceShareContents.ts'
+import {
+  EXIT_FOUND_INTERRUPTED,
+  EXIT_SHARE_HAS_FILES,
+  EXIT_SWAP_INCOMPLETE,
+  shareScripts,
+} from './replaceShareContents.ts'
 import { EXIT_SWAP_NOT_STARTED, describeFileFailure, volumeScripts } from './replaceVolumeContents.ts'
 
 /** Creates a temporary folder with the given files. A path that ends in a slash creates a subfolder. */
@@ -128,6 +133,21 @@ describe('swapping the content of a share', { tags: 'linux' }, () => {
     const { run } = folderWith(staged, stage, '')
     run(failingMove('*/volume/z', shareScripts.fill))
     expect(run(shareScripts.checkEmpty)).toBe(EXIT_SWAP_INCOMPLETE)
+  })
+
+  it('finds an interrupted swap, and removes only its staged files after the next swap', () => {
+    const first = '.swarmdeck-before-2026-01-01-000000'
+    const interrupted = ['swapping', first, 'volume/a'].map((path) => [`.swarmdeck-restoring-0/${path}`, ''])
+    const entries = { ...staged, ...Object.fromEntries(interrupted), [`${first}/a`]: 'earlier' }
+    const { run, files } = folderWith(entries, stage, '.swarmdeck-before-2026-01-01-000001')
+    const { findInterrupted, swap, closeInterrupted, clean } = shareScripts
+    expect([findInterrupted, swap, closeInterrupted, clean].map(run)).toEqual([
+      EXIT_FOUND_INTERRUPTED,
+      0,
+      0,
+      0,
+    ])
+    expect(files()).toEqual({ a: 'backup', z: 'backup', [`${first}/a`]: 'earlier' })
   })
 
   it('deletes nothing after an interruption', () => {
