@@ -43,12 +43,12 @@ export const backUpData = describeAction(
      */
     keep: retentionPolicy.optional(),
     /**
-     * The number of days between test restores of each database. Only automation rules use it. The default is
-     * 7, and 0 disables the tests.
+     * The maximum number of days between test restores. Only automation rules use it. The default is 7, and 0
+     * disables the tests. A test runs sooner if retention would delete the tested backup.
      */
     testEveryDays: z.number().int().min(0).max(365).optional(),
     /**
-     * If true, a rule also tests its first backup of each volume and host folder, if the node has space for it.
+     * If true, a rule tests volumes and host folders as well as databases, if the node has space for them.
      * Has no effect if `testEveryDays` is 0.
      */
     testVolumes: z.boolean().optional(),

@@ -91,6 +91,8 @@ export const restoreTest = z.object({
    * contain user data.
    */
   code: z.string().optional(),
+  /** True if this backup was not loaded, but its repository is damaged. The backup may still be intact. */
+  inferred: z.boolean().optional(),
 })
 export type RestoreTest = z.infer<typeof restoreTest>
 
@@ -171,8 +173,8 @@ export const backupManifest = z.object({
   /** The last test or restore of this backup. */
   tested: restoreTest.optional(),
   /**
-   * The latest test result of an earlier backup of the same data. This copy keeps the result available after
-   * that backup is deleted.
+   * The latest test result of an earlier backup of the same data. With this copy, retention still knows of a
+   * failure after that backup is deleted.
    */
   earlierTest: restoreTest.optional(),
   /**
@@ -197,6 +199,13 @@ interface Checks {
 /** A backup is usable if its file is intact and its last test or restore did not fail. */
 export const isUsable = (backup: Checks): boolean =>
   backup.fileProblem === undefined && backup.tested?.passed !== false
+
+/** Whether a check, test or restore found that the backup's stored data has changed or is missing. */
+export const hasDamagedData = ({ tested }: Checks): boolean =>
+  tested?.code === 'backup.damaged' || tested?.code === 'backup.notFound'
+
+export const isDamaged = (backup: Checks): boolean =>
+  backup.fileProblem !== undefined || hasDamagedData(backup)
 
 /**
  * `copies` is the number of recent usable backups to keep for each volume or database. All backups from the

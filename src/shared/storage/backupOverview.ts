@@ -1,7 +1,7 @@
 // A cluster's data and its backups, as shown on the Backups page.
 import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
-import { backupManifest, clusterData, fileProblem, unsupportedMount } from './backup.ts'
+import { backupManifest, clusterData, fileProblem, restoreTest, unsupportedMount } from './backup.ts'
 import { backupDestination } from '../model/data/backupDestination.ts'
 import { nodeReadStatus } from '../model/data/volume.ts'
 
@@ -50,7 +50,7 @@ export const dataWithBackups = clusterData.extend({
   dataId: z.string(),
   /**
    * - `untrusted`: the last test or restore failed.
-   * - `damaged`: the file of the newest backup is missing or has the wrong size.
+   * - `damaged`: the file of the newest backup is missing or has the wrong size, or its repository is damaged.
    * - `undersized`: a backup was empty or much smaller than the previous one.
    * - `outOfDate`: the newest backup is older than its rule allows.
    * - `unreached`: the node that has the data is unreachable.
@@ -79,6 +79,8 @@ export const dataWithBackups = clusterData.extend({
    * unknown.
    */
   otherSwarmId: z.string().optional(),
+  /** The latest test or restore of a backup that still exists, in the newest backup's destination and repository. */
+  lastTest: restoreTest.optional(),
   /** Newest first. */
   copies: z.array(backupSummary),
 })

@@ -154,6 +154,7 @@ export function toolsWith(overrides: Partial<AllTools>): AllTools {
       seriesOf: () => [],
       wouldDelete: unexpected('a preview of retention'),
       prune: unexpected('retention'),
+      recordDamage: unexpected('a damaged repository'),
       recordLoad: unexpected('the result of a restore'),
       remove: unexpected('a data backup to remove'),
     },

@@ -80,6 +80,7 @@ const backupsFor = (swarmId: string, caller: Partial<Caller> = {}, name = volume
       store,
       definitions: { listOfSwarm: async () => [] },
       swarm: () => ({ swarmId, name }),
+      pruneRepository: unexpected,
       log: () => {},
       now: () => now,
     },
@@ -304,11 +305,16 @@ test('lets two swarms with the same name write concurrently, but not prune or ac
   )
   nextDay()
   const added = await second.add('nas', volume, chunksToStream('b'), signal)
-  expect(await second.prune(added, { copies: 1, days: 0 }, signal)).toMatchObject([{ swarmId: 'swarm2' }])
+  expect((await second.prune(added, { copies: 1, days: 0 }, signal)).deleted).toMatchObject([
+    { swarmId: 'swarm2' },
+  ])
   expect(await backups.list('nas', signal)).toEqual([added, first])
   expect(await second.list('nas', signal)).toEqual([added])
   const foreign = { destination: 'nas', path: first?.path ?? '' }
-  for (const attempt of [() => buffer(second.read(foreign, signal)), () => second.remove([foreign], signal)])
+  for (const attempt of [
+    () => buffer(second.read(foreign, signal)),
+    () => second.remove('nas', [foreign.path], signal),
+  ])
     await expect(attempt()).rejects.toMatchObject({ code: 'access.denied' })
 })
 
@@ -325,8 +331,8 @@ test('prunes the previewed backups, including those from before a rename, and ma
     renamed.wouldDelete('nas', [manual.dataId ?? ''], retention, signal)
   expect([await preview(), await preview(keep)]).toEqual([[], [manual]])
   const added = await renamed.add('nas', { ...volume, cluster: 'production' }, chunksToStream('new'), signal)
-  expect(await renamed.prune(added, undefined, signal)).toEqual([])
-  expect(await renamed.prune(added, keep, signal)).toEqual([manual])
+  expect((await renamed.prune(added, undefined, signal)).deleted).toEqual([])
+  expect((await renamed.prune(added, keep, signal)).deleted).toEqual([manual])
   expect(new Set(await renamed.listOwn('nas', signal))).toEqual(new Set([added, ruleBackup, otherNode]))
 })
 
@@ -339,7 +345,11 @@ test('removes the leftovers of an interrupted backup, and no other file', async 
   await backups.add('nas', volume, chunksToStream('2'), signal)
   expect(files()).toHaveLength(5)
 
-  await backups.remove(await backups.list('nas', signal), signal)
+  await backups.remove(
+    'nas',
+    (await backups.list('nas', signal)).map(({ path }) => path),
+    signal,
+  )
   expect(files()).toEqual(['notes.txt'])
   expect(await backups.list('nas', signal)).toEqual([])
 })
@@ -469,7 +479,8 @@ test('keeps the backup history after the clock is set back to the correct time',
   for (const day of ['2099-01-01', '2099-01-02', '2026-12-23', '2026-12-24', '2026-12-25']) {
     now = new Date(day)
     deleted.push(
-      ...(await backups.prune(await backups.add('nas', volume, chunksToStream(day), signal), keep, signal)),
+      ...(await backups.prune(await backups.add('nas', volume, chunksToStream(day), signal), keep, signal))
+        .deleted,
     )
     if (day === '2026-12-24') expect(deleted).toEqual([])
   }

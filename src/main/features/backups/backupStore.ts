@@ -12,21 +12,32 @@ import type { DestinationStore, CachedBackup } from './storage/destinationStore.
 import { openMaskedStorage } from './storage/destinationPrivacy.ts'
 import type { Destinations } from './storage/destinations.ts'
 import { belongsTo, dataIdOfBackup } from './inventory/backupIdentity.ts'
-import { dataPath, folderOf, isDataPath, isManifestPath, readManifest, writeManifest } from './manifests.ts'
+import {
+  dataPath,
+  folderOf,
+  isDataPath,
+  isManifestPath,
+  readManifest,
+  tryReadManifest,
+  writeManifest,
+} from './manifests.ts'
 import { PARTIAL_FILE_SUFFIX, type BackupStorage, type StoredFile } from './storage/storage.ts'
+import { deleteBackups } from './maintenance/deleteBackups.ts'
 import { getInheritedFields } from './maintenance/retention.ts'
 import { createDamagedManifestFinder } from './clusterDefinitions/damagedManifests.ts'
-import { applyMoves } from './inventory/movedVolumes.ts'
+import { applyMoves, listDataIds } from './inventory/movedVolumes.ts'
 import { readBackupFile, writeBackupFile, wrongPassphraseError, type WrittenData } from './backupFile.ts'
 import {
   chooseRepository,
   createResticEnv,
   FILE_EXTENSIONS,
   hashPassword,
+  manifestFolderOf,
   opensRepository,
   snapshotPath,
 } from './restic/repository.ts'
-import { listSnapshots, removeRepository, repositoriesOf } from './restic/storedSnapshots.ts'
+import { markDamage } from './restic/markDamage.ts'
+import { listSnapshots, repositoriesOf } from './restic/storedSnapshots.ts'
 
 interface Deps {
   readonly destinationStore: DestinationStore
@@ -170,12 +181,16 @@ export function createBackupStore({
       signal,
     )
     const sizes = new Map([...files, ...snapshots].map(({ path, bytes }) => [path, bytes]))
-    const found = readable.map(({ path, version, manifest }): CachedBackup => {
+    const found: CachedBackup[] = []
+    for (const { path, version, manifest } of readable) {
       const bytes = sizes.get(dataPath(path, manifest))
       const expected = manifest.restic?.snapshotBytes ?? manifest.storedBytes
       const fileProblem = bytes === expected ? undefined : bytes === undefined ? 'missing' : 'wrongSize'
-      return { path, version, manifest, fileProblem }
-    })
+      // A backup that was deleted during this scan is not damaged.
+      const isNewlyMissing = bytes === undefined && cachedByPath.get(path)?.fileProblem !== 'missing'
+      if (isNewlyMissing && (await tryReadManifest(storage, path, signal)) === null) continue
+      found.push({ path, version, manifest, fileProblem })
+    }
     const paths = new Set(found.map(({ path }) => path))
     const removedPaths = [...cachedByPath.keys()].filter((path) => !paths.has(path))
     const changed = found.filter(({ path, version, fileProblem }) => {
@@ -282,8 +297,27 @@ export function createBackupStore({
     }
   }
 
+  const find: BackupStore['find'] = async ({ destination, path }, signal) =>
+    toStoredBackup(destination)({
+      path,
+      manifest: await readManifest(await open(destination, signal), path, signal),
+    })
+
+  const updateManifest: BackupStore['updateManifest'] = async ({ destination, path }, change, signal) => {
+    const storage = await open(destination, signal)
+    const manifest = { ...(await readManifest(storage, path, signal)), ...change }
+    const { fileProblem } =
+      store.listBackups(destination, folderOf(path)).find((each) => each.path === path) ?? {}
+    await writeManifest(storage, path, manifest, signal)
+    // Cache the manifest with an empty `version`, so that the next scan treats the file as changed and
+    // reads it again.
+    store.saveBackups(destination, [{ path, version: '', manifest, fileProblem }])
+    return manifest
+  }
+
   return {
     open,
+    updateManifest,
     passphraseOf,
     listCached,
     openRepository,
@@ -299,8 +333,9 @@ export function createBackupStore({
     },
     chooseRepository: async (destination, backup, signal) => {
       const folder = folderFor(backup)
-      await scan(destination, await open(destination, signal), folder, signal)
-      return chooseRepository(folder, backup, listEarlier(destination, backup))
+      const { backups } = await scan(destination, await open(destination, signal), folder, signal)
+      const data = { swarmId: backup.swarmId, dataIds: listDataIds(backup, store.listMoves()) }
+      return chooseRepository(folder, data, listEarlier(destination, backup), backups)
     },
     add: async (destination, backup, data, signal) => {
       const { encrypted } = destinations.find(destination)
@@ -379,11 +414,7 @@ export function createBackupStore({
         signal,
       )
     },
-    find: async ({ destination, path }, signal) =>
-      toStoredBackup(destination)({
-        path,
-        manifest: await readManifest(await open(destination, signal), path, signal),
-      }),
+    find,
     list: async (destination, signal) => {
       const storage = await open(destination, signal)
       const { backups, files, unreadable } = await scan(destination, storage, '', signal)
@@ -403,45 +434,31 @@ export function createBackupStore({
         }
       return [...unique.values()].sort(newestFirst)
     },
-    updateManifest: async ({ destination, path }, change, signal) => {
-      const storage = await open(destination, signal)
-      const manifest = { ...(await readManifest(storage, path, signal)), ...change }
-      const { fileProblem } =
-        store.listBackups(destination, folderOf(path)).find((each) => each.path === path) ?? {}
-      await writeManifest(storage, path, manifest, signal)
-      // Cache the manifest with an empty `version`, so that the next scan treats the file as changed and
-      // reads it again.
-      store.saveBackups(destination, [{ path, version: '', manifest, fileProblem }])
+    recordDamage: async ({ destination, path: repository }, swarmId, signal) => {
+      const folder = manifestFolderOf(repository)
+      const { backups } = await scan(destination, await open(destination, signal), folder, signal)
+      const affected = backups.filter(({ restic }) => restic?.repository === repository)
+      if (affected.length > 0) await markDamage(affected, { passphraseOf, updateManifest }, now(), signal)
+      else store.savePendingPrune({ destination, repository, swarmId, name: folder, node: '' })
     },
-    remove: async (backups, signal) => {
-      const removed: StoredBackup[] = []
-      for (const [destination, destinationBackups] of Map.groupBy(backups, (each) => each.destination)) {
-        const storage = await open(destination, signal)
-        const cached = new Map(store.listBackups(destination).map((each) => [each.path, each.manifest]))
-        const paths = destinationBackups.map(({ path }) => path)
-        const convert = toStoredBackup(destination)
-        const stored: StoredBackup[] = []
-        for (const path of paths)
-          stored.push(
-            convert({ path, manifest: cached.get(path) ?? (await readManifest(storage, path, signal)) }),
-          )
-        // Delete the manifests first, so that an interruption never leaves a manifest whose data file is missing.
-        await storage.remove(paths, signal)
-        store.removeBackups(destination, paths)
-        await storage.remove(
-          stored.map((backup) => dataPath(backup.path, backup)),
-          signal,
-        )
-        const incremental = stored.filter(({ restic }) => restic !== undefined)
-        for (const [folder, inFolder] of Map.groupBy(incremental, ({ path }) => folderOf(path))) {
-          const rest = await scan(destination, storage, folder, signal)
-          const inUse = new Set([...repositoriesOf(rest.backups), ...writesInProgress])
-          for (const repository of rest.isComplete ? repositoriesOf(inFolder) : [])
-            if (!inUse.has(repository)) await removeRepository(storage, repository, signal)
-        }
-        removed.push(...stored)
+    remove: async (destination, paths, pruner, signal) => {
+      const storage = await open(destination, signal)
+      const cached = new Map(
+        listCached().flatMap((each) => (each.destination === destination ? [[each.path, each]] : [])),
+      )
+      const backups: StoredBackup[] = []
+      for (const path of paths) backups.push(cached.get(path) ?? (await find({ destination, path }, signal)))
+      const context = {
+        destination,
+        storage,
+        store,
+        pruner,
+        openRepository,
+        now,
+        scan: (folder: string) => scan(destination, storage, folder, signal),
+        isBeingWritten: (repository: string) => writesInProgress.has(repository),
       }
-      return removed
+      return deleteBackups(backups, context, signal)
     },
   }
 }

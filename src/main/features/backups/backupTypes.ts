@@ -22,6 +22,7 @@ export interface StoredBackup extends BackupManifest {
 }
 
 export type BackupRef = Pick<StoredBackup, 'destination' | 'path'>
+type RepositoryRef = Pick<Repository, 'destination' | 'path'>
 
 /**
  * The data to back up. It is either an uncompressed stream or a stream that the node compressed with zstd.
@@ -44,6 +45,18 @@ export type IdentifiedBackup = NewBackup & {
   readonly ruleId?: string
 }
 
+export interface Deletion {
+  readonly deleted: readonly StoredBackup[]
+  /** Explains why space was not freed. A later deletion tries again, so that is not an error. */
+  readonly notes: readonly string[]
+}
+
+/** Runs `restic prune` on a node of one swarm, preferably on `node`. */
+export interface Pruner {
+  readonly swarmId: string | undefined
+  prune(repository: Repository, node: string, signal: AbortSignal): Promise<void>
+}
+
 /** Errors from these methods never reveal a destination's bucket, host or credentials. */
 interface BackupAccess {
   /** Yields the decrypted, decompressed data of a full backup. Throws at the end if its size or checksum is wrong. */
@@ -52,11 +65,9 @@ interface BackupAccess {
   find(backup: BackupRef, signal: AbortSignal): Promise<StoredBackup>
   /** Lists the backups, newest first. Includes backups whose data file is missing or has the wrong size. */
   list(destination: string, signal: AbortSignal): Promise<StoredBackup[]>
-  /** Returns the removed backups. Call `freeSpace` with them afterward. */
-  remove(backups: readonly BackupRef[], signal: AbortSignal): Promise<StoredBackup[]>
   isIncremental(destination: string): boolean
   /** Gives access to any repository, so `path` must not come from a caller. */
-  openRepository(destination: string, path: string, signal: AbortSignal): Promise<Repository>
+  readonly openRepository: (destination: string, path: string, signal: AbortSignal) => Promise<Repository>
   /** Throws AppError `backup.destinationRefused` if the saved passphrase does not open the incremental backup. */
   openRepositoryOf(backup: BackupRef, signal: AbortSignal): Promise<Repository>
 }
@@ -71,17 +82,26 @@ export interface BackupStore extends BackupAccess {
     data: BackupData,
     signal: AbortSignal,
   ): Promise<StoredBackup>
+  /** Deletes backups and frees their space, and any space that earlier deletions left in use. */
+  remove(
+    destination: string,
+    paths: readonly string[],
+    pruner: Pruner,
+    signal: AbortSignal,
+  ): Promise<Deletion>
+  /** Marks the repository's backups as damaged. If it has none, a later deletion in the swarm removes it. */
+  recordDamage(repository: RepositoryRef, swarmId: string | undefined, signal: AbortSignal): Promise<void>
   /** Returns the path of the repository that the next incremental backup of this data continues. */
   chooseRepository(destination: string, backup: IdentifiedBackup, signal: AbortSignal): Promise<string>
   /** Newest first. A backup found in several folders is listed only under the first folder. */
   listFolders(destination: string, folders: readonly string[], signal: AbortSignal): Promise<StoredBackup[]>
   /** The cached backups of all destinations, newest first. Does not contact any destination. */
   listCached(): readonly StoredBackup[]
-  updateManifest(
+  readonly updateManifest: (
     backup: BackupRef,
     change: Pick<BackupManifest, 'tested' | 'empty' | 'sizeAcceptedAt'>,
     signal: AbortSignal,
-  ): Promise<void>
+  ) => Promise<BackupManifest>
 }
 
 export interface ScopedBackups extends BackupAccess {
@@ -112,12 +132,16 @@ export interface ScopedBackups extends BackupAccess {
   /**
    * Applies the retention policy after the new backup `added` has been stored. Keeps the backups that a
    * cluster definition refers to.
-   * @returns the deleted backups
    */
-  prune(added: StoredBackup, keep: RetentionPolicy | undefined, signal: AbortSignal): Promise<StoredBackup[]>
+  prune(added: StoredBackup, keep: RetentionPolicy | undefined, signal: AbortSignal): Promise<Deletion>
+  /** Deletes backups and frees their space. */
+  remove(destination: string, paths: readonly string[], signal: AbortSignal): Promise<Deletion>
+  /** Marks all backups in the repository as damaged, which raises an alert. */
+  recordDamage(repository: RepositoryRef, signal: AbortSignal): Promise<void>
   /**
    * Records the result of a restore or restore test in the manifest, without the error text. Ignores failures
-   * that the backup did not cause, such as a full disk. Never throws.
+   * that the backup did not cause, such as a full disk. Damage also marks the other backups in the same
+   * repository. Never throws.
    */
   recordLoad(
     backup: BackupRef,

@@ -53,13 +53,13 @@ async function backUp(service: string, ruleId: string | null, options: Options):
   expect(ended.state, formatOperation(ended)).toBe('converged')
 }
 
-test('a rule tests its first backup, and a manual backup deletes nothing', async () => {
+test('a rule tests a backup before it deletes the tested one, and a manual backup deletes nothing', async () => {
   await backUp('shop_cache', 'nightly', { keep: { copies: 1 } })
   expect((await row('shop_cache'))?.copies).toMatchObject([{ origin: 'rule', tested: { passed: true } }])
   await backUp('shop_cache', null, {})
   await backUp('shop_cache', 'nightly', { keep: { copies: 1 } })
-  expect((await row('shop_cache'))?.copies.map(({ origin, tested }) => [origin, tested])).toEqual([
-    ['rule', undefined],
+  expect((await row('shop_cache'))?.copies.map(({ origin, tested }) => [origin, tested?.passed])).toEqual([
+    ['rule', true],
     ['manual', undefined],
   ])
 })

@@ -24,13 +24,15 @@ import { createBrowseHandlers } from './browse/browseHandlers.ts'
 import { backupsHandlers } from './handlers.ts'
 import { belongsTo, claimLegacyBackups, dataIdOfBackup } from './inventory/backupIdentity.ts'
 import { createBackupStore } from './backupStore.ts'
+import { findPruneFailures } from './maintenance/pruneFailures.ts'
+import { pruneRepository } from './restic/prepareRepository.ts'
 import { createScopedBackups } from './scopedBackups.ts'
 import type { BackupTools } from './backupTools.ts'
 
 const DESTINATION_CHECK_INTERVAL_MS = 30 * 60_000
 
 const PROBLEM_TITLES: Readonly<Record<BackupProblem['state'], (name: string) => string>> = {
-  damaged: (name) => `The newest backup of ${name} is damaged`,
+  damaged: (name) => `A backup of ${name} is damaged`,
   untrusted: (name) => `A backup of ${name} could not be restored`,
   undersized: (name) => `A backup of ${name} is empty or much smaller than before`,
 }
@@ -85,6 +87,7 @@ export function openCatalog(
         store: backupStore,
         definitions,
         swarm: () => clusters.connection(common.connection.id),
+        pruneRepository: (repository, node, signal) => pruneRepository(repository, node, common, signal),
         log: deps.log,
       },
       common.caller,
@@ -170,7 +173,11 @@ export function openCatalog(
           isBackup: true,
         }))
     })
-    return [...destinationFailures(connectionId, stored), ...problems]
+    return [
+      ...destinationFailures(connectionId, stored),
+      ...problems,
+      ...findPruneFailures(destinationStore.listPendingPrunes(), swarm.swarmId),
+    ]
   }
   const claimLegacy = (): void => {
     const unclaimed = backupStore.listCached().filter(({ swarmId }) => swarmId === undefined)

@@ -20,6 +20,7 @@ import { measureHostPath } from './create/measureHostPath.ts'
 import { describePlan, previewRetention } from './create/previewBackup.ts'
 import { readData, readPlan } from './inventory/readDataInventory.ts'
 import { findDropsFromOtherNodes, findSizeDrops } from './maintenance/retention.ts'
+import { pruneRepository } from './restic/prepareRepository.ts'
 import { createScopedBackups } from './scopedBackups.ts'
 import type { BackupTools } from './backupTools.ts'
 
@@ -161,6 +162,8 @@ export function backupsHandlers(deps: BackupHandlerDeps): Omit<Handlers['backups
           store: backupStore,
           definitions: deps.tools(connection).definitions,
           swarm: () => clusters.connection(connectionId),
+          pruneRepository: (repository, node, each) =>
+            pruneRepository(repository, node, deps.tools(connection), each),
           log: deps.log,
           now: () => runsAt,
         },

@@ -177,7 +177,7 @@ export async function isNewestIncremental(
   return false
 }
 
-const tryReadManifest = (
+export const tryReadManifest = (
   storage: BackupStorage,
   path: string,
   signal: AbortSignal,

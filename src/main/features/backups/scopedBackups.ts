@@ -2,7 +2,7 @@
 // rule. If the caller's token is limited to this cluster, only this swarm's backups are available.
 import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { retentionPolicy, type RetentionPolicy } from '../../../shared/storage/backup.ts'
+import { hasDamagedData, retentionPolicy, type RetentionPolicy } from '../../../shared/storage/backup.ts'
 import type { Log } from '../../core/deps.ts'
 import type {
   BackupStore,
@@ -10,6 +10,7 @@ import type {
   BackupRef,
   IdentifiedBackup,
   NewBackup,
+  Pruner,
   StoredBackup,
 } from './backupTypes.ts'
 import { belongsTo, dataIdOfBackup, type Swarm } from './inventory/backupIdentity.ts'
@@ -22,6 +23,7 @@ interface Deps {
   readonly definitions: Pick<DefinitionStore, 'listOfSwarm'>
   /** Read on each use, because the swarm ID is unknown until the cluster is connected. */
   readonly swarm: () => Swarm
+  readonly pruneRepository: Pruner['prune']
   readonly log: Log
   readonly now?: () => Date
 }
@@ -29,7 +31,7 @@ interface Deps {
 const RECORD_TIMEOUT_MS = 30_000
 
 export function createScopedBackups(
-  { store, definitions, swarm, log, now = () => new Date() }: Deps,
+  { store, definitions, swarm, pruneRepository, log, now = () => new Date() }: Deps,
   { access, ruleId }: Caller,
 ): ScopedBackups {
   const isRestricted = (access?.clusters ?? null) !== null
@@ -78,8 +80,12 @@ export function createScopedBackups(
     )
     return expired.filter(({ path }) => !referenced.has(path))
   }
+  const getPruner = (): Pruner => ({ swarmId: swarm().swarmId, prune: pruneRepository })
+  const recordDamage: ScopedBackups['recordDamage'] = (repository, signal) =>
+    store.recordDamage(repository, swarm().swarmId, signal)
 
   return {
+    recordDamage,
     isOwn,
     find,
     listOwn,
@@ -99,9 +105,9 @@ export function createScopedBackups(
       await checkAccess(backup, signal)
       yield* store.read(backup, signal)
     },
-    remove: async (backups, signal) => {
-      for (const backup of backups) await checkAccess(backup, signal)
-      return store.remove(backups, signal)
+    remove: async (destination, paths, signal) => {
+      for (const path of paths) await checkAccess({ destination, path }, signal)
+      return store.remove(destination, paths, getPruner(), signal)
     },
     wouldDelete: async (destination, dataIds, requested, signal, expiredDefinitions) => {
       const keep = getEffectiveRetention(requested)
@@ -120,7 +126,7 @@ export function createScopedBackups(
     },
     prune: async (added, requested, signal) => {
       const keep = getEffectiveRetention(requested)
-      if (keep === undefined) return []
+      if (keep === undefined) return { deleted: [], notes: [] }
       // Backups of the same data can be in several folders, for example if the connection was renamed, or if
       // a network share's volume was renamed.
       const folders = [added, ...selectSeries(store.listCached(), added)].map(({ path }) => folderOf(path))
@@ -130,8 +136,8 @@ export function createScopedBackups(
         findExpiredBackups(series, ruleId, keep, now()).filter(({ path }) => path !== added.path),
         signal,
       )
-      await store.remove(expired, signal)
-      return expired
+      const paths = expired.map(({ path }) => path)
+      return store.remove(added.destination, paths, getPruner(), signal)
     },
     recordLoad: async (backup, result) => {
       const at = now().toISOString()
@@ -141,11 +147,13 @@ export function createScopedBackups(
       const signal = AbortSignal.timeout(RECORD_TIMEOUT_MS)
       try {
         await checkAccess(backup, signal)
-        await store.updateManifest(
+        const { restic } = await store.updateManifest(
           backup,
           { tested, ...(isEmptySummary(tested.detail) ? { empty: true } : {}) },
           signal,
         )
+        if (restic !== undefined && hasDamagedData({ tested }))
+          await recordDamage({ destination: backup.destination, path: restic.repository }, signal)
       } catch (error) {
         log('warn', 'The result of a restore could not be recorded', {
           path: backup.path,

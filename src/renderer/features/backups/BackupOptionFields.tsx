@@ -81,7 +81,7 @@ export const TestFields = ({ hasTests, ...props }: FieldsProps & { readonly hasT
     )}
     {props.values.testsRestore && (hasTests || toTestInterval(props.values) === undefined) && (
       <div className={classes.pair}>
-        <CountField {...props} name="testEveryDays" label="Days between database tests" min={1} max={365} />
+        <CountField {...props} name="testEveryDays" label="Maximum days between tests" min={1} max={365} />
       </div>
     )}
   </>

@@ -165,21 +165,22 @@ export function RestoreDialog({ connectionId, data, control }: RestoreDialogProp
           {newest !== undefined && newest.createdAt > backup.createdAt && (
             <StatusLabel status="warn">A newer backup exists</StatusLabel>
           )}
-          {backup.tested === undefined && isUsable(backup) && (
-            <span className={classes.inlineRow}>
-              <StatusLabel status="idle">Not tested</StatusLabel>
-              <Button
-                size="xs"
-                variant="default"
-                onClick={() => {
-                  control.close()
-                  act({ kind: 'backup.test', destination: backup.destination, copy: backup.path, name })
-                }}
-              >
-                Test it first…
-              </Button>
-            </span>
-          )}
+          {(backup.tested === undefined || backup.tested.inferred === true) &&
+            backup.fileProblem === undefined && (
+              <span className={classes.inlineRow}>
+                <StatusLabel status="idle">Not tested</StatusLabel>
+                <Button
+                  size="xs"
+                  variant="default"
+                  onClick={() => {
+                    control.close()
+                    act({ kind: 'backup.test', destination: backup.destination, copy: backup.path, name })
+                  }}
+                >
+                  Test it first…
+                </Button>
+              </span>
+            )}
         </fieldset>
         <fieldset className={classes.column}>
           <legend>Restore into</legend>

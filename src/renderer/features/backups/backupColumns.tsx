@@ -11,7 +11,6 @@ import {
   formatDestinations,
   formatDataKind,
   findLastGoodBackup,
-  findLastTest,
   stateOrder,
   getDataStatus,
 } from './backupLabels.ts'
@@ -129,10 +128,10 @@ export const backupColumns = ({
     width: 110,
     priority: 1,
     highestFirst: true,
-    sortBy: (data) => findLastTest(data)?.at ?? null,
+    sortBy: (data) => data.lastTest?.at ?? null,
     cell: (data) => {
-      const test = findLastTest(data)
-      if (test === undefined) return data.copies.length === 0 ? <Dash label="no backup" /> : 'never'
+      const test = data.lastTest
+      if (test === undefined) return data.copies.length === 0 ? <Dash label="no backup" /> : 'not tested'
       return (
         <span title={test.detail}>
           {!test.passed && 'failed '}

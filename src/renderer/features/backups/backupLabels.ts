@@ -33,6 +33,7 @@ export const stateOrder = [...Object.values(states), OTHER_SWARM].map(({ word })
 export function getBackupStatus(backup: BackupSummary): LabeledStatus | null {
   if (backup.fileProblem !== undefined)
     return { status: 'bad', word: backup.fileProblem === 'missing' ? 'File missing' : 'Wrong size' }
+  if (backup.tested?.inferred === true) return { status: 'bad', word: 'Damaged' }
   if (backup.tested?.passed === false) return { status: 'bad', word: 'Test failed' }
   if (backup.empty === true) return { status: 'warn', word: 'Empty' }
   if (backup.undersized === true) return { status: 'warn', word: 'Unusually small' }
@@ -76,11 +77,6 @@ export const backupKey = ({ destination, path }: BackupSummary): string => `${de
 
 export const formatDestinations = ({ copies }: DataWithBackups): string =>
   [...new Set(copies.map(({ destination }) => destination))].sort().join(', ')
-
-export const findLastTest = ({ copies }: DataWithBackups): BackupSummary['tested'] =>
-  copies
-    .flatMap(({ tested, earlierTest }) => tested ?? earlierTest ?? [])
-    .sort((a, b) => b.at.localeCompare(a.at))[0]
 
 export function formatLocation({ place }: Pick<DestinationState, 'place'>): string {
   if (place.kind === 'folder') return `${place.path} on the computer that runs Swarmdeck`

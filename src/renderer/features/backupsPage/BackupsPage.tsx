@@ -55,7 +55,9 @@ const facets: readonly Facet<DataWithBackups>[] = [
   },
 ]
 const reasonOf = (data: DataWithBackups): RowReason | null =>
-  data.why === null ? null : { status: getDataStatus(data).status, text: data.why }
+  data.why === null
+    ? null
+    : { status: data.state === 'backedUp' ? 'warn' : getDataStatus(data).status, text: data.why }
 
 const rowMenu = (onAcceptSize: RowItemsProps['onAcceptSize']) => (data: DataWithBackups) => (
   <RowItems data={data} onAcceptSize={onAcceptSize} />

@@ -45,8 +45,8 @@ test('data without any backup is not a problem until backups have started', () =
 
 test('reports the age of the least recent backup, the passed tests and the next enabled rule', () => {
   const data = [
-    backedUp(day(2), { tested: { at: day(2), passed: true, detail: '' } }),
-    backedUp(day(1)),
+    { ...backedUp(day(2)), lastTest: { at: day(2), passed: true, detail: '' } },
+    backedUp(day(1), { earlierTest: { at: day(1), passed: true, detail: '' } }),
     dataWithBackups({ state: 'excluded' }),
   ]
   const rules = [
@@ -61,6 +61,14 @@ test('reports the age of the least recent backup, the passed tests and the next 
     tested: 1,
     lacks: 'stack files and secrets',
     nextRule: { id: 'r1' },
+  })
+})
+
+test('reports damaged older backups', () => {
+  const copies = [...backedUp(day(2)).copies, ...backedUp(day(1), { fileProblem: 'missing' }).copies]
+  expect(statusOf([{ ...backedUp(day(2)), copies }])).toMatchObject({
+    status: 'warn',
+    text: 'Older backups are damaged: uploads',
   })
 })
 

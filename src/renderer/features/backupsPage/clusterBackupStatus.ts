@@ -1,5 +1,6 @@
 // Combines a cluster's data backups, cluster definitions and backup rules into one status.
 import type { AutomationState } from '../../../shared/state/automation.ts'
+import { isDamaged } from '../../../shared/storage/backup.ts'
 import {
   isAvailable,
   type BackupOverview,
@@ -7,7 +8,7 @@ import {
 } from '../../../shared/storage/backupOverview.ts'
 import type { DefinitionSummary } from '../../../shared/storage/clusterDefinitionManifest.ts'
 import { formatList } from '../../ui/format.ts'
-import { findLastGoodBackup, findLastTest, getDataStatus, stateOrder } from '../backups/backupLabels.ts'
+import { findLastGoodBackup, getDataStatus, stateOrder } from '../backups/backupLabels.ts'
 import { getDefinitionStatus } from '../backups/clusterRebuild/selectClusterDefinition.ts'
 
 interface Problem {
@@ -66,7 +67,9 @@ export function getClusterBackupStatus(input: BackupStatusInput): ClusterBackupS
       ...rules.flatMap(destinationsOf),
     ]) ??
     findRuleProblem(rules) ??
-    (isStarted ? (findDataProblem(data) ?? findDefinitionProblem(definition)) : undefined)
+    (isStarted
+      ? (findDataProblem(data) ?? findDefinitionProblem(definition) ?? findOlderDamage(data))
+      : undefined)
   if (problem !== undefined) return { ...problem, nextRule }
   // The definition counts only if there is no data, because a rule may back up the data without it.
   const [at] = (data.length > 0 ? newest.slice(0, data.length) : newest)
@@ -77,7 +80,7 @@ export function getClusterBackupStatus(input: BackupStatusInput): ClusterBackupS
     kind: 'backedUp',
     at,
     total: data.length,
-    tested: data.filter((each) => findLastTest(each)?.passed === true).length,
+    tested: data.filter(({ lastTest }) => lastTest?.passed === true).length,
     lacks:
       definition === undefined
         ? 'stack files and secrets'
@@ -144,6 +147,13 @@ function findDataProblem(data: readonly DataWithBackups[]): Problem | undefined 
   const { status, word } = getDataStatus(affected[0])
   const names = formatList([...new Set(affected.map(({ name }) => name))], 3)
   return { kind: 'problem', status: status === 'bad' ? 'bad' : 'warn', text: `${word}: ${names}`, detail: '' }
+}
+
+function findOlderDamage(data: readonly DataWithBackups[]): Problem | undefined {
+  const names = new Set(data.flatMap(({ name, copies }) => (copies.some(isDamaged) ? name : [])))
+  if (names.size === 0) return undefined
+  const text = `Older backups are damaged: ${formatList([...names], 3)}`
+  return { kind: 'problem', status: 'warn', text, detail: '' }
 }
 
 function findDefinitionProblem(definition: DefinitionSummary | undefined): Problem | undefined {

@@ -206,10 +206,14 @@ async function prune(
     const paths = findExpiredDefinitions(earlier, added, keep, backups).map(({ path }) => path)
     if (paths.length === 0) return ''
     await tools.definitions.remove(added.destination, paths, signal)
-    let count = 0
+    const deletions = []
     for (const backup of backups.filter(({ path }) => written.has(path)))
-      count += (await tools.copies.prune(backup, keep, signal)).length
-    return `; deleted ${pluralize(paths.length, 'older definition')}${count === 0 ? '' : ` and ${pluralize(count, 'older backup')}`}`
+      deletions.push(await tools.copies.prune(backup, keep, signal))
+    const count = deletions.flatMap(({ deleted }) => deleted).length
+    return [
+      `; deleted ${pluralize(paths.length, 'older definition')}${count === 0 ? '' : ` and ${pluralize(count, 'older backup')}`}`,
+      ...new Set(deletions.flatMap(({ notes }) => notes)),
+    ].join('; ')
   } catch (error) {
     return `; older backups were not deleted: ${errorMessage(error)}`
   }

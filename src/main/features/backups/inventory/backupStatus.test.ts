@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
 import type { ClusterData } from '../../../../shared/storage/backup.ts'
-import { getBackupStatuses, isInUse, type BackupRule } from './backupStatus.ts'
+import { findBackupProblems, getBackupStatuses, isInUse, type BackupRule } from './backupStatus.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { backupAt, LEGACY } from '../../../../testing/backups/backupFixture.ts'
 import { service } from '../../../../testing/backups/servicesAndVolumesFixture.ts'
@@ -92,6 +92,30 @@ test('does not report data as backed up if its newest backup is damaged or much 
   expect(getBackupStatuses(prod, [], { data: [data], nodes: [] }, shrunk, [])).toMatchObject([
     { state: 'undersized', copies: [{ undersized: true }, { protected: true }] },
   ])
+})
+
+test('reports damage after a good backup, although the data counts as backed up', () => {
+  const tested = { at: NOW, passed: false, detail: '', code: 'backup.damaged', inferred: true }
+  expect(states([backupAt(BEFORE, { tested })])).toEqual([['damaged', null]])
+  for (const damage of [{ tested }, { fileProblem: 'missing' }] as const) {
+    const backups = [backupAt(NOW), backupAt(BEFORE, damage)]
+    expect(statusesOf(backups, [])).toEqual([
+      ['backedUp', expect.stringContaining('1 older backup is damaged'), null],
+    ])
+    expect(findBackupProblems(backups)).toMatchObject([{ state: 'damaged' }])
+  }
+})
+
+test('does not report the test of a deleted backup', () => {
+  const tested = { at: BEFORE, passed: true, detail: '' }
+  const rowOf = (...backups: StoredBackup[]) =>
+    getBackupStatuses(prod, [], { data: [data], nodes: [] }, backups, [])[0]
+  const newest = backupAt(NOW, { earlierTest: tested })
+  expect(rowOf(newest, backupAt(BEFORE, { tested }))).toMatchObject({
+    lastTest: tested,
+    copies: [{ earlierTest: tested }, {}],
+  })
+  expect(JSON.stringify(rowOf(newest))).not.toContain('passed')
 })
 
 test('does not report data that has always been empty', () =>

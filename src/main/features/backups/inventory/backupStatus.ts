@@ -1,6 +1,7 @@
 // Computes the backup status of each volume and database. The status shows whether a backup exists, whether
 // it is recent, and whether it is known to be restorable.
 import {
+  isDamaged,
   isLeftOut,
   matchesSource,
   type ClusterData,
@@ -9,6 +10,7 @@ import {
 import type { DataWithBackups, BackupSummary } from '../../../../shared/storage/backupOverview.ts'
 import { volumeNames } from '../../../../shared/model/swarm/service.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
+import { pluralize } from '../../../core/actions/previewText.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import type { DataSnapshot } from './findClusterData.ts'
@@ -27,6 +29,7 @@ import {
   findProtectedBackups,
   findSizeDrops,
 } from '../maintenance/retention.ts'
+import { findCurrentTest } from '../maintenance/testSchedule.ts'
 import { cleanSource, isHostPath } from '../../../../shared/storage/hostPaths.ts'
 
 export interface BackupRule {
@@ -100,7 +103,7 @@ export function getBackupStatuses(
         : ownStatus
     // The node cannot report the type of a path that was deleted.
     const wasFile = series[0]?.hostPath?.isFile === true && { isFile: true }
-    return { ...each, ...wasFile, ...status, dataId, cluster: null, copies: toSummaries(series) }
+    return { ...each, ...wasFile, ...status, dataId, cluster: null, ...summarize(series) }
   })
   for (const { dataId } of present) backupsByDataId.delete(dataId)
   const absent = [...backupsByDataId.values(), ...unknownSwarmBackups.values()].flatMap(
@@ -135,7 +138,7 @@ export function getBackupStatuses(
           ...(newest.hostPath && { hostPath: newest.hostPath.path, isFile: newest.hostPath.isFile }),
           cluster: isOwn ? null : newest.cluster,
           ...(isOwn || swarmId === undefined ? {} : { otherSwarmId: swarmId }),
-          copies: toSummaries(series),
+          ...summarize(series),
         },
       ]
     },
@@ -198,6 +201,8 @@ const groupByDestination = (backups: readonly StoredBackup[]): StoredBackup[][] 
 export interface BackupProblem {
   readonly state: 'damaged' | 'untrusted' | 'undersized'
   readonly why: string
+  /** True if the data still counts as backed up, because only older backups are affected. */
+  readonly isOlder?: boolean
 }
 
 /**
@@ -213,19 +218,32 @@ export function findBackupProblems(backups: readonly StoredBackup[]): BackupProb
       state: 'damaged',
       why: `The newest backup file in ${newest.destination} ${problem}. Back up again.`,
     })
-  }
-  const tested = backups.find((backup) => backup.tested !== undefined)?.tested
+  } else if (newest?.tested?.inferred === true)
+    problems.push({
+      state: 'damaged',
+      why: `The repository of the newest backup in ${newest.destination} is damaged. Back up again, or test its backups to find an intact one.`,
+    })
+  const tested = backups.find(
+    (backup) => backup.tested !== undefined && backup.tested.inferred !== true,
+  )?.tested
   if (tested?.passed === false)
     problems.push({
       state: 'untrusted',
       why: `The last test or restore failed. ${tested.detail} Test a newer backup.`,
     })
+  const damaged = problems.length === 0 ? backups.filter(isDamaged) : []
   const [drop] = groupByDestination(backups).flatMap(findSizeDrops)
   if (drop !== undefined) {
     const { full, small } = drop
     const why = `One backup ${describeSmallSize(small)}, down from ${formatPreciseBytes(full.bytes)}. The last full-size backup will be kept until you remove it or click “Size is OK”.`
     problems.push({ state: 'undersized', why })
   }
+  if (damaged[0] !== undefined)
+    problems.push({
+      state: 'damaged',
+      why: `${pluralize(damaged.length, 'older backup is', 'older backups are')} damaged. Check that nothing deletes or changes files in ${damaged[0].destination}, such as a lifecycle rule. Then remove the damaged backups.`,
+      isOlder: true,
+    })
   return problems
 }
 
@@ -279,8 +297,9 @@ function computeStatus(
     }
   }
   const [problem] = findBackupProblems(backups)
-  if (problem !== undefined) return problem
-  if (excluded) return { state: 'backedUp', why: null }
+  if (problem !== undefined && problem.isOlder !== true) return { state: problem.state, why: problem.why }
+  const backedUp: Status = { state: 'backedUp', why: problem?.why ?? null }
+  if (excluded) return backedUp
   const newestBackupMs = Date.parse((fileBackup ?? newest).createdAt)
   const overdueRule = rules.find(({ due: [latest, previous], failed }) => {
     // The latest scheduled run may still be in progress, so a backup from the run before it is recent enough.
@@ -288,7 +307,7 @@ function computeStatus(
     const requiredSince = failed === null ? previous : latest
     return requiredSince !== undefined && newestBackupMs < requiredSince.getTime()
   })
-  if (overdueRule === undefined) return { state: 'backedUp', why: null }
+  if (overdueRule === undefined) return backedUp
   return {
     state: 'outOfDate',
     why:
@@ -298,12 +317,13 @@ function computeStatus(
   }
 }
 
-function toSummaries(backups: readonly StoredBackup[]): BackupSummary[] {
+function summarize(backups: readonly StoredBackup[]): Pick<DataWithBackups, 'copies' | 'lastTest'> {
+  const lastTest = findCurrentTest(backups)
   const protectedBackups = new Set(
     groupByDestination(backups).flatMap((series) => [...findProtectedBackups(series)]),
   )
   const drops = groupByDestination(backups).flatMap(findSizeDrops)
-  return backups.map((backup) => {
+  const copies = backups.map((backup): BackupSummary => {
     const { createdAt, node, bytes, storedBytes, encrypted, destination, path } = backup
     const { tested, earlierTest, empty, fileProblem } = backup
     const undersized = drops.some(
@@ -320,11 +340,12 @@ function toSummaries(backups: readonly StoredBackup[]): BackupSummary[] {
       origin: isLegacy(backup) ? 'legacy' : backup.ruleId === undefined ? 'manual' : 'rule',
       ...(backup.restic === undefined ? {} : { incremental: true }),
       ...(tested === undefined ? {} : { tested }),
-      ...(earlierTest === undefined ? {} : { earlierTest }),
+      ...(earlierTest !== undefined && earlierTest.at === lastTest?.at ? { earlierTest } : {}),
       ...(empty === undefined ? {} : { empty }),
       ...(fileProblem === undefined ? {} : { fileProblem }),
       ...(undersized ? { undersized } : {}),
       ...(protectedBackups.has(backup) ? { protected: true } : {}),
     }
   })
+  return { copies, ...(lastTest && { lastTest }) }
 }

@@ -20,6 +20,20 @@ const dataIdAt = ({ volume, reference }: RecordedMove['source']): string =>
   dataIdOf({ source: { kind: 'volume', volume, node: reference }, name: volume })
 
 /**
+ * Returns the data's ID, and the IDs that it had before its moves.
+ * @param moves oldest first
+ */
+export const listDataIds = (
+  { swarmId, dataId }: { readonly swarmId: string; readonly dataId: string },
+  moves: readonly RecordedMove[],
+): string[] =>
+  moves.reduceRight(
+    (ids, move) =>
+      move.swarmId === swarmId && ids.includes(dataIdAt(move.target)) ? [...ids, dataIdAt(move.source)] : ids,
+    [dataId],
+  )
+
+/**
  * Returns a copy of the manifest that names the data's current volume and node. The volume name is updated
  * because rules find backups by name. The node is updated because the old node may have been removed.
  * @param moves oldest first

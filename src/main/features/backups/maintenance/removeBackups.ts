@@ -9,7 +9,6 @@ import { seriesIdOf } from '../inventory/backupIdentity.ts'
 import { isDefinitionPath } from '../clusterDefinitions/definitionPaths.ts'
 import { findProtectedBackups } from './retention.ts'
 import type { BackupTools } from '../backupTools.ts'
-import { freeSpace } from '../restic/freeSpace.ts'
 
 type RemoveAction = ActionOf<'backup.remove'>
 
@@ -105,14 +104,9 @@ export async function removeBackups(
       run: async (signal: AbortSignal) => {
         const paths = copies.map(({ copy }) => copy)
         await tools.definitions.remove(destination, paths.filter(isDefinitionPath), signal)
-        const removed = await tools.copies.remove(
-          paths.flatMap((path) => (isDefinitionPath(path) ? [] : { destination, path })),
-          signal,
-        )
-        return {
-          state: 'done',
-          detail: ['Removed', ...(await freeSpace(removed, tools, signal))].join('; '),
-        } as const
+        const dataPaths = paths.filter((path) => !isDefinitionPath(path))
+        const { notes } = await tools.copies.remove(destination, dataPaths, signal)
+        return { state: 'done', detail: ['Removed', ...notes].join('; ') } as const
       },
     }),
   )

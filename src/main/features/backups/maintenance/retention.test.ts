@@ -5,7 +5,7 @@ import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
 import { emptyClusterState } from '../../../core/state/clusterState.ts'
 import type { ScopedBackups, StoredBackup } from '../backupTypes.ts'
 import { backupAt, LEGACY } from '../../../../testing/backups/backupFixture.ts'
-import { fitsOnDisk, testAndPruneBackups, isTestDue } from './testAndPruneBackups.ts'
+import { fitsOnDisk, testAndPruneBackups } from './testAndPruneBackups.ts'
 import { getInheritedFields, findExpiredBackups, findProtectedBackups, findSizeDrops } from './retention.ts'
 
 const timeOf = (day: number): string => new Date(Date.UTC(2026, 0, day)).toISOString()
@@ -115,32 +115,13 @@ test('the weekly test of a MySQL database that was always empty finds no drop', 
   const dropsAfter = (bytes: number) => findSizeDrops([tested, backupAt(timeOf(1), { kind: 'mysql', bytes })])
   expect(dropsAfter(5000)).toEqual([])
   expect(dropsAfter(5600)).toHaveLength(1)
+  const marked = { ...result(2, false).tested, inferred: true }
+  expect(
+    findSizeDrops([tested, backupAt(timeOf(1), { kind: 'mysql', bytes: 5000, tested: marked })]),
+  ).toEqual([])
 })
 
-test('tests a database weekly even if the tested backup is deleted, and retests after a failure', () => {
-  const isDue = ({ series }: History, change: Partial<StoredBackup> = {}, testEveryDays?: number): boolean =>
-    series
-      .slice(0, 1)
-      .some((copy) => isTestDue({ ...copy, kind: 'postgres', ...change }, series, { testEveryDays }))
-  const untested = new History().run(1, 'a', 1)
-  expect(isDue(untested)).toBe(true)
-  expect([
-    isDue(untested, {}, 0),
-    isDue(untested, { ruleId: undefined }),
-    isDue(untested, { kind: 'volume' }),
-  ]).toEqual([false, false, false])
-  const history = new History().run(1, 'a', 1, result(1, true))
-  expect(isDue(history.run(6, 'a', 1))).toBe(false)
-  expect(isDue(history.run(1, 'a', 1))).toBe(true)
-  expect(isDue(history.run(1, 'a', 1, result(9, false)).run(1, 'a', 1))).toBe(true)
-})
-
-test('tests a volume on request, until one test passes, and only if it leaves space on the node', () => {
-  const isDue = ({ series }: History): boolean =>
-    series.slice(0, 1).some((copy) => isTestDue({ ...copy, kind: 'volume' }, series, { testVolumes: true }))
-  expect(isDue(new History().run(1, 'a', 1))).toBe(true)
-  expect(isDue(new History().run(1, 'a', 1, result(1, false)).run(1, 'a', 1))).toBe(true)
-  expect(isDue(new History().run(1, 'a', 1, result(1, true)).run(10, 'a', 1))).toBe(false)
+test('tests a volume only if that leaves space on the node', () => {
   const GIB = 1024 ** 3
   expect([fitsOnDisk(4 * GIB, 10 * GIB), fitsOnDisk(1024, undefined)]).toEqual([true, true])
   expect([fitsOnDisk(6 * GIB, 10 * GIB), fitsOnDisk(GIB, undefined)]).toEqual([false, false])
@@ -148,7 +129,7 @@ test('tests a volume on request, until one test passes, and only if it leaves sp
 
 test('a failed restore test fails the backup and prevents deletion of older backups', async () => {
   const copy = backupAt(timeOf(1), { kind: 'postgres', ruleId: 'a' })
-  const prune = vi.fn<ScopedBackups['prune']>(async () => [])
+  const prune = vi.fn<ScopedBackups['prune']>(async () => ({ deleted: [], notes: [] }))
   const tools = toolsWith({ copies: { ...toolsWith({}).copies, prune } })
   const steps = {
     engine: () => Promise.reject(new AppError('link.lost', 'The connection was lost.')),

@@ -32,7 +32,9 @@ export interface SizeDrop {
  */
 const wasEmptyToo = (before: StoredBackup, after: StoredBackup): boolean =>
   before.empty === true ||
-  (['mysql', 'mongodb'].includes(before.kind) && before.tested === undefined && before.bytes <= after.bytes)
+  (['mysql', 'mongodb'].includes(before.kind) &&
+    (before.tested === undefined || before.tested.inferred === true) &&
+    before.bytes <= after.bytes)
 
 export const isSizeDrop = (before: StoredBackup, after: StoredBackup): boolean =>
   (after.empty === true && !wasEmptyToo(before, after)) ||
@@ -141,7 +143,8 @@ export function findExpiredBackups(
   return expired
 }
 
-export const latestTest = (series: Series): RestoreTest | undefined =>
+/** Includes the tests of deleted backups. */
+const latestTest = (series: Series): RestoreTest | undefined =>
   series
     .flatMap(({ tested, earlierTest }) => [tested ?? [], earlierTest ?? []].flat())
     .sort((a, b) => b.at.localeCompare(a.at))[0]

@@ -16,7 +16,7 @@ const containerRecord = z.object({ State: z.object({ Running: z.boolean() }) })
 
 /** Removes the locks that have expired, and those of containers that no longer run. */
 export async function removeDeadLocks(
-  container: ResticContainer,
+  container: Pick<ResticContainer, 'run'>,
   repository: Repository,
   tools: ResticTools,
   signal: AbortSignal,

@@ -1,10 +1,14 @@
 // Makes a repository ready for a backup, and frees its space after deletions.
 import { AppError } from '../../../../shared/errors.ts'
 import { Semaphore } from '../../../core/jobs/semaphore.ts'
+import type { BackupTools } from '../backupTools.ts'
+import { findReachableNode } from '../findReachableNode.ts'
 import { removeDeadLocks } from './locks.ts'
 import { nextRepository, type Repository } from './repository.ts'
-import type { ResticContainer, ResticTools } from './resticContainer.ts'
+import { withRestic, type ResticContainer, type ResticTools } from './resticContainer.ts'
 import { EXIT_NO_REPOSITORY } from './resticErrors.ts'
+
+type Runner = Pick<ResticContainer, 'run' | 'toError'>
 
 const MAX_DAMAGED_REPOSITORIES = 10
 
@@ -27,12 +31,13 @@ async function exclusively<T>(
 
 /**
  * Creates or checks the repository. A backup reuses stored data without looking at it, so it would succeed in a
- * repository that has lost files. A damaged repository is therefore left alone, and a new one is started.
+ * repository that has lost files. The backups of a damaged repository are therefore marked, and a new repository is
+ * started.
  */
 export async function prepareRepository(
-  container: ResticContainer,
+  container: Runner,
   first: Repository,
-  tools: ResticTools & { readonly open: (path: string) => Promise<Repository> },
+  tools: ResticTools & Pick<BackupTools, 'copies'> & { readonly open: (path: string) => Promise<Repository> },
   signal: AbortSignal,
 ): Promise<Repository> {
   let repository = first
@@ -42,6 +47,7 @@ export async function prepareRepository(
       await removeDeadLocks(container, current, tools, signal)
       return current
     }
+    await tools.copies.recordDamage(current, signal)
     repository = await tools.open(nextRepository(current.path))
   }
   throw new AppError('backup.damaged', `Several repositories at ${first.destination} are damaged.`, {
@@ -49,12 +55,12 @@ export async function prepareRepository(
   })
 }
 
-async function isUsable(
-  container: ResticContainer,
-  repository: Repository,
-  signal: AbortSignal,
-): Promise<boolean> {
-  const checked = await container.run(repository, 'restic check --json --no-lock --with-cache', signal)
+async function isUsable(container: Runner, repository: Repository, signal: AbortSignal): Promise<boolean> {
+  const check = () => container.run(repository, 'restic check --json --no-lock --with-cache', signal)
+  let checked = await check()
+  // Without a lock, a snapshot that is deleted during the check looks like damage.
+  if (checked.code !== 0 && container.toError(repository, checked).code === 'backup.damaged')
+    checked = await check()
   if (checked.code === 0) return true
   if (checked.code !== EXIT_NO_REPOSITORY) {
     const error = container.toError(repository, checked)
@@ -68,18 +74,24 @@ async function isUsable(
   return true
 }
 
-/** Deletes the data that no snapshot uses. Throws if the space could not be freed. */
+/**
+ * Deletes the data that no snapshot uses, except for the 5% that restic tolerates to avoid rewriting files. Throws
+ * if the space could not be freed.
+ */
 export async function pruneRepository(
-  container: ResticContainer,
   repository: Repository,
-  tools: ResticTools,
+  preferredNode: string,
+  tools: ResticTools & Pick<BackupTools, 'clusterState'>,
   signal: AbortSignal,
 ): Promise<void> {
-  await removeDeadLocks(container, repository, tools, signal)
-  const result = await exclusively(repository, signal, () =>
-    container.run(repository, 'restic prune', signal),
-  )
-  // restic exits with 0 even if the storage refused to delete files.
-  if (result.code !== 0 || result.stderr.includes('unable to remove'))
-    throw container.toError(repository, result)
+  const node = await findReachableNode(tools, preferredNode, signal)
+  await withRestic({ node, tools }, signal, async (container) => {
+    await removeDeadLocks(container, repository, tools, signal)
+    const result = await exclusively(repository, signal, () =>
+      container.run(repository, 'restic prune', signal),
+    )
+    // restic exits with 0 even if the storage refused to delete files.
+    if (result.code !== 0 || result.stderr.includes('unable to remove'))
+      throw container.toError(repository, result)
+  })
 }

@@ -1,8 +1,8 @@
-// Names restic repositories and derives their passwords. Each data ID has a repository of its own, so a lock or
-// damage affects only one volume or database.
+// Names restic repositories and derives their passwords. Each volume and database has a repository of its own, so
+// that a lock or damage affects no other data.
 import { hash } from 'node:crypto'
 import type { BackupLocation } from '../../../../shared/model/data/backupDestination.ts'
-import type { BackupManifest, DataKind } from '../../../../shared/storage/backup.ts'
+import { hasDamagedData, type BackupManifest, type DataKind } from '../../../../shared/storage/backup.ts'
 import { deriveKey } from '../encryption/scryptKeys.ts'
 import { REPOSITORIES_FOLDER, type BackupStorage } from '../storage/storage.ts'
 
@@ -42,22 +42,36 @@ export const contentPath = (kind: DataKind): string =>
 
 export const snapshotPath = (repository: string, id: string): string => `${repository}/snapshots/${id}`
 
+/** The folder with the manifests of a repository's backups. */
+export const manifestFolderOf = (repository: string): string =>
+  repository.slice(REPOSITORIES_FOLDER.length + 1, repository.lastIndexOf('/'))
+
 /**
- * Continues the repository of the newest earlier backup in `folder`, unless a test or restore found damage in it.
- * The check before a backup reads no file data, so the backup would reuse the damaged data.
+ * Continues the repository of the newest earlier backup, unless it is known to be damaged. The check before a
+ * backup reads no file data, so the backup would reuse the damaged data.
+ *
+ * The repository must be named after one of `dataIds`. Nodes can write manifests, and must not be able to direct
+ * other data to a repository whose password they know.
+ * @param dataIds the current ID, then the IDs from before moves
+ * @param earlier the backups of this data, newest first
+ * @param inFolder the backups of all data in `folder`
  */
 export function chooseRepository(
   folder: string,
-  { swarmId, dataId }: { readonly swarmId: string; readonly dataId: string },
-  newestFirst: readonly BackupManifest[],
+  { swarmId, dataIds }: { readonly swarmId: string; readonly dataIds: readonly string[] },
+  earlier: readonly BackupManifest[],
+  inFolder: readonly BackupManifest[],
 ): string {
-  const stem = `${REPOSITORIES_FOLDER}/${folder}/${hash('sha256', `${swarmId} ${dataId}`).slice(0, 8)}-`
-  const paths = newestFirst.map(({ restic }) => restic?.repository)
-  const current = paths.find((path) => path?.startsWith(stem) === true) ?? `${stem}1`
-  const isDamaged = newestFirst.some(
-    ({ restic, tested }) => restic?.repository === current && tested?.code === 'backup.damaged',
+  const stems = dataIds.map(
+    (dataId) => `${REPOSITORIES_FOLDER}/${folder}/${hash('sha256', `${swarmId} ${dataId}`).slice(0, 8)}-`,
   )
-  return isDamaged ? nextRepository(current) : current
+  const damaged = new Set(inFolder.filter(hasDamagedData).map(({ restic }) => restic?.repository))
+  let chosen =
+    earlier
+      .flatMap(({ restic }) => restic?.repository ?? [])
+      .find((path) => stems.some((stem) => path.startsWith(stem))) ?? `${stems[0]}1`
+  while (damaged.has(chosen)) chosen = nextRepository(chosen)
+  return chosen
 }
 
 export const nextRepository = (path: string): string =>

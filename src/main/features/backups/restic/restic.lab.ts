@@ -220,7 +220,7 @@ describe.skipIf(!hasLab || !canStartLabS3)('incremental backups, on the lab', ()
     const damaged = await newestRepository()
     for (const { Key, Size } of await objects(/_srv_files.*\/data\//))
       if (Size > 1e6) await s3.client.deleteObject(Key)
-    expect(await succeed(backUp)).toContain('stored in full, because the data of earlier backups is damaged')
+    expect(await succeed(backUp)).toMatch(/older backups? (is|are) damaged/)
     const [newest, ...older] = (await listBackups()).map(({ path }) => ({
       destination,
       copy: path,

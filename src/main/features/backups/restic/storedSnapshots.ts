@@ -24,20 +24,21 @@ export async function listSnapshots(
   return lists.flat()
 }
 
-/** Deletes a repository that no backup uses, unless restic is working in it. */
+/** Deletes a repository that no backup uses. Returns false, and deletes nothing, if restic may be working in it. */
 export async function removeRepository(
   storage: BackupStorage,
   repository: string,
   signal: AbortSignal,
-): Promise<void> {
+): Promise<boolean> {
   const files = await storage.list(repository, signal)
   const isActiveLock = ({ path, changedAt }: StoredFile): boolean =>
     path.startsWith(`${repository}/locks/`) && Date.now() - changedAt.getTime() < LOCK_LIFETIME_MS
-  if (files.some(isActiveLock)) return
+  if (files.some(isActiveLock)) return false
   // Without its configuration, no backup starts in the repository, even if the rest is never deleted.
   await storage.remove([`${repository}/config`], signal)
   await storage.remove(
     files.flatMap(({ path }) => (path === `${repository}/config` ? [] : path)),
     signal,
   )
+  return true
 }

@@ -31,12 +31,26 @@ const storedDestination = backupDestination.extend({
 })
 export type StoredDestination = z.infer<typeof storedDestination>
 
+/** A restic repository that holds the data of deleted backups. */
+const pendingPrune = z.object({
+  destination: z.string(),
+  repository: z.string(),
+  /** The swarm whose nodes prune the repository. */
+  swarmId: z.string().optional(),
+  /** The name of the volume or database. */
+  name: z.string(),
+  /** The preferred node's name. */
+  node: z.string(),
+  failure: z.object({ at: z.string(), count: z.number(), message: z.string() }).optional(),
+})
+export type PendingPrune = z.infer<typeof pendingPrune>
+
 /** Every method throws AppError `store.failed` if SQLite fails. */
 export interface DestinationStore {
   /** Sorted by name. */
   list(): StoredDestination[]
   save(destination: StoredDestination): void
-  /** Also removes the destination's cached manifests. */
+  /** Also removes the destination's cached manifests and pending prunes. */
   remove(name: string): void
   /** @param folder limits the result to this folder */
   listBackups(destination: string, folder?: string): CachedBackup[]
@@ -45,6 +59,10 @@ export interface DestinationStore {
   /** Returns the recorded moves of volumes between nodes, oldest first. */
   listMoves(): RecordedMove[]
   addMove(move: RecordedMove): void
+  listPendingPrunes(): PendingPrune[]
+  /** Replaces the entry for the same repository. */
+  savePendingPrune(prune: PendingPrune): void
+  removePendingPrune(prune: PendingPrune): void
   /** Changes whenever another process writes to the database. */
   externalVersion(): number
   /** Returns a function that unsubscribes. */
@@ -72,7 +90,14 @@ export function createDestinationStore(database: DatabaseSync): DestinationStore
     for (const listener of listeners) listener()
   }
   const moves = storedDocument(database, 'moved volumes', z.array(recordedMove))
+  const prunes = storedDocument(database, 'pending prunes', z.array(pendingPrune))
+  const listPendingPrunes = (): PendingPrune[] => prunes.read() ?? []
+  const listOtherPrunes = ({ destination, repository }: PendingPrune): PendingPrune[] =>
+    listPendingPrunes().filter((each) => each.destination !== destination || each.repository !== repository)
   return {
+    listPendingPrunes,
+    savePendingPrune: (prune) => prunes.write([...listOtherPrunes(prune), prune]),
+    removePendingPrune: (prune) => prunes.write(listOtherPrunes(prune)),
     listMoves: () => moves.read() ?? [],
     addMove: (move) => {
       // A rule may restore the same volume every night, and only the last restore matters.
@@ -108,8 +133,10 @@ export function createDestinationStore(database: DatabaseSync): DestinationStore
         'INSERT INTO backup_destinations (name, document) VALUES (?, ?) ON CONFLICT (name) DO UPDATE SET document = excluded.document',
         [[destination.name, JSON.stringify(destination)]],
       ),
-    remove: (name) =>
-      runForRows('remove the backup destination', 'DELETE FROM backup_destinations WHERE name = ?', [[name]]),
+    remove: (name) => {
+      prunes.write(listPendingPrunes().filter(({ destination }) => destination !== name))
+      runForRows('remove the backup destination', 'DELETE FROM backup_destinations WHERE name = ?', [[name]])
+    },
     listBackups: (destination, folder = '') =>
       withStoreErrors('read the list of backups', () =>
         database
