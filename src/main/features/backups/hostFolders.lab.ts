@@ -124,6 +124,31 @@ describe.skipIf(!hasLab)('host folders, on the lab', () => {
     },
   )
 
+  it(
+    'backs up and restores a mounted subfolder that links to another disk',
+    { timeout: 600_000 },
+    async () => {
+      onNode(`mkdir -p /srv/tube /mnt/disk2/media; ln -s /mnt/disk2/media /srv/tube/media
+      echo backup | tee /srv/tube/file /mnt/disk2/media/film`)
+      await createService('tube_web', [
+        'type=bind,src=/srv/tube,dst=/app',
+        'type=bind,src=/srv/tube/media,dst=/media',
+      ])
+      await backUp('tube')
+      const read = (): string =>
+        dockerOn(2, 'exec', containerOf('tube_web'), 'cat', '/app/file', '/media/film')
+
+      onNode('rm -r /mnt/disk2; echo later >/srv/tube/file')
+      await expectSuccess(await restoreOf('/srv/tube/media'))
+      expect([read(), onNode('cat /mnt/disk2/media/film')]).toEqual(['later\nbackup', 'backup'])
+
+      // The outer folder's backup must not bring back a link that no longer leads to the data.
+      onNode('mv /mnt/disk2 /mnt/disk3; ln -sfn /mnt/disk3/media /srv/tube/media')
+      await expectSuccess(await restoreOf('/srv/tube'))
+      expect(read()).toBe('backup\nbackup')
+    },
+  )
+
   it('restores a single file, and a volume that binds a mount point', { timeout: 600_000 }, async () => {
     onNode(`mkdir -p /srv/disk /mnt/files /etc/site; mount --bind /srv/disk /mnt/files; echo backup >/mnt/files/file
       echo backup >/etc/site/site.conf; chown 101:101 /etc/site/site.conf; chmod 640 /etc/site/site.conf`)

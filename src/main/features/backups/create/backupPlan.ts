@@ -24,7 +24,8 @@ import {
   type SwarmObjects,
 } from '../inventory/findClusterData.ts'
 import { dataIdOf, dataIdOfBackup } from '../inventory/backupIdentity.ts'
-import { findOmittedFolders, type DataInstance, type DataVolume } from '../inventory/hostPathData.ts'
+import type { DataInstance, DataVolume } from '../inventory/hostPathData.ts'
+import { findOmittedPaths } from '../inventory/nestedPaths.ts'
 import { cleanSource, isHostPath } from '../../../../shared/storage/hostPaths.ts'
 import { isStopped } from '../../../../shared/model/swarm/stoppedService.ts'
 
@@ -57,7 +58,7 @@ export interface VolumeItem {
   readonly databases: readonly Service[]
   /** True if no service or container uses the volume on this node. */
   readonly isUnused: boolean
-  /** The folders inside a host folder that the backup omits. */
+  /** The paths inside a host folder whose data the backup omits. */
   readonly omitted?: readonly string[]
   /** An error to report if the service has moved to another volume that this backup does not include. */
   readonly abandoned?: AppError
@@ -107,7 +108,7 @@ export function planBackup(
   const unsupported = findUnsupported(state, volumes, mounts)
   const exclude = requested.map(cleanSource)
   const withOmitted = (item: BackupItem): BackupItem => {
-    const omitted = item.kind === 'volume' ? findOmittedFolders(item.readers[0], exclude, inventory) : []
+    const omitted = item.kind === 'volume' ? findOmittedPaths(item.readers[0], exclude, volumes) : []
     return item.kind === 'volume' && omitted.length > 0 ? { ...item, omitted } : item
   }
   const listPaths = (all: readonly ClusterData[]): string[] => [

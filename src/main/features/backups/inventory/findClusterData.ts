@@ -8,7 +8,7 @@ import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { backupLabel } from '../databases/databaseImages.ts'
 import { shareOf } from './backupIdentity.ts'
 import { isScratch } from '../../storage/index.ts'
-import type { DataInstance, DataVolume } from './hostPathData.ts'
+import { mayRunOn, type DataInstance, type DataVolume } from './hostPathData.ts'
 import { isSystemPath } from '../../../../shared/storage/classifyMount.ts'
 import { cleanPath } from '../../../../shared/storage/hostPaths.ts'
 
@@ -108,10 +108,19 @@ function withoutDumped(volume: DataVolume, state: SwarmObjects): DataVolume {
 /** Returns one entry for each node that uses the volume, or a single entry for a network share. */
 export function volumeData(volume: DataVolume, state: SwarmObjects): ClusterData[] {
   const running = volume.on.filter(isRunningOn)
+  const services = servicesOf(volume, state)
   // If the service is stopped, include the volume on every node, because any of them could hold the current data.
-  const isStopped = running.length === 0 && servicesOf(volume, state).length > 0
+  const isStopped = running.length === 0 && services.length > 0
+  // A stopped service that cannot run where the volume is in use has its own data on another node.
+  const mayUse = (service: Service, { nodeId }: NodeVolume): boolean =>
+    mayRunOn(service, state.nodes.get(nodeId))
+  const elsewhere = services.filter((service) => !running.some((on) => mayUse(service, on)))
   const idle = volume.on.filter(
-    (each) => !running.includes(each) && (isStopped || each.users.some(isStandaloneContainer)),
+    (each) =>
+      !running.includes(each) &&
+      (isStopped ||
+        each.users.some(isStandaloneContainer) ||
+        elsewhere.some((service) => mayUse(service, each))),
   )
   return [...running, ...idle].filter(isFirstOfShare).map((each) => describeVolume(volume, each, state))
 }

@@ -78,6 +78,18 @@ describe('a backup of everything', () => {
     ])
   })
 
+  it.each([
+    [['node.hostname==node3'], ['volume:/srv/docs@node2', 'volume:/srv/docs@node3']],
+    [[], ['volume:/srv/docs@node2']],
+  ])(
+    'finds the folder of a stopped service with the constraints %j beside a running one',
+    (constraints, expected) => {
+      const web = service('web', ['/srv/docs:/docs'])
+      const stopped = service('wiki', ['/srv/docs:/docs'], { constraints })
+      expect(ids(plan([web, stopped], {}, { tasks: runOn('node2', [web]) }))).toEqual(expected)
+    },
+  )
+
   it('fails if the node with a folder is down', () => {
     const result = plan([service('web', ['/srv/docs:/docs'])], {}, { down: 'node2' })
     expect(ids(result)).toEqual(['node2 is down, so its volumes cannot be read.'])
@@ -101,6 +113,55 @@ describe('overlapping folders', () => {
       services: [{ name: 'web' }, { name: 'worker' }],
       omitted: ['/srv/shop/db', '/srv/shop/media'],
     })
+  })
+
+  const app = service('web', ['/srv/app:/app'], shop)
+  const omissions = ({ items }: BackupPlan) =>
+    items.flatMap((item) => (item.kind === 'volume' ? [[item.data.name, ...(item.omitted ?? [])]] : []))
+
+  it.each([
+    [
+      'a link to another disk',
+      { '/srv/app/media': '/mnt/media' },
+      [['/srv/app', '/srv/app/media'], ['/srv/app/media']],
+    ],
+    ['a link within the folder', { '/srv/app/media': '/srv/app/v2' }, [['/srv/app'], ['/srv/app/media']]],
+    ['in a linked folder', { '/srv/app': '/mnt/app', '/srv/app/media': '/mnt/app/media' }, [['/srv/app']]],
+  ])('handle a mount that is %s', (_, links: Record<string, string>, expected) => {
+    const onNode = (__: string, path: string) => ({ realPath: links[path] ?? path })
+    const result = plan([app, service('player', ['/srv/app/media:/media'], shop)], {}, { onNode })
+    expect(omissions(result)).toEqual(expected)
+  })
+
+  it.each(['unknown', 'missing'] as const)('are copied separately if a path is %s', (kind) => {
+    const onNode = (_: string, path: string) => (path === '/srv/app' ? {} : { kind })
+    const result = plan([app, service('player', ['/srv/app/media:/media'], shop)], {}, { onNode })
+    expect(omissions(result)).toEqual([['/srv/app'], ['/srv/app/media']])
+  })
+
+  it('omit the folder of a dumped database that mounts it through a link', () => {
+    const db = service('db', ['/data/db:/var/lib/postgresql/data'], { image: 'postgres:15' })
+    const onNode = (_: string, path: string) => ({ realPath: path.replace('/data', '/srv/app') })
+    expect(omissions(plan([app, db], {}, { onNode }))).toEqual([['/srv/app', '/srv/app/db']])
+  })
+
+  it.each([
+    ['', ':ro', []],
+    ['', '', []],
+    [':ro', ':ro', []],
+    [':ro', '', ['/srv/blog/uploads']],
+  ])('follow another service’s label only for its own data: outer%s, inner%s', (outer, inner, omitted) => {
+    const labels = { 'swarmdeck.backup': 'false' }
+    const cdn = service('cdn', [`/srv/blog/uploads:/www${inner}`], { labels })
+    const result = plan([service('blog', [`/srv/blog:/blog${outer}`]), cdn])
+    expect(omissions(result)).toEqual([['/srv/blog', ...omitted]])
+  })
+
+  it('omit a folder that their own service marks as disposable', () => {
+    const labels = { ...shop.labels, 'swarmdeck.data.disposable': '/cache' }
+    const web = service('web', ['/srv/app:/app', '/srv/app/cache:/cache'], { ...shop, labels })
+    const worker = service('worker', ['/srv/app/uploads:/uploads'], shop)
+    expect(omissions(plan([web, worker]))).toEqual([['/srv/app', '/srv/app/cache']])
   })
 
   it('are left out together, but a dump is not', () => {

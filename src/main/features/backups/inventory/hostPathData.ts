@@ -5,12 +5,15 @@ import {
   type HostPathInfo,
   type MountClass,
 } from '../../../../shared/storage/classifyMount.ts'
-import { boundFolderOf, isHostPath, isWithin, bindOptions } from '../../../../shared/storage/hostPaths.ts'
-import { backupLabel } from '../../../../shared/databases/databaseStorage.ts'
+import { boundFolderOf, isHostPath, bindOptions } from '../../../../shared/storage/hostPaths.ts'
+import { toResolvedPath } from '../../../../shared/storage/pathCoverage.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import type { Service } from '../../../../shared/model/swarm/service.ts'
 import { meetsConstraints } from '../../../../shared/swarm/constraintMatch.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { ServiceMounts } from '../../storage/index.ts'
 import { STOPPED_CONSTRAINT } from '../../../../shared/model/swarm/stoppedService.ts'
+import { mergeNestedPaths } from './nestedPaths.ts'
 
 type SwarmObjects = Pick<ClusterState, 'services' | 'tasks' | 'nodes'>
 
@@ -18,9 +21,13 @@ export interface DataInstance extends NodeVolume {
   readonly class?: MountClass
   /** Set for a bind mount, and for a volume that binds a folder. */
   readonly hostPath?: string
+  /** `hostPath` without symbolic links. Null if it is unknown. */
+  readonly realPath?: string | null
   readonly isFile?: boolean
-  /** True if this path needs no backup of its own, because it is inside another mount of the same stack. */
+  /** True if this path needs no backup of its own, because the backup of another mount includes it. */
   readonly isCovered?: boolean
+  /** The folders inside `hostPath` whose files need no backup, such as the folder of a dumped database. */
+  readonly skipped?: readonly string[]
 }
 
 export interface DataVolume extends Volume {
@@ -32,6 +39,13 @@ export type HostPathsByNode = ReadonlyMap<string, ReadonlyMap<string, HostPathIn
 
 export const findHostPath = (name: string, { driver, options }: NodeVolume): string | null =>
   isHostPath(name) ? name : boundFolderOf(driver, options)
+
+export const mayRunOn = ({ constraints }: Service, node: SwarmNode | undefined): boolean =>
+  node !== undefined &&
+  meetsConstraints(
+    node,
+    constraints.filter((each) => each !== STOPPED_CONSTRAINT),
+  )
 
 /**
  * Lists each bind mount on the nodes that run its services. For a service without running tasks, lists it on all
@@ -58,16 +72,7 @@ export function listBindMounts(
     const stopped = services.filter(({ id }) => !running.has(id))
     const on = nodes
       .filter(({ id }) => nodeIds.has(id))
-      .filter(
-        (node) =>
-          tasks.has(node.id) ||
-          stopped.some(({ constraints }) =>
-            meetsConstraints(
-              node,
-              constraints.filter((each) => each !== STOPPED_CONSTRAINT),
-            ),
-          ),
-      )
+      .filter((node) => tasks.has(node.id) || stopped.some((service) => mayRunOn(service, node)))
       .map(({ id, hostname }): NodeVolume => ({
         nodeId: id,
         hostname,
@@ -112,7 +117,7 @@ export function classifyVolumes(
       const result = {
         ...instance,
         class: classify(volume, instance, state, info),
-        ...(hostPath !== null && { hostPath }),
+        ...(hostPath !== null && { hostPath, realPath: toResolvedPath(hostPath, info).realPath }),
         ...(info?.kind === 'file' && { isFile: true }),
       }
       if (!isHostPath(volume.name)) return [result]
@@ -123,7 +128,7 @@ export function classifyVolumes(
     })
     return { ...volume, on }
   })
-  return coverNestedPaths(classified, state)
+  return mergeNestedPaths(classified, state)
 }
 
 /** Data is disposable only if all its services say so. It is shared if one of them says so. */
@@ -142,91 +147,4 @@ function classify(
     classes[0] ??
     classifyMount({ ...mount, target: '/' }, {}, info)
   )
-}
-
-/** Whether a dump or a label takes the place of a backup of the files. */
-export function needsNoFileBackup(
-  { name, services }: Volume,
-  on: DataInstance,
-  state: SwarmObjects,
-): boolean {
-  const users = services.flatMap(({ id }) => state.services.get(id) ?? [])
-  return (
-    on.class === 'disposable' ||
-    users.some(({ database }) => database?.dumpedVolume === name) ||
-    (users.length > 0 && users.every(({ labels }) => labels[backupLabel] === 'false'))
-  )
-}
-
-/**
- * Lets a host path stand for the paths inside it, and for their services. This applies only within a stack, so that
- * the backup of one stack never needs the folder of another.
- */
-function coverNestedPaths(volumes: readonly DataVolume[], state: SwarmObjects): DataVolume[] {
-  const byName = new Map(volumes.map((volume) => [volume.name, volume]))
-  const isWritten = ({ services }: Volume): boolean => services.some(({ readOnly }) => !readOnly)
-  // Innermost first, so that a path passes on the services of the paths that it covers.
-  for (const { name } of volumes
-    .filter((each) => isHostPath(each.name))
-    .sort((a, b) => b.name.length - a.name.length)) {
-    for (let end = name.lastIndexOf('/'); end > 0; end = name.lastIndexOf('/', end - 1)) {
-      const [inner, outer] = [byName.get(name), byName.get(name.slice(0, end))]
-      if (inner === undefined || outer === undefined || (isWritten(inner) && !isWritten(outer))) continue
-      const isSameStack =
-        inner.stack === outer.stack &&
-        (inner.stack !== null ||
-          inner.services.every(({ id }) => outer.services.some((each) => each.id === id)))
-      const covered = inner.on.filter(
-        (each) =>
-          isSameStack &&
-          each.isCovered !== true &&
-          !needsNoFileBackup(inner, each, state) &&
-          outer.on.some(
-            (other) =>
-              other.nodeId === each.nodeId &&
-              other.class === each.class &&
-              !needsNoFileBackup(outer, other, state),
-          ),
-      )
-      if (covered.length === 0) continue
-      byName.set(name, {
-        ...inner,
-        on: inner.on.map((each) => (covered.includes(each) ? { ...each, isCovered: true } : each)),
-      })
-      byName.set(outer.name, {
-        ...outer,
-        services: [...outer.services, ...inner.services],
-        on: outer.on.map((each) => ({
-          ...each,
-          users: [...each.users, ...(covered.find(({ nodeId }) => nodeId === each.nodeId)?.users ?? [])],
-        })),
-      })
-    }
-  }
-  return [...byName.values()]
-}
-
-/**
- * Returns the folders inside a host folder that its backup omits: those that the user left out, and mounts whose files
- * need no backup, such as the folder of a dumped database.
- */
-export function findOmittedFolders(
-  { hostPath, nodeId }: DataInstance,
-  exclude: readonly string[],
-  { volumes, state }: { readonly volumes: readonly DataVolume[]; readonly state: SwarmObjects },
-): string[] {
-  if (hostPath === undefined) return []
-  const isInside = (path: string): boolean => path !== hostPath && isWithin(path, hostPath)
-  const mounts = volumes.flatMap((volume) =>
-    volume.on.flatMap((on) =>
-      on.nodeId === nodeId &&
-      on.hostPath !== undefined &&
-      isInside(on.hostPath) &&
-      (needsNoFileBackup(volume, on, state) || exclude.includes(volume.name))
-        ? on.hostPath
-        : [],
-    ),
-  )
-  const paths = [...new Set([...exclude.filter(isInside), ...mounts])]
-  return paths.filter((path) => !paths.some((other) => other !== path && isWithin(path, other))).sort()
 }
