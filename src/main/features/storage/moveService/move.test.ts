@@ -1,6 +1,6 @@
 // Tests how moving a service affects stack files, automation rules and backups. Runs the whole app on the
 // demo swarm.
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 import { connectTestApp, type LabApp } from '../../../../testing/lab/labApp.ts'
 import { freshFolder, removeFolder } from '../../../../testing/lab/isolatedLabApp.ts'
@@ -10,6 +10,7 @@ import {
   runToSuccess,
   serviceVerbs,
 } from '../../../../testing/storage/volumeMigrationFixture.ts'
+import * as replaceHostPath from '../replaceData/replaceHostPath.ts'
 
 beforeAll(startFastClock)
 
@@ -112,3 +113,15 @@ it('moves the backup rules of a host folder, and names the folder in the preview
     ]),
   })
 }, 120_000)
+
+it('refuses a linked subfolder on a node without a shell', { timeout: 60_000 }, async () => {
+  await deploy('tube', 'node.hostname == demo-node1', "'/srv/tube:/app', '/srv/tube/media:/media'")
+  const resolve = vi.spyOn(replaceHostPath, 'resolveHostTarget').mockImplementation(async (_, path) => ({
+    path: path === '/srv/tube/media' ? '/mnt/media' : path,
+    workFolder: '/srv',
+    kind: 'empty',
+  }))
+  onTestFinished(() => resolve.mockRestore())
+  const { error } = await demo.runToEnd({ kind: 'service.move', service: 'tube_app', node: 'demo-node2' })
+  expect(error?.message).toContain('/srv/tube/media and /srv/tube overlap through a symbolic link')
+})

@@ -11,6 +11,7 @@ import {
   type MountFacts,
 } from '../../../../shared/storage/classifyMount.ts'
 import { isHostPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
+import { findCoverage, type ResolvedPath } from '../../../../shared/storage/pathCoverage.ts'
 import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
 import { recordOf } from '../../../../shared/util/json.ts'
 import type { Host } from '../../../core/hosts/host.ts'
@@ -139,6 +140,16 @@ async function inspectLocalVolume(mount: MountFacts, { nodes, hosts }: MoveNodes
 const isPlainVolume = ({ Driver, Options }: { Driver: string; Options: object }): boolean =>
   Driver === 'local' && Object.keys(Options).length === 0
 
+/** Throws if a copy of the folder would hold only the mount's data, or only the link that leads to it. */
+export function assertNoLinkBetween(mount: ResolvedPath, folder: ResolvedPath, hostname: string): void {
+  const { isCovered, dataPath } = findCoverage(mount, folder)
+  if (!isCovered && (dataPath !== null || isWithin(mount.path, folder.path)))
+    throw conflictError(
+      `${mount.path} and ${folder.path} overlap through a symbolic link on ${hostname}.`,
+      `Mount ${mount.realPath} and ${folder.realPath} instead.`,
+    )
+}
+
 const PRECEDENCE: readonly PathUse[] = ['shared', 'write', 'read', 'disposable', 'system']
 
 /**
@@ -157,20 +168,16 @@ export function mergePaths(all: readonly PlannedPath[], { source }: MoveNodes['n
         'Create it, or remove the mount from the service.',
       )
     for (const { path, use, info } of paths) {
-      const isNested = isWithin(path, outer.path)
-      if (
-        use !== 'shared' &&
-        use !== 'system' &&
-        isNested !== isWithin(info.source.realPath, outer.info.source.realPath)
-      )
-        throw conflictError(
-          `${path} and ${outer.path} overlap through a symbolic link on ${source.hostname}.`,
-          `Mount ${info.source.realPath} and ${outer.info.source.realPath} instead.`,
+      if (use !== 'shared' && use !== 'system')
+        assertNoLinkBetween(
+          { path, realPath: info.source.realPath },
+          { path: outer.path, realPath: outer.info.source.realPath },
+          source.hostname,
         )
       // Setting the folder above a mount point aside would take the mount along.
       if (
         use === 'shared' &&
-        isNested &&
+        isWithin(path, outer.path) &&
         path.slice(outer.path.length + 1).includes('/') &&
         isNetworkFileSystem(info.target.fileSystem)
       )

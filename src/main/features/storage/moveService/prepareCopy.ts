@@ -29,7 +29,7 @@ import { createVolume, inspectVolume } from '../volumeApi.ts'
 import { tooLargeError } from './fileList.ts'
 import { helperName, MOVE_LABEL, type Move, type Side, type StagedCopy } from './moveJournalEntry.ts'
 import type { MovePlan } from './movePlan.ts'
-import { conflictError, type PlannedPath } from './planData.ts'
+import { assertNoLinkBetween, conflictError, type PlannedPath } from './planData.ts'
 import { assertSucceeded, createScriptJob, saveStagedCopy } from './stagedCopies.ts'
 import {
   openVolumeShell,
@@ -93,7 +93,7 @@ class CopyPreparation {
   readonly #workingImages: Partial<Record<Side, string>> = {}
   readonly #bytesByFileSystem = new Map<string, number>()
   /** The paths that need no further work, including everything inside them. */
-  readonly #covered: string[] = []
+  readonly #covered: Array<{ path: string; realPath: string }> = []
 
   constructor(move: Move, plan: MovePlan, images: readonly string[], signal: AbortSignal) {
     this.#move = move
@@ -143,7 +143,13 @@ class CopyPreparation {
   /** Call this for a folder before the paths inside it. */
   async addPath(planned: PlannedPath): Promise<void> {
     const { path, use, info } = planned
-    if (use === 'shared' || use === 'system' || this.#covered.some((folder) => isWithin(path, folder))) return
+    const outer = this.#covered.find((folder) => isWithin(path, folder.path))
+    // The plan does not check read-only folders, and sees no links on a node without a shell.
+    if (outer !== undefined && use === 'write') {
+      const { path: realPath } = await resolveHostTarget(await this.#job('source', path), path, this.#signal)
+      assertNoLinkBetween({ path, realPath }, outer, this.#plan.nodes.source.hostname)
+    }
+    if (use === 'shared' || use === 'system' || outer !== undefined) return
     if (use === 'disposable') {
       const attributes = info.source.attributes ?? { owner: '0:0', mode: '755' }
       return createHostFolder(await this.#job('target', path), path, attributes, this.#signal)
@@ -159,7 +165,7 @@ class CopyPreparation {
       throw error
     }
     if (use === 'read' && (target.kind !== 'missing' || source.kind === 'missing')) return
-    this.#covered.push(path)
+    this.#covered.push({ path, realPath: source.path })
     if (await this.#isSameStorage(path, source, target)) {
       const { record } = this.#move
       this.#move.save({ sameStorage: [...(record.sameStorage ?? []), path] })
