@@ -63,6 +63,7 @@ export type SavedVolume = z.infer<typeof savedVolume>
 /** What a node reported about a host path that a service mounts. `owner` is `UID:GID`, and `mode` is octal. */
 const savedHostPath = z.object({
   path: z.string(),
+  nodeId: z.string().exactOptional(),
   kind: z.enum(['folder', 'file', 'special']),
   realPath: z.string(),
   fileSystem: z.string().nullable(),

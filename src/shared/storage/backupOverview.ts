@@ -41,7 +41,7 @@ export const backupSummary = backupManifest
 export type BackupSummary = z.infer<typeof backupSummary>
 
 export const newestBackup = backupManifest
-  .pick({ kind: true, name: true, createdAt: true })
+  .pick({ kind: true, name: true, createdAt: true, hostPath: true })
   .extend({ dataId: z.string() })
 export type NewestBackup = z.infer<typeof newestBackup>
 

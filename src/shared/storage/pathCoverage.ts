@@ -39,6 +39,16 @@ export const toResolvedPath = (
   realPath: info === undefined || info.kind === 'unknown' || info.kind === 'missing' ? null : info.realPath,
 })
 
-/** The paths that the backup of a folder omits. They include the mounts in it that link to other data. */
+/** Lists the paths that the backup of a folder omits, including the mounts in it that link to other data. */
 export const listOmittedPaths = (folder: string, hostPath: BackupManifest['hostPath']): string[] =>
   hostPath?.excluded.map(({ path }) => `${folder}/${path}`) ?? []
+
+/** For use without the node. Links were resolved when the backup was made, and its manifest has the result. */
+export const isInBackup = (
+  source: string,
+  { name, hostPath }: Pick<BackupManifest, 'name' | 'hostPath'>,
+): boolean =>
+  findCoverage(
+    { path: source, realPath: source },
+    { path: name, realPath: name, omitted: listOmittedPaths(name, hostPath) },
+  ).isCovered

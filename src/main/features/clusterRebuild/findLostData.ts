@@ -3,7 +3,8 @@ import { AppError } from '../../../shared/errors.ts'
 import { isUsable } from '../../../shared/storage/backup.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { localData, type Service } from '../../../shared/model/swarm/service.ts'
-import { isHostPath, isWithin } from '../../../shared/storage/hostPaths.ts'
+import { isHostPath } from '../../../shared/storage/hostPaths.ts'
+import { isInBackup } from '../../../shared/storage/pathCoverage.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import {
   findPinnedNodeReference,
@@ -144,9 +145,8 @@ function createBackupFinder(backups: readonly StoredBackup[], { services }: Swar
     const dumps = database?.dumpedVolume === source ? (byName.get(name) ?? []) : []
     const mounted = (byStack.get(stack ?? id) ?? []).flatMap(({ data }) => nodeBoundSources(data))
     const files = [...new Set(mounted)]
-      .filter((outer) => isWithin(source, outer))
       .flatMap((outer) => byName.get(outer) ?? [])
-      .filter((each) => !each.hostPath?.excluded.some(({ path }) => isWithin(source, `${each.name}/${path}`)))
+      .filter((each) => isInBackup(source, each))
     return [
       ...dumps.filter(({ kind }) => kind !== 'volume'),
       ...files.filter(({ kind }) => kind === 'volume'),

@@ -26,12 +26,15 @@ const backupOf = (name: string, node: string, changes: Partial<StoredBackup> = {
 const folder = (path: string, fileSystem = 'ext4') =>
   ({ path, realPath: path, kind: 'folder', fileSystem, attributes: { owner: '33:34', mode: '750' } }) as const
 
-/** Both old nodes map to new1. Only new2 has a path, /srv/kept, and services may run on either. */
+/** Both old nodes map to new1. Only new2 has /srv/kept, /mnt/used is in use, and services may run on either node. */
 async function plan(changes: Partial<ClusterDefinition>, backups: StoredBackup[], fileSystem = 'ext4') {
   const definition = definitionWith({ data: backups.map((backup) => savedData(backup)), ...changes })
   const pending = definition.services.map(({ name }) => name)
   const saved = planDefinitionData({ definition, backups, pending })
-  vi.spyOn(hostPathState, 'readHostPathState').mockResolvedValue({ state: 'absent', users: '' })
+  vi.spyOn(hostPathState, 'readHostPathState').mockImplementation(async ({ hostPath }) => ({
+    state: hostPath.path === '/mnt/used' ? 'inUse' : 'absent',
+    users: 'other',
+  }))
   vi.spyOn(hostPathState, 'inspectOnNode').mockImplementation(
     async (node, paths) =>
       new Map(
@@ -81,6 +84,30 @@ test('restores outer paths first, and the larger of two folders that meet on one
   const { data, risks } = await plan({ services }, backups)
   expect(data.restores.map(({ backup }) => backup.path)).toEqual(['/srv/web@a', '/srv/web/files@b'])
   expect(risks).toEqual([expect.stringMatching(/^\/srv\/web\/files from a will not be restored/)])
+})
+
+/** The service mounts /srv/app and `path`, which was a link to `realPath`. */
+function planLink(path: string, realPath: string, readOnly = false) {
+  const services = [savedService('web', ['a'], [bind('/srv/app', readOnly), bind(path, readOnly)])]
+  const hostPaths = [folder('/srv/app'), { ...folder(path), realPath }]
+  return plan({ services, hostPaths }, [backupOf(path, 'a'), backupOf('/srv/app', 'a')])
+}
+
+test('copies a linked subfolder after the read-only folder that has the link', async () => {
+  const { paths, risks } = await planLink('/srv/app/media', '/mnt/media', true)
+  expect(paths.copies.map(({ volume }) => volume)).toEqual(['/srv/app', '/srv/app/media'])
+  expect([risks, paths.notes.filter(({ tone }) => tone !== 'ok')]).toEqual([[], []])
+})
+
+test('does not restore through a link into a folder that is in use', async () => {
+  const { data, risks } = await planLink('/srv/app/media', '/mnt/used')
+  expect(data.restores.map(({ volume }) => volume)).toEqual(['/srv/app'])
+  expect(risks).toEqual([expect.stringContaining('/srv/app/media on new1 is in use by other')])
+})
+
+test('warns if the new node lacks a link that made two mounts share files', async () => {
+  const { paths } = await planLink('/uploads', '/srv/app/uploads')
+  expect(paths.notes).toMatchObject([{ text: '/uploads and /srv/app will be separate folders on new1.' }])
 })
 
 test('pins a service to a shared folder only if the new nodes have not mounted the share', async () => {

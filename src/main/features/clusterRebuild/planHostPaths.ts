@@ -5,6 +5,7 @@ import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Consequence } from '../../../shared/state/operation.ts'
 import { isNetworkFileSystem, type HostPathInfo } from '../../../shared/storage/classifyMount.ts'
 import { isWithin } from '../../../shared/storage/hostPaths.ts'
+import { findCoverage } from '../../../shared/storage/pathCoverage.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { consequence, formatList } from '../../core/actions/previewText.ts'
 import type { Step } from '../../core/actions/steps.ts'
@@ -91,13 +92,12 @@ export async function planHostPaths(input: HostPathsInput, context: PlanContext)
     )
       unmounted.push(needed)
     if (info.kind !== 'missing' && info.kind !== 'unknown') continue
+    const isIn = (folder: string | null | undefined): boolean =>
+      typeof folder === 'string' && saved.findSavedCoverage(path, folder).isCovered
     const isRestored = [...restores, ...copies].some(
-      (each) =>
-        each.hostPath !== undefined &&
-        isWithin(path, each.hostPath.path) &&
-        (isShare || each.node.id === node.id),
+      (each) => isIn(each.hostPath?.path) && (isShare || each.node.id === node.id),
     )
-    const item = readOnlyItems.find(({ hostPath }) => hostPath !== null && isWithin(path, hostPath))
+    const item = readOnlyItems.find(({ hostPath }) => isIn(hostPath))
     // If one node has the data, an empty folder on another node would let the service start without it.
     const isDataElsewhere =
       mounts.some((mount) => mount.class === 'local') && (existing.has(path) || backedUp.has(path))
@@ -129,6 +129,7 @@ export async function planHostPaths(input: HostPathsInput, context: PlanContext)
           describeRemedy(path, all[0]?.mounts[0]),
         ),
       ),
+      ...describeLostLinks(neededPaths, saved),
       ...describeList('ok', 'Read-only paths will be copied to every node on which their services may run', [
         ...new Set(copies.map(({ volume }) => volume)),
       ]),
@@ -137,6 +138,30 @@ export async function planHostPaths(input: HostPathsInput, context: PlanContext)
       ]),
     ],
   }
+}
+
+/** A link comes back only with the backup of the folder that contains it. */
+function describeLostLinks(needed: readonly NeededPath[], saved: DefinitionData): Consequence[] {
+  const linked = needed.filter(({ path }) => saved.realPathOf(path) !== path)
+  return linked.flatMap(({ node, path, info }) => {
+    const onNode = needed.filter((other) => other.node === node && other.path !== path)
+    if (onNode.some((other) => isWithin(path, other.path))) return []
+    const folder = onNode.find(
+      (other) =>
+        saved.findSavedCoverage(path, other.path).dataPath !== null &&
+        findCoverage(
+          { path, realPath: info?.realPath ?? null },
+          { path: other.path, realPath: other.info?.realPath ?? null },
+        ).dataPath === null,
+    )
+    return folder === undefined
+      ? []
+      : consequence(
+          'warn',
+          `${path} and ${folder.path} will be separate folders on ${node.hostname}.`,
+          `They shared files through a symbolic link to ${saved.realPathOf(path)}. Create the link there first.`,
+        )
+  })
 }
 
 function describeRemedy(path: string, mount: SavedMount | undefined): string {

@@ -4,6 +4,7 @@ import type { ClusterDefinition } from '../../../shared/state/clusterDefinition.
 import type { DataRisk } from '../../../shared/model/data/dataRisk.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { isNetworkFileSystem } from '../../../shared/storage/classifyMount.ts'
+import { isWithin } from '../../../shared/storage/hostPaths.ts'
 import { shareAddress } from '../../../shared/storage/shareOptions.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { consequence } from '../../core/actions/previewText.ts'
@@ -49,6 +50,26 @@ const toRisk = ({ service, volumes, text, detail }: DataRisk): DataRisk => ({
   text,
   detail,
 })
+
+/** The restore of an outer folder may bring back a link, which then leads to data that the node already has. */
+async function readTargetState(
+  target: Parameters<typeof readHostPathState>[0],
+  { items, realPathOf, findSavedCoverage }: DefinitionData,
+  context: PlanContext,
+) {
+  const found = await readHostPathState(target, context)
+  const { path } = target.hostPath
+  const isLinked = items.some(
+    ({ hostPath }) =>
+      hostPath !== null && isWithin(path, hostPath) && !findSavedCoverage(path, hostPath).isCovered,
+  )
+  if (found.state !== 'absent' || !isLinked) return found
+  const realPath = realPathOf(path)
+  return readHostPathState(
+    { ...target, volume: realPath, hostPath: { ...target.hostPath, path: realPath } },
+    context,
+  )
+}
 
 /** Throws AppError `engine.conflict` if an interrupted restore left an incomplete volume. */
 export async function planData({ definition, saved, mapping }: DataInput, context: PlanContext) {
@@ -100,8 +121,9 @@ export async function planData({ definition, saved, mapping }: DataInput, contex
     }
     const { state, users } =
       hostPath !== null
-        ? await readHostPathState(
+        ? await readTargetState(
             { node, volume, backup, hostPath: { path: hostPath, isShared: isShare } },
+            saved,
             context,
           )
         : { state: isShare ? 'absent' : await readVolumeState({ node, volume, backup }, context), users: '' }

@@ -21,7 +21,7 @@ const stackFile = `services:
     deploy: { placement: { constraints: [node.hostname==node2] } }
   admin:
     ${WEB}
-    volumes: ['/srv/shop:/shop']
+    volumes: ['/srv/shop:/shop', '/srv/shop/films:/films']
     deploy: { placement: { constraints: [node.hostname==node2] } }
   web:
     ${WEB}
@@ -60,7 +60,7 @@ const listFiles = (paths: string): string =>
   `find ${paths} | sort | xargs stat -c '%n %u:%g %a'; find ${paths} -type f | sort | xargs sha256sum`
 const readData = () => ({
   rows: postgres('SELECT count(*), md5(string_agg(name, $$,$$ ORDER BY id)) FROM items'),
-  admin: inTask('admin', `stat -c '%n %u:%g %a' /shop /shop/db; ${listFiles('/shop/docs')}`),
+  admin: inTask('admin', `stat -c '%n %u:%g %a' /shop /shop/db; ${listFiles('/shop/docs /films')}`),
   web: inTask('web', `stat -c '%n %u:%g %a' /cache /logs; ${listFiles('/media /uploads')}`),
   proxy: inTask('proxy', listFiles('/proxy.conf')),
   worker: inTask('worker', listFiles('/worker.conf')),
@@ -109,6 +109,10 @@ describe.skipIf(!hasLab || !hasS3Server)('rebuilding host folders', { timeout: 2
       2,
       'install -d -o 40 -g 41 -m 755 /srv/shop /srv/shop/db /srv/shop/docs; echo terms >/srv/shop/docs/terms',
     )
+    onNode(
+      2,
+      'install -d -o 42 -m 750 /mnt/disk2/films; echo film >/mnt/disk2/films/film; ln -s /mnt/disk2/films /srv/shop/films',
+    )
     onNode(3, 'install -d -o 33 -g 35 -m 2750 /srv/media /srv/cache /var/log/shop; touch /srv/cache/page')
     deployByCli('shop', { 'stack.yml': stackFile })
     await eventually(() => {
@@ -128,7 +132,7 @@ describe.skipIf(!hasLab || !hasS3Server)('rebuilding host folders', { timeout: 2
 
     labScript('reset')
     for (const node of [1, 2, 3])
-      onNode(node, 'rm -rf /etc/shop /srv/shop /srv/media /srv/cache /var/log/shop')
+      onNode(node, 'rm -rf /etc/shop /srv/shop /srv/media /srv/cache /var/log/shop /mnt/disk2')
     labScript('swarm')
     dockerOn(3, 'swarm', 'leave')
     dockerOn(1, 'node', 'rm', '--force', 'node3')
@@ -153,7 +157,8 @@ describe.skipIf(!hasLab || !hasS3Server)('rebuilding host folders', { timeout: 2
     expectRestored()
     expect(inTask('web', 'ls /cache')).toBe('')
     expect([1, 2].map((node) => onNode(node, 'cat /etc/shop/*'))).toEqual(['proxy\nworker', 'proxy\nworker'])
-    expect(onNode(2, 'ls -A /srv/shop; sha256sum /srv/media/film')).toMatch(/^db\ndocs\n\w{64} /)
+    expect(onNode(2, 'ls -A /srv/shop; sha256sum /srv/media/film')).toMatch(/^db\ndocs\nfilms\n\w{64} /)
+    expect(onNode(2, 'readlink /srv/shop/films; cat /mnt/disk2/films/film')).toBe('/mnt/disk2/films\nfilm')
   })
 
   it('prefers a full backup, leaves a folder in use alone, and sets content aside only once', async () => {

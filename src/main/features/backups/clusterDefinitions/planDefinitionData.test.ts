@@ -99,6 +99,24 @@ test('takes host paths from the definition, also for a dump that an earlier rele
   expect([...problems, ...items.flatMap((item) => item.problems)]).toEqual([])
 })
 
+test.each([
+  ['a link that an earlier release did not follow', { realPath: '/mnt/media' }, [], true],
+  ['a link within the folder', { realPath: '/srv/app/v2' }, [], false],
+  ['a link on another node', { realPath: '/mnt/media', nodeId: 'b' }, [], false],
+  ['a folder that the backup omits', {}, [{ path: 'media' }], true],
+])('checks whether the outer backup has a mount that is %s', (_, media, excluded, isMissing) => {
+  const app = { ...backupOf('/srv/app', 'a', 1), hostPath: { path: '/srv/app', isFile: false, excluded } }
+  const folder = (path: string) => ({ path, realPath: path, kind: 'folder', fileSystem: null }) as const
+  const definition = {
+    services: [savedService('web', ['a'], [bind('/srv/app'), bind('/srv/app/media')])],
+    hostPaths: [folder('/srv/app'), { ...folder('/srv/app/media'), ...media }],
+    data: [savedData(app)],
+  }
+  const { items, problems } = plan(definition, [app])
+  expect(items).toMatchObject([{ backup: app }])
+  expect(problems).toMatchObject(isMissing ? [{ volumes: ['/srv/app/media'] }] : [])
+})
+
 test('groups overlapping mounts of one node, and reports only data that is missing by accident', () => {
   const app = backupOf('/srv/app', 'a', 1)
   const { items, problems } = plan(

@@ -15,6 +15,7 @@ import type {
 import type { DataRisk } from '../../../../shared/model/data/dataRisk.ts'
 import { isNetworkFileSystem } from '../../../../shared/storage/classifyMount.ts'
 import { boundFolderOf, isHostPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
+import { findCoverage, listOmittedPaths } from '../../../../shared/storage/pathCoverage.ts'
 import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { labelMap } from '../../../core/docker/fieldSchemas.ts'
@@ -91,9 +92,30 @@ export function planDefinitionData({ definition, backups, pending, chosen }: Def
       choice === undefined || choice.risk !== null || preferredBy.length > 0 || !offered.has(choice.key),
   )
   const items = [...Map.groupBy(distinct, ({ name }) => name).values()].flatMap(rankCopies)
+  const savedPaths = new Map(definition.hostPaths?.map((each) => [each.path, each]))
+  const realPathOf = (path: string): string => savedPaths.get(path)?.realPath ?? path
+  /** Uses the links that the original node had. Assumes no links unless one node reported both paths. */
+  const findSavedCoverage = (path: string, folder: string, omitted?: readonly string[]) => {
+    const [inner, outer] = [savedPaths.get(path), savedPaths.get(folder)]
+    const isKnown = inner !== undefined && outer !== undefined && inner.nodeId === outer.nodeId
+    const resolve = (each: string) => ({ path: each, realPath: isKnown ? realPathOf(each) : each })
+    return findCoverage(resolve(path), { ...resolve(folder), omitted })
+  }
+  const hasBackup = ({ source, path }: SavedMount): boolean => {
+    // Nodes have only the expanded names of a source such as `data-{{.Task.Slot}}`.
+    const prefix = source.includes('{{') ? source.slice(0, source.indexOf('{{')) : null
+    return planned.some(
+      ({ name, volume, hostPath, backup }) =>
+        (volume ?? name) === source ||
+        (prefix !== null && name.startsWith(prefix)) ||
+        (path !== null &&
+          hostPath !== null &&
+          findSavedCoverage(path, hostPath, listOmittedPaths(hostPath, backup?.hostPath)).isCovered),
+    )
+  }
   const problems = created.flatMap(({ name, mounts }): DataProblem[] => {
     const unsaved = mounts
-      .filter((mount) => mount.class === 'local' && !mount.isLeftOut && !isCovered(mount, planned))
+      .filter((mount) => mount.class === 'local' && !mount.isLeftOut && !hasBackup(mount))
       .filter(({ source, readOnly }) => !readOnly || !isHostPath(source))
       .map(({ source }) => source)
     if (unsaved.length === 0) return []
@@ -104,25 +126,16 @@ export function planDefinitionData({ definition, backups, pending, chosen }: Def
   const emptyVolumes = created
     .flatMap(({ mounts }) => mounts)
     .filter((mount) => mount.path === null && mount.class === 'local' && mount.isLeftOut)
-    .flatMap((mount) => (isCovered(mount, planned) ? [] : mount.source))
+    .flatMap((mount) => (hasBackup(mount) ? [] : mount.source))
   return {
     items,
     /** Problems that belong to no item. */
     problems,
     emptyVolumes: [...new Set(emptyVolumes)],
+    realPathOf,
+    findSavedCoverage,
     mounts: new Map(created.map(({ name, mounts }) => [name, mounts])),
   }
-}
-
-function isCovered({ source, path }: SavedMount, items: readonly PlannedData[]): boolean {
-  // Nodes have only the expanded names of a source such as `data-{{.Task.Slot}}`.
-  const prefix = source.includes('{{') ? source.slice(0, source.indexOf('{{')) : null
-  return items.some(
-    ({ name, volume, hostPath }) =>
-      (volume ?? name) === source ||
-      (prefix !== null && name.startsWith(prefix)) ||
-      (path !== null && hostPath !== null && isWithin(path, hostPath)),
-  )
 }
 
 /**

@@ -30,7 +30,7 @@ export async function readHostPaths(
     const host = await tools.nodeHost(nodeId, signal).catch(() => signal.throwIfAborted())
     if (host === undefined) return
     for (const [path, { kind, ...info }] of await inspectHostPaths(host, paths, signal))
-      if (kind !== 'missing' && kind !== 'unknown') saved.push({ path, kind, ...info })
+      if (kind !== 'missing' && kind !== 'unknown') saved.push({ path, nodeId, kind, ...info })
   })
   return saved
 }

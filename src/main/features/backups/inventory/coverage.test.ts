@@ -97,11 +97,17 @@ test('a host folder is covered by its own backup or that of a folder above it, u
   const services = byId([
     withFolder('web', '/srv/shop/uploads'),
     withFolder('wiki', '/srv/shopping'),
+    withFolder('linked', '/srv/shop/media'),
     withFolder('player', '/srv/media/films'),
   ])
-  const backups = [backup('volume', '/srv/shop', '2026-12-23T03:00:00Z')]
+  const hostPath = { path: '/srv/shop', isFile: false, excluded: [{ path: 'media' }] }
+  const backups = findNewestBackups([backupAt('2026-12-23T03:00:00Z', { name: '/srv/shop', hostPath })], {
+    swarmId: 'swarm1',
+    name: 'prod',
+  })
   expect([...computeCoverage({ services, nodes: new Map() }, new Map(), backups, ['/srv/media'])]).toEqual([
     ['id-web', '2026-12-23T03:00:00Z'],
     ['id-wiki', null],
+    ['id-linked', null],
   ])
 })

@@ -8,7 +8,8 @@ import type { BackupStore } from '../backupTypes.ts'
 import { backupLabel } from '../databases/databaseImages.ts'
 import type { DestinationStore } from '../storage/destinationStore.ts'
 import { belongsTo, dataIdOf, dataIdOfBackup, type Swarm } from './backupIdentity.ts'
-import { cleanSource, isWithin } from '../../../../shared/storage/hostPaths.ts'
+import { cleanSource, isHostPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
+import { isInBackup } from '../../../../shared/storage/pathCoverage.ts'
 import { localData } from '../../../../shared/model/swarm/service.ts'
 import type { Action } from '../../../../shared/actions/index.ts'
 
@@ -35,7 +36,7 @@ export function findDataNodes(
  * null if any volume has no backup.
  *
  * Local volumes with the same name hold different data on each node, so each node needs its own backup. If a
- * service's nodes are unknown, a backup from any node counts. The backup of a host folder covers the paths in it.
+ * service's nodes are unknown, a backup from any node counts.
  * @param excluded the volumes and host paths that the user left out of a backup rule
  */
 export function computeCoverage(
@@ -44,20 +45,26 @@ export function computeCoverage(
   backups: readonly NewestBackup[],
   excluded: readonly string[] = [],
 ): ServiceBackups {
-  const byName = Map.groupBy(
-    backups.toSorted((a, b) => b.createdAt.localeCompare(a.createdAt)),
-    ({ name }) => name,
-  )
-  const newest = (name: string, matches: (backup: NewestBackup) => boolean): string | null =>
-    byName.get(name)?.find(matches)?.createdAt ?? null
-  const newestOnNode = (volume: string, nodeId: string): string | null => {
-    const ids = [nodeId, nodes.get(nodeId)?.hostname ?? nodeId].map((node) =>
-      dataIdOf({ source: { kind: 'volume', volume, node }, name: volume, share: null }),
-    )
+  const byName = Map.groupBy(backups, ({ name }) => name)
+  const folders = backups.filter(({ name }) => isHostPath(name))
+  const newest = (source: string, matches: (backup: NewestBackup) => boolean): string | null =>
+    (isHostPath(source) ? folders.filter((each) => isInBackup(source, each)) : (byName.get(source) ?? []))
+      .filter(matches)
+      .map(({ createdAt }) => createdAt)
+      .sort()
+      .at(-1) ?? null
+  const newestOnNode = (source: string, nodeId: string): string | null =>
     // A volume that looks local in the service spec can be a network share, created with `docker volume
     // create`. A share backup with the same name therefore counts too.
-    return newest(volume, ({ dataId }) => ids.includes(dataId) || dataId.startsWith('share:'))
-  }
+    newest(
+      source,
+      ({ dataId, name }) =>
+        dataId.startsWith('share:') ||
+        [nodeId, nodes.get(nodeId)?.hostname ?? nodeId].some(
+          (node) =>
+            dataId === dataIdOf({ source: { kind: 'volume', volume: name, node }, name, share: null }),
+        ),
+    )
   const found = new Map<string, string | null>()
   for (const { id, name, labels, data, database } of services.values()) {
     const sources = localData(data).filter(
@@ -69,9 +76,8 @@ export function computeCoverage(
     const nodeIds = dataNodes.get(id) ?? []
     const times = sources.flatMap((source) => {
       if (source === database?.dumpedVolume) return newest(name, ({ kind }) => kind !== 'volume')
-      const volume = findCoveringName(source, byName)
-      if (nodeIds.length === 0) return newest(volume, ({ kind }) => kind === 'volume')
-      return nodeIds.map((nodeId) => newestOnNode(volume, nodeId))
+      if (nodeIds.length === 0) return newest(source, ({ kind }) => kind === 'volume')
+      return nodeIds.map((nodeId) => newestOnNode(source, nodeId))
     })
     found.set(
       id,
@@ -79,15 +85,6 @@ export function computeCoverage(
     )
   }
   return found
-}
-
-/** Returns the source itself, or the closest folder above it that has newer backups. */
-function findCoveringName(source: string, byName: ReadonlyMap<string, readonly NewestBackup[]>): string {
-  const timeOf = (name: string): string => byName.get(name)?.[0]?.createdAt ?? ''
-  let best = source
-  for (let end = source.lastIndexOf('/'); end > 0; end = source.lastIndexOf('/', end - 1))
-    if (timeOf(source.slice(0, end)) > timeOf(best)) best = source.slice(0, end)
-  return best
 }
 
 /** Returns the newest backup of each volume or database. Ignores backups that are damaged or failed a test. */
@@ -98,10 +95,10 @@ export function findNewestBackups(
   const newest = new Map<string, NewestBackup>()
   for (const backup of backups) {
     if (!belongsTo(backup, swarm) || !isUsable(backup)) continue
-    const { kind, name, createdAt } = backup
+    const { kind, name, createdAt, hostPath } = backup
     const dataId = dataIdOfBackup(backup)
     if (createdAt > (newest.get(dataId)?.createdAt ?? ''))
-      newest.set(dataId, { dataId, kind, name, createdAt })
+      newest.set(dataId, { dataId, kind, name, createdAt, ...(hostPath && { hostPath }) })
   }
   return [...newest.values()]
 }
