@@ -25,11 +25,12 @@ export const copyDatabase = (
     // Always abort the dump when the copy ends. If the load fails, an unfinished dump would keep its database locks.
     const finished = new AbortController()
     const dumpSignal = AbortSignal.any([signal, finished.signal])
+    const startDump = () => dumpDatabase(engine, { container, kind: server.kind, name }, dumpSignal)
     const load = (data: AsyncIterable<Uint8Array>, bytes: number): Promise<string> =>
-      loadDatabase(engine, server, { data, bytes }, getRegistryAuth, signal)
+      loadDatabase(engine, server, { data, bytes, probe: startDump() }, getRegistryAuth, signal)
     try {
       await cleanUpScratch(engine, signal)
-      const dump = progress.count(dumpDatabase(engine, { container, kind: server.kind, name }, dumpSignal))
+      const dump = progress.count(startDump())
       return await (databaseTools[server.kind].loadsFile ? spoolToFile(dump, load) : load(dump, 0))
     } finally {
       finished.abort()

@@ -53,4 +53,19 @@ describe('settings of a new server', () => {
       expected,
     )
   })
+
+  it.each([
+    [['--skip-log-bin'], ['--skip-log-bin', '--innodb-page-size=8192']],
+    [
+      ['--innodb_page_size', '4096'],
+      ['--innodb_page_size', '4096'],
+    ],
+    [
+      ['sh', '-c', 'exec docker-entrypoint.sh mysqld --port=1'],
+      ['--port=1', '--innodb-page-size=8192'],
+    ],
+  ])('add the options of the dump, unless the command sets them: %j', (args, expected) => {
+    const server = { kind: 'mysql', image: 'any', volume, env: [], args, user: null } as const
+    expect(serverSettings(server, ['--innodb-page-size=8192']).Cmd).toEqual(expected)
+  })
 })

@@ -30,6 +30,8 @@ export interface InspectedServer extends DataLayout {
    * - `undefined`: Docker's response did not list the mounts.
    */
   readonly dataMount: { readonly volume: string; readonly target: string } | null | undefined
+  /** The container's or the image's user, such as `1000:1000` or `mysql`. Empty if neither sets one. */
+  readonly user: string
   readonly args: readonly string[]
   readonly hasRedisConfigFile: boolean
   /** Environment variables for the scripts in `databaseTools`. They may contain a password. */
@@ -39,6 +41,7 @@ export interface InspectedServer extends DataLayout {
 const containerRecord = z.object({
   Config: z.object({
     Image: text,
+    User: text,
     Env: list(z.string()),
     Entrypoint: list(z.string()),
     Cmd: list(z.string()),
@@ -66,6 +69,7 @@ export async function inspectServer(
   return {
     ...layout,
     dataMount: mounts && (findContainingMount(layout.folder, mounts) ?? null),
+    user: config.User,
     args: serverArgs(command, config.Env),
     hasRedisConfigFile: kind === 'redis' && hasRedisConfigFile(settings),
     clientEnv: clientVariables(kind, command, config.Env),

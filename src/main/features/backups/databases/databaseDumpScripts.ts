@@ -25,7 +25,7 @@ export interface DatabaseTools {
   readonly isComplete: (tail: Buffer) => boolean
   /** Environment variables for the temporary database server that a dump is loaded into. */
   readonly env: readonly string[]
-  /** Variables that the temporary server copies from the service, because they determine the file layout. */
+  /** Variables that the temporary server copies from the service, because they shape the data folder. */
   readonly inheritedEnv: readonly string[]
   /** Whether the temporary server also copies the service's arguments. */
   readonly inheritsArgs: boolean
@@ -88,6 +88,9 @@ const buildKillableScript = (...script: string[]): string =>
   )
 const KILL_DUMP = `kill -TERM "-$(cat ${PID_FILE})"`
 
+/** Without LC_MESSAGES, because errors are recognized by their English text. */
+const LOCALE_VARIABLES = ['LANG', 'LC_ALL', 'LC_COLLATE', 'LC_CTYPE', 'LC_MONETARY', 'LC_NUMERIC', 'LC_TIME']
+
 const postgresLogin = [
   'user=$(first POSTGRES_USER) || user=postgres',
   'PGPASSWORD=$(first POSTGRES_PASSWORD POSTGRESQL_POSTGRES_PASSWORD POSTGRESQL_PASSWORD)',
@@ -118,13 +121,23 @@ const mysqlPrograms = [
   'client=$(command -v mariadb || command -v mysql) || exit 127',
   'dump=$(command -v mariadb-dump || command -v mysqldump) || exit 127',
 ]
+
+/** The settings that cannot change once the data folder is initialized, with their defaults. */
+export const MYSQL_FIXED_SETTINGS = {
+  lower_case_table_names: '0',
+  innodb_page_size: '16384',
+  innodb_data_file_path: 'ibdata1:12M:autoextend',
+}
+const SELECT_FIXED_SETTINGS = `SELECT CONCAT('-- Settings:', ${Object.keys(MYSQL_FIXED_SETTINGS)
+  .map((name) => `' ${name}=', @@${name}`)
+  .join(', ')})`
 const exportTemporaryPassword = `export MYSQL_PWD=${password}`
 
 export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
   postgres: {
     dump: buildScript(
       ...postgresLogin,
-      // Record the superuser's name, so that a restore can create the same user. See `preparePostgresDump`.
+      // Record the superuser's name, so that a restore can create the same user. See `prepareDump`.
       'echo "-- Superuser: $user"',
       'export PGAPPNAME="$SWARMDECK_DUMP"',
       `exec pg_dumpall -U "$user" --lock-wait-timeout=${LOCK_TIMEOUT_MS}`,
@@ -142,7 +155,8 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     stallTimeoutMs: 30 * MINUTE_MS,
     isComplete: (tail) => tail.includes('-- PostgreSQL database cluster dump complete'),
     env: [`POSTGRES_PASSWORD=${password}`, `POSTGRESQL_PASSWORD=${password}`, 'POSTGRES_DB=postgres'],
-    inheritedEnv: ['PGDATA', 'POSTGRES_INITDB_ARGS', 'POSTGRES_HOST_AUTH_METHOD'],
+    // initdb stores the time zone and the locale in the data folder.
+    inheritedEnv: ['PGDATA', 'POSTGRES_INITDB_ARGS', 'POSTGRES_HOST_AUTH_METHOD', 'TZ', ...LOCALE_VARIABLES],
     inheritsArgs: true,
     inheritedOptions: [],
     folderOption: null,
@@ -176,12 +190,15 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
       `set -- --single-transaction --quick --routines --events --triggers --default-character-set=utf8mb4 --max-allowed-packet=${MAX_PACKET_BYTES}`,
       '"$dump" --help 2>/dev/null | grep -q set-gtid-purged && set -- "$@" --set-gtid-purged=OFF',
       'MYSQL_PWD=$(first MARIADB_ROOT_PASSWORD MYSQL_ROOT_PASSWORD)',
-      '"$client" -uroot -e "DO 1" 2>/dev/null && exec "$dump" -uroot "$@" --all-databases',
+      // Record the settings, because a config file may set them. See `prepareDump`.
+      `print_settings() { "$client" -u"$1" -Nse "${SELECT_FIXED_SETTINGS}"; }`,
+      'print_settings root 2>/dev/null && exec "$dump" -uroot "$@" --all-databases',
       // Logging in as root fails if the image generated a random root password. In that case, dump as the
       // application user. Such a dump covers only that user's database and account.
       'user=$(first MARIADB_USER MYSQL_USER) || exec "$dump" -uroot "$@" --all-databases',
       'MYSQL_PWD=$(first MARIADB_PASSWORD MYSQL_PASSWORD)',
       'name=$(first MARIADB_DATABASE MYSQL_DATABASE) || { echo "root cannot log in, and MYSQL_DATABASE names no database" >&2; exit 1; }',
+      'print_settings "$user" || exit',
       'run_sql() { "$client" -u"$user" -Nre "$1"; }',
       'made=$(run_sql "SET print_identified_with_as_hex = ON; SHOW CREATE USER CURRENT_USER()" 2>/dev/null || run_sql "SHOW CREATE USER") && may=$(run_sql "SHOW GRANTS") || exit',
       // MySQL hides the password hash from unprivileged users, so write the plain password to the dump instead.
@@ -198,7 +215,10 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     inheritsArgs: true,
     // Copy --port, because the MariaDB image saves the port in the data folder and later uses it for the
     // service's health check.
-    inheritedOptions: ['--port', '--lower-case-table-names', '--innodb-page-size'],
+    inheritedOptions: [
+      '--port',
+      ...Object.keys(MYSQL_FIXED_SETTINGS).map((name) => `--${name.replaceAll('_', '-')}`),
+    ],
     folderOption: '--datadir',
     ready: [
       ...mysqlPrograms,

@@ -22,6 +22,8 @@ import { COPY_FILES_HINT, databaseError, loadError, type ToolFailure } from './d
 import type { DatabaseKind } from './databaseImages.ts'
 import { appendPasswordChanges, setMongoPassword, type DatabaseCredentials } from './databasePasswords.ts'
 import { databaseTools } from './databaseDumpScripts.ts'
+import { setDataFolderOwner } from './dataFolderOwner.ts'
+import { prepareDump } from './prepareDump.ts'
 import { scratchLabels, createScratchName } from '../../storage/index.ts'
 import { putFiles } from '../volumeFiles.ts'
 import { pollAttempts } from '../../../core/jobs/waitUntil.ts'
@@ -45,6 +47,11 @@ export interface NewServer {
 export interface Dump {
   readonly data: AsyncIterable<Uint8Array>
   readonly bytes: number
+  /**
+   * A second dump of the same running database, to read MariaDB's settings from. `data` then starts only when the
+   * new server is ready, because MariaDB ends a dump that is not read for a minute.
+   */
+  readonly probe?: AsyncIterable<Uint8Array>
   /** If set, the node fetches the dump itself, so that it does not pass through Swarmdeck. */
   readonly writeOnNode?: (target: DumpTarget, signal: AbortSignal) => Promise<void>
 }
@@ -97,11 +104,8 @@ export async function loadDatabase(
   const tools = databaseTools[kind]
   const about = `a temporary ${image} server`
   const { writeOnNode } = dump
-  const { superuser, data, head, skippedBytes } =
-    kind === 'postgres'
-      ? await preparePostgresDump(dump.data, writeOnNode === undefined)
-      : { superuser: null, data: dump.data, head: NO_BYTES, skippedBytes: 0 }
-  const { Env, ...command } = serverSettings(server)
+  const { superuser, options, data, head, skippedBytes } = await prepareDump(kind, dump)
+  const { Env, ...command } = serverSettings(server, options)
   const body = {
     Image: image,
     Env: [...tools.env, ...Env, ...(superuser === null ? [] : [`POSTGRES_USER=${superuser}`])],
@@ -126,17 +130,15 @@ export async function loadDatabase(
   }
   const id = await createContainer(engine, body, { about, logins, name: createScratchName() }, signal)
   try {
-    const { folder, marker, dataMount, clientEnv } = await inspectServer(
-      engine,
-      { container: id, kind },
-      signal,
-    )
+    const inspected = await inspectServer(engine, { container: id, kind }, signal)
+    const { folder, marker, dataMount, clientEnv } = inspected
     if (volume !== null && dataMount !== undefined && dataMount?.volume !== volume.name)
       throw new AppError(
         'engine.conflict',
         `${image} stores its data in ${folder}, which is not in the volume mounted at ${volume.folder}.`,
         { hint: `Mount the service’s volume at ${dataMount?.target ?? folder}, then try again.` },
       )
+    await setDataFolderOwner(engine, { ...inspected, container: id, image }, logins, signal)
     const onNode = { container: id, head, skippedBytes }
     // Another container can write the file only if the data folder is in a volume.
     if (tools.loadsFile && writeOnNode !== undefined && dataMount)
@@ -214,8 +216,12 @@ async function loadFromPipe(
 /**
  * Selects the environment variables and arguments to copy from the database service to the temporary server.
  * With these settings, the temporary server writes data files that the service can read.
+ * @param dumpOptions the options that the dump records. They apply unless the service's command sets them.
  */
-export function serverSettings({ kind, volume, env, args }: NewServer): {
+export function serverSettings(
+  { kind, volume, env, args }: NewServer,
+  dumpOptions: readonly string[] = [],
+): {
   readonly Env: string[]
   readonly Cmd?: readonly string[]
   readonly WorkingDir?: string
@@ -246,7 +252,10 @@ export function serverSettings({ kind, volume, env, args }: NewServer): {
   ]
   // If any argument contains a path or a variable, copy only the known options. The service's paths and
   // variables do not exist in the temporary container.
-  const Cmd = inheritsArgs && !args.some((each) => /[/$]/.test(each)) ? args : pickOptions(words)
+  const missing = dumpOptions.filter((each) => optionValue(words, each.replace(/=.*/, '')) === null)
+  // An option after `sh -c SCRIPT` would not reach the server.
+  const canCopyArgs = !args.some((each) => /[/$]/.test(each)) && (words === args || missing.length === 0)
+  const Cmd = [...(inheritsArgs && canCopyArgs ? args : pickOptions(words)), ...missing]
   // The Redis image's entrypoint runs `chown` only on the working directory. Make the data folder the working
   // directory, so that the Redis user can write to it.
   const folder = kind === 'redis' ? optionValue(Cmd, '--dir') : null
@@ -299,47 +308,4 @@ async function waitUntilReady(
     FAILURE_HINT,
   )
   throw new AppError('timeout', message, { hint })
-}
-
-/**
- * Reads the superuser's name from the first line of a PostgreSQL dump. Removes the CREATE ROLE statement for
- * that user, because the new server already has the user. Only the start of the dump is buffered, because all
- * role statements come before the data.
- * @param needsData false to stop reading after the start
- */
-export async function preparePostgresDump(
-  dump: AsyncIterable<Uint8Array>,
-  needsData = true,
-): Promise<
-  Pick<DumpTarget, 'head' | 'skippedBytes'> & {
-    readonly superuser: string
-    readonly data: AsyncIterable<Uint8Array>
-  }
-> {
-  const chunks = dump[Symbol.asyncIterator]()
-  let head = ''
-  while (!head.includes('\n\\connect ')) {
-    const next = await chunks.next()
-    if (next.done === true) break
-    // Decode as latin1, which maps each byte to one character, so that the text converts back to the same
-    // bytes.
-    head += Buffer.from(next.value).toString('latin1')
-  }
-  if (!needsData) await chunks.return?.()
-  const skippedBytes = head.length
-  const name = /^-- Superuser: (.+)\n/.exec(head)?.[1] ?? 'postgres'
-  const createRoleStatements = [
-    `\nCREATE ROLE ${name};\n`,
-    `\nCREATE ROLE "${name.replaceAll('"', '""')}";\n`,
-  ]
-  for (const line of createRoleStatements) head = head.replace(line, () => '\n')
-  return {
-    superuser: Buffer.from(name, 'latin1').toString(),
-    head: Buffer.from(head, 'latin1'),
-    skippedBytes,
-    data: (async function* () {
-      yield Buffer.from(head, 'latin1')
-      yield* { [Symbol.asyncIterator]: () => chunks }
-    })(),
-  }
 }
