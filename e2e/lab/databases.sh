@@ -1,9 +1,9 @@
-# Builds database images from Debian packages, with the same variables, folders and initialization as the official
-# images. They share one layer. Sourced by lab.sh.
+# Builds database images from Debian packages, with the same variables, folders, owners and initialization as the
+# official images. They share one layer. Sourced by lab.sh.
 
 # Every lab pulls the layer, so it holds little besides the servers and their clients.
 UNUSED_IN_DATABASES=(
-  ./{dev,proc,sys,var/cache}/'*' ./var/lib/{apt,dpkg,mysql,postgresql}/'*' ./usr/share/{doc,man,locale,i18n}/'*'
+  ./{dev,proc,sys,var/cache}/'*' ./var/lib/{apt,dpkg,mysql}/'*' './var/lib/postgresql/[0-9]*' ./usr/share/{doc,man,locale,i18n}/'*'
   'libLLVM*' 'libz3*' llvmjit.so 'python3*' systemd './usr/bin/aria_*' './usr/bin/myisam*'
   ./usr/bin/mariadb-{binlog,conv,import,plugin,show,slap,waitpid} ./usr/bin/{innochecksum,perror,replace,resolve_stack_dump,docker-entrypoint.sh}
 )
@@ -31,8 +31,13 @@ push_databases() {
 
 build_databases() {
   local root=$1 postgres=$2 mariadb=$3 redis=$4
-  mkdir -p "$root/docker-entrypoint-initdb.d"
-  printf '%s\n' "${UNUSED_IN_DATABASES[@]}" | tar -C "$root" -c --exclude-from=- . \
+  chroot "$root" sh -ec '
+    mkdir -p /docker-entrypoint-initdb.d
+    folder() { install -d -o "$1" -g "$1" -m "$2" "$3"; }
+    folder postgres 1777 /var/lib/postgresql; folder postgres 1777 /var/lib/postgresql/data; folder postgres 3777 /run/postgresql
+    folder mysql 755 /var/lib/mysql; folder mysql 1777 /run/mysqld
+    folder redis 755 /data'
+  printf '%s\n' "${UNUSED_IN_DATABASES[@]}" | tar -C "$root" -c --numeric-owner --exclude-from=- . \
     -C "$HERE" --mode=a+rx --transform='s,^database-start.sh$,./usr/bin/docker-entrypoint.sh,' database-start.sh | on node1 docker import - databases >/dev/null
   push_database "postgres:$postgres" /var/lib/postgresql/data "PGDATA=/var/lib/postgresql/data PATH=/usr/lib/postgresql/$postgres/bin:/usr/sbin:/usr/bin:/sbin:/bin" postgres 'STOPSIGNAL SIGINT'
   push_database "mariadb:$mariadb" /var/lib/mysql 'LANG=C.UTF-8' mariadbd

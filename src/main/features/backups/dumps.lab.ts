@@ -1,5 +1,5 @@
-// Dumps of real databases with unusual settings and data: custom ports and folders, large rows, odd names,
-// setup scripts and locks.
+// Dumps of real databases with unusual settings and data: custom users, ports and folders, large rows, odd
+// names, setup scripts and locks.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
@@ -10,6 +10,7 @@ import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing
 const REGISTRY = 'registry.lab:5000'
 const TIMEOUT_MS = 400_000
 const destination = 'disk'
+const mariadb = ['mariadb', '-uroot', '-psecret', '--max-allowed-packet=1G', 'shop', '-Ne']
 
 describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
   let storage: LabDestination
@@ -34,9 +35,11 @@ describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
   })
 
   /** @param rest more arguments for `docker service create`: flags, then the image and its command */
-  async function create(name: string, target: string, ...rest: string[]): Promise<void> {
+  const create = (name: string, target: string, ...rest: string[]): Promise<void> =>
+    createWithMount(name, `source=dumps-${name},target=${target}`, ...rest)
+  async function createWithMount(name: string, mount: string, ...rest: string[]): Promise<void> {
     service = `dumps-${name}`
-    const flags = ['--constraint', 'node.hostname==node2', '--mount', `source=${service},target=${target}`]
+    const flags = ['--constraint', 'node.hostname==node2', '--mount', mount]
     dockerOn(1, 'service', 'create', '--name', service, ...flags, ...rest)
     await eventually(async () => {
       const { app, connectionId, context } = lab
@@ -67,11 +70,112 @@ describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
     ...(await newestBackup()),
     into: { kind: 'inPlace' },
   })
+  const onNode = (script: string, ...args: string[]): string =>
+    labScript('exec', 'node2', 'sh', '-c', script, 'sh', ...args)
+  /** Builds an image on node2 from a lab image and more Dockerfile lines, and returns its name. */
+  function build(name: string, base: string, lines: string): string {
+    const image = `${REGISTRY}/${name}/${base}`
+    onNode('echo "$1" | docker build -q -t "$2" -', `FROM ${REGISTRY}/${base}\n${lines}`, image)
+    return image
+  }
+
+  describe('as another user', () => {
+    const ownersIn = (folder: string): string =>
+      inTask('sh', '-c', `find ${folder} -exec stat -c %u:%g {} + | sort -u`)
+    const postgres = (query: string): string => inTask('psql', '-h127.0.0.1', '-Upostgres', '-qAtc', query)
+    // Docker resets the owner of an empty volume, so the volume needs a file.
+    const createVolume = (name: string, owner: string): string =>
+      dockerOn(
+        2,
+        'run',
+        '--rm',
+        '-v',
+        `${name}:/v`,
+        `${REGISTRY}/redis:7`,
+        'sh',
+        '-c',
+        `touch /v/file; chown -R ${owner} /v`,
+      )
+    const testBackup = async () => succeed({ kind: 'backup.test', ...(await newestBackup()) })
+
+    it('restores PostgreSQL into its host folder, with its time zone and locale', async () => {
+      const folder = '/var/lib/postgresql/data'
+      onNode('install -d -o 1000 -g 1000 /srv/dumps-folder')
+      const env = ['-e', 'POSTGRES_PASSWORD=secret', '-e', 'TZ=Asia/Tokyo', '-e', 'LANG=C.UTF-8']
+      const mount = `type=bind,source=/srv/dumps-folder,target=${folder}`
+      await createWithMount('folder', mount, '--user', '1000:1000', ...env, `${REGISTRY}/postgres:15`)
+      await eventually(() => void postgres('CREATE TABLE items AS SELECT 7 AS id'))
+      await succeed(backUp())
+      await testBackup()
+      postgres('DELETE FROM items')
+      await succeed(await restore())
+      const query = "SELECT id, current_setting('TimeZone'), current_setting('lc_collate') FROM items"
+      await eventually(() => expect(postgres(query)).toBe('7|Asia/Tokyo|C.UTF-8'))
+      expect(ownersIn(folder)).toBe('1000:1000')
+    })
+
+    it('restores PostgreSQL into a new volume, with a UID without a group and a nested data folder', async () => {
+      createVolume('dumps-uid', '1000')
+      const env = ['-e', 'POSTGRES_PASSWORD=secret', '-e', 'PGDATA=/db/15/docker']
+      await create('uid', '/db', '--user', '1000', ...env, `${REGISTRY}/postgres:15`)
+      await eventually(() => void postgres('CREATE TABLE items AS SELECT 7 AS id'))
+      await succeed(backUp())
+      await testBackup()
+      postgres('DELETE FROM items')
+      const into = { kind: 'newVolume', volume: `${service}-new`, node: 'node2', move: true } as const
+      await succeed({ kind: 'backup.restore', ...(await newestBackup()), into })
+      await eventually(() => expect(postgres('TABLE items')).toBe('7'))
+      expect(ownersIn('/db')).toBe('1000:0')
+    })
+
+    it('restores MariaDB as the user of its image, with the settings of a config file', async () => {
+      const settings = {
+        lower_case_table_names: 1,
+        innodb_page_size: 8192,
+        innodb_data_file_path: 'a:16M;b:16M:autoextend',
+      }
+      const lines = Object.entries(settings).map(([name, value]) => `${name}="${value}"`)
+      onNode(
+        'printf "%s\\n" "$@" >/srv/dumps.cnf; install -d -o 1001 -g 1002 /srv/dumps-image',
+        '[mysqld]',
+        ...lines,
+      )
+      const flags = [
+        ['--mount', 'type=bind,source=/srv/dumps.cnf,target=/etc/mysql/conf.d/custom.cnf,readonly'],
+        ['-e', 'MARIADB_ROOT_PASSWORD=secret', '-e', 'MARIADB_DATABASE=shop', '--no-resolve-image'],
+      ].flat()
+      const image = build('user', 'mariadb:10.11', 'USER 1001:1002')
+      await createWithMount(
+        'image',
+        'type=bind,source=/srv/dumps-image,target=/var/lib/mysql',
+        ...flags,
+        image,
+      )
+      await eventually(() => expect(inTask(...mariadb, 'SELECT @@skip_networking')).toBe('0'))
+      inTask(...mariadb, 'CREATE TABLE Items AS SELECT 7 AS id')
+      await succeed(backUp())
+      inTask(...mariadb, 'DELETE FROM Items')
+      await succeed(await restore())
+      await eventually(() => expect(inTask(...mariadb, 'SELECT id FROM ITEMS')).toBe('7'))
+      expect(ownersIn('/var/lib/mysql')).toBe('1001:1002')
+    })
+
+    it('restores Redis in place, with a user that is given by name', async () => {
+      createVolume('dumps-named', '33:33')
+      await create('named', '/data', '--user', 'www-data', `${REGISTRY}/redis:7`, '--appendonly', 'yes')
+      await eventually(() => expect(inTask('redis-cli', 'set', 'a', '1')).toBe('OK'))
+      await succeed(backUp())
+      await testBackup()
+      inTask('redis-cli', 'del', 'a')
+      await succeed(await restore())
+      await eventually(() => expect(inTask('redis-cli', 'get', 'a')).toBe('1'))
+      expect(ownersIn('/data')).toBe('33:33')
+    })
+  })
 
   it('restores PostgreSQL with a custom port, unusual names, a setup script and a password-protected socket', async () => {
-    const image = `${REGISTRY}/setup/postgres:15`
-    const dockerfile = `FROM ${REGISTRY}/postgres:15\nRUN echo 'CREATE DATABASE template_extra;' >/docker-entrypoint-initdb.d/extra.sql`
-    labScript('exec', 'node2', 'sh', '-c', 'echo "$1" | docker build -q -t "$2" -', 'sh', dockerfile, image)
+    const script = "RUN echo 'CREATE DATABASE template_extra;' >/docker-entrypoint-initdb.d/extra.sql"
+    const image = build('setup', 'postgres:15', script)
     const env = ['-e', 'POSTGRES_PASSWORD=secret', '-e', 'POSTGRES_INITDB_ARGS=--auth-local=scram-sha-256']
     await create('names', '/var/lib/postgresql/data', ...env, '--no-resolve-image', image, '-p', '5544')
     const sql = (database: string, query: string): string =>
@@ -128,7 +232,6 @@ describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
     expect(await storage.listFiles(service)).toEqual([])
   })
 
-  const mariadb = ['mariadb', '-uroot', '-psecret', '--max-allowed-packet=1G', 'shop', '-Ne']
   async function createMariadb(name: string, target: string, ...args: string[]): Promise<void> {
     const env = ['-e', 'MARIADB_ROOT_PASSWORD=secret', '-e', 'MARIADB_DATABASE=shop']
     await create(name, target, ...env, `${REGISTRY}/mariadb:10.11`, ...args)

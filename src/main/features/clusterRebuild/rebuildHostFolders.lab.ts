@@ -16,6 +16,7 @@ const WEB = 'image: registry.lab:5000/web:1.0\n    stop_grace_period: 1s'
 const stackFile = `services:
   db:
     image: registry.lab:5000/postgres:15
+    user: '40:41'
     environment: { POSTGRES_USER: shop, POSTGRES_PASSWORD: secret }
     volumes: ['/srv/shop/db:/var/lib/postgresql/data']
     deploy: { placement: { constraints: [node.hostname==node2] } }

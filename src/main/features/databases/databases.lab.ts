@@ -192,7 +192,12 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
       expect(remainingResources()).not.toContain(`${service}-17`)
     })
 
-    it('is upgraded with its data, users and every confirmed write, and can switch back', async () => {
+    it('is upgraded as another user with its data, roles and every confirmed write, and can switch back', async () => {
+      dockerOn(1, 'service', 'scale', `${service}=0`)
+      await waitFor(() => expect(dockerOn(2, 'ps', '-qf', `name=${service}`)).toBe(''))
+      const chown = ['-v', `${service}-15:/db`, image('postgres:15'), 'chown', '-R', '1000:1000', '/db']
+      dockerOn(2, 'run', '--rm', ...chown)
+      dockerOn(1, 'service', 'update', '--user', '1000:1000', '--replicas', '1', service)
       await waitFor(() => inTask(writer, 'true'))
       const upgraded = await expectSuccess(upgrade)
       expect(upgraded.detail).toMatch(/PostgreSQL 17.*1 database.*2 tables/)
