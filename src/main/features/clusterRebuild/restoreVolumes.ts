@@ -162,7 +162,11 @@ export function restoreVolumeStep(
 }
 
 export function describeRestores(restores: readonly VolumeRestore[], tools: RebuildTools): Consequence[] {
-  const byNode = Map.groupBy(restores, ({ node }) => node)
+  // Only the free space on Docker's disk is known. Files go directly to their share or host path.
+  const onDockerDisk = restores.filter(
+    ({ backup, share, hostPath }) => backup.kind !== 'volume' || !(share ?? hostPath),
+  )
+  const byNode = Map.groupBy(onDockerDisk, ({ node }) => node)
   return [
     ...restores
       .filter(({ onlyIfEmpty }) => onlyIfEmpty !== true)
