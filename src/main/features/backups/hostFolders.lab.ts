@@ -149,6 +149,29 @@ describe.skipIf(!hasLab)('host folders, on the lab', () => {
     },
   )
 
+  it('repairs an interrupted swap, including a left-out folder', { timeout: 600_000 }, async () => {
+    onNode(`mkdir -p /srv/tv/lib/media /srv/tv/@eaDir; cd /srv/tv; echo only >lib/media/film
+      echo backup | tee lib/file >@eaDir/thumb`)
+    // In this image, `mv` kills the swap halfway for as long as /srv/crash exists. BusyBox's shell would not call it.
+    const image = 'registry.lab:5000/crashing-mv:1'
+    onNode(`cd $(mktemp -d); mkdir bin; cp /bin/busybox bin; ./bin/busybox --list | grep -vx 'mv\\|busybox\\|sh' | xargs -I@ ln -s busybox bin/@
+      cp /bin/dash bin/sh; ldd /bin/dash | grep -o '/[^ ]*' | xargs -I@ cp -L --parents @ .
+      printf '%s\\n' '#!/bin/sh' '[ -e /host/srv/crash ] && case $1 in */volume/lib) kill -9 $PPID; exit 1 ;; esac' 'exec busybox mv "$@"' >bin/mv
+      chmod +x bin/mv; tar -c . | docker import -c 'CMD ["sleep","9999"]' - ${image}; docker push -q ${image}`)
+    await createService('tv_web', ['type=bind,src=/srv/tv,dst=/app'], [], image)
+    const original = fingerprint('/srv/tv')
+    await backUp('tv', { exclude: ['/srv/tv/lib/media'] })
+    onNode('touch /srv/crash; echo later | tee /srv/tv/lib/file >/srv/tv/@eaDir/thumb')
+    const restore = await restoreOf('/srv/tv')
+    expect((await lab.runToEnd(restore, 240_000)).error?.message).toContain('The backup omits lib/media')
+
+    onNode('rm /srv/crash')
+    const { detail } = await expectSuccess(restore)
+    expect(fingerprint('/srv/tv')).toBe(original)
+    expect(onNode(`cat ${/interrupted restore are in (\S+)/.exec(detail)?.[1]}/lib/file`)).toBe('later')
+    expect(onNode('{ ls -A /srv; docker volume ls -q; } | grep restoring || true')).toBe('')
+  })
+
   it('restores a single file, and a volume that binds a mount point', { timeout: 600_000 }, async () => {
     onNode(`mkdir -p /srv/disk /mnt/files /etc/site; mount --bind /srv/disk /mnt/files; echo backup >/mnt/files/file
       echo backup >/etc/site/site.conf; chown 101:101 /etc/site/site.conf; chmod 640 /etc/site/site.conf`)

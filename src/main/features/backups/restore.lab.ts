@@ -151,6 +151,35 @@ describe.skipIf(!hasLab)('restores, on the lab', { timeout: 900_000 }, () => {
     },
   )
 
+  it('refuses other restores and moves during a restore, and restores during a move', async () => {
+    const { restore: backup } = await backUpFiles('rs-busy')
+    const restore = { ...backup, into: inPlace }
+    const move = { kind: 'service.move', service: 'rs-busy', node: 'node3' } as const
+    const other = await labApp()
+    onTestFinished(async () => void (await other.close()))
+    await storage.addTo(other)
+    const isFinished = ({ state }: Operation): boolean => state !== 'running'
+    const listLocks = (): string[] =>
+      lines(dockerOn(2, 'ps', '-aq', '--filter', 'label=swarmdeck.restore-lock'))
+
+    // A fake backup container holds the first restore just before the swap.
+    const blocker = 'swarmdeck-backup-rs-blocker'
+    const image = dockerOn(2, 'inspect', '-f', '{{.Image}}', containerOf(2, 'rs-busy'))
+    dockerOn(2, 'create', '--name', blocker, '--volume', 'rs-busy:/data', image)
+    const first = await lab.run(restore)
+    await eventually(() => expect(inVolume(2, 'rs-busy-restoring-*', 'ls')).toBe('note'))
+    for (const action of [restore, move])
+      await expect(other.run(action)).rejects.toThrow('Another operation is restoring rs-busy')
+    dockerOn(2, 'rm', blocker)
+    expect((await lab.until(first, isFinished)).state).toBe('converged')
+    expect(listLocks()).toEqual([])
+
+    const moving = await other.run(move)
+    await other.until(moving, ({ steps }) => steps[0]?.state === 'done')
+    await expect(lab.run(restore)).rejects.toThrow('Another operation is moving or copying rs-busy')
+    expect((await other.until(moving, isFinished)).state).toBe('converged')
+  })
+
   it('replaces only the data volume of a database with two volumes', { tags: 'data' }, async () => {
     const { restore } = await backUpDatabase('rs-two', {
       'rs-archive': '/var/lib/postgresql/archive',

@@ -55,6 +55,7 @@ export {
   resolveHostTarget,
   type PathToKeep,
 } from './replaceData/replaceHostPath.ts'
+export { assertNotCopying, assertNotRestoring, RestoreLock } from './replaceData/restoreLock.ts'
 export { findOverlapping, hostMounts, listBoundVolumes, readDataMounts, usesPath } from './hostMounts.ts'
 export { resolveVolumeOptions } from './resolveVolumeOptions.ts'
 export { movedSpec, moveServiceStep, type PrepareFileSave, type VolumeMove } from './switchVolume.ts'

@@ -66,6 +66,7 @@ beforeEach(async () => {
       TaskTemplate: { ContainerSpec: { Image: 'web:1' } },
       Mode: { Replicated: { Replicas: replicas } },
     }
+    if (path === '/containers/create') return { body: { Id: 'lock' } }
     if (method === 'POST') return { body: {} }
     if (path === '/services/id-web') return { body: { ID: 'id-web', Version: { Index: 1 }, Spec } }
     return ['/tasks', '/services', '/containers/json'].includes(path) ? { body: [] } : undefined
@@ -170,6 +171,24 @@ describe('replacing the data on a network share', () => {
       output: '',
     }))
     expect((await restore({})).error).toContain('The backup omits lib/media, so the only copy')
+  })
+
+  it.each([
+    ['before the backup is loaded', 0, 0],
+    ['after this restore has lost its lock', 1, 1],
+  ])('changes nothing if another restore starts %s', async (_, freeChecks, loads) => {
+    const Labels = {
+      'swarmdeck.restore-lock': 'nas:/uploads',
+      'swarmdeck.backup-scratch': 'other-computer 1 a',
+    }
+    const other = { Id: 'other', Names: ['/other'], Created: Date.now() / 1000, Labels }
+    let checks = 0
+    fake.intercept = ({ url }) =>
+      url.includes('restore-lock') && (checks += 1) > freeChecks ? { body: [other] } : undefined
+    expect((await restore({})).error).toMatch(/Another operation is restoring.*was not changed/)
+    expect(loading.loadBackup).toHaveBeenCalledTimes(loads)
+    expect(replicas).toBe(1)
+    expect(fake.requests.at(-1)).toMatchObject({ method: 'DELETE', path: '/containers/lock' })
   })
 
   it('does not run an idle job', async () => {

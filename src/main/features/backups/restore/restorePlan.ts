@@ -33,6 +33,7 @@ import {
 } from '../../storage/index.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import type { NewServer } from '../databases/loadDatabase.ts'
+import { assertOnlyRestore } from './concurrentRestores.ts'
 import { findCurrentVolume, findDatabaseVolume, findVolumeInUse } from './restoreTarget.ts'
 import { verifyRunningServer } from './verifyRestore.ts'
 import type { BackupTools } from '../backupTools.ts'
@@ -130,6 +131,7 @@ export async function planRestore(
       : await planInPlace(backup, from, context)
   for (const user of target.users) assertNoDataLoss(user, target, database)
   const plan = { backup, server, database, ...target }
+  if (plan.isInPlace) await assertOnlyRestore(plan, tools, signal)
   await verifyRunningServer(plan, context)
   return plan
 }

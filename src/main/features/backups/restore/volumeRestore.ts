@@ -15,6 +15,7 @@ import {
   type GetManager,
   removeVolume,
   restartServicesStep,
+  RestoreLock,
   suspendRecovery,
   type StoppedService,
   isScratch,
@@ -31,6 +32,7 @@ import {
   setAsideFolder,
   createStamp,
 } from '../../storage/index.ts'
+import { assertOnlyRestore, lockedDataOf } from './concurrentRestores.ts'
 import { explainLoadError, loadBackup, type ExpectedFile, type LoadResult } from './loadBackup.ts'
 import { hasStarted, volumeExistsError, type RestorePlan } from './restorePlan.ts'
 import {
@@ -61,6 +63,7 @@ export class VolumeRestore {
   readonly #plan: RestorePlan
   readonly #stoppedServices: readonly StoppedService[]
   readonly #tools: BackupTools
+  #lock: RestoreLock | null = null
   /** Set while a staging volume may exist. */
   #staging: Staging | null = null
   /** Name of the volume or folder that the replaced data is moved to. */
@@ -272,6 +275,14 @@ export class VolumeRestore {
     const needsStaging = isInPlace || isInFolder
     const image = (await this.#findImage(engine, signal)) ?? (needsStaging ? HELPER_IMAGE : null)
     if (image !== null) {
+      if (isInPlace) {
+        this.#lock = new RestoreLock(
+          this.#createScriptJob(host, { image }),
+          lockedDataOf(this.#plan),
+          (ownLock, each) => assertOnlyRestore(this.#plan, this.#tools, each, ownLock),
+        )
+        await this.#lock.hold(signal)
+      }
       const target =
         hostPath && (await resolveHostTarget(this.#createScriptJob(host, { image }), hostPath.path, signal))
       if (target !== undefined) {
@@ -334,6 +345,7 @@ export class VolumeRestore {
     for (const each of mounted)
       await waitUntilUnused(await this.#tools.nodeHost(each.nodeId, signal), each.volume, manager, signal)
     const host = await this.#tools.nodeHost(node.id, signal)
+    await this.#lock?.hold(signal)
     signal.throwIfAborted()
     if (
       !staging.isShare &&
@@ -406,8 +418,8 @@ export class VolumeRestore {
   async *#cleanUp(signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
     const { node, volume } = this.#plan
     const staging = this.#staging
-    if (staging === null && !this.#isPartial) return { state: 'skipped', detail: '' }
     try {
+      if (staging === null && !this.#isPartial) return { state: 'skipped', detail: '' }
       if (this.#mayBeMixed)
         return {
           state: 'skipped',
@@ -433,6 +445,7 @@ export class VolumeRestore {
       return { state: 'failed', detail: `${reason} ${leftover}` }
     } finally {
       if (staging !== null) releaseStaging(staging)
+      await this.#lock?.release()
     }
   }
 

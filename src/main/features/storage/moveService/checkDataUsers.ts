@@ -2,13 +2,14 @@
 import { AppError } from '../../../../shared/errors.ts'
 import { isWithin } from '../../../../shared/storage/hostPaths.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
+import { assertNotRestoring } from '../replaceData/restoreLock.ts'
 import { MOVE_HELPER_PREFIX } from '../replaceData/scratchContainers.ts'
 import { listVolumeContainers, type GetManager } from '../volumeApi.ts'
 import { isHelperOf, type MoveRecord, type MoveTools } from './moveJournalEntry.ts'
 import { conflictError } from './planData.ts'
 
 /** The volumes and host paths whose data on the target node is replaced. */
-const listReplaced = ({ volumes, paths = [] }: MoveRecord): string[] => [
+const listReplaced = ({ volumes, paths = [] }: Pick<MoveRecord, 'volumes' | 'paths'>): string[] => [
   ...volumes.map(({ target }) => target),
   ...paths.flatMap(({ path, use }) => (use === 'write' ? path : [])),
 ]
@@ -35,10 +36,11 @@ export function assertNotMoving(record: MoveRecord, { moves }: MoveTools): void 
 
 export async function assertNoOtherWriters(
   engine: Engine,
-  record: MoveRecord,
+  record: Pick<MoveRecord, 'id' | 'volumes' | 'paths'>,
   signal: AbortSignal,
 ): Promise<void> {
   for (const data of listReplaced(record)) {
+    await assertNotRestoring(engine, data, signal)
     const other = (await listVolumeContainers(engine, data, signal)).find(
       ({ name, running, task, copy, readOnly }) =>
         running && (copy || !task) && readOnly !== true && !isHelperOf(record.id, name),

@@ -1,0 +1,144 @@
+// Keeps restores and moves of the same data apart, also across Swarmdeck installations. Each runs a container that
+// names the data in a label, and only then looks for the containers of others. Of two operations that start at the
+// same moment, at least one therefore sees the other.
+import { z } from 'zod'
+import { AppError } from '../../../../shared/errors.ts'
+import { isWithin } from '../../../../shared/storage/hostPaths.ts'
+import { createContainer, removeContainer } from '../../../core/containers/createContainer.ts'
+import { controlContainer, listContainers } from '../../../core/docker/api/containers.ts'
+import { execInContainer } from '../../../core/docker/containerExec.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { labelMap, list, numberOrZero, parseRecord } from '../../../core/docker/fieldSchemas.ts'
+import { copyLabel } from '../copyVolumeData.ts'
+import type { ScriptJob } from './replaceVolumeContents.ts'
+import { createScratchName, isAbandoned, scratchLabels } from './scratchContainers.ts'
+
+/** The value is a volume's name, a host path or a share's address. */
+const lockLabel = 'swarmdeck.restore-lock'
+const RENEW_INTERVAL_MS = 10_000
+const REQUEST_TIMEOUT_MS = 20_000
+const RENEWAL_FILE = '/dev/shm/renewed'
+const EXPIRY_SECONDS = 60
+
+/**
+ * Takes the renewal file and the expiry in seconds. The lock must expire, because Swarmdeck cannot tell whether a
+ * process on another computer has crashed.
+ */
+export const LOCK_SCRIPT =
+  'idle=0; while [ $idle -lt "$2" ]; do sleep 1; if rm "$1"; then idle=0; else idle=$((idle + 1)); fi; done'
+
+const containerRecord = z.object({
+  Id: z.string(),
+  Names: list(z.string()),
+  Created: numberOrZero,
+  Labels: labelMap,
+})
+
+/** Lists the running containers whose label names the data, a part of it, or a folder above it. */
+async function listHolders(engine: Engine, label: string, data: string, signal: AbortSignal) {
+  const about = `the containers that use ${data}`
+  const containers = await listContainers(engine, signal, { filters: { label: [label] }, about })
+  return containers
+    .map((raw) => parseRecord(containerRecord, raw, about))
+    .filter(({ Labels: { [label]: held } }) => held && (isWithin(held, data) || isWithin(data, held)))
+    .map(({ Id, Names, Created, Labels }) => ({
+      id: Id,
+      name: (Names[0] ?? '').replace(/^\//, ''),
+      labels: Labels,
+      createdAt: new Date(Created * 1000).toISOString(),
+    }))
+}
+
+/** @param ownLock the container ID of the caller's lock */
+export async function assertNotRestoring(
+  engine: Engine,
+  data: string,
+  signal: AbortSignal,
+  ownLock?: string,
+): Promise<void> {
+  const locks = await listHolders(engine, lockLabel, data, signal)
+  const other = locks.find(({ id, labels, createdAt }) => id !== ownLock && !isAbandoned(labels, createdAt))
+  if (other !== undefined)
+    throw new AppError('volume.inUse', `Another operation is restoring ${other.labels[lockLabel] ?? data}.`, {
+      hint: 'Wait until that restore has finished. If it was interrupted, try again in a minute.',
+    })
+}
+
+/** Throws if a move or a migration is copying the data. */
+export async function assertNotCopying(engine: Engine, data: string, signal: AbortSignal): Promise<void> {
+  const [helper] = await listHolders(engine, copyLabel, data, signal)
+  if (helper !== undefined)
+    throw new AppError('volume.inUse', `Another operation is moving or copying ${data}.`, {
+      hint: `Wait until it has finished. If it was interrupted, remove the container ${helper.name}.`,
+    })
+}
+
+export class RestoreLock {
+  readonly #job: ScriptJob
+  readonly #data: string
+  readonly #assertAlone: (ownLock: string, signal: AbortSignal) => Promise<void>
+  #containerId: string | null = null
+  #timer: NodeJS.Timeout | undefined
+
+  /** @param assertAlone throws if another operation uses the data */
+  constructor(
+    job: ScriptJob,
+    data: string,
+    assertAlone: (ownLock: string, signal: AbortSignal) => Promise<void>,
+  ) {
+    this.#job = job
+    this.#data = data
+    this.#assertAlone = assertAlone
+  }
+
+  /** Takes the lock, or takes it again if it expired while the node was unreachable. The caller must call `release`. */
+  async hold(signal: AbortSignal): Promise<void> {
+    if (await this.#renew()) return
+    await this.release()
+    const { host, image, logins } = this.#job
+    const body = {
+      Image: image,
+      User: '0',
+      Entrypoint: ['sh', '-c', LOCK_SCRIPT, 'restore-lock', RENEWAL_FILE, String(EXPIRY_SECONDS)],
+      Cmd: [],
+      Labels: { ...scratchLabels(), [lockLabel]: this.#data },
+      Healthcheck: { Test: ['NONE'] },
+      HostConfig: { NetworkMode: 'none', LogConfig: { Type: 'none' }, AutoRemove: true },
+    }
+    const about = `lock container for ${this.#data}`
+    const engine = await host.engine(signal)
+    const id = await createContainer(engine, body, { about, logins, name: createScratchName() }, signal)
+    this.#containerId = id
+    await controlContainer(engine, id, 'start', signal, { about })
+    this.#timer = setInterval(() => void this.#renew(), RENEW_INTERVAL_MS).unref()
+    await this.#assertAlone(id, signal)
+  }
+
+  /** Never throws, because a lock that cannot be removed expires. */
+  async release(): Promise<void> {
+    clearInterval(this.#timer)
+    await this.#request((engine, id, signal) => removeContainer(engine, id, signal))
+    this.#containerId = null
+  }
+
+  #renew(): Promise<boolean> {
+    return this.#request((engine, id, signal) =>
+      execInContainer(engine, id, ['sh', '-c', `: >${RENEWAL_FILE}`], { signal }),
+    )
+  }
+
+  /** Returns false if there is no lock container or the request fails. */
+  async #request(
+    send: (engine: Engine, id: string, signal: AbortSignal) => Promise<unknown>,
+  ): Promise<boolean> {
+    const id = this.#containerId
+    if (id === null) return false
+    const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS)
+    try {
+      await send(await this.#job.host.engine(signal), id, signal)
+      return true
+    } catch {
+      return false
+    }
+  }
+}
