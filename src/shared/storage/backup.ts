@@ -200,6 +200,16 @@ interface Checks {
 export const isUsable = (backup: Checks): boolean =>
   backup.fileProblem === undefined && backup.tested?.passed !== false
 
+/**
+ * Returns the usable backups. If there are none, returns the backups that may have survived damage to their
+ * repository. Trying one is safe, because a restore verifies the data.
+ */
+export function findRestoreCandidates<T extends Checks>(backups: readonly T[]): T[] {
+  const usable = backups.filter(isUsable)
+  if (usable.length > 0) return usable
+  return backups.filter(({ fileProblem, tested }) => fileProblem === undefined && tested?.inferred === true)
+}
+
 /** Whether a check, test or restore found that the backup's stored data has changed or is missing. */
 export const hasDamagedData = ({ tested }: Checks): boolean =>
   tested?.code === 'backup.damaged' || tested?.code === 'backup.notFound'

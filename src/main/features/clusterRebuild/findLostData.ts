@@ -1,6 +1,6 @@
 // Finds the services that depend on a lost node, and the backups of their data.
 import { AppError } from '../../../shared/errors.ts'
-import { isUsable } from '../../../shared/storage/backup.ts'
+import { findRestoreCandidates } from '../../../shared/storage/backup.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { localData, type Service } from '../../../shared/model/swarm/service.ts'
 import { isHostPath } from '../../../shared/storage/hostPaths.ts'
@@ -138,7 +138,8 @@ export function findLostData(
 /** The returned function lists the usable backups that hold a service's volume or host path, newest first. */
 function createBackupFinder(backups: readonly StoredBackup[], { services }: Swarm): BackupFinder {
   // A share's data is not lost along with the node.
-  const usable = backups.filter((each) => isUsable(each) && each.dataId?.startsWith('share:') !== true)
+  const local = backups.filter(({ dataId }) => dataId?.startsWith('share:') !== true)
+  const usable = [...Map.groupBy(local, ({ dataId }) => dataId).values()].flatMap(findRestoreCandidates)
   const byName = Map.groupBy(usable, ({ name }) => name)
   const byStack = Map.groupBy(services.values(), ({ stack, id }) => stack ?? id)
   return (source, { id, name, stack, database }) => {

@@ -65,6 +65,15 @@ test('uses the last backup before the definition if the expected backup is gone'
   ).toMatchObject([{ backup: last, problems: [{ isMissing: true }] }])
 })
 
+test('tries a backup in a damaged repository only if no other backup is usable', () => {
+  const failure = { at: full.createdAt, passed: false, detail: '', code: 'backup.damaged' }
+  const failed = { ...backupOf('uploads', 'a', 3), tested: failure }
+  const marked = { ...backupOf('uploads', 'a', 2), tested: { ...failure, inferred: true } }
+  const definition = { services: [savedService('web', ['a'], [uploads])], data: [savedData(failed)] }
+  expect(plan(definition, [failed, marked]).items).toMatchObject([{ backup: marked }])
+  expect(plan(definition, [failed, marked, full]).items).toMatchObject([{ backup: full }])
+})
+
 test('takes host paths from the definition, also for a dump that an earlier release saved', () => {
   const media = { ...full, hostPath: { path: '/etc/cron.d', isFile: false, excluded: [] } }
   const dump = backupAt(full.createdAt, { kind: 'postgres', name: 'db', node: 'a', dataId: 'database:db' })

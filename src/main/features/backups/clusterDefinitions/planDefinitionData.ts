@@ -4,7 +4,7 @@ import { readPreviewMark } from '../../../../shared/apps/appPreviews.ts'
 import { readCanaryRecord } from '../../../../shared/apps/appStateLabels.ts'
 import { databaseStorage } from '../../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../../shared/errors.ts'
-import { isUsable } from '../../../../shared/storage/backup.ts'
+import { findRestoreCandidates } from '../../../../shared/storage/backup.ts'
 import type {
   ClusterDefinition,
   SavedData,
@@ -171,10 +171,13 @@ interface ItemContext extends Omit<DefinitionDataInput, 'pending'> {
 function planItem(item: SavedData, context: ItemContext): PlannedData | null {
   const { definition, backups, chosen } = context
   const { dataId, name, services: owners } = item
-  const series = backups.filter(
-    (each) => each.swarmId === definition.swarmId && each.dataId === dataId && isUsable(each),
+  const isSameData = (each: StoredBackup): boolean =>
+    each.swarmId === definition.swarmId && each.dataId === dataId
+  const candidates = findRestoreCandidates(
+    backups.filter((each) => isSameData(each) || each.path === item.backup),
   )
-  const referenced = backups.find((each) => each.path === item.backup && isUsable(each))
+  const series = candidates.filter(isSameData)
+  const referenced = candidates.find((each) => each.path === item.backup)
   const expected =
     referenced ?? series.find(({ createdAt }) => createdAt <= definition.createdAt) ?? series.at(-1)
   const from =

@@ -183,7 +183,9 @@ function getSourceWarnings({ backup, from }: RestorePlan, { copies }: BackupTool
         `This is a backup of the volume ${backup.volume.name}, which has since been replaced by ${from}.`,
       ),
     )
-  if (backup.tested?.passed === false)
+  if (backup.tested?.inferred === true)
+    warnings.push(consequence('bad', 'This backup’s repository is damaged, so the restore may fail.'))
+  else if (backup.tested?.passed === false)
     warnings.push(consequence('bad', 'The last test or restore of this backup failed.'))
   if (backup.empty === true) warnings.push(consequence('bad', 'This backup is empty.'))
   return warnings
