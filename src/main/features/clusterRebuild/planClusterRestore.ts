@@ -252,10 +252,6 @@ function createSteps(
       ({ id, name }) => name === Name && !live.services.some((each) => each.id === id),
     ),
   )
-  // A folder comes before the paths inside it, because its backup may hold the link that leads to them.
-  const allRestores = [...data.restores, ...data.shareRestores, ...plan.paths.copies].sort(
-    (a, b) => (a.hostPath?.path.length ?? 0) - (b.hostPath?.path.length ?? 0),
-  )
   return [
     objects.step,
     recordsStep,
@@ -273,7 +269,7 @@ function createSteps(
     ...services
       .filter(({ spec, archive }) => archive !== null || isApp(labelsOf(spec)))
       .map((service) => isolate([service.name], restoreImageStep(service, specs, tools))),
-    ...allRestores.map((restore) => {
+    ...plan.paths.allRestores.map((restore) => {
       const database = specs.get(restore.backup.name)
       const passwords = database === undefined ? [] : secrets.findChangedLogins(database)
       const step = restoreVolumeStep({ ...restore, passwords }, specs, tools)

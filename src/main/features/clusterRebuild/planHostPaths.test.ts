@@ -99,6 +99,13 @@ test('copies a linked subfolder after the read-only folder that has the link', a
   expect([risks, paths.notes.filter(({ tone }) => tone !== 'ok')]).toEqual([[], []])
 })
 
+test('restores a shared folder before a local folder that it links to', async () => {
+  const services = [savedService('web', ['a'], [bind('/mnt/nas'), bind('/mnt/nas/index')])]
+  const backups = [backupOf('/mnt/nas/index', 'a'), backupOf('/mnt/nas', 'a', { dataId: 'share:/mnt/nas' })]
+  const { paths } = await plan({ services }, backups)
+  expect(paths.allRestores.map(({ volume }) => volume)).toEqual(['/mnt/nas', '/mnt/nas/index'])
+})
+
 test('does not restore through a link into a folder that is in use', async () => {
   const { data, risks } = await planLink('/srv/app/media', '/mnt/used')
   expect(data.restores.map(({ volume }) => volume)).toEqual(['/srv/app'])

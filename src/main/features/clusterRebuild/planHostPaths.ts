@@ -114,6 +114,10 @@ export async function planHostPaths(input: HostPathsInput, context: PlanContext)
   ]
   return {
     copies,
+    // A folder comes before the paths inside it, because its backup may hold the link that leads to them.
+    allRestores: [...restores, ...copies].sort(
+      (a, b) => (a.hostPath?.path.length ?? 0) - (b.hostPath?.path.length ?? 0),
+    ),
     folders,
     risks: [...Map.groupBy(unmounted, ({ path }) => path)].map(([path, all]): DataRisk => ({
       service: servicesOf(all)[0] ?? path,

@@ -2,6 +2,7 @@
 // A model of the node's file system takes the place of Docker and `tar`.
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../../demo/random.ts'
+import { isInBackup } from '../../../../shared/storage/pathCoverage.ts'
 import { inventory, service } from '../../../../testing/backups/servicesAndVolumesFixture.ts'
 import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
 import { taskOf } from '../../../../testing/services/swarmFixtures.ts'
@@ -38,7 +39,7 @@ function createLayout(seed: number) {
   const pick = (from: readonly string[]): string => random.pick(from) ?? ''
   const disk: Disk = new Map<string, Entry>([
     ...FOLDERS.map((path) => [path, { data: path }] as const),
-    ...LINKS.map((path) => [path, { link: pick(FOLDERS) }] as const),
+    ...LINKS.map((path) => [path, { link: pick(FOLDERS.filter((each) => !isBelow(path, each))) }] as const),
   ])
   const linked = LINKS.flatMap((link) => listEntries(disk, link).map(({ name }) => link + name))
   const pickPath = (): string => pick(random.next() < 0.6 ? ['/app', ...FOLDERS] : linked)
@@ -90,11 +91,11 @@ async function backUp({ disk, services, exclude, hasShell }: ReturnType<typeof c
   const backups = items
     .filter((item) => item.kind === 'volume')
     .map(async ({ data: { name: path }, omitted = [] }) => {
-      const { hidden } = await describeHostPath(host, path, omitted, new AbortController().signal)
+      const { hidden, hostPath } = await describeHostPath(host, path, omitted, new AbortController().signal)
       const entries = listEntries(disk, path).filter(
         ({ name }) => !hidden.some((each) => isBelow(name, `/${each}`)),
       )
-      return { path, entries, omitted, hidden }
+      return { path, entries, omitted, hidden, hostPath }
     })
   return { backups: await Promise.all(backups), excluded }
 }
@@ -122,6 +123,13 @@ test('every data mount is saved, or is named as left out', async () => {
     const mounts = layout.services.flatMap((each) => each.mounts)
     for (const { owner, path, readOnly, isLabeled } of mounts) {
       if (mounts.some((other) => other.isDumped && other.path === path)) continue
+      const falseClaims = backups.filter(
+        ({ path: name, hostPath, entries }) =>
+          layout.hasShell &&
+          isInBackup(path, { name, hostPath }) &&
+          !entries.some(({ entry }) => entry.data === follow(disk, path)),
+      )
+      expect(falseClaims, `seed ${seed}: a manifest claims ${path}`).toEqual([])
       // Use only the backups at or above the mount, so that no other backup can hide a gap.
       const restored = restore(backups.filter((backup) => isBelow(path, backup.path)))
       // Another service's label counts only for data that it writes and that this mount only reads.
