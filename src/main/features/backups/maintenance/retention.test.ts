@@ -66,6 +66,14 @@ describe('retention', () => {
     },
   )
 
+  test('keeps a damaged backup for a day, so that its alert fires', () => {
+    const { series } = new History()
+      .run(1, 'a', 1, { tested: { ...result(2, false).tested, code: 'backup.damaged' } })
+      .run(1, 'a', 1)
+    expect(days(series)).toEqual([2, 1])
+    expect(days(findExpiredBackups(series, 'a', { copies: 1, days: 0 }, new Date(timeOf(3))))).toEqual([1])
+  })
+
   test('keeps the last backup that passed a test if the latest test failed', () => {
     const history = new History()
       .run(1, 'a', 2, result(1, true))

@@ -1,6 +1,7 @@
 // Decides which backups may be deleted, and which are suspiciously small.
 // A series is the list of backups of one volume or database at one destination, newest first.
 import {
+  hasDamagedData,
   isUsable,
   type BackupManifest,
   type RestoreTest,
@@ -130,6 +131,10 @@ export function findExpiredBackups(
   ])
   const lastPassed = series.find((backup) => isUsable(backup) && backup.tested !== undefined)
   if (lastPassed !== undefined && latestTest(series)?.passed === false) protectedBackups.add(lastPassed)
+  // The alert about damage ends with the last damaged backup, which could be deleted by the run that found it.
+  const damaged = series.find(hasDamagedData)
+  if (damaged?.tested !== undefined && now.getTime() - Date.parse(damaged.tested.at) < DAY_MS)
+    protectedBackups.add(damaged)
   const cutoff = now.getTime() - keep.days * DAY_MS
   const expired: StoredBackup[] = []
   let usableCount = 0
