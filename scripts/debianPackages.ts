@@ -22,6 +22,7 @@ export const labPackages: RequiredPackages = {
   nginx: ['nginx'],
   procps: ['pgrep'],
   openssl: ['openssl'],
+  sqlite3: ['sqlite3'],
   debootstrap: ['debootstrap'],
   'chromium-headless-shell': ['chromium-headless-shell', 'chromium', 'google-chrome', 'google-chrome-stable'],
 }

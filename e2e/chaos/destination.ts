@@ -36,7 +36,7 @@ export class Destination {
 
   static async open(lab: Lab, kind: DestinationKind): Promise<Destination> {
     if (kind === 'incremental') return new Destination(lab, await startLabS3(lab.folder))
-    await lab.control('disk', '256m')
+    await lab.control('disk', '512m')
     return new Destination(lab, null)
   }
 

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { RunningLab } from '../../scripts/labControl.ts'
 import { run } from '../../scripts/processes.ts'
 import {
+  CHECK_SQLITE,
   HOST_FOLDER,
   READ_FILES,
   serviceName,
@@ -149,13 +150,21 @@ export class Lab {
     return new Set(lines(await this.inContainer(task, workloads[workload].read)))
   }
 
-  /** Returns the IDs of the writes in a volume. A temporary container reads them. */
+  async assertSqliteIntact(workload: WorkloadName, task: Pick<Task, 'node' | 'container'>): Promise<void> {
+    if (workloads[workload].sqliteMode === undefined) return
+    const result = await this.inContainer(task, CHECK_SQLITE)
+    if (result !== 'ok')
+      throw new Error(`The SQLite database of ${workload} is corrupt or missing: ${result.slice(0, 200)}`)
+  }
+
+  /** Returns the IDs of the writes in a volume. A temporary container reads them, and checks any SQLite database. */
   async readVolume(workload: WorkloadName, { node, volume }: Location): Promise<Set<string>> {
     const { image, folder, environment } = workloads[workload]
     const variables = Object.entries(environment).map(([name, value]) => `--env=${name}=${value}`)
     const mount = `--volume=${volume}:${folder}`
     const container = await this.docker(node, 'run', '--detach', '--network=none', mount, ...variables, image)
     try {
+      await this.assertSqliteIntact(workload, { node, container })
       return await retry(() => this.readTask(workload, { node, container }))
     } finally {
       await this.docker(node, 'rm', '--force', container)

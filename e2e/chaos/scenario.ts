@@ -9,6 +9,7 @@ import {
   HOST_FOLDER,
   serviceName,
   SHELL_IMAGE,
+  SQLITE_IMAGE,
   STACK,
   unpinnedWorkloads,
   type WorkloadName,
@@ -29,7 +30,8 @@ type Snapshots = Readonly<Record<WorkloadName, Snapshot>>
 
 export async function setUp(lab: Lab, swarmdeck: Swarmdeck, destination: Destination): Promise<Snapshots> {
   await lab.control('databases')
-  for (const image of [SHELL_IMAGE, workloads.db.image])
+  await lab.control('sqlite')
+  for (const image of [SHELL_IMAGE, SQLITE_IMAGE, workloads.db.image])
     await Promise.all(NODES.map((node) => lab.docker(node, 'pull', '--quiet', image)))
   // On a busy machine, a late heartbeat must not count as a node failure.
   await lab.docker(MANAGER, 'swarm', 'update', '--dispatcher-heartbeat=10s', '--task-history-limit=2')
@@ -53,6 +55,7 @@ export function observe(lab: Lab, workload: WorkloadName): Promise<Snapshot> {
     const tasks = await lab.findTasks(workload)
     const [task] = tasks
     if (task === undefined || tasks.length > 1) throw new Error(`${workload} has ${tasks.length} containers.`)
+    await lab.assertSqliteIntact(workload, task)
     const writes = workload === 'bind' ? lab.readFolder(task.node, task.volume) : lab.readTask(workload, task)
     return { task, writes: await writes }
   })

@@ -49,10 +49,14 @@ export function composeFile(entries: readonly ServiceEntry[]): string {
 }
 
 function describeService({ workload, node, volume, revision, isPinned }: ServiceEntry): object {
-  const { image, folder, environment } = workloads[workload]
+  const { image, folder, environment, sqliteMode } = workloads[workload]
+  const command =
+    sqliteMode === undefined
+      ? ['sh', '-c', 'trap exit TERM; sleep 1000000 & wait']
+      : ['write-sqlite', `${folder}/app.db`, sqliteMode, '4']
   return {
     image,
-    ...(workload === 'db' ? {} : { command: ['sh', '-c', 'trap exit TERM; sleep 1000000 & wait'] }),
+    ...(workload === 'db' ? {} : { command }),
     environment,
     labels: { revision },
     volumes: [`${mountSource(volume)}:${folder}`],

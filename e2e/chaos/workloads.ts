@@ -5,6 +5,7 @@ import type { Random } from './random.ts'
 
 export const STACK = 'shop'
 export const SHELL_IMAGE = 'registry.lab:5000/web:1.0'
+export const SQLITE_IMAGE = 'registry.lab:5000/sqlite:3'
 
 /** `bind` keeps its data in a host folder. The other workloads use named volumes. */
 export const workloadNames = ['pinned', 'floating', 'db', 'bind'] as const
@@ -20,6 +21,8 @@ export interface Workload {
   readonly image: string
   readonly folder: string
   readonly environment: Readonly<Record<string, string>>
+  /** If set, the service also keeps writing to a SQLite database in this journal mode. */
+  readonly sqliteMode?: 'wal' | 'delete'
   /** A shell command that stores the value of `$id` and flushes it to disk. */
   readonly write: string
   /** A shell command that adds enough data to make backups and moves slow, so that failures can interrupt them. */
@@ -68,11 +71,17 @@ const postgres: Workload = {
   ),
 }
 
+const withSqlite = (sqliteMode: 'wal' | 'delete'): Workload => ({ ...files, image: SQLITE_IMAGE, sqliteMode })
+
+/** A shell command that prints `ok` if the SQLite database is intact. */
+export const CHECK_SQLITE =
+  "[ -s /data/app.db ] && sqlite3 -cmd '.timeout 60000' /data/app.db 'PRAGMA integrity_check' 2>&1 || true"
+
 export const workloads: Readonly<Record<WorkloadName, Workload>> = {
-  pinned: files,
+  pinned: withSqlite('delete'),
   floating: files,
   db: postgres,
-  bind: files,
+  bind: withSqlite('wal'),
 }
 
 export const serviceName = (workload: WorkloadName): string => `${STACK}_${workload}`

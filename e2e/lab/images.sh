@@ -31,13 +31,22 @@ push_images() {
   push_image chatty:1.0 '' '["sh","-c","h=$(hostname); i=0; while :; do for n in $(seq ${RATE:-10}); do i=$((i+1)); echo \"line $i from $h\"; done; sleep 1; done"]' chatty
 }
 
-# Arguments: the image's name:tag, a HEALTHCHECK instruction (or ''), the CMD, and the text of index.html.
+push_sqlite() {
+  local program; program=$(command -v sqlite3) || fail "sqlite3 is not installed"
+  push_image sqlite:3 '' '["sleep","1000000"]' sqlite "$program" "$HERE/write-sqlite"
+}
+
+# Arguments: the image's name:tag, a HEALTHCHECK instruction (or ''), the CMD, the text of index.html, and any more programs.
 push_image() {
   local root="$LAB/image"
   rm -rf "$root"; mkdir -p "$root"/{bin,www,etc,tmp,data}
   cp /bin/busybox "$root/bin/"
   for applet in sh sleep httpd cat echo wget nc hostname ls ps ping date seq usleep env id touch df mount head tail; do
     ln -sf busybox "$root/bin/$applet"
+  done
+  for program in "${@:5}"; do
+    install -m 755 "$program" "$root/bin/"
+    { ldd "$program" 2>/dev/null || true; } | { grep -o '/[^ ]*' || true; } | xargs -r cp -L --parents -t "$root"
   done
   echo 'root:x:0:0:root:/:/bin/sh' >"$root/etc/passwd"; echo "$4" >"$root/www/index.html"
   tar -C "$root" -c . | on node1 docker import ${2:+-c "$2"} -c "CMD $3" - "$REGISTRY/$1" >/dev/null

@@ -2,7 +2,7 @@
 # A real Docker Swarm lab on one Debian computer: a registry and N hosts. Each host has its own disk (an overlay on a
 # base system), network, hostname and processes, and runs sshd and dockerd (`service docker stop|start`, configured in
 # /etc/docker/daemon.json). Needs root and these Debian packages:
-#   docker.io docker-registry openssh-server openssh-client iproute2 iptables busybox-static util-linux procps openssl debootstrap
+#   docker.io docker-registry openssh-server openssh-client iproute2 iptables busybox-static util-linux procps openssl debootstrap sqlite3
 #
 #   lab.sh check             check that a lab can run here; prints the reason if it cannot
 #   lab.sh up [N]            start N hosts (default 3), the registry and the sample images; no swarm yet
@@ -19,6 +19,7 @@
 #   lab.sh whole             recreate the swarm if any node is down, drained or has the wrong role
 #   lab.sh base SYSTEM       build the base of SYSTEM now instead of on first use (about a minute, once)
 #   lab.sh databases [newer] push postgres:15, mariadb:10.11 and redis:7 to the registry; newer: 17, 11.8 and 8
+#   lab.sh sqlite            push sqlite:3, which has sqlite3 and the busy app `write-sqlite`
 #   lab.sh add NODE [SYSTEM] add a host
 #   lab.sh uplink on|off     let the hosts reach the package registry, so that `apt-get install docker.io` works on them
 #   lab.sh link on|off       put a home connection between this computer and the lab: 100 ms round trip, 50 Mbit/s down and
@@ -225,6 +226,7 @@ case ${1:-help} in
   status) status ;;
   whole) whole ;;
   base) base "${2:-}" ;;
+  sqlite) push_sqlite ;;
   databases) push_databases "${2:-}" ;;
   add) add "${2:-}" "${3:-}" ;;
   uplink) uplink "${2:-}" ;;

@@ -69,7 +69,7 @@ async function createRule(
   const data =
     workloads.length === workloadNames.length
       ? { sources: [], stack: STACK, meanwhile: 'stop' }
-      : { sources: workloads.map((workload) => sourceOf(workload, tasks)), meanwhile: 'pause' }
+      : { sources: workloads.map((workload) => sourceOf(workload, tasks)) }
   const actions = [{ kind: 'backup.create', ...data, destination: DESTINATION, keep: { copies: keep } }]
   return ruleState.parse(
     await swarmdeck.data('POST', '/api/automation', { name: owner, schedule: MANUAL_SCHEDULE, actions }),

@@ -170,6 +170,11 @@ export const backupManifest = z.object({
   encrypted: z.boolean(),
   /** True if the backup contains no files, tables, documents or keys. */
   empty: z.boolean().optional(),
+  /**
+   * True if a SQLite database changed while it was read. A test cannot show whether it is corrupt. The other files
+   * can be restored, so the backup stays usable.
+   */
+  inconsistent: z.boolean().optional(),
   /** The last test or restore of this backup. */
   tested: restoreTest.optional(),
   /**
@@ -209,6 +214,10 @@ export function findRestoreCandidates<T extends Checks>(backups: readonly T[]): 
   if (usable.length > 0) return usable
   return backups.filter(({ fileProblem, tested }) => fileProblem === undefined && tested?.inferred === true)
 }
+
+/** Only these backups count toward retention, and they are preferred for a restore. */
+export const isSound = (backup: Checks & Pick<BackupManifest, 'inconsistent'>): boolean =>
+  isUsable(backup) && backup.inconsistent !== true
 
 /** Whether a check, test or restore found that the backup's stored data has changed or is missing. */
 export const hasDamagedData = ({ tested }: Checks): boolean =>

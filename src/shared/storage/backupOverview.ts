@@ -16,6 +16,7 @@ export const backupSummary = backupManifest
     tested: true,
     earlierTest: true,
     empty: true,
+    inconsistent: true,
   })
   .extend({
     destination: z.string(),
@@ -50,7 +51,8 @@ export const dataWithBackups = clusterData.extend({
   dataId: z.string(),
   /**
    * - `untrusted`: the last test or restore failed.
-   * - `damaged`: the file of the newest backup is missing or has the wrong size, or its repository is damaged.
+   * - `damaged`: the file of the newest backup is missing or has the wrong size, its repository is damaged, or a
+   *   SQLite database changed while it was read.
    * - `undersized`: a backup was empty or much smaller than the previous one.
    * - `outOfDate`: the newest backup is older than its rule allows.
    * - `unreached`: the node that has the data is unreachable.

@@ -486,3 +486,13 @@ test('keeps the backup history after the clock is set back to the correct time',
   }
   expect(deleted).toMatchObject([{ createdAt: '2026-12-23T00:00:00.000Z' }])
 })
+
+test('records in the manifest that the data was inconsistent, which is known only after the read', async () => {
+  let hasRead = false
+  async function* zstd() {
+    yield zstdCompressSync(Buffer.alloc(1024))
+    hasRead = true
+  }
+  const data = { zstd: zstd(), bytes: () => 1024, isInconsistent: () => hasRead }
+  expect(await backups.add('nas', volume, data, signal)).toMatchObject({ inconsistent: true })
+})

@@ -366,6 +366,7 @@ export function createBackupStore({
           ...(await ('repository' in data
             ? writeSnapshot(data, signal)
             : writeBackupFile(target, data, signal))),
+          ...(data.isInconsistent?.() === true && { inconsistent: true }),
           ...getInheritedFields(earlier),
         }
         let added: StoredBackup | undefined

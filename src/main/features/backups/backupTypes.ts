@@ -37,7 +37,10 @@ export interface SnapshotData {
   createSnapshot(): Promise<Snapshot>
 }
 
-export type BackupData = StreamedData | SnapshotData
+export type BackupData = (StreamedData | SnapshotData) & {
+  /** Called after the data has been read. */
+  readonly isInconsistent?: () => boolean
+}
 
 export type IdentifiedBackup = NewBackup & {
   readonly swarmId: string

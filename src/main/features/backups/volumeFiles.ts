@@ -1,5 +1,6 @@
 // Reads and writes a volume's files as a tar archive, through a helper container that mounts the volume. The
 // container is never started, so it can use any image.
+import { posix } from 'node:path'
 import { Readable } from 'node:stream'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
@@ -18,6 +19,7 @@ import { pause } from '../../../shared/util/pause.ts'
 import {
   inspectVolume,
   pauseContainer,
+  removeScratch,
   unpauseContainer,
   scratchLabels,
   createScratchName,
@@ -26,10 +28,12 @@ import {
 import { compressOnNode, type NodeCompressor } from '../../core/transfer/compressOnNode.ts'
 import {
   compressStream,
+  decompressStream,
   gunzipStream,
   batchChunks,
   inspectZstdStream,
 } from '../../core/transfer/compression.ts'
+import { scheduleUnpause } from './create/scheduleUnpause.ts'
 import { isHostPath } from '../../../shared/storage/hostPaths.ts'
 
 /** The archive includes the volume's root folder, because PostgreSQL checks that folder's owner and mode. */
@@ -46,6 +50,8 @@ interface ReadOptions {
   readonly hidden?: readonly string[]
   /** IDs of the containers to pause during the read. */
   readonly paused: readonly string[]
+  /** If Swarmdeck has not unpaused the containers soon after this time, the node does. */
+  readonly pauseLimitMs?: number | undefined
   readonly logins: RegistryAuthProvider
   /** Shows a message to the user if the containers cannot be unpaused yet, for example after a lost connection. */
   readonly setStatus: (detail: string) => void
@@ -58,6 +64,10 @@ interface ReadOptions {
 interface ArchiveOptions {
   readonly volume: string
   readonly compressor: NodeCompressor | null
+  /** The container's folder that contains the archive's root. Default: `/`. */
+  readonly parent?: string
+  /** Yields the archive without compression. */
+  readonly isPlain?: boolean
   /** Receives the uncompressed size of each chunk. */
   readonly onBytes: (bytes: number) => void
 }
@@ -74,7 +84,7 @@ export async function assertVolumeExists(engine: Engine, volume: string, signal:
  */
 export async function* withMountedVolume(
   host: Host,
-  { volume, hidden = [], paused, logins, setStatus, onPaused }: ReadOptions,
+  { volume, hidden = [], paused, pauseLimitMs, logins, setStatus, onPaused }: ReadOptions,
   signal: AbortSignal,
   read: (engine: Engine, helperId: string) => AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
@@ -86,6 +96,8 @@ export async function* withMountedVolume(
     signal,
   )
   try {
+    if (pauseLimitMs !== undefined && paused.length > 0)
+      await scheduleUnpause(host, { helperId, paused, afterMs: pauseLimitMs }, signal)
     onPaused(paused)
     for (const id of paused) {
       signal.throwIfAborted()
@@ -105,7 +117,7 @@ export async function* withMountedVolume(
 export async function* readArchive(
   engine: Engine,
   helperId: string,
-  { volume, compressor, onBytes }: ArchiveOptions,
+  { volume, compressor, parent = '/', isPlain = false, onBytes }: ArchiveOptions,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
   let bytes = 0
@@ -121,16 +133,20 @@ export async function* readArchive(
       yield chunk
     }
   }
+  const encode = (plain: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> =>
+    isPlain ? trackChunks(plain) : compressStream(trackChunks(plain), signal)
+  const path = posix.join(parent, ARCHIVE_ROOT)
   let hasOutput = false
   if (compressor !== null) {
-    const command = `docker cp ${shellQuote(`${helperId}:/${ARCHIVE_ROOT}`)} -`
+    const command = `docker cp ${shellQuote(`${helperId}:${path}`)} -`
     // The fallback to the Docker API works only if nothing has been yielded yet. The compressor writes a few
     // bytes even if the Docker CLI fails immediately, so `batchChunks` holds those bytes back.
     const compressed = batchChunks(compressOnNode(compressor, command, signal))
     try {
-      for await (const chunk of compressor.format === 'zstd'
+      const decompress = compressor.format === 'zstd' ? decompressStream : gunzipStream
+      for await (const chunk of compressor.format === 'zstd' && !isPlain
         ? inspectZstdStream(compressed, onUncompressedChunk, signal)
-        : compressStream(trackChunks(gunzipStream(compressed, signal)), signal)) {
+        : encode(decompress(compressed, signal))) {
         hasOutput = true
         yield chunk
       }
@@ -139,26 +155,23 @@ export async function* readArchive(
       // Fall back to the Docker API. The CLI may be unable to reach the daemon, and the API returns clearer errors.
     }
   }
-  if (!hasOutput)
-    yield* compressStream(trackChunks(batchChunks(requestArchive(engine, helperId, volume, signal))), signal)
+  if (!hasOutput) yield* encode(batchChunks(requestArchive(engine, helperId, { volume, path }, signal)))
   // Check for the tar end marker, because Docker truncates the archive without reporting an error.
   if (bytes % TAR_BLOCK_BYTES !== 0 || tail.length < TAR_END_BYTES || tail.some((byte) => byte !== 0))
     throw new AppError('engine.conflict', `Files in ${volume} changed while they were being read.`, {
       hint: 'During the backup, pause or stop the services that use this volume.',
+      details: { hasFileChanged: true },
     })
 }
 
 async function* requestArchive(
   engine: Engine,
   helperId: string,
-  volume: string,
+  { volume, path }: { readonly volume: string; readonly path: string },
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
   const subject = `the files of ${volume}`
-  const archive = await readContainerArchive(engine, helperId, signal, {
-    path: `/${ARCHIVE_ROOT}`,
-    about: subject,
-  })
+  const archive = await readContainerArchive(engine, helperId, signal, { path, about: subject })
   try {
     for await (const chunk of archive) if (Buffer.isBuffer(chunk)) yield chunk
   } catch (error) {
@@ -175,16 +188,16 @@ async function releaseVolume(
   helperId: string,
   { paused, setStatus, onPaused }: Pick<ReadOptions, 'paused' | 'setStatus' | 'onPaused'>,
 ): Promise<void> {
-  const timeout = AbortSignal.timeout(paused.length > 0 ? UNPAUSE_TIMEOUT_MS : REMOVE_TIMEOUT_MS)
+  if (paused.length === 0) return removeScratch(host, helperId)
+  const timeout = AbortSignal.timeout(UNPAUSE_TIMEOUT_MS)
   while (!timeout.aborted) {
     try {
       const engine = await host.engine(timeout)
       for (const id of paused) await unpauseContainer(engine, id, timeout)
       onPaused([])
       // After a lost connection, the unfinished read can block the removal until the node notices the loss.
-      return await removeContainer(engine, helperId, AbortSignal.timeout(REMOVE_TIMEOUT_MS)).catch(() => {})
+      return await removeScratch(host, helperId)
     } catch (error) {
-      if (paused.length === 0) return
       setStatus(
         `Waiting for ${host.address}. Its containers are still paused: ${error instanceof Error ? error.message : ''}`,
       )
@@ -265,7 +278,7 @@ export function volumeMounts({
   volume,
   hidden = [],
   readOnly,
-}: Omit<HelperOptions, 'paused' | 'logins'>): object[] {
+}: Omit<HelperOptions, 'paused' | 'logins'>): Array<{ readonly Type: string } & Record<string, unknown>> {
   if (volume === null) return []
   const volumeMount = { Type: 'volume', VolumeOptions: { NoCopy: true } }
   return [

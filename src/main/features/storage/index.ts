@@ -13,12 +13,15 @@ export { withStackFiles } from './migrationPreview.ts'
 export { mountAt, mountedSpec, mountsOf, withMounts, type RawMount } from './mountVolume.ts'
 export { createMoveFeature } from './moveService/moveFeature.ts'
 export { moveNeedsPin, type VolumeRelocation } from './moveService/moveJournalEntry.ts'
+export { quoteBytes } from './moveService/syncScripts.ts'
+export { openVolumeShell, prestartScripts, runScript, type VolumeShell } from './moveService/volumeShell.ts'
 export {
   cleanUpScratch,
   createScratchName,
   isAbandoned,
   isScratch,
   pauseContainer,
+  removeScratch,
   scratchLabel,
   scratchLabels,
   unpauseContainer,

@@ -81,12 +81,14 @@ const container = z.object({
     .nullish()
     .transform((names) => names ?? []),
   State: text,
+  ImageID: text,
   Labels: z.record(z.string(), z.string()).nullish(),
   Mounts: list(z.object({ Type: text, Name: text, Source: text, RW: z.boolean().nullish() })),
 })
 export interface VolumeContainer {
   readonly id: string
   readonly name: string
+  readonly imageId: string
   /** True if the container is running, or was just created and is about to start. */
   readonly running: boolean
   /**
@@ -94,6 +96,7 @@ export interface VolumeContainer {
    * uses the volume until it is gone.
    */
   readonly isRemoving?: boolean
+  readonly isPaused?: boolean
   /**
    * True if the container runs a Swarm task or copies a volume. Such containers are never restarted after
    * they exit.
@@ -185,7 +188,7 @@ export async function listVolumeContainers(
       : { ...record, access: { readOnly: mounts.every(({ RW }) => RW === false) } }
   })
   return Promise.all(
-    containers.map(async ({ Id, Names, State, Labels, access }) => {
+    containers.map(async ({ Id, Names, State, ImageID, Labels, access }) => {
       const copy = Labels?.[copyLabel] !== undefined
       const taskId = Labels?.[TASK_ID_LABEL]
       const name = (Names[0] ?? Id.slice(0, 12)).replace(/^\//, '')
@@ -201,8 +204,10 @@ export async function listVolumeContainers(
       return {
         id: Id,
         name,
+        imageId: ImageID,
         running: !hasExited,
         ...(State === 'removing' && { isRemoving: true }),
+        ...(State === 'paused' && { isPaused: true }),
         task: taskId !== undefined || copy,
         copy,
         ...access,

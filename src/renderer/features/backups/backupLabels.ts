@@ -1,5 +1,5 @@
 // Labels and formatting for backups and the data they cover.
-import { isUsable, type DataKind, type DataSource } from '../../../shared/storage/backup.ts'
+import { isSound, type DataKind, type DataSource } from '../../../shared/storage/backup.ts'
 import type {
   DataWithBackups,
   BackupSummary,
@@ -35,6 +35,7 @@ export function getBackupStatus(backup: BackupSummary): LabeledStatus | null {
     return { status: 'bad', word: backup.fileProblem === 'missing' ? 'File missing' : 'Wrong size' }
   if (backup.tested?.inferred === true) return { status: 'bad', word: 'Damaged' }
   if (backup.tested?.passed === false) return { status: 'bad', word: 'Test failed' }
+  if (backup.inconsistent === true) return { status: 'bad', word: 'May be corrupt' }
   if (backup.empty === true) return { status: 'warn', word: 'Empty' }
   if (backup.undersized === true) return { status: 'warn', word: 'Unusually small' }
   if (backup.protected === true) return { status: 'ok', word: 'Last full-size backup' }
@@ -42,7 +43,7 @@ export function getBackupStatus(backup: BackupSummary): LabeledStatus | null {
 }
 
 export const findLastGoodBackup = ({ copies }: DataWithBackups): BackupSummary | undefined =>
-  copies.find((backup) => isUsable(backup) && backup.undersized !== true)
+  copies.find((backup) => isSound(backup) && backup.undersized !== true)
 
 export const hasSizeWarning = ({ cluster, copies }: DataWithBackups): boolean =>
   cluster === null && copies.some(({ undersized }) => undersized === true)

@@ -8,33 +8,31 @@ import { runToEnd } from '../../../core/actions/steps.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import {
-  listVolumeContainers,
   type GetManager,
   restartServicesStep,
   stopServiceStep,
   type VolumeContainer,
   type StoppedService,
-  isScratch,
   cleanUpScratch,
 } from '../../storage/index.ts'
 import type { BackupAction, VolumeItem } from './backupPlan.ts'
-import type { StoredBackup, NewBackup } from '../backupTypes.ts'
+import type { BackupData, StoredBackup, NewBackup } from '../backupTypes.ts'
 import { dataIdOf } from '../inventory/backupIdentity.ts'
 import type { NodeCompressor } from '../../../core/transfer/compressOnNode.ts'
-import {
-  assertVolumeExists,
-  explainMissingPath,
-  readArchive,
-  volumeMounts,
-  withMountedVolume,
-} from '../volumeFiles.ts'
+import { assertVolumeExists, explainMissingPath, readArchive, volumeMounts } from '../volumeFiles.ts'
 import type { TransferProgress } from '../transferProgress.ts'
 import { proposeStops } from '../../services/index.ts'
 import type { BackupTools } from '../backupTools.ts'
 import { describeHostPath } from './describeHostPath.ts'
 import type { DataInstance } from '../inventory/hostPathData.ts'
-import { snapshotFiles, withSnapshotWriter } from '../restic/createSnapshot.ts'
+import { createSnapshotSources, withSnapshotWriter } from '../restic/createSnapshot.ts'
 import type { Repository, Snapshot } from '../restic/repository.ts'
+import { compressStream, StreamMonitor } from '../../../core/transfer/compression.ts'
+import { archiveWithSqlite, type ArchiveSources } from '../sqlite/archiveWithSqlite.ts'
+import { snapshotWithSqlite } from '../sqlite/snapshotWithSqlite.ts'
+import { COPIES_FOLDER } from '../sqlite/sqliteFiles.ts'
+import type { SqliteGuard } from '../sqlite/sqliteGuard.ts'
+import { listWriters, VolumeAccess } from './volumeAccess.ts'
 
 export interface BackupContext {
   readonly action: BackupAction
@@ -50,8 +48,13 @@ export interface BackupContext {
   readonly compressorOf: (host: Host, signal: AbortSignal) => Promise<NodeCompressor | null>
 }
 
+export interface VolumeBackup {
+  readonly backup: StoredBackup
+  /** Null if nothing could write to the volume during its backup. */
+  readonly guard: SqliteGuard | null
+}
+
 type VolumeUse = VolumeItem['uses'][number]
-type Read = Parameters<typeof withMountedVolume>[3]
 
 /** How long to wait for a service's containers to exit after the service is scaled to 0. */
 const STOP_TIMEOUT_MS = 60_000
@@ -80,7 +83,7 @@ export async function backUpVolume(
   context: BackupContext,
   progress: TransferProgress,
   signal: AbortSignal,
-): Promise<StoredBackup> {
+): Promise<VolumeBackup> {
   const { action, tools, steps } = context
   const stoppedServices = item.services.flatMap(({ id }): StoppedService[] => {
     const service = action.meanwhile === 'stop' ? steps.state().services.get(id) : undefined
@@ -107,7 +110,7 @@ export async function backUpVolume(
           async ({ repository }) => repository,
         )
       : undefined
-  let backup: StoredBackup | undefined
+  let result: VolumeBackup | undefined
   try {
     for (const service of stoppedServices) {
       progress.setStatus(`Stopping ${service.name}`)
@@ -116,11 +119,11 @@ export async function backUpVolume(
     }
     await waitUntilStopped(item.uses, stoppedServices, context, signal)
     progress.setStatus(null)
-    backup = await readFromAnyNode(item, { ...context, checkedRepository }, progress, signal)
-    return backup
+    result = await readFromAnyNode(item, { ...context, checkedRepository }, progress, signal)
+    return result
   } finally {
     progress.setStatus('Restarting the stopped services')
-    await restartServices(stoppedServices, context, backup)
+    await restartServices(stoppedServices, context, result?.backup)
   }
 }
 
@@ -164,30 +167,17 @@ async function waitUntilStopped(
     task && stoppedServices.some((service) => name.startsWith(`${service.name}.`))
   for (const { volume, on } of uses) {
     const host = await tools.nodeHost(on.nodeId, signal)
-    while (
-      Date.now() < deadline &&
-      (await listRunningContainers(host, volume, signal, manager)).some(isStopping)
-    )
+    while (Date.now() < deadline && (await listWriters(host, volume, signal, manager)).some(isStopping))
       await pause(POLL_INTERVAL_MS, signal)
   }
 }
-
-const listRunningContainers = async (
-  host: Host,
-  volume: string,
-  signal: AbortSignal,
-  manager?: GetManager,
-): Promise<VolumeContainer[]> =>
-  (await listVolumeContainers(await host.engine(signal), volume, signal, manager)).filter(
-    (container) => container.running && container.readOnly !== true && !isScratch(container),
-  )
 
 async function readFromAnyNode(
   item: VolumeItem,
   context: BackupContext,
   progress: TransferProgress,
   signal: AbortSignal,
-): Promise<StoredBackup> {
+): Promise<VolumeBackup> {
   let firstError: unknown
   for (const on of item.readers.slice(0, MAX_READERS)) {
     try {
@@ -207,92 +197,66 @@ async function readOnNode(
   context: BackupContext,
   progress: TransferProgress,
   signal: AbortSignal,
-): Promise<StoredBackup> {
-  const { uses, databases, omitted = [] } = item
-  const { action, tools, onPaused, compressorOf } = context
+): Promise<VolumeBackup> {
+  const { databases, omitted = [] } = item
+  const { action, tools, compressorOf } = context
   const volume = item.volume.name
-  const shouldPause = action.meanwhile !== 'run' || databases.length > 0
+  const pauseAll = action.meanwhile !== 'run' || databases.length > 0 ? {} : null
   const reader = await tools.nodeHost(on.nodeId, signal)
+  const engine = await reader.engine(signal)
+  await Promise.all([assertVolumeExists(engine, volume, signal), cleanUpScratch(engine, signal)])
   const { hostPath, hidden } =
     on.hostPath === undefined
       ? { hostPath: undefined, hidden: [] }
       : await describeHostPath(reader, on.hostPath, omitted, signal)
-  async function* mountAndRead(use: VolumeUse, read: Read): AsyncGenerator<Uint8Array> {
-    const host = await tools.nodeHost(use.on.nodeId, signal)
-    await cleanUpScratch(await host.engine(signal), signal)
-    const options = {
-      volume: use.volume,
-      hidden: use.on === on ? hidden : [],
-      paused: shouldPause
-        ? (await listRunningContainers(host, use.on.hostPath ?? use.volume, signal)).map(({ id }) => id)
-        : [],
-      logins: tools.logins,
-      setStatus: progress.setStatus,
-      onPaused: (ids: readonly string[]) => onPaused(use.volume, use.on, ids),
-    }
-    yield* withMountedVolume(host, options, signal, read)
-  }
-  const readWhilePaused = (read: Read): AsyncGenerator<Uint8Array> => {
-    let output = mountAndRead({ volume, on }, read)
-    // Also pause the containers on other nodes that use the same network share.
-    for (const use of shouldPause ? uses.filter((each) => each.on !== on) : []) {
-      const inner = output
-      output = mountAndRead(use, () => inner)
-    }
-    return output
-  }
+  const access = new VolumeAccess(item, { on, hidden }, context, progress)
+  const guard = pauseAll === null ? await access.createSqliteGuard(hostPath?.isFile === true, signal) : null
   const newBackup = { ...describeBackup(on, item, tools), ...(hostPath && { hostPath }) }
+  const isInconsistent = (): boolean => guard?.isInconsistent === true
+  const add = async (data: Exclude<BackupData, AsyncIterable<Uint8Array>>): Promise<VolumeBackup> => ({
+    backup: await tools.copies.add(action.destination, newBackup, { ...data, isInconsistent }, signal),
+    guard,
+  })
   if (context.isIncremental) {
-    const engine = await reader.engine(signal)
-    await Promise.all([assertVolumeExists(engine, volume, signal), cleanUpScratch(engine, signal)])
     const volumes = { Mounts: volumeMounts({ volume, hidden, readOnly: true }) }
     return withSnapshotWriter(
       { ...writerOptions(on, item, context, progress), volumes },
       signal,
       (writer) => {
-        const run = (): Promise<Snapshot> => snapshotFiles(writer, progress, signal)
-        const createSnapshot = shouldPause ? () => runInside(readWhilePaused, run) : run
-        return tools.copies.add(
-          action.destination,
-          newBackup,
-          { repository: writer.repository, createSnapshot },
-          signal,
-        )
+        const sources = createSnapshotSources(writer, progress, signal)
+        const createSnapshot = (): Promise<Snapshot> => {
+          if (guard !== null) return snapshotWithSqlite(guard, sources, signal)
+          return pauseAll === null ? sources.create() : access.whilePaused(sources.create, pauseAll, signal)
+        }
+        return add({ repository: writer.repository, createSnapshot })
       },
     ).catch((error: unknown) => {
       throw explainMissingPath(error, volume)
     })
   }
-  const compressor = await compressorOf(reader, signal)
-  const files = readWhilePaused((engine, container) =>
-    readArchive(engine, container, { volume, compressor, onBytes: progress.add }, signal),
-  )
-  try {
-    return await tools.copies.add(
-      action.destination,
-      newBackup,
-      { zstd: files, bytes: () => progress.bytes },
+  const options = { volume, compressor: await compressorOf(reader, signal), onBytes: progress.add }
+  const read = (isPlain: boolean): AsyncGenerator<Uint8Array> =>
+    access.read(
+      (each, helper) => readArchive(each, helper, { ...options, isPlain }, signal),
+      pauseAll,
       signal,
     )
+  const merged = new StreamMonitor()
+  const sources: ArchiveSources = {
+    readCompressed: () => read(false),
+    readPlain: () => read(true),
+    readCopies: (helper) =>
+      readArchive(engine, helper, { ...options, parent: `/${COPIES_FOLDER}`, isPlain: true }, signal),
+    compress: (plain) => compressStream(merged.tap(plain), signal),
+  }
+  const files = guard === null ? read(false) : archiveWithSqlite(guard, sources, signal)
+  try {
+    return await add({ zstd: files, bytes: () => merged.bytes || progress.bytes })
   } finally {
     // Close the source stream and wait for it, because closing it unpauses the containers. After a
     // cancellation or a write error, `add` can return while the stream is still open.
     await files.return(undefined)
   }
-}
-
-/** Runs work that yields no data in place of a read. */
-async function runInside<T>(
-  wrap: (read: Read) => AsyncGenerator<Uint8Array>,
-  work: () => Promise<T>,
-): Promise<T> {
-  const result = Promise.withResolvers<T>()
-  async function* read(): AsyncGenerator<Uint8Array> {
-    result.resolve(await work())
-    yield* []
-  }
-  await wrap(read).next()
-  return result.promise
 }
 
 const describeBackup = (

@@ -15,7 +15,7 @@ import { findStoppedStacks } from '../../../../shared/model/swarm/stoppedService
 import { toStackResources } from '../../../../shared/access/stackScope.ts'
 import { assertNotStopped } from '../../preflight/index.ts'
 import { nameOf, type BackupAction, type BackupItem, type BackupPlan } from './backupPlan.ts'
-import { backUpVolume, type BackupContext } from './backUpVolume.ts'
+import { backUpVolume, type BackupContext, type VolumeBackup } from './backUpVolume.ts'
 import type { StoredBackup, NewBackup } from '../backupTypes.ts'
 import { createDefinitionSteps, planDefinition } from '../clusterDefinitions/captureDefinition.ts'
 import { dumpDatabase } from '../databases/dumpDatabase.ts'
@@ -89,13 +89,14 @@ export async function createBackups(
       // Fail a scheduled backup of a volume that the service no longer uses. Otherwise the rule would report
       // success while the service's current data has no backup.
       if (abandoned !== undefined && tools.caller.ruleId !== undefined) throw abandoned
-      const backup = yield* backUp(item, { ...shared, steps }, signal)
+      const { backup, guard } = yield* backUp(item, { ...shared, steps }, signal)
       bytes += backup.bytes
+      const sqliteNotes = guard?.assertConsistent() ?? []
       const notes = yield* testAndPruneBackups(backup, action, { tools, steps }, signal)
       written.add(backup.path)
       const size = `${formatPreciseBytes(backup.bytes)}, ${formatPreciseBytes(backup.storedBytes)} ${backup.restic === undefined ? 'compressed' : 'uploaded'}`
       const log = abandoned === undefined ? [] : [abandoned.message]
-      return { state: 'done', detail: [size, ...notes].join('; '), log } as const
+      return { state: 'done', detail: [size, ...sqliteNotes, ...notes].join('; '), log } as const
     },
   }))
   const omissions = describeOmissions(plan)
@@ -196,12 +197,16 @@ export function checkNotEmpty(plan: BackupPlan): void {
   })
 }
 
+/** A file that shrinks or disappears while it is read, such as a SQLite journal, fails the whole read. */
+const hasFileChanged = (error: unknown): boolean =>
+  error instanceof AppError && error.details?.['hasFileChanged'] === true
+
 /** Backs up one item. If the connection breaks during the transfer, retries from the beginning. */
 async function* backUp(
   item: ReadableItem,
   context: BackupContext,
   signal: AbortSignal,
-): AsyncGenerator<StepProgress, StoredBackup> {
+): AsyncGenerator<StepProgress, VolumeBackup> {
   let hasStarted = false
   // Track the start explicitly. The byte count can stay at 0 after a dump has started, because the node's
   // compressor buffers its output.
@@ -210,15 +215,15 @@ async function* backUp(
     withTransferProgress(`Reading ${item.data.name}`, null, async (progress) => {
       const dump = { timeoutMs: attempt === 1 ? 0 : TASK_RESTART_TIMEOUT_MS, onStart }
       try {
-        return await (item.kind === 'database'
-          ? backUpDatabase(item.data, context, progress, signal, dump)
-          : backUpVolume(item, context, progress, signal))
+        return item.kind === 'database'
+          ? { backup: await backUpDatabase(item.data, context, progress, signal, dump), guard: null }
+          : await backUpVolume(item, context, progress, signal)
       } finally {
         hasStarted ||= progress.bytes > 0
       }
     })
-  return yield* retryWithProgress<StoredBackup, StepProgress>(read, {
-    isRetryable: (error) => hasStarted && isTransientError(error),
+  return yield* retryWithProgress<VolumeBackup, StepProgress>(read, {
+    isRetryable: (error) => hasFileChanged(error) || (hasStarted && isTransientError(error)),
     intervalMs: RETRY_DELAY_MS,
     maxAttempts: MAX_ATTEMPTS,
     signal,

@@ -166,7 +166,7 @@ function describeInterruptions(
           consequence(
             'idle',
             `${formatList(running)} will keep running.`,
-            'Files that change during the copy may be inconsistent. Pause or stop the services if you need a consistent backup.',
+            'A service that writes to a SQLite database is paused while that database is read. Other files that change during the copy may be inconsistent.',
           ),
         ]),
   ]

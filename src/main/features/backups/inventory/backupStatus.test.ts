@@ -88,6 +88,7 @@ test('matches backups by swarm id, and legacy backups by cluster name', () => {
 test('does not report data as backed up if its newest backup is damaged or much smaller', () => {
   expect(states([backupAt(NOW, { fileProblem: 'wrongSize' }), backupAt(BEFORE)])).toEqual([['damaged', null]])
   expect(states([backupAt(NOW), backupAt(BEFORE, { fileProblem: 'missing' })])).toEqual([['backedUp', null]])
+  expect(states([backupAt(NOW, { inconsistent: true }), backupAt(BEFORE)])).toEqual([['damaged', null]])
   const shrunk = [backupAt(NOW, { bytes: 1536 }), backupAt(BEFORE)]
   expect(getBackupStatuses(prod, [], { data: [data], nodes: [] }, shrunk, [])).toMatchObject([
     { state: 'undersized', copies: [{ undersized: true }, { protected: true }] },

@@ -223,6 +223,11 @@ export function findBackupProblems(backups: readonly StoredBackup[]): BackupProb
       state: 'damaged',
       why: `The repository of the newest backup in ${newest.destination} is damaged. Back up again, or test its backups to find an intact one.`,
     })
+  else if (newest?.inconsistent === true)
+    problems.push({
+      state: 'damaged',
+      why: 'A SQLite database changed while it was read, so it may be corrupt in the newest backup. The result of that backup names the file and the cause.',
+    })
   const tested = backups.find(
     (backup) => backup.tested !== undefined && backup.tested.inferred !== true,
   )?.tested
@@ -342,6 +347,7 @@ function summarize(backups: readonly StoredBackup[]): Pick<DataWithBackups, 'cop
       ...(tested === undefined ? {} : { tested }),
       ...(earlierTest !== undefined && earlierTest.at === lastTest?.at ? { earlierTest } : {}),
       ...(empty === undefined ? {} : { empty }),
+      ...(backup.inconsistent === true && { inconsistent: true }),
       ...(fileProblem === undefined ? {} : { fileProblem }),
       ...(undersized ? { undersized } : {}),
       ...(protectedBackups.has(backup) ? { protected: true } : {}),

@@ -57,14 +57,16 @@ describe('retention', () => {
     expect(days(history.run(1, 'nightly', 1).series)).toEqual([11, 10, 8, 2, 1])
   })
 
-  test.each([{ fileProblem: 'missing' }, { fileProblem: 'wrongSize' }, result(9, false)] as const)(
-    'does not count an unusable backup as kept: %o',
-    (unusable) => {
-      const history = new History().run(2, 'a', 2).run(3, 'a', 2, unusable)
-      expect(days(history.series)).toEqual([5, 4, 3, 2, 1])
-      expect(days(history.run(2, 'a', 2).series)).toEqual([7, 6])
-    },
-  )
+  test.each([
+    { fileProblem: 'missing' },
+    { fileProblem: 'wrongSize' },
+    { inconsistent: true },
+    result(9, false),
+  ] as const)('does not count an unusable backup as kept: %o', (unusable) => {
+    const history = new History().run(2, 'a', 2).run(3, 'a', 2, unusable)
+    expect(days(history.series)).toEqual([5, 4, 3, 2, 1])
+    expect(days(history.run(2, 'a', 2).series)).toEqual([7, 6])
+  })
 
   test('keeps a damaged backup for a day, so that its alert fires', () => {
     const { series } = new History()

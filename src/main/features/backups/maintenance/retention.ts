@@ -2,6 +2,7 @@
 // A series is the list of backups of one volume or database at one destination, newest first.
 import {
   hasDamagedData,
+  isSound,
   isUsable,
   type BackupManifest,
   type RestoreTest,
@@ -143,7 +144,7 @@ export function findExpiredBackups(
     if (usableCount >= keep.copies && Date.parse(backup.createdAt) <= cutoff && !protectedBackups.has(backup))
       expired.push(backup)
     // Backups dated in the future (clock skew) do not count toward the number to keep.
-    if (isUsable(backup) && Date.parse(backup.createdAt) <= now.getTime()) usableCount += 1
+    if (isSound(backup) && Date.parse(backup.createdAt) <= now.getTime()) usableCount += 1
   }
   return expired
 }

@@ -110,7 +110,9 @@ export async function testBackup(
   }
   const summaries = {
     done: () =>
-      `The backup of ${backup.name} ${backup.empty === true || isEmptySummary(summary) ? 'is empty' : 'can be restored'}: ${summary}`,
+      backup.inconsistent === true
+        ? `The backup of ${backup.name} can be unpacked, but a SQLite database in it may be corrupt: ${summary}`
+        : `The backup of ${backup.name} ${backup.empty === true || isEmptySummary(summary) ? 'is empty' : 'can be restored'}: ${summary}`,
     describeState: () => 'Services and their data were not touched',
   }
   return {

@@ -61,6 +61,7 @@ test.each<[string, Partial<StoredBackup>, boolean]>([
   ['is a full backup', { restic: undefined }, true],
   ['is at another destination', { destination: 'other' }, true],
   ['has lost its file', { fileProblem: 'missing' }, true],
+  ['has an inconsistent database', { inconsistent: true }, true],
   ['failed its test', { tested: { ...passedAt(1), passed: false } }, true],
 ])('if the tested backup %s', (_, change, isDue) => {
   const added = backupAt(timeOf(24), { ruleId: 'a', ...inRepository('current'), earlierTest: passedAt(1) })

@@ -1,6 +1,6 @@
 // Decides which restore test counts for a series of backups, and when a rule must run the next test.
 import type { ActionOf } from '../../../../shared/actions/index.ts'
-import { retentionPolicy, type RestoreTest } from '../../../../shared/storage/backup.ts'
+import { isSound, retentionPolicy, type RestoreTest } from '../../../../shared/storage/backup.ts'
 import { DAY_MS } from '../../../../shared/util/unitSizes.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { findExpiredBackups } from './retention.ts'
@@ -17,7 +17,7 @@ export type TestOptions = Pick<ActionOf<'backup.create'>, 'testEveryDays' | 'tes
 
 /**
  * Returns the latest test of a backup that is stored in the same destination and repository as the newest backup.
- * A passed test does not count if the backup's file has been lost since.
+ * A passed test does not count if the backup's file has been lost since, or if it has an inconsistent database.
  * @param series the backups of one volume or database, newest first
  */
 export function findCurrentTest(series: readonly StoredBackup[]): RestoreTest | undefined {
@@ -27,7 +27,7 @@ export function findCurrentTest(series: readonly StoredBackup[]): RestoreTest | 
       ({ destination, restic }) =>
         destination === newest?.destination && restic?.repository === newest.restic?.repository,
     )
-    .flatMap(({ tested, fileProblem }) => (tested?.passed === true && fileProblem ? [] : (tested ?? [])))
+    .flatMap((backup) => (backup.tested?.passed === true && !isSound(backup) ? [] : (backup.tested ?? [])))
     .sort((a, b) => b.at.localeCompare(a.at))[0]
 }
 

@@ -1,6 +1,8 @@
 // Stores files or a dump as a restic snapshot. The data goes from the node straight to the storage.
 import { z } from 'zod'
 import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
+import { waitAtMost } from '../../../../shared/util/withTimeout.ts'
+import type { SnapshotSources } from '../sqlite/snapshotWithSqlite.ts'
 import type { BackupTools } from '../backupTools.ts'
 import type { NewBackup } from '../backupTypes.ts'
 import type { TransferProgress } from '../transferProgress.ts'
@@ -23,6 +25,7 @@ interface WriterOptions extends Omit<ResticOptions, 'tools'> {
 }
 
 const DISCARD_TIMEOUT_MS = 10_000
+const MAX_HOLD_SECONDS = 600
 /** What a tar archive adds on average. */
 const TAR_BYTES_PER_FILE = 768
 const TAR_BYTES_PER_FOLDER = 512
@@ -60,40 +63,105 @@ const summaryRecord = z.object({
   dirs_unmodified: count,
 })
 
+type Summary = z.infer<typeof summaryRecord>
+
+interface SaveOptions {
+  readonly onBytes?: ((bytes: number) => void) | undefined
+  readonly hold?: { readonly onLine: (line: string) => void; readonly release: Promise<void> }
+}
+
+/**
+ * restic reads its exclude file after it has opened and locked the repository, which takes about a second. This
+ * file is a pipe that stays open until stdin ends. Of restic's reports on single files, only the one for the top
+ * folder is passed on. It comes when all files have been read.
+ */
+const holdScript = (
+  command: string,
+): string => `set -o pipefail; rm -f /dev/shm/hold; mkfifo /dev/shm/hold; exec 4<&0
+{ exec 3>/dev/shm/hold; echo held; read -r -t ${MAX_HOLD_SECONDS} _ <&4; } &
+${command} --verbose --no-scan --exclude-file /dev/shm/hold | awk '
+  !/"message_type":"verbose_status"/ { print; fflush() }
+  index($0, "\\"item\\":\\"${contentPath('volume')}/\\"") { print "read"; fflush() }'
+code=$?; kill $! 2>/dev/null; exit $code`
+
 /** Runs `restic backup` with the quoted arguments `args`, and returns its summary. */
 export async function saveSnapshot(
   { container, repository }: SnapshotWriter,
   args: string,
   signal: AbortSignal,
-  onBytes: (bytes: number) => void = () => {},
-): Promise<z.infer<typeof summaryRecord>> {
+  { onBytes, hold }: SaveOptions = {},
+): Promise<Summary> {
   // - restic detects changes by their time, which a write to a memory-mapped page updates only after a flush.
   // - With the same host and path, restic skips the files that have not changed since the last snapshot.
-  const script = `sync -f ${contentPath('volume')} 2>/dev/null
-restic backup --json --host swarmdeck --retry-lock 1m ${args}`
-  let summary: z.infer<typeof summaryRecord> | undefined
+  const command = `restic backup --json --host swarmdeck --retry-lock 1m ${args}`
+  const script = `sync -f ${contentPath('volume')} 2>/dev/null\n${hold ? holdScript(command) : command}`
+  let summary: Summary | undefined
   let reportedBytes = 0
-  const result = await container.run(repository, script, signal, (line) => {
+  const onLine = (line: string): void => {
+    hold?.onLine(line)
     const record = tryParseJson(line)
     const bytes = statusRecord.safeParse(record).data?.bytes_done ?? reportedBytes
-    onBytes(bytes - reportedBytes)
+    onBytes?.(bytes - reportedBytes)
     reportedBytes = bytes
     summary ??= summaryRecord.safeParse(record).data
-  })
+  }
+  const result = await container.run(repository, script, signal, onLine, hold?.release)
   if (result.code === 0 && summary !== undefined) return summary
-  // restic saves a snapshot even if it could not read some files. If this removal fails, a later backup repeats it.
-  const incomplete = summary === undefined ? [] : [snapshotPath(repository.path, summary.snapshot_id)]
-  await repository.storage.remove(incomplete, AbortSignal.timeout(DISCARD_TIMEOUT_MS)).catch(() => {})
+  // restic saves a snapshot even if it could not read some files.
+  await discardSnapshots(repository, summary === undefined ? [] : [summary.snapshot_id])
   throw container.toError(repository, result)
 }
 
+/** If this removal fails, a later backup repeats it. */
+const discardSnapshots = ({ storage, path }: Repository, ids: readonly string[]): Promise<void> =>
+  storage
+    .remove(
+      ids.map((id) => snapshotPath(path, id)),
+      AbortSignal.timeout(DISCARD_TIMEOUT_MS),
+    )
+    .catch(() => {})
+
 /** Backs up the folder or file that the container mounts at `/volume`. */
-export async function snapshotFiles(
+export function createSnapshotSources(
   writer: SnapshotWriter,
   progress: TransferProgress,
   signal: AbortSignal,
-): Promise<Snapshot> {
-  const summary = await saveSnapshot(writer, contentPath('volume'), signal, progress.add)
+): SnapshotSources {
+  const save = (options: SaveOptions): Promise<Snapshot> =>
+    saveSnapshot(writer, contentPath('volume'), signal, options).then(toSnapshot)
+  return {
+    create: () => save({ onBytes: progress.bytes === 0 ? progress.add : undefined }),
+    hold: async () => {
+      const [held, released, read] = [createEvent(), createEvent(), createEvent()]
+      const onLine = (line: string): void => {
+        if (line === 'held') held.resolve()
+        if (line === 'read') read.resolve()
+      }
+      const saving = save({ hold: { onLine, release: released.promise } })
+      await Promise.race([held.promise, saving])
+      return {
+        read: async (deadline) => {
+          released.resolve()
+          await waitAtMost(Promise.race([read.promise, saving]), MAX_HOLD_SECONDS * 1000, deadline)
+          deadline.throwIfAborted()
+        },
+        finish: () => {
+          released.resolve()
+          return saving
+        },
+      }
+    },
+    discard: (snapshots) =>
+      discardSnapshots(
+        writer.repository,
+        snapshots.map(({ id }) => id),
+      ),
+  }
+}
+
+const createEvent = () => Promise.withResolvers<void>()
+
+function toSnapshot(summary: Summary): Snapshot {
   const files = summary.total_files_processed
   const folders = summary.dirs_new + summary.dirs_changed + summary.dirs_unmodified
   return {

@@ -107,15 +107,18 @@ export class ResticContainer {
   /**
    * Yields the stdout of a shell script in which `restic` uses the repository, and returns its result. The stderr
    * in the result names the user's files: pass it only to `toError`.
+   * @param inputEnd the script's stdin is empty, and ends when this promise resolves
    */
   async *tryStream(
     repository: Repository,
     script: string,
     signal: AbortSignal,
+    inputEnd?: Promise<void>,
   ): AsyncGenerator<Buffer, ResticFailure> {
     const line = await encodeScript(repository, script)
     async function* input(): AsyncGenerator<Buffer> {
       yield line
+      await inputEnd
     }
     const stop = new AbortController()
     const isHopeless = createRetryLimit()
@@ -150,8 +153,9 @@ export class ResticContainer {
     script: string,
     signal: AbortSignal,
     onLine: (line: string) => void = () => {},
+    inputEnd?: Promise<void>,
   ): Promise<ResticFailure> {
-    const output = this.tryStream(repository, script, signal)
+    const output = this.tryStream(repository, script, signal, inputEnd)
     const decoder = new TextDecoder()
     let rest = ''
     for (let next = await output.next(); ; next = await output.next()) {

@@ -61,6 +61,7 @@ export function toResticError({ code, stderr }: ResticFailure, { destination, no
       `Some files could not be read on ${node}: ${describeFileFailure({ status: code, output: stderr })}.`,
       {
         hint: 'Check that root may read them. If they change often, pause their services during the backup.',
+        details: { hasFileChanged: stderr.includes('no such file or directory') },
       },
     )
   if (code === EXIT_NO_REPOSITORY)

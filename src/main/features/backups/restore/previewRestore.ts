@@ -187,6 +187,10 @@ function getSourceWarnings({ backup, from }: RestorePlan, { copies }: BackupTool
     warnings.push(consequence('bad', 'This backup’s repository is damaged, so the restore may fail.'))
   else if (backup.tested?.passed === false)
     warnings.push(consequence('bad', 'The last test or restore of this backup failed.'))
+  if (backup.inconsistent === true)
+    warnings.push(
+      consequence('bad', 'A SQLite database in this backup may be corrupt.', 'It changed while it was read.'),
+    )
   if (backup.empty === true) warnings.push(consequence('bad', 'This backup is empty.'))
   return warnings
 }

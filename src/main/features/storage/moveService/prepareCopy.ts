@@ -7,6 +7,7 @@ import { isNetworkFileSystem } from '../../../../shared/storage/classifyMount.ts
 import { isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import { awaitAll } from '../../../../shared/util/awaitAll.ts'
+import { copyLabel } from '../copyVolumeData.ts'
 import { HELPER_IMAGE, HELPER_IMAGES } from '../../../core/images/helperImage.ts'
 import { removeContainer } from '../../../core/containers/createContainer.ts'
 import { imageOf } from '../../../core/state/read/rawService.ts'
@@ -331,6 +332,7 @@ class CopyPreparation {
         name: helperName(record.id, data),
         volume: data || 'the data',
         hostname: record.nodes[side].hostname,
+        labels: { [copyLabel]: data || 'the data' },
         images: known === undefined ? this.#images : [known],
         logins: tools.logins,
       },

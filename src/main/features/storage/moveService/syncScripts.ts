@@ -29,7 +29,7 @@ export const listBlocks = (file: FileEntry): number[] =>
  * Quotes a path for the shell. It uses plain single quotes, because the shell leaves every byte inside them
  * unchanged.
  */
-const quote = (path: string): string => `'${path.replaceAll("'", `'\\''`)}'`
+export const quoteBytes = (path: string): string => `'${path.replaceAll("'", `'\\''`)}'`
 
 /** Splits files into groups in which the paths, plus `extraBytes` for each, take up at most `maxBytes`. */
 function splitBySize(files: readonly FileEntry[], maxBytes: number, extraBytes: number): FileEntry[][] {
@@ -48,7 +48,7 @@ function splitBySize(files: readonly FileEntry[], maxBytes: number, extraBytes: 
 }
 
 const toCommand = (command: string, files: readonly FileEntry[]): string =>
-  [command, ...files.map(({ path }) => quote(path))].join(' ')
+  [command, ...files.map(({ path }) => quoteBytes(path))].join(' ')
 
 /** Splits the files across several commands, so that no command exceeds the argument size limit. */
 const toCommands = (command: string, files: readonly FileEntry[]): string[] =>
@@ -58,8 +58,8 @@ const toGroupedCommands = (files: readonly FileEntry[], commandOf: (file: FileEn
   [...Map.groupBy(files, commandOf)].flatMap(([command, group]) => toCommands(command, group))
 
 /** Prints `ready` if the image has the required programs. */
-export const PROBE_SCRIPT = `set -e
-for each in find stat tar md5sum readlink truncate mkdir rm ln chown chmod touch sync du; do command -v $each; done
+export const probeScript = (morePrograms: readonly string[]): string => `set -e
+for each in find stat tar md5sum readlink truncate mkdir rm ln chown chmod touch sync du ${morePrograms.join(' ')}; do command -v $each; done
 ${DD} if=/dev/null
 tar -cf /dev/null --numeric-owner --no-recursion .
 echo ready`
@@ -112,7 +112,7 @@ export const readBlocksScript = (selection: BlockSelection): string =>
   [...selection]
     .flatMap(([{ path }, blocks]) =>
       toRanges(blocks).map(
-        ({ start, count }) => `${DD} conv=sync if=${quote(path)} skip=${start} count=${count}`,
+        ({ start, count }) => `${DD} conv=sync if=${quoteBytes(path)} skip=${start} count=${count}`,
       ),
     )
     .join('\n')
@@ -121,9 +121,9 @@ export const writeBlocksScript = (selection: BlockSelection): string =>
   [...selection]
     .flatMap(([{ path, size }, blocks]) => [
       ...toRanges(blocks).map(
-        ({ start, count }) => `${DD} conv=notrunc of=${quote(path)} seek=${start} count=${count}`,
+        ({ start, count }) => `${DD} conv=notrunc of=${quoteBytes(path)} seek=${start} count=${count}`,
       ),
-      `truncate -s ${size} ${quote(path)}`,
+      `truncate -s ${size} ${quoteBytes(path)}`,
     ])
     .concat(DRAIN_SCRIPT)
     .join('\n')
@@ -134,7 +134,9 @@ export const writeBlocksScript = (selection: BlockSelection): string =>
  */
 export const attributesScript = (files: readonly FileEntry[]): string =>
   [
-    ...files.flatMap(({ path, linkTo }) => (linkTo === null ? [] : `ln ${quote(linkTo)} ${quote(path)}`)),
+    ...files.flatMap(({ path, linkTo }) =>
+      linkTo === null ? [] : `ln ${quoteBytes(linkTo)} ${quoteBytes(path)}`,
+    ),
     ...toGroupedCommands(files, ({ owner }) => `chown -h ${owner}`),
     ...toGroupedCommands(
       files.filter(({ kind }) => kind !== 'symlink'),
@@ -161,7 +163,7 @@ function hashFileCommands(
   blocks: readonly number[],
   worker: number,
 ): string[] {
-  const path = quote(file.path)
+  const path = quoteBytes(file.path)
   const wholeFileCommand = file.kind === 'symlink' ? `readlink ${path} | md5sum` : `md5sum <${path}`
   // A small buffer lets dd and md5sum work at the same time, and is much cheaper to allocate.
   const reads = BLOCK_BYTES / PIPE_BYTES

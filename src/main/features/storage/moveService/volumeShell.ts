@@ -8,10 +8,10 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import { controlContainer } from '../../../core/docker/api/containers.ts'
 import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
+import { isNodeUnreachable } from '../../../core/jobs/retryPolicy.ts'
 import type { CommandExit, PipeCommand, PipeOptions, Transfer } from '../../../core/transfer/transfer.ts'
-import { copyLabel } from '../copyVolumeData.ts'
 import { tooLargeError } from './fileList.ts'
-import { PROBE_SCRIPT } from './syncScripts.ts'
+import { probeScript } from './syncScripts.ts'
 
 export interface Script {
   /** Shown in the node's process list. */
@@ -178,13 +178,16 @@ interface HelperOptions extends HelperMounts {
   readonly hostname: string
   /** The first image that has the required programs is used. */
   readonly images: readonly string[]
+  /** The programs that are required in addition to those of a move. */
+  readonly programs?: readonly string[]
+  readonly labels: Readonly<Record<string, string>>
   readonly logins: RegistryAuthProvider
 }
 
 /** Starts a helper container that mounts the data. The caller must remove the container, using `name`. */
 export async function openVolumeShell(
   connect: (signal: AbortSignal) => Promise<Engine>,
-  { name, volume, hostname, mounts, workingDir, images, logins: registryAuth }: HelperOptions,
+  { name, volume, hostname, mounts, workingDir, images, programs = [], labels, logins }: HelperOptions,
   signal: AbortSignal,
 ): Promise<{ readonly shell: VolumeShell; readonly image: string }> {
   const subject = `${volume} on ${hostname}`
@@ -193,7 +196,7 @@ export async function openVolumeShell(
     User: '0',
     Entrypoint: ['sleep', String(HELPER_LIFETIME_SECONDS)],
     Healthcheck: { Test: ['NONE'] },
-    Labels: { [copyLabel]: volume },
+    Labels: labels,
     WorkingDir: workingDir,
     HostConfig: {
       NetworkMode: 'none',
@@ -208,12 +211,7 @@ export async function openVolumeShell(
   let reason = ''
   for (const Image of images) {
     try {
-      const id = await createContainer(
-        engine,
-        { ...body, Image },
-        { about: subject, logins: registryAuth, name },
-        signal,
-      )
+      const id = await createContainer(engine, { ...body, Image }, { about: subject, logins, name }, signal)
       await controlContainer(engine, id, 'start', signal, { about: subject })
       const shell: VolumeShell = {
         label: subject,
@@ -223,11 +221,16 @@ export async function openVolumeShell(
           return yield* execStream(await connect(execSignal), id, command, { input, signal: execSignal })
         },
       }
-      const output = await runScript(shell, { name: 'probe', text: PROBE_SCRIPT, isLive: true }, signal)
+      const output = await runScript(
+        shell,
+        { name: 'probe', text: probeScript(programs), isLive: true },
+        signal,
+      )
       if (output.endsWith('ready\n')) return { shell, image: Image }
       reason = `The image ${Image} lacks a program that is required to copy the data.`
     } catch (error) {
       signal.throwIfAborted()
+      if (isNodeUnreachable(error)) throw error
       reason = errorMessage(error)
     }
     await removeContainer(engine, name, signal)

@@ -1,14 +1,12 @@
 // Runs the real scripts with this machine's GNU tools. The lab tests cover BusyBox.
-import { execFileSync, spawn } from 'node:child_process'
-import { once } from 'node:events'
+import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
-import { text } from 'node:stream/consumers'
-import { pipeline } from 'node:stream/promises'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import type { PipeCommand, Transfer } from '../../../core/transfer/transfer.ts'
+import { createLocalShell } from '../../../../testing/storage/localShell.ts'
 import { BLOCK_BYTES } from './syncScripts.ts'
 import type { VolumeShell } from './volumeShell.ts'
 import { VolumeSync } from './volumeSync.ts'
@@ -25,22 +23,7 @@ function createFolders({ afterWrite = '', maxBytes = Infinity } = {}) {
   for (const name of ['source', 'target', 'bin']) mkdirSync(join(root, name))
   // Flushing this machine's disk would slow down the test.
   sh('bin', 'ln -s /bin/true sync')
-  const env = { PATH: `${root}/bin:/usr/bin:/bin` }
-  const shell = (label: string): VolumeShell => ({
-    label,
-    container: label,
-    async *exec([program = '', ...args], input) {
-      const child = spawn(program, args, { cwd: join(root, label), env })
-      const ended = Promise.all([
-        text(child.stderr),
-        once(child, 'close'),
-        pipeline(input, child.stdin).catch(() => {}),
-      ])
-      yield* child.stdout
-      const [stderr] = await ended
-      return { code: child.exitCode, stderr }
-    },
-  })
+  const shell = (label: string): VolumeShell => createLocalShell(label, join(root, label), join(root, 'bin'))
   const pipe: Transfer['pipe'] = async (read, write, { onBytes }) => {
     const source = await run(shell(read.container), read)
     const data = source.stdout.subarray(0, maxBytes)

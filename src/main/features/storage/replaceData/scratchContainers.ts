@@ -5,9 +5,10 @@ import { hostname } from 'node:os'
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { labelMap, parseRecord, text, numberOrZero } from '../../../core/docker/fieldSchemas.ts'
+import { labelMap, list, parseRecord, text, numberOrZero } from '../../../core/docker/fieldSchemas.ts'
 import { listContainers, controlContainer } from '../../../core/docker/api/containers.ts'
 import { isNotFound } from '../../../core/docker/notFound.ts'
+import type { Host } from '../../../core/hosts/host.ts'
 import { removeContainer } from '../../../core/containers/createContainer.ts'
 import { hasInstanceExited, createInstanceId } from '../../../core/store/processInstance.ts'
 
@@ -32,7 +33,13 @@ export const createScratchName = (): string => NAME_PREFIX + randomBytes(6).toSt
 export const isScratch = ({ name }: { readonly name: string }): boolean =>
   name.startsWith(NAME_PREFIX) || name.startsWith(MOVE_HELPER_PREFIX)
 
-const containerRecord = z.object({ Id: z.string(), Created: numberOrZero, State: text, Labels: labelMap })
+const containerRecord = z.object({
+  Id: z.string(),
+  Names: list(z.string()),
+  Created: numberOrZero,
+  State: text,
+  Labels: labelMap,
+})
 
 /** Whether the process that created a container or volume with these labels is gone. */
 export function isAbandoned(labels: Readonly<Record<string, string>>, createdAt: string): boolean {
@@ -40,6 +47,20 @@ export function isAbandoned(labels: Readonly<Record<string, string>>, createdAt:
   // The PID of a process on another machine cannot be checked, so rely on the age of the container or volume.
   const isAlive = host === hostname() ? undefined : () => true
   return hasInstanceExited({ program: instanceIdParts.join(' '), at: createdAt }, currentProcess, isAlive)
+}
+
+const REMOVE_TIMEOUT_MS = 20_000
+/** The names or IDs of this process's containers that could not be removed. */
+const unremoved = new Set<string>()
+
+/** Never throws. If the node does not respond, the next `cleanUpScratch` removes the container. */
+export async function removeScratch(host: Pick<Host, 'engine'>, container: string): Promise<void> {
+  const signal = AbortSignal.timeout(REMOVE_TIMEOUT_MS)
+  try {
+    await removeContainer(await host.engine(signal), container, signal)
+  } catch {
+    unremoved.add(container)
+  }
 }
 
 /**
@@ -53,9 +74,13 @@ export async function cleanUpScratch(engine: Engine, signal: AbortSignal): Promi
     filters: { label: [scratchLabel] },
     about: subject,
   })
-  for (const { Id, Created, State, Labels } of containers.map((each) =>
+  for (const { Id, Names, Created, State, Labels } of containers.map((each) =>
     parseRecord(containerRecord, each, subject),
   )) {
+    if ([Id, ...Names.map((name) => name.slice(1))].some((each) => unremoved.delete(each))) {
+      await removeScratch({ engine: async () => engine }, Id)
+      continue
+    }
     if (!isAbandoned(Labels, new Date(Created * 1000).toISOString())) continue
     if (State === 'running' && uninterruptibleLabel in Labels) continue
     for (const id of (Labels[pausedLabel] ?? '').split(' ').filter(Boolean))

@@ -1,0 +1,161 @@
+// Gives a backup access to one volume on a node: reads it, runs scripts in it, and pauses its writers.
+import { hostname } from 'node:os'
+import type { Host } from '../../../core/hosts/host.ts'
+import { findOfficialHelperImage } from '../../../core/images/helperImage.ts'
+import {
+  cleanUpScratch,
+  createScratchName,
+  type GetManager,
+  isScratch,
+  listVolumeContainers,
+  openVolumeShell,
+  removeScratch,
+  scratchLabels,
+  type VolumeContainer,
+} from '../../storage/index.ts'
+import type { DataInstance } from '../inventory/hostPathData.ts'
+import { RESTIC_IMAGE } from '../restic/resticContainer.ts'
+import { COPIES_FOLDER, REQUIRED_PROGRAMS } from '../sqlite/sqliteFiles.ts'
+import { MAX_PAUSE_MS, SqliteGuard, type OpenShell } from '../sqlite/sqliteGuard.ts'
+import type { TransferProgress } from '../transferProgress.ts'
+import { volumeMounts, withMountedVolume } from '../volumeFiles.ts'
+import type { VolumeItem } from './backupPlan.ts'
+import type { BackupContext } from './backUpVolume.ts'
+
+type VolumeUse = VolumeItem['uses'][number]
+type Read = Parameters<typeof withMountedVolume>[3]
+
+interface Pause {
+  /** If set, the node ends the pause after this time, even if Swarmdeck has lost the connection. */
+  readonly limitMs?: number
+}
+
+export const listWriters = async (
+  host: Host,
+  volume: string,
+  signal: AbortSignal,
+  manager?: GetManager,
+): Promise<VolumeContainer[]> =>
+  (await listVolumeContainers(await host.engine(signal), volume, signal, manager)).filter(
+    (container) => container.running && container.readOnly !== true && !isScratch(container),
+  )
+
+/**
+ * A container that someone else paused must stay paused afterward. If Swarmdeck runs in the container, whose
+ * default hostname is its short ID, nobody would unpause it.
+ */
+export const isPausable = (
+  { id, isPaused }: Pick<VolumeContainer, 'id' | 'isPaused'>,
+  self = hostname(),
+): boolean => isPaused !== true && id.slice(0, 12) !== self
+
+export class VolumeAccess {
+  readonly #reader: VolumeUse
+  /** The reader, and the other nodes that use the same network share. */
+  readonly #uses: readonly VolumeUse[]
+  readonly #hidden: readonly string[]
+  readonly #context: BackupContext
+  readonly #setStatus: TransferProgress['setStatus']
+
+  constructor(
+    { volume, uses }: VolumeItem,
+    { on, hidden }: { readonly on: DataInstance; readonly hidden: readonly string[] },
+    context: BackupContext,
+    { setStatus }: TransferProgress,
+  ) {
+    this.#reader = { volume: volume.name, on }
+    this.#uses = [this.#reader, ...uses.filter((each) => each.on !== on)]
+    this.#hidden = hidden
+    this.#context = context
+    this.#setStatus = setStatus
+  }
+
+  /** Yields the output of `read`, which gets a container that mounts the volume. */
+  read(read: Read, pause: Pause | null, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+    let output = this.#mountAndRead(this.#reader, read, pause, signal)
+    for (const use of pause === null ? [] : this.#uses.slice(1)) {
+      const inner = output
+      output = this.#mountAndRead(use, () => inner, pause, signal)
+    }
+    return output
+  }
+
+  async whilePaused<T>(work: () => Promise<T>, pause: Pause, signal: AbortSignal): Promise<T> {
+    const result = Promise.withResolvers<T>()
+    async function* read(): AsyncGenerator<Uint8Array> {
+      result.resolve(await work())
+      yield* []
+    }
+    await this.read(read, pause, signal).next()
+    return result.promise
+  }
+
+  /** Returns null if no container can write to the volume. */
+  async createSqliteGuard(isFile: boolean, signal: AbortSignal): Promise<SqliteGuard | null> {
+    const writers = await this.#listWriters(this.#reader, signal)
+    if (writers.length === 0 && this.#uses.length === 1) return null
+    const images = this.#context.isIncremental ? [RESTIC_IMAGE] : writers.map(({ imageId }) => imageId)
+    return new SqliteGuard({
+      volume: this.#reader.volume,
+      isFile,
+      isShared: this.#reader.on.class === 'shared',
+      openShell: (each) => this.#openShell(images, each),
+      whilePaused: (work, each) => this.whilePaused(work, { limitMs: MAX_PAUSE_MS }, each),
+    })
+  }
+
+  async #listWriters({ volume, on }: VolumeUse, signal: AbortSignal): Promise<VolumeContainer[]> {
+    return listWriters(await this.#context.tools.nodeHost(on.nodeId, signal), on.hostPath ?? volume, signal)
+  }
+
+  async *#mountAndRead(
+    use: VolumeUse,
+    read: Read,
+    pause: Pause | null,
+    signal: AbortSignal,
+  ): AsyncGenerator<Uint8Array> {
+    const { tools, onPaused } = this.#context
+    const host = await tools.nodeHost(use.on.nodeId, signal)
+    await cleanUpScratch(await host.engine(signal), signal)
+    const writers = pause === null ? [] : await this.#listWriters(use, signal)
+    const options = {
+      volume: use.volume,
+      hidden: use === this.#reader ? this.#hidden : [],
+      paused: writers.filter((each) => isPausable(each)).map(({ id }) => id),
+      pauseLimitMs: pause?.limitMs,
+      logins: tools.logins,
+      setStatus: this.#setStatus,
+      onPaused: (ids: readonly string[]) => onPaused(use.volume, use.on, ids),
+    }
+    yield* withMountedVolume(host, options, signal, read)
+  }
+
+  /** @param images are on the node already, and are tried first */
+  async #openShell(images: readonly string[], signal: AbortSignal): Promise<OpenShell> {
+    const { volume, on } = this.#reader
+    const { tools } = this.#context
+    const host = await tools.nodeHost(on.nodeId, signal)
+    const name = createScratchName()
+    const close = (): Promise<void> => removeScratch(host, name)
+    const options = {
+      name,
+      volume,
+      hostname: on.hostname,
+      mounts: [
+        ...volumeMounts({ volume, hidden: this.#hidden, readOnly: true }),
+        { Type: 'volume', Target: `/${COPIES_FOLDER}`, VolumeOptions: { NoCopy: true } },
+      ],
+      workingDir: '/',
+      images: [...new Set([...images, await findOfficialHelperImage(await host.engine(signal), signal)])],
+      programs: REQUIRED_PROGRAMS,
+      labels: scratchLabels(),
+      logins: tools.logins,
+    }
+    try {
+      return { ...(await openVolumeShell((each) => host.engine(each), options, signal)).shell, close }
+    } catch (error) {
+      await close()
+      throw error
+    }
+  }
+}

@@ -1,0 +1,67 @@
+// Removes entries from a tar archive that Docker wrote, and leaves the others byte for byte. tar-stream cannot
+// do that: it alters names that are not UTF-8, and binary attributes such as file capabilities.
+const BLOCK_BYTES = 512
+const PAX_HEADER = 'x'
+
+export const TAR_END = Buffer.alloc(2 * BLOCK_BYTES)
+
+const padded = (bytes: number): number => Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES
+const readField = (header: Buffer, start: number, length: number): string =>
+  header.toString('latin1', start, start + length).split('\0', 1)[0] ?? ''
+
+/** Each record has the form `LENGTH KEY=VALUE\n`. */
+function parsePax(text: string): Map<string, string> {
+  const fields = new Map<string, string>()
+  for (let rest = text; Number.parseInt(rest, 10) > 0;) {
+    const length = Number.parseInt(rest, 10)
+    const equals = rest.indexOf('=')
+    fields.set(rest.slice(rest.indexOf(' ') + 1, equals), rest.slice(equals + 1, length - 1))
+    rest = rest.slice(length)
+  }
+  return fields
+}
+
+/**
+ * Yields the selected entries without the end marker. The source must detect its own truncation.
+ * @param isSelected receives the name as Latin-1. The name of a folder ends with a slash.
+ */
+export async function* filterTar(
+  archive: AsyncIterable<Uint8Array>,
+  isSelected: (name: string) => boolean,
+): AsyncGenerator<Uint8Array> {
+  /** The headers of the next entry, as far as they have arrived. */
+  let headers = Buffer.alloc(0)
+  /** The position of the entry's own header in `headers`, after any PAX header. */
+  let start = 0
+  let contentBytes = 0
+  let isKept = false
+  for await (const chunk of archive) {
+    const output: Uint8Array[] = []
+    for (let offset = 0; offset < chunk.length;) {
+      const part = chunk.subarray(offset, offset + (contentBytes || start + BLOCK_BYTES - headers.length))
+      offset += part.length
+      if (contentBytes > 0) {
+        contentBytes -= part.length
+        if (isKept) output.push(part)
+        continue
+      }
+      headers = Buffer.concat([headers, part])
+      if (headers.length < start + BLOCK_BYTES) continue
+      const header = headers.subarray(start)
+      const size = Number.parseInt(readField(header, 124, 12), 8) || 0
+      if (start === 0 && readField(header, 156, 1) === PAX_HEADER) {
+        start = BLOCK_BYTES + padded(size)
+        continue
+      }
+      const pax = parsePax(headers.toString('latin1', BLOCK_BYTES, start))
+      const [prefix, name] = [readField(header, 345, 155), readField(header, 0, 100)]
+      const path = pax.get('path') ?? (prefix === '' ? name : `${prefix}/${name}`)
+      isKept = path !== '' && isSelected(path)
+      if (isKept) output.push(headers)
+      contentBytes = padded(Number(pax.get('size') ?? size))
+      headers = Buffer.alloc(0)
+      start = 0
+    }
+    if (output.length > 0) yield Buffer.concat(output)
+  }
+}
