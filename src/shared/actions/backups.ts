@@ -52,7 +52,10 @@ export const backUpData = describeAction(
      * Has no effect if `testEveryDays` is 0.
      */
     testVolumes: z.boolean().optional(),
-    /** What happens to tasks that write to a volume during its backup. Databases keep running while they are dumped. */
+    /**
+     * What happens to tasks that write to a volume during its backup. `run` pauses them only while a SQLite database
+     * is read. Databases keep running while they are dumped.
+     */
     meanwhile: z.enum(['run', 'pause', 'stop']).default('run'),
     /**
      * If true, secret values and saved credentials are included in the cluster definition (the backup of the
