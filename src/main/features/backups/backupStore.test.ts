@@ -285,6 +285,7 @@ test('marks a backup as empty if a test restore finds no data', async () => {
     signal,
   )
   await backups.recordLoad(backup, { holds: '1 database, 10 tables' })
+  await backups.recordLoad(backup, { holds: '0 files, 2 KiB' })
   expect(store.listCached()[0]?.empty).toBeUndefined()
   await backups.recordLoad(backup, { holds: '0 databases, 0 tables' })
   expect(store.listCached()[0]?.empty).toBe(true)

@@ -103,15 +103,14 @@ describe.skipIf(!hasLab)('the default backup', { timeout: 3_600_000 }, () => {
       runs.push({ run, commits, photo, bytes: sizes.reduce((sum, bytes) => sum + bytes) })
     }
     const sizes = runs.map(({ bytes }) => bytes)
-    console.info(`Stored after each run, in MB: ${sizes.map((bytes) => (bytes / 1e6).toFixed(0)).join(' ')}`)
     // Without deletions, the last five runs would add 70%.
-    expect(sizes.at(-1)).toBeLessThan((sizes[KEPT - 1] ?? 0) * 1.15)
+    expect(sizes.at(-1), sizes.join(' ')).toBeLessThan((sizes[KEPT - 1] ?? 0) * 1.15)
 
     let rows: DataWithBackups[] = []
     for await (const { data } of backups.read({ connectionId }))
-      rows = data.filter(({ copies }) => copies.length > 0)
+      rows = data.filter(({ copies }) => copies.length > 0).sort((a, b) => a.name.localeCompare(b.name))
     expect(
-      rows.map(({ name, state, copies, lastTest }) => [name, state, copies.length, lastTest?.passed]).sort(),
+      rows.map(({ name, state, copies, lastTest }) => [name, state, copies.length, lastTest?.passed]),
     ).toEqual([
       ['/srv/app', 'backedUp', KEPT, true],
       ['/srv/site', 'backedUp', KEPT, true],

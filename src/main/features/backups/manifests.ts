@@ -106,9 +106,12 @@ export function redactTest(manifest: BackupManifest): BackupManifest {
   return { ...untested, tested: { ...tested, detail: LOAD_FAILED } }
 }
 
-/** Whether a summary from `loadBackup` reports no data, as in `1 database, 0 tables`. */
+/**
+ * Whether a summary from `loadBackup` reports an empty database, as in `1 database, 0 tables`. A folder with `0 files`
+ * may hold links, and whether it is empty is already known from its backup.
+ */
 export const isEmptySummary = (summary: string): boolean =>
-  /(?:^|, )0 (?:files|tables|documents|keys)\b/.test(summary)
+  /(?:^|, )0 (?:tables|documents|keys)\b/.test(summary)
 
 export const isWrongPassphrase = (cause: unknown): boolean => String(cause).includes('no identity matched')
 

@@ -50,7 +50,7 @@ export interface BackupContext {
 
 export interface VolumeBackup {
   readonly backup: StoredBackup
-  /** Null if nothing could write to the volume during its backup. */
+  /** Null if the volume was not in use, or its writers were paused or stopped throughout. */
   readonly guard: SqliteGuard | null
 }
 

@@ -30,15 +30,18 @@ interface Pause {
   readonly limitMs?: number
 }
 
-export const listWriters = async (
+const listUsers = async (
   host: Host,
   volume: string,
   signal: AbortSignal,
   manager?: GetManager,
 ): Promise<VolumeContainer[]> =>
   (await listVolumeContainers(await host.engine(signal), volume, signal, manager)).filter(
-    (container) => container.running && container.readOnly !== true && !isScratch(container),
+    (container) => container.running && !isScratch(container),
   )
+
+export const listWriters: typeof listUsers = async (...args) =>
+  (await listUsers(...args)).filter(({ readOnly }) => readOnly !== true)
 
 /**
  * A container that someone else paused must stay paused afterward. If Swarmdeck runs in the container, whose
@@ -90,22 +93,23 @@ export class VolumeAccess {
     return result.promise
   }
 
-  /** Returns null if no container can write to the volume. */
+  /** Returns null if no container uses the volume. One that only reads may depend on a writer outside Docker. */
   async createSqliteGuard(isFile: boolean, signal: AbortSignal): Promise<SqliteGuard | null> {
-    const writers = await this.#listWriters(this.#reader, signal)
-    if (writers.length === 0 && this.#uses.length === 1) return null
-    const images = this.#context.isIncremental ? [RESTIC_IMAGE] : writers.map(({ imageId }) => imageId)
+    const { volume, on } = this.#reader
+    const users = await listUsers(
+      await this.#context.tools.nodeHost(on.nodeId, signal),
+      on.hostPath ?? volume,
+      signal,
+    )
+    if (users.length === 0 && this.#uses.length === 1) return null
+    const images = this.#context.isIncremental ? [RESTIC_IMAGE] : users.map(({ imageId }) => imageId)
     return new SqliteGuard({
-      volume: this.#reader.volume,
+      volume,
       isFile,
-      isShared: this.#reader.on.class === 'shared',
+      isShared: on.class === 'shared',
       openShell: (each) => this.#openShell(images, each),
       whilePaused: (work, each) => this.whilePaused(work, { limitMs: MAX_PAUSE_MS }, each),
     })
-  }
-
-  async #listWriters({ volume, on }: VolumeUse, signal: AbortSignal): Promise<VolumeContainer[]> {
-    return listWriters(await this.#context.tools.nodeHost(on.nodeId, signal), on.hostPath ?? volume, signal)
   }
 
   async *#mountAndRead(
@@ -117,7 +121,7 @@ export class VolumeAccess {
     const { tools, onPaused } = this.#context
     const host = await tools.nodeHost(use.on.nodeId, signal)
     await cleanUpScratch(await host.engine(signal), signal)
-    const writers = pause === null ? [] : await this.#listWriters(use, signal)
+    const writers = pause === null ? [] : await listWriters(host, use.on.hostPath ?? use.volume, signal)
     const options = {
       volume: use.volume,
       hidden: use === this.#reader ? this.#hidden : [],
