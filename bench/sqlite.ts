@@ -12,13 +12,13 @@ import { computeStats, formatTable } from './helpers/stats.ts'
 
 const FOLDER = '/srv/bench-sqlite'
 const APP = 'bench-sqlite'
+const createSmallFiles =
+  'for i in $(seq 100); do mkdir $i; head -c 100000 /dev/urandom | split -a 4 -b 100 - $i/; done'
 /** Each case adds to the files of the one before. */
 const CASES = [
   ['1 GB in 1,000 files', 'head -c 1000000000 /dev/urandom | split -a 4 -b 1000000 - film'],
-  [
-    'and 100,000 small files',
-    'for i in $(seq 100); do mkdir $i; head -c 100000 /dev/urandom | split -a 4 -b 100 - $i/; done',
-  ],
+  ['and 100,000 small files', createSmallFiles],
+  ['and 100,000 that sort before the database', `mkdir ../albums; cd ../albums; ${createSmallFiles}`],
 ] as const
 
 export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> {

@@ -6,6 +6,8 @@ import type { SnapshotSources } from '../sqlite/snapshotWithSqlite.ts'
 import type { BackupTools } from '../backupTools.ts'
 import type { NewBackup } from '../backupTypes.ts'
 import type { TransferProgress } from '../transferProgress.ts'
+import { MAX_PAUSE_MS } from '../sqlite/sqliteGuard.ts'
+import { holdScript, toWatchList } from './holdScript.ts'
 import { prepareRepository } from './prepareRepository.ts'
 import { contentPath, snapshotPath, type Repository, type Snapshot } from './repository.ts'
 import { withRestic, type ResticContainer, type ResticOptions } from './resticContainer.ts'
@@ -25,7 +27,6 @@ interface WriterOptions extends Omit<ResticOptions, 'tools'> {
 }
 
 const DISCARD_TIMEOUT_MS = 10_000
-const MAX_HOLD_SECONDS = 600
 /** What a tar archive adds on average. */
 const TAR_BYTES_PER_FILE = 768
 const TAR_BYTES_PER_FOLDER = 512
@@ -67,22 +68,8 @@ type Summary = z.infer<typeof summaryRecord>
 
 interface SaveOptions {
   readonly onBytes?: ((bytes: number) => void) | undefined
-  readonly hold?: { readonly onLine: (line: string) => void; readonly release: Promise<void> }
+  readonly hold?: { readonly onLine: (line: string) => void; readonly release: Promise<Buffer> }
 }
-
-/**
- * restic reads its exclude file after it has opened and locked the repository, which takes about a second. This
- * file is a pipe that stays open until stdin ends. Of restic's reports on single files, only the one for the top
- * folder is passed on. It comes when all files have been read.
- */
-const holdScript = (
-  command: string,
-): string => `set -o pipefail; rm -f /dev/shm/hold; mkfifo /dev/shm/hold; exec 4<&0
-{ exec 3>/dev/shm/hold; echo held; read -r -t ${MAX_HOLD_SECONDS} _ <&4; } &
-${command} --verbose --no-scan --exclude-file /dev/shm/hold | awk '
-  !/"message_type":"verbose_status"/ { print; fflush() }
-  index($0, "\\"item\\":\\"${contentPath('volume')}/\\"") { print "read"; fflush() }'
-code=$?; kill $! 2>/dev/null; exit $code`
 
 /** Runs `restic backup` with the quoted arguments `args`, and returns its summary. */
 export async function saveSnapshot(
@@ -132,7 +119,8 @@ export function createSnapshotSources(
   return {
     create: () => save({ onBytes: progress.bytes === 0 ? progress.add : undefined }),
     hold: async () => {
-      const [held, released, read] = [createEvent(), createEvent(), createEvent()]
+      const [held, read] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+      const released = Promise.withResolvers<Buffer>()
       const onLine = (line: string): void => {
         if (line === 'held') held.resolve()
         if (line === 'read') read.resolve()
@@ -140,13 +128,13 @@ export function createSnapshotSources(
       const saving = save({ hold: { onLine, release: released.promise } })
       await Promise.race([held.promise, saving])
       return {
-        read: async (deadline) => {
-          released.resolve()
-          await waitAtMost(Promise.race([read.promise, saving]), MAX_HOLD_SECONDS * 1000, deadline)
+        read: async (files, deadline) => {
+          released.resolve(toWatchList(files))
+          await waitAtMost(Promise.race([read.promise, saving]), MAX_PAUSE_MS * 2, deadline)
           deadline.throwIfAborted()
         },
         finish: () => {
-          released.resolve()
+          released.resolve(toWatchList([]))
           return saving
         },
       }
@@ -158,8 +146,6 @@ export function createSnapshotSources(
       ),
   }
 }
-
-const createEvent = () => Promise.withResolvers<void>()
 
 function toSnapshot(summary: Summary): Snapshot {
   const files = summary.total_files_processed

@@ -107,18 +107,18 @@ export class ResticContainer {
   /**
    * Yields the stdout of a shell script in which `restic` uses the repository, and returns its result. The stderr
    * in the result names the user's files: pass it only to `toError`.
-   * @param inputEnd the script's stdin is empty, and ends when this promise resolves
+   * @param stdin the script's input, which stays open until this promise resolves
    */
   async *tryStream(
     repository: Repository,
     script: string,
     signal: AbortSignal,
-    inputEnd?: Promise<void>,
+    stdin?: Promise<Buffer>,
   ): AsyncGenerator<Buffer, ResticFailure> {
     const line = await encodeScript(repository, script)
     async function* input(): AsyncGenerator<Buffer> {
       yield line
-      await inputEnd
+      if (stdin !== undefined) yield await stdin
     }
     const stop = new AbortController()
     const isHopeless = createRetryLimit()
@@ -153,9 +153,9 @@ export class ResticContainer {
     script: string,
     signal: AbortSignal,
     onLine: (line: string) => void = () => {},
-    inputEnd?: Promise<void>,
+    stdin?: Promise<Buffer>,
   ): Promise<ResticFailure> {
-    const output = this.tryStream(repository, script, signal, inputEnd)
+    const output = this.tryStream(repository, script, signal, stdin)
     const decoder = new TextDecoder()
     let rest = ''
     for (let next = await output.next(); ; next = await output.next()) {

@@ -86,7 +86,7 @@ async function makeCopies(guard: SqliteGuard, shell: VolumeShell, signal: AbortS
   if (busy.length === 0) return { copied, failed }
   const prepare = async () => {
     const prestarted = prestartScripts(shell, ['copy'])
-    return (deadline: AbortSignal) => copyDatabases(prestarted, busy, deadline)
+    return (_: unknown, deadline: AbortSignal) => copyDatabases(prestarted, busy, deadline)
   }
   const cause = await guard.readPaused(shell, busy, prepare, signal).catch(ifCopyFailed('notCopied' as const))
   for (const path of busy)

@@ -58,7 +58,7 @@ test('ends the pause after a minute, and names the database', async () => {
   const timeout = vi.spyOn(AbortSignal, 'timeout').mockReturnValue(limit.signal)
   onTestFinished(() => timeout.mockRestore())
   const volume = createSqliteVolume('database volume/app.db old')
-  await backUp(volume, async (deadline) => {
+  await backUp(volume, async (_, deadline) => {
     limit.abort()
     deadline.throwIfAborted()
   })

@@ -7,7 +7,7 @@ import type { PreparedRead, SqliteGuard } from './sqliteGuard.ts'
 const CATCH_UP_AFTER_MS = 15_000
 
 export interface HeldSnapshot {
-  /** Lets restic read the files. Resolves once it has read them all, which is before the upload ends. */
+  /** Releases restic. Resolves once it has read the given files, while it continues with the others. */
   readonly read: PreparedRead
   /** Also releases a snapshot that is still held. */
   finish(): Promise<Snapshot>

@@ -5,6 +5,8 @@ import { quoteBytes, runScript, SHARE_BEFORE_PREFIX, type VolumeShell } from '..
 
 export interface SqliteDatabase {
   readonly path: string
+  /** The database and its logs, as far as they exist. */
+  readonly files: readonly string[]
   /** Includes the write-ahead log or rollback journal. */
   readonly bytes: number
   /** The seconds since the last change to any of its files. */
@@ -78,13 +80,14 @@ export async function inspectDatabases(
   const now = Number(records.pop())
   const states = new Map(records.map((record) => [record.split('//')[1], record.split('//')[0] ?? '']))
   return paths.map((path) => {
-    const files = filesOf(path).map((file) => states.get(file) ?? '0 0')
-    const fields = files.map((file) => file.split(' ').map(Number))
+    const versions = filesOf(path).map((file) => states.get(file) ?? '0 0')
+    const fields = versions.map((version) => version.split(' ').map(Number))
     return {
       path,
+      files: filesOf(path).filter((file) => states.has(file)),
       bytes: fields.reduce((sum, [bytes = 0]) => sum + bytes, 0),
       ageSeconds: now - Math.max(...fields.map(([, changedAt = 0]) => changedAt)),
-      version: files.join('\n'),
+      version: versions.join('\n'),
     }
   })
 }

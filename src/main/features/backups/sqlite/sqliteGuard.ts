@@ -43,8 +43,8 @@ export interface SqliteSource {
   whilePaused<T>(work: () => Promise<T>, signal: AbortSignal): Promise<T>
 }
 
-/** Reads the databases. Everything slow that can happen before the pause has already happened. */
-export type PreparedRead = (deadline: AbortSignal) => Promise<void>
+/** Reads the databases' files. Everything slow that can happen before the pause has already happened. */
+export type PreparedRead = (files: readonly string[], deadline: AbortSignal) => Promise<void>
 
 export class SqliteGuard {
   readonly #source: SqliteSource
@@ -89,12 +89,14 @@ export class SqliteGuard {
     for (let pauses = 0; pauses < MAX_PAUSES; pauses += 1) {
       const read = await prepare()
       const prestarted = prestartScripts(shell, ['inspect', 'inspect'])
-      const readVersions = async (deadline: AbortSignal): Promise<string> =>
-        (await inspectDatabases(prestarted, paths, deadline)).map(({ version }) => version).join('\n')
       const readAndCompare = async (deadline: AbortSignal): Promise<Cause | null> => {
-        const before = await readVersions(deadline)
-        await read(deadline)
-        return before === (await readVersions(deadline)) ? null : 'otherWriter'
+        const before = await inspectDatabases(prestarted, paths, deadline)
+        await read(
+          before.flatMap(({ files }) => files),
+          deadline,
+        )
+        const after = await inspectDatabases(prestarted, paths, deadline)
+        return before.every(({ version }, index) => version === after[index]?.version) ? null : 'otherWriter'
       }
       const cause = await this.#source.whilePaused(async () => {
         const start = performance.now()
