@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { DataWithBackups } from '../../../shared/storage/backupOverview.ts'
 import { type LabDestination, openDestination } from '../../../testing/backups/labDestination.ts'
 import { countCommits, querySqlite, SQLITE_IMAGE } from '../../../testing/backups/sqliteApp.ts'
+import { addDefaultRule, KEPT } from '../../../testing/backups/defaultRule.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { dockerOn, labApp, type LabApp } from '../../../testing/lab/labApp.ts'
 import { hasLab, labScript } from '../../../testing/lab/labMachines.ts'
@@ -11,7 +12,6 @@ import { clientOf, runToSuccess } from '../../../testing/storage/volumeMigration
 
 const destination = 'bucket'
 const RUNS = 12
-const KEPT = 7
 const POSTGRES_IMAGE = 'registry.lab:5000/postgres:15'
 const PGDATA = '/var/lib/postgresql/data'
 const stackFile = `
@@ -62,26 +62,7 @@ describe.skipIf(!hasLab)('the default backup', { timeout: 3_600_000 }, () => {
   it('stops growing, and keeps only backups that pass their database’s own check', async () => {
     const { automation, backups } = clientOf(lab)
     const { connectionId } = lab
-    const { id } = await automation.add({
-      connectionId,
-      name: 'Back up all data',
-      on: true,
-      when: { kind: 'schedule', words: '0 3 29 2 *', cron: '0 3 29 2 *', timeZone: 'UTC' },
-      actions: [
-        {
-          kind: 'backup.create',
-          sources: [],
-          hostFolders: true,
-          destination,
-          meanwhile: 'run',
-          secretValues: true,
-          images: true,
-          keep: { copies: KEPT, days: 0 },
-          testEveryDays: 7,
-          testVolumes: true,
-        },
-      ],
-    })
+    const id = await addDefaultRule(lab, destination)
     const folders = ['_srv_app', '_srv_site_media', 'shop_db']
     const runs: Array<{ run: number; commits: number; photo: string; bytes: number }> = []
     let node = 2

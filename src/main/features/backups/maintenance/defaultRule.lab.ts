@@ -2,6 +2,7 @@
 // definitions, which keep expired backups until the end of each run.
 import { afterAll, assert, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLabS3, startLabS3, type LabS3 } from '../../../../testing/backups/labS3.ts'
+import { addDefaultRule, KEPT } from '../../../../testing/backups/defaultRule.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import { dockerOn, labApp, type LabApp } from '../../../../testing/lab/labApp.ts'
 import { hasLab, labScript } from '../../../../testing/lab/labMachines.ts'
@@ -10,7 +11,6 @@ import { clientOf, runToSuccess } from '../../../../testing/storage/volumeMigrat
 
 const destination = 'bucket'
 const MB = 1_000_000
-const KEPT = 7
 const stackFile = `
 services:
   web:
@@ -62,7 +62,7 @@ describe.skipIf(!hasLab || !canStartLabS3)('the default backup rule', { timeout:
     ;[s3, lab] = await Promise.all([startLabS3(), labApp([1, 2, 3], true)])
     await eventually(() => expect(dockerOn(2, 'ps', '-q', '--filter', 'name=shop_web')).not.toBe(''))
     onNode(`head -c ${2 * MB} /dev/urandom >${UPLOADS}/fixed`)
-    const { backups, automation } = clientOf(lab)
+    const { backups } = clientOf(lab)
     const { place, secretKey } = s3
     const passphrase = 'a passphrase for restic'
     await backups.saveDestination({
@@ -73,27 +73,7 @@ describe.skipIf(!hasLab || !canStartLabS3)('the default backup rule', { timeout:
       incremental: true,
       isNew: true,
     })
-    const rule = await automation.add({
-      connectionId: lab.connectionId,
-      name: 'Back up all data',
-      on: true,
-      when: { kind: 'schedule', words: '0 3 29 2 *', cron: '0 3 29 2 *', timeZone: 'UTC' },
-      actions: [
-        {
-          kind: 'backup.create',
-          sources: [],
-          hostFolders: true,
-          destination,
-          meanwhile: 'run',
-          secretValues: true,
-          images: true,
-          keep: { copies: KEPT, days: 0 },
-          testEveryDays: 7,
-          testVolumes: true,
-        },
-      ],
-    })
-    ruleId = rule.id
+    ruleId = await addDefaultRule(lab, destination)
   }, 900_000)
   afterAll(async () => {
     await Promise.all([lab.close(), s3.stop(), removeStack('shop')])
