@@ -146,18 +146,20 @@ export function planBackup(
   const data = context.all.filter((each) => isInScope(each) || each.services.some((name) => names.has(name)))
   const unsupportedInScope = unsupported.filter(isInScope)
   const { failed, skippedNodes } = checkUnreadNodes(services, stack === undefined, context)
+  const items = withoutDuplicates([
+    ...data.flatMap((each) =>
+      isLeftOut(each, exclude) || (isHostPath(each.name) && !hostFolders)
+        ? []
+        : itemsOf(each.source, context),
+    ),
+    ...(failed.length > 0 ? failed : findUnmountedShares(services, context)),
+  ]).map(withOmitted)
   return {
-    items: withoutDuplicates([
-      ...data.flatMap((each) =>
-        isLeftOut(each, exclude) || (isHostPath(each.name) && !hostFolders)
-          ? []
-          : itemsOf(each.source, context),
-      ),
-      ...(failed.length > 0 ? failed : findUnmountedShares(services, context)),
-    ]).map(withOmitted),
+    items,
     skippedPaths: hostFolders ? [] : listPaths(data),
     excluded: [
       ...new Set(data.flatMap((each) => (isLeftOut(each, exclude) ? each.name : []))),
+      ...listWritersOfDumped(services, items, context),
       ...unsupportedInScope.flatMap(({ service, target, excluded }) =>
         excluded ? `${service} at ${target}` : [],
       ),
@@ -166,6 +168,25 @@ export function planBackup(
     skippedNodes,
   }
 }
+
+/** A dump takes the place of the database's volume, but lacks the files that other services write there. */
+const listWritersOfDumped = (
+  services: readonly Service[],
+  items: readonly BackupItem[],
+  { state, volumes }: Context,
+): string[] =>
+  volumes.flatMap((volume) => {
+    const databases = servicesOf(volume, state).filter(
+      ({ database }) => database?.dumpedVolume === volume.name,
+    )
+    if (databases.length === 0 || items.some((item) => item.kind === 'volume' && item.volume === volume))
+      return []
+    return volume.services.flatMap(({ id, name, target, readOnly }) =>
+      !readOnly && services.some((each) => each.id === id && !databases.includes(each))
+        ? `${name} at ${target}`
+        : [],
+    )
+  })
 
 export const nameOf = (item: BackupItem | undefined): string =>
   item === undefined ? '' : item.kind === 'missing' ? item.name : item.data.name

@@ -121,8 +121,16 @@ test('every data mount is saved, or is named as left out', async () => {
     const { backups, excluded } = await backUp(layout)
     const named = [...excluded, ...backups.flatMap(({ omitted }) => omitted)]
     const mounts = layout.services.flatMap((each) => each.mounts)
-    for (const { owner, path, readOnly, isLabeled } of mounts) {
-      if (mounts.some((other) => other.isDumped && other.path === path)) continue
+    for (const { owner, path, target, readOnly, isLabeled } of mounts) {
+      if (mounts.some((other) => other.isDumped && other.path === path)) {
+        const isOwnDump = mounts.some(
+          (other) => other.isDumped && other.path === path && other.owner === owner,
+        )
+        const isAccountedFor =
+          isOwnDump || readOnly || isLabeled || excluded.includes(`${owner} at ${target}`)
+        expect(isAccountedFor, `seed ${seed}: the files of ${owner} in ${path} are lost`).toBe(true)
+        continue
+      }
       const falseClaims = backups.filter(
         ({ path: name, hostPath, entries }) =>
           layout.hasShell &&
