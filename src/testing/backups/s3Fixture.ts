@@ -84,6 +84,8 @@ export async function startS3Server(network?: S3Network): Promise<S3Server> {
     endpoint: `${url}/${bucket}`,
     region,
   })
+  // At midnight UTC, s3mini signs concurrent requests with the key of the day before. This turns its cache off.
+  Object.defineProperty(s3, 'signingKeyDate', { get: () => undefined, set: () => {} })
   try {
     await eventually(async () => void (await s3.createBucket()))
   } catch (error) {

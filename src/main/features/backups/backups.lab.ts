@@ -159,6 +159,10 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
       ).trim()
     dockerOn(2, 'exec', '-d', ...psql, 'BEGIN; LOCK TABLE held; SELECT pg_sleep(300)')
     await eventually(() => expect(locks(true)).toBe('1'))
+    // Until Swarmdeck sees the task as running, it would back up the database's files instead.
+    await eventually(async () =>
+      expect((await read()).find(({ name }) => name === 'shop_db')?.node).toBe('node2'),
+    )
     const countBefore = (await storage.listFiles('shop_db')).length
     const running = await lab.run({ ...backUp, sources: [{ kind: 'database', service: 'shop_db' }] })
     await eventually(async () =>
