@@ -8,7 +8,7 @@ interface FieldsProps {
 }
 
 const SERVICE_MODES = [
-  { value: 'run', label: 'Keep services running, except to read SQLite' },
+  { value: 'run', label: 'Keep services running, but pause for SQLite' },
   { value: 'pause', label: 'Pause containers that write to the volumes' },
   { value: 'stop', label: 'Stop services that write to the volumes' },
 ] as const

@@ -226,7 +226,7 @@ export function findBackupProblems(backups: readonly StoredBackup[]): BackupProb
   else if (newest?.inconsistent === true)
     problems.push({
       state: 'damaged',
-      why: 'A SQLite database changed while it was read, so it may be corrupt in the newest backup. The result of that backup names the file and the cause.',
+      why: 'A SQLite database in the newest backup may be corrupt. That backup’s result names the file and the cause.',
     })
   const tested = backups.find(
     (backup) => backup.tested !== undefined && backup.tested.inferred !== true,
