@@ -113,6 +113,11 @@ test('names a busy database whose journal is outside the mount', async () => {
   expect(() => volume.guard.assertConsistent()).toThrow('does not include the journal')
 })
 
+test('does not treat a failed search as a volume without databases', async () => {
+  const volume = createSqliteVolume("database volume/app.db old; fake awk 'exit 2'")
+  await expect(backUp(volume)).rejects.toMatchObject({ code: 'host.commandFailed' })
+})
+
 test('still backs up on a node that has no image with a shell, and says so', async () => {
   const openShell = () => Promise.reject(new AppError('image.unresolved', 'No image.'))
   const volume = createSqliteVolume('echo film >volume/film', { openShell })

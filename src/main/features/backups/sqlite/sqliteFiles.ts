@@ -52,7 +52,7 @@ export async function findDatabases(
   signal: AbortSignal,
 ): Promise<SqliteDatabase[]> {
   const run = async (text: string): Promise<string[]> =>
-    splitRecords(await runScript(shell, { name: 'find', text, isLive: true }, signal))
+    splitRecords(await runScript(shell, { name: 'find', text }, signal))
   const candidates = new Set(
     (await run(listScript(maxAgeSeconds))).flatMap((record) => {
       const path = record.replace(/^\d+ \d+ /, '')

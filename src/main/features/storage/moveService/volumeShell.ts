@@ -63,7 +63,7 @@ function assertSucceeded(shell: VolumeShell, { name, isLive = false }: Script, e
   // names.
   const reason = diskFull ?? /: ([\w /-]+)$/m.exec(stderr)?.[1] ?? `exit code ${code ?? 'unknown'}`
   throw new AppError('host.commandFailed', `The copy failed in ${shell.label}: ${reason}.`, {
-    hint: 'Check the node’s disk and connection, then try the move again.',
+    hint: 'Check the node’s disk and connection, then try again.',
   })
 }
 
