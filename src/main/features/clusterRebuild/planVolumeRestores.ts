@@ -51,7 +51,10 @@ const toRisk = ({ service, volumes, text, detail }: DataRisk): DataRisk => ({
   detail,
 })
 
-/** The restore of an outer folder may bring back a link, which then leads to data that the node already has. */
+/**
+ * Checks whether the node already has data at a host path. If the path was a symbolic link, also checks the link's
+ * target, because restoring the parent folder recreates the link.
+ */
 async function readTargetState(
   target: Parameters<typeof readHostPathState>[0],
   { items, realPathOf, findSavedCoverage }: DefinitionData,

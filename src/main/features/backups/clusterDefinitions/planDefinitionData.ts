@@ -94,7 +94,7 @@ export function planDefinitionData({ definition, backups, pending, chosen }: Def
   const items = [...Map.groupBy(distinct, ({ name }) => name).values()].flatMap(rankCopies)
   const savedPaths = new Map(definition.hostPaths?.map((each) => [each.path, each]))
   const realPathOf = (path: string): string => savedPaths.get(path)?.realPath ?? path
-  /** Uses the links that the original node had. Assumes no links unless one node reported both paths. */
+  /** `findCoverage` with the real paths in the definition. They are comparable only if they come from the same node. */
   const findSavedCoverage = (path: string, folder: string, omitted?: readonly string[]) => {
     const [inner, outer] = [savedPaths.get(path), savedPaths.get(folder)]
     const isKnown = inner !== undefined && outer !== undefined && inner.nodeId === outer.nodeId

@@ -169,7 +169,7 @@ export function planBackup(
   }
 }
 
-/** A dump takes the place of the database's volume, but lacks the files that other services write there. */
+/** Lists other services that write to a dumped database's volume. Only the dump is saved, so their files are not. */
 const listWritersOfDumped = (
   services: readonly Service[],
   items: readonly BackupItem[],

@@ -93,7 +93,7 @@ export class VolumeAccess {
     return result.promise
   }
 
-  /** Returns null if no container uses the volume. One that only reads may depend on a writer outside Docker. */
+  /** Returns null if no container uses the volume. Read-only containers count, because a program outside Docker may write. */
   async createSqliteGuard(isFile: boolean, signal: AbortSignal): Promise<SqliteGuard | null> {
     const { volume, on } = this.#reader
     const users = await listUsers(

@@ -1,4 +1,4 @@
-// Decides which restore test counts for a series of backups, and when a rule must run the next test.
+// Finds the test that the status “Restore tested” refers to, and decides when a rule must run the next test.
 import type { ActionOf } from '../../../../shared/actions/index.ts'
 import { isSound, retentionPolicy, type RestoreTest } from '../../../../shared/storage/backup.ts'
 import { DAY_MS } from '../../../../shared/util/unitSizes.ts'

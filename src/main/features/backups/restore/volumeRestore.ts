@@ -77,7 +77,7 @@ export class VolumeRestore {
   /** True while the share may contain a mix of old and restored files. Services must stay stopped. */
   #mayBeMixed = false
   #expected: readonly ExpectedFile[] = []
-  /** The folders with the original files of earlier restores whose swap was interrupted. */
+  /** The folders into which earlier, interrupted restores moved the original files. */
   #interrupted: readonly string[] = []
 
   constructor(plan: RestorePlan, stoppedServices: readonly StoppedService[], tools: BackupTools) {

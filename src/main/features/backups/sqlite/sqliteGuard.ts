@@ -43,7 +43,7 @@ export interface SqliteSource {
   whilePaused<T>(work: () => Promise<T>, signal: AbortSignal): Promise<T>
 }
 
-/** Reads the databases' files. Everything slow that can happen before the pause has already happened. */
+/** Reads the databases' files during the pause. Its slow setup, such as starting restic, runs before the pause. */
 export type PreparedRead = (files: readonly string[], deadline: AbortSignal) => Promise<void>
 
 export class SqliteGuard {
@@ -68,7 +68,7 @@ export class SqliteGuard {
     }
   }
 
-  /** A write this recent may share its time with the next one, so it cannot show that a database is idle. */
+  /** A database counts as idle only if its last write is older than this, because file times are imprecise. */
   get marginSeconds(): number {
     return this.#source.isShared ? SHARE_MARGIN_SECONDS : LOCAL_MARGIN_SECONDS
   }

@@ -178,7 +178,7 @@ interface HelperOptions extends HelperMounts {
   readonly hostname: string
   /** The first image that has the required programs is used. */
   readonly images: readonly string[]
-  /** The programs that are required in addition to those of a move. */
+  /** Programs that the image must have, in addition to those that `probeScript` always checks. */
   readonly programs?: readonly string[]
   readonly labels: Readonly<Record<string, string>>
   readonly logins: RegistryAuthProvider
