@@ -25,6 +25,7 @@ export interface LogHistogramProps {
 const BIN_COUNT = 90
 /** The segments of each histogram bar, from bottom to top. */
 const SEGMENTS = ['rest', 'hit', 'warn', 'error'] as const
+const SEGMENT_CLASSES = { rest: classes.rest, hit: classes.hit, warn: classes.warn, error: classes.error }
 const HEIGHT_PX = 36
 const MAX_TICKS = 7
 
@@ -138,7 +139,9 @@ function Bar({ bin, x, scale }: { readonly bin: HistogramBin; readonly x: number
     const size = bin.counts[segment] * scale
     if (size === 0) return null
     top -= size
-    return <rect key={segment} className={classes[segment]} x={x + 1} width={8} y={top} height={size} />
+    return (
+      <rect key={segment} className={SEGMENT_CLASSES[segment]} x={x + 1} width={8} y={top} height={size} />
+    )
   })
 }
 
