@@ -113,9 +113,9 @@ export class ClusterHandle {
     const isIsolated = others.length > 0 && others.every(({ state }) => state !== 'ready')
     if (isIsolated === this.#isIsolated) return
     this.#isIsolated = isIsolated
-    if (!isIsolated) return this.feed.setGoneAddress(null)
+    if (!isIsolated) return this.feed.setCheckResults({ goneAddress: null })
     check(this.#closing.signal).then(
-      (lostAddress) => this.feed.setGoneAddress(this.#isIsolated ? lostAddress : null),
+      (lostAddress) => this.feed.setCheckResults({ goneAddress: this.#isIsolated ? lostAddress : null }),
       () => {},
     )
   }

@@ -182,15 +182,15 @@ export class Clusters {
   }
 
   setPressures(id: string, pressures: readonly ResourcePressure[]): void {
-    this.#open.get(id)?.feed.setPressures(pressures)
+    this.#open.get(id)?.feed.setCheckResults({ pressures })
   }
 
   setBackups(id: string, backups: ServiceBackups | null): void {
-    this.#open.get(id)?.feed.setBackups(backups)
+    this.#open.get(id)?.feed.setCheckResults({ backups })
   }
 
   setShares(id: string, shares: readonly MountedShare[]): void {
-    this.#open.get(id)?.feed.setShares(shares)
+    this.#open.get(id)?.feed.setCheckResults({ shares })
   }
 
   setDataFacts(id: string, changes: Partial<DataFacts>): void {
@@ -198,11 +198,11 @@ export class Clusters {
   }
 
   setSites(id: string, sites: readonly MonitoredSite[]): void {
-    this.#open.get(id)?.feed.setSites(sites)
+    this.#open.get(id)?.feed.setCheckResults({ sites })
   }
 
   setBrokenRoutes(id: string, routes: readonly BrokenRoute[]): void {
-    this.#open.get(id)?.feed.setBrokenRoutes(routes)
+    this.#open.get(id)?.feed.setCheckResults({ brokenRoutes: routes })
   }
 
   /**
