@@ -8,13 +8,13 @@ import { toAppError } from './toAppError.ts'
 export function toSwarmError(error: unknown, subject: string): AppError {
   if (error instanceof AppError) return error
   const message = error instanceof Error ? error.message : ''
-  if (/\bis ambiguous\b|\bmatches found\b/i.test(message)) {
+  if (/\b\d+ matches found\b/.test(message)) {
     return new AppError('input.invalid', `More than one object matches ${subject}.`, {
       hint: 'Use the full ID.',
       cause: error,
     })
   }
-  if (/code = DeadlineExceeded/.test(message)) {
+  if (/rpc error: code = DeadlineExceeded/.test(message)) {
     return new AppError('timeout', `Docker timed out on the request for ${subject}.`, {
       hint: 'Managers can be unresponsive for a minute or two while they elect a leader. Check whether the change was applied, then try again.',
       cause: error,

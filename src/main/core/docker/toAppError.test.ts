@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { CommandEnded } from '../ssh/channelSocket.ts'
+import { isLeaderless } from '../state/leaderElection.ts'
+import { toSwarmError } from './swarmError.ts'
 import { toAppError } from './toAppError.ts'
 
 const apiError = (statusCode: number, message: string): Error =>
@@ -40,6 +42,18 @@ describe('a Docker API error', () => {
       "rpc error: code = Unknown desc = The swarm does not have a leader. It's possible that too few managers are online.",
       'swarm.noQuorum',
     ],
+    [500, 'rpc error: code = Unknown desc = raft: no elected cluster leader', 'swarm.noQuorum'],
+    [
+      500,
+      'Could not attach to network shop: rpc error: code = Unknown desc = The swarm does not have a leader.',
+      'swarm.noQuorum',
+    ],
+    [503, 'This node is not part of a swarm', 'swarm.none'],
+    [
+      400,
+      "rpc error: code = FailedPrecondition desc = can't remove member from the raft: this would result in a loss of quorum",
+      'engine.invalid',
+    ],
     [400, 'client version 1.40 is too old. Minimum supported API version is 1.44', 'docker.tooNew'],
     [400, 'client version 1.52 is too new. Maximum supported API version is 1.41', 'docker.tooOld'],
   ])('%d %s is %s', (status, text, code) => {
@@ -49,6 +63,26 @@ describe('a Docker API error', () => {
     // docker-modem does not parse the response of a stream request.
     const streamError = Object.assign(apiError(status, text), { json: null, reason: undefined })
     expect(toAppError(streamError, 'Scaling web')).toMatchObject({ code, message: error.message })
+  })
+  it.each([
+    'quorum',
+    'DeadlineExceeded',
+    'no leader',
+    'swarm is locked',
+    'not a swarm manager',
+    'The swarm does not have a leader',
+    'client version 2 is too new',
+    'update out of sequence',
+    'code = DeadlineExceeded',
+    'it is ambiguous',
+  ])('is not classified by the object name “%s”', (name) => {
+    const errors = [
+      apiError(404, `network ${name} not found`),
+      apiError(409, `network with name ${name} already exists`),
+      apiError(500, `failed to create endpoint on network ${name}: no free addresses`),
+    ].map((error) => toSwarmError(error, `network ${name}`))
+    expect(errors.map(({ code }) => code)).toEqual(['engine.notFound', 'engine.conflict', 'engine.failed'])
+    expect(errors.filter(isLeaderless)).toEqual([])
   })
   it('with status 403 is not retryable and mentions socket proxies', () => {
     const error = toAppError(apiError(403, 'forbidden by administrative rules'), 'Creating the network')

@@ -95,24 +95,37 @@ const isInterruptedDial = (error: Error): boolean =>
 const forbiddenHint =
   'If you use a socket proxy or an authorization plugin, configure it to allow this request. Otherwise, fix the problem named in the error.'
 
-/** Docker's status codes are coarse, so swarm conditions are detected from moby/swarmkit error messages. */
+/**
+ * Docker reports all of these conditions with status 500 or 503, so only the message tells them apart. Each
+ * entry is the start of a message in Moby or SwarmKit. The first match wins.
+ */
+const SWARM_CONDITIONS: ReadonlyArray<readonly [string, ErrorCode]> = [
+  ['Swarm is encrypted and ', 'swarm.locked'],
+  ["This node is not a swarm manager. Worker nodes can't be used", 'swarm.notManager'],
+  ['This node is not a swarm manager. Manager is being prepared', 'swarm.noQuorum'],
+  ['This node is not a swarm manager.', 'swarm.none'],
+  ['This node is not part of a swarm', 'swarm.none'],
+  ['The swarm does not have a leader', 'swarm.noQuorum'],
+  ['raft: no elected cluster leader', 'swarm.noQuorum'],
+  ['update out of sequence', 'engine.conflict'],
+]
+
+/** Ignores a phrase in the middle of a clause, where it can be the name of an object. */
+const startsClause = (text: string, phrase: string): boolean =>
+  text.startsWith(phrase) || text.includes(`: ${phrase}`) || text.includes(` desc = ${phrase}`)
+
+/** Returns the condition that a server error or the `Swarm.Error` field of GET /info describes. */
+export const findSwarmCondition = (text: string): ErrorCode | undefined =>
+  SWARM_CONDITIONS.find(([phrase]) => startsClause(text, phrase))?.[1]
+
 function toErrorCode(status: number, text: string): ErrorCode {
-  if (/swarm is encrypted|needs to be unlocked|swarm is locked/i.test(text)) return 'swarm.locked'
-  if (/worker nodes can't be used|is not a swarm manager\. (?:worker|either)/i.test(text))
-    return 'swarm.notManager'
-  // This must precede the next check: the error of a starting or partitioned manager also contains the text
-  // "not a swarm manager".
-  if (/manager is being prepared/i.test(text)) return 'swarm.noQuorum'
-  if (/not a swarm manager|not part of a swarm|not participating as/i.test(text)) return 'swarm.none'
-  if (/does not have a leader|lost quorum|no leader|raft: no elected|quorum/i.test(text))
-    return 'swarm.noQuorum'
-  if (/client version .* is too new/i.test(text)) return 'docker.tooOld'
-  if (/client version .* is too old/i.test(text)) return 'docker.tooNew'
-  if (/update out of sequence/i.test(text)) return 'engine.conflict'
+  if (status >= 500) return findSwarmCondition(text) ?? 'engine.failed'
+  if (/^client version \S+ is too new/.test(text)) return 'docker.tooOld'
+  if (/^client version \S+ is too old/.test(text)) return 'docker.tooNew'
   if (status === 404) return 'engine.notFound'
   if (status === 409) return 'engine.conflict'
   // 4xx errors from Docker or a proxy are permanent, except for 408 and 429.
-  if (status >= 400 && status < 500 && status !== 408 && status !== 429) return 'engine.invalid'
+  if (status >= 400 && status !== 408 && status !== 429) return 'engine.invalid'
   return 'engine.failed'
 }
 

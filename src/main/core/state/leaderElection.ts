@@ -10,7 +10,7 @@ const RETRY_INTERVAL_MS = 500
 /** Whether Docker timed out waiting for the managers (20 s). The request may still have been applied. */
 export const isManagerTimeout = (error: unknown): boolean =>
   error instanceof Error &&
-  (/deadline ?exceeded/i.test(error.message) ||
+  (/rpc error: code = DeadlineExceeded|context deadline exceeded/.test(error.message) ||
     // `toSwarmError` puts Docker's deadline error in `cause`. Check the code too, because a failed swarm join
     // can wrap the same error.
     (error instanceof AppError && error.code === 'timeout' && isManagerTimeout(error.cause)))

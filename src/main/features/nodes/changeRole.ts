@@ -155,7 +155,7 @@ const roleOf = ({ Spec: { Role } }: RawNode): SwarmNode['role'] => (Role === 'ma
 /** Converts SwarmKit's role change errors to the same codes that Swarmdeck's own checks use. */
 function toRoleError(error: unknown, operation: string): unknown {
   if (!(error instanceof AppError)) return error
-  const text = `${error.message} ${JSON.stringify(error.details?.['engine'] ?? '')} ${getDockerMessage(error.cause)}`
+  const text = `${error.message} ${getDockerMessage(error.cause)}`
   if (/would result in a loss of quorum/i.test(text)) {
     return new AppError(
       'swarm.quorumAtRisk',

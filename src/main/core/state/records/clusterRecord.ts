@@ -2,6 +2,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import { createNoQuorumError } from '../../docker/swarmError.ts'
+import { findSwarmCondition } from '../../docker/toAppError.ts'
 import type { ClusterInfo } from '../../../../shared/state/cluster.ts'
 import { describeExpiredCertificate } from '../expiredCertificate.ts'
 import { flag, list, oneOf, parseRecord, text, numberOrZero } from '../../docker/fieldSchemas.ts'
@@ -38,8 +39,7 @@ const swarmRecord = z.object({
   DataPathPort: numberOrZero,
 })
 
-export const isNoQuorumMessage = (message: string): boolean =>
-  /does not have a leader|too few managers|no elected primary|quorum/i.test(message)
+const isNoQuorumMessage = (message: string): boolean => findSwarmCondition(message) === 'swarm.noQuorum'
 
 /**
  * Checks that GET /info describes a manager of a working swarm.
