@@ -3,8 +3,8 @@
 // A temporary error does not prove that the request had no effect, so retry only idempotent requests.
 import { AppError, type AppErrorData, type ErrorCode } from '../../../shared/errors.ts'
 
-/** An error code, or a group of codes such as `ssh.*`. */
-type CodePattern = ErrorCode | `${'ssh' | 'docker' | 'tls' | 'swarm' | 'nodeLink'}.*`
+/** An error code, or a group of codes such as `docker.*`. */
+type CodePattern = ErrorCode | `${'docker' | 'tls' | 'swarm' | 'nodeLink'}.*`
 
 const hasCode = (error: unknown, ...patterns: CodePattern[]): boolean =>
   error instanceof AppError &&
@@ -19,28 +19,27 @@ const SWARM_REJECTIONS: readonly ErrorCode[] = [
   'swarm.unlockKeyWrong',
 ]
 
+/**
+ * Excludes problems with credentials and host keys. Only the user can fix them, and fail2ban blocks a client
+ * after a few failed logins.
+ */
+const isSshOutage = (error: unknown): boolean =>
+  hasCode(error, 'ssh.unreachable', 'ssh.jumpFailed', 'ssh.forwardRefused', 'ssh.protocol') ||
+  (error instanceof AppError && isInconclusiveAuthFailure(error))
+
 /** The default for a running operation: the connection is down, or the swarm is temporarily unavailable. */
 export const isTransientError = (error: unknown): boolean =>
   error instanceof AppError &&
   !SWARM_REJECTIONS.includes(error.code) &&
-  (error.retryable || hasCode(error, 'ssh.*', 'docker.*', 'tls.*', 'swarm.*'))
+  (error.retryable || isSshOutage(error) || hasCode(error, 'docker.*', 'tls.*', 'swarm.*'))
 
 /**
  * For a node whose Docker daemon restarts. Docker's own responses (`engine.failed`, `swarm.*`) are excluded,
- * because the caller must evaluate them. A restart also cannot explain a changed host key or a TLS error.
+ * because the caller must evaluate them. A restart also cannot explain a TLS error.
  */
 export const isNodeUnreachable = (error: unknown): boolean =>
-  !hasCode(error, 'ssh.hostKeyChanged') &&
-  hasCode(
-    error,
-    'ssh.*',
-    'docker.*',
-    'nodeLink.*',
-    'link.lost',
-    'timeout',
-    'cancelled',
-    'connection.notConnected',
-  )
+  isSshOutage(error) ||
+  hasCode(error, 'docker.*', 'nodeLink.*', 'link.lost', 'timeout', 'cancelled', 'connection.notConnected')
 
 /**
  * Whether a reboot could explain the error. For example, a server that is shutting down or starting may
@@ -49,14 +48,10 @@ export const isNodeUnreachable = (error: unknown): boolean =>
 export const isRebootError = (error: unknown): boolean =>
   isTransientError(error) || hasCode(error, 'nodeLink.*', 'host.noShell', 'cancelled')
 
-/**
- * For a node that is told to leave the swarm, and may still be restarting or changing its role. Rejected
- * credentials are not retried, because one attempt per second could lock the user out.
- */
+/** For a node that is told to leave the swarm, and may still be restarting or changing its role. */
 export const isTransientLeaveError = (error: unknown): boolean =>
-  !isRejectedLogin(error) &&
-  (isTransientError(error) ||
-    hasCode(error, 'swarm.quorumAtRisk', 'swarm.lastManager', 'nodeLink.otherMachine', 'cancelled'))
+  isTransientError(error) ||
+  hasCode(error, 'swarm.quorumAtRisk', 'swarm.lastManager', 'nodeLink.otherMachine', 'cancelled')
 
 /** For a role change that directly follows another. Docker rejects it until the first change is committed. */
 export const isRoleChangePending = (error: unknown): boolean =>
@@ -82,5 +77,12 @@ export const isInconclusiveAuthFailure = ({
 }: Pick<AppErrorData, 'code' | 'details'>): boolean =>
   code === 'ssh.authFailed' && details?.['undecided'] === true
 
-export const isRejectedLogin = (error: unknown): boolean =>
-  error instanceof AppError && error.code === 'ssh.authFailed' && !isInconclusiveAuthFailure(error)
+/**
+ * Whether the SSH server may have counted a failed login. A missing passphrase or password is also reported
+ * after the server has rejected other keys.
+ */
+export const isFailedLogin = ({ code }: Pick<AppErrorData, 'code'>): boolean =>
+  code === 'ssh.authFailed' || code === 'ssh.passphraseNeeded' || code === 'ssh.secretNeeded'
+
+/** How long background work waits after a failed login. Servers count failures over 10 to 15 minutes. */
+export const FAILED_LOGIN_DELAY_MS = 15 * 60_000

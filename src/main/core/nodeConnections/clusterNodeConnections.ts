@@ -28,7 +28,7 @@ import { NodeConnection } from './nodeConnection.ts'
 import { connectToNode, type ReachNodeDeps } from './connectToNode.ts'
 import { fillMissingSecrets, CustomRoutes } from './customRoutes.ts'
 import { simulatedHost } from './simulatedHost.ts'
-import { isInconclusiveAuthFailure } from '../jobs/retryPolicy.ts'
+import { FAILED_LOGIN_DELAY_MS, isFailedLogin, isInconclusiveAuthFailure } from '../jobs/retryPolicy.ts'
 
 export interface ClusterNodeConnectionsDeps {
   readonly connectionId: string
@@ -59,9 +59,8 @@ const INCONCLUSIVE_AUTH_RETRY_MS = 60_000
 type FailedState = Extract<NodeConnectionState, { state: 'failed' }>
 
 const areCredentialsRejected = ({ error, testedAt }: FailedState): boolean =>
-  (error.code === 'ssh.authFailed' &&
-    !(isInconclusiveAuthFailure(error) && Date.now() - Date.parse(testedAt) >= INCONCLUSIVE_AUTH_RETRY_MS)) ||
-  error.code === 'ssh.secretNeeded'
+  isFailedLogin(error) &&
+  !(isInconclusiveAuthFailure(error) && Date.now() - Date.parse(testedAt) >= INCONCLUSIVE_AUTH_RETRY_MS)
 
 /** Only an active manager can report the state of the swarm. */
 function assertActiveManager(name: string, { state, manager }: SwarmMembership): void {
@@ -77,6 +76,8 @@ export class ClusterNodeConnections {
   readonly #routes: NodeRoutes
   readonly #simulatedNodeIds = new Set<string>()
   readonly #nodes = new Map<string, NodeConnection>()
+  /** The last rejected login of a failover, by node ID. The search for a manager repeats every few seconds. */
+  readonly #failoverRejections = new Map<string, { readonly error: AppError; readonly at: number }>()
   readonly #listeners = new Set<() => void>()
   readonly #slots = new Semaphore(MAX_CONCURRENT_NODES)
   #cachedSavedHost: Host | null = null
@@ -223,6 +224,7 @@ export class ClusterNodeConnections {
       (each) => each.way === 'own' || (each.way === row.way && each.way !== 'connection'),
     )
     if (way === undefined) return null
+    this.#assertNoRecentRejection(row.nodeId)
     const host = this.#deps.openHost(way.endpoint, way.secrets)
     try {
       const engine = await host.engine(signal)
@@ -230,9 +232,21 @@ export class ClusterNodeConnections {
       const membership = await runWithTimeout(signal, MEMBERSHIP_CHECK_TIMEOUT_MS, read, () => null)
       if (membership !== null) assertActiveManager(row.hostname, membership)
       return way
+    } catch (error) {
+      if (error instanceof AppError && isFailedLogin(error) && !isInconclusiveAuthFailure(error))
+        this.#failoverRejections.set(row.nodeId, { error, at: Date.now() })
+      throw error
     } finally {
       await host.close()
     }
+  }
+
+  #assertNoRecentRejection(nodeId: string): void {
+    const rejection = this.#failoverRejections.get(nodeId)
+    const state = this.#nodes.get(nodeId)?.state
+    if (rejection === undefined || Date.now() - rejection.at >= FAILED_LOGIN_DELAY_MS) return
+    const hasConnectedSince = state?.state === 'ready' && Date.parse(state.testedAt) > rejection.at
+    if (!hasConnectedSince) throw rejection.error
   }
 
   async #findNewRoute({ nodeId, hostname }: NodeConnectionRow, signal: AbortSignal): Promise<RouteCandidate> {

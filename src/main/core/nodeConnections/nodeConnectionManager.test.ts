@@ -30,17 +30,50 @@ describe('a host', () => {
     expect(first).toBe(second)
     expect(fixture.addresses()).toEqual(['ops@10.0.0.12'])
   })
-  it('is not retried in the background after its credentials were rejected', async () => {
-    fixture.machines.set('ops@10.0.0.12', new AppError('ssh.authFailed', 'Refused.'))
-    const refused = expect.objectContaining({ code: 'ssh.authFailed' })
-    await expect(fixture.links.hostUnlessRefused(id, 'n2', never)).rejects.toEqual(refused)
-    const tried = fixture.addresses().length
-    await expect(fixture.links.hostUnlessRefused(id, 'n2', never)).rejects.toEqual(refused)
-    expect(fixture.addresses()).toHaveLength(tried)
-    fixture.machines.set('ops@10.0.0.12', { nodeId: 'n2' })
-    await fixture.links.test(id, 'n2', never)
-    expect((await fixture.links.hostUnlessRefused(id, 'n2', never)).address).toBe('ops@10.0.0.12')
-  })
+  it.each(['ssh.authFailed', 'ssh.passphraseNeeded'] as const)(
+    'is not retried in the background after %s',
+    async (code) => {
+      fixture.machines.set('ops@10.0.0.12', new AppError(code, 'Refused.'))
+      const refused = expect.objectContaining({ code })
+      await expect(fixture.links.hostUnlessRefused(id, 'n2', never)).rejects.toEqual(refused)
+      const tried = fixture.addresses().length
+      await expect(fixture.links.hostUnlessRefused(id, 'n2', never)).rejects.toEqual(refused)
+      expect(fixture.addresses()).toHaveLength(tried)
+      fixture.machines.set('ops@10.0.0.12', { nodeId: 'n2' })
+      await fixture.links.test(id, 'n2', never)
+      expect((await fixture.links.hostUnlessRefused(id, 'n2', never)).address).toBe('ops@10.0.0.12')
+    },
+  )
+  it.each(['after 15 minutes', 'after a successful test'])(
+    'that rejected the login of a failover is tried again only %s',
+    async (when) => {
+      vi.useFakeTimers({ toFake: ['Date'] })
+      const state = createClusterState('n1', 'n2')
+      const manager = { leader: false, reachability: 'reachable', address: '10.0.0.12:2377' } as const
+      const second = sampleNode({ ...state.nodes.get('n2'), role: 'manager', manager })
+      fixture.snapshot = { ...state, nodes: new Map([...state.nodes, ['n2', second]]) }
+      await fixture.notifyChange()
+      await fixture.links.host(id, 'n2', never)
+      fixture.machines.set('ops@10.0.0.12', new AppError('ssh.authFailed', 'Refused.'))
+      const search = () =>
+        expect(fixture.links.otherManager(id, never)).rejects.toMatchObject({
+          others: [{ error: { code: 'ssh.authFailed' } }],
+        })
+      await search()
+      const tried = fixture.addresses().length
+      await search()
+      expect(fixture.addresses()).toHaveLength(tried)
+      fixture.machines.set('ops@10.0.0.12', { nodeId: 'n2' })
+      fixture.engines
+        .get('n2')
+        ?.stub('/info', {
+          body: { Swarm: { NodeID: 'n2', LocalNodeState: 'active', ControlAvailable: true } },
+        })
+      vi.setSystemTime(Date.now() + (when === 'after 15 minutes' ? 15 * 60_000 : 1000))
+      if (when === 'after a successful test') await fixture.testNode('n2')
+      expect(await fixture.links.otherManager(id, never)).toMatchObject({ nodeId: 'n2' })
+    },
+  )
   it('is retried a minute after an inconclusive login failure, such as during boot', async () => {
     vi.useFakeTimers({ toFake: ['Date'] })
     const hungUp = new AppError('ssh.authFailed', 'It hung up.', { details: { undecided: true } })

@@ -79,39 +79,42 @@ it('connects only a few clusters at a time', async () => {
   expect(fifth - first).toBeGreaterThan(2_000)
 })
 
-it('does not retry a rejected password on every use', async () => {
-  let offered = 0
-  const server = await startSshServer({
-    login: (login) => {
-      if (login.method === 'password') offered += 1
-      login.reject(['password'])
-    },
-  })
-  const key = Buffer.from(server.hostKeys[0]?.split(' ')[1] ?? '', 'base64')
-  const endpoint = {
-    kind: 'ssh',
-    host: '127.0.0.1',
-    port: server.port,
-    user: 'ops',
-    hostKey: parseHostKey(key).fingerprint,
-    auth: { kind: 'password', password: 'wrong' },
-  } as const
-  const draft = connectionDraft.parse({ name: 'locked out', endpoint })
-  const { id } = await app.handlers.connections.add(draft, app.context)
-  const use = (): Promise<unknown> => app.handlers.cluster.info({ connectionId: id }, app.context)
-  const refused = { code: 'ssh.authFailed' }
-  await expect(use()).rejects.toMatchObject(refused)
-  const start = Date.now() - performance.now()
-  let later = 10 * 60_000
-  const clock = vi.spyOn(Date, 'now').mockImplementation(() => start + performance.now() + later)
-  try {
+it.each([{ kind: 'password', password: 'wrong' }, { kind: 'auto' }])(
+  'does not retry a rejected login ($kind) on every use',
+  async (auth) => {
+    let offered = 0
+    const server = await startSshServer({
+      login: (login) => {
+        if (login.method === 'none') offered += 1
+        login.reject([auth.kind === 'password' ? 'password' : 'publickey'])
+      },
+    })
+    const key = Buffer.from(server.hostKeys[0]?.split(' ')[1] ?? '', 'base64')
+    const endpoint = {
+      kind: 'ssh',
+      host: '127.0.0.1',
+      port: server.port,
+      user: 'ops',
+      hostKey: parseHostKey(key).fingerprint,
+      auth,
+    } as const
+    const draft = connectionDraft.parse({ name: 'locked out', endpoint })
+    const { id } = await app.handlers.connections.add(draft, app.context)
+    const use = (): Promise<unknown> => app.handlers.cluster.info({ connectionId: id }, app.context)
+    const refused = { code: 'ssh.authFailed' }
     await expect(use()).rejects.toMatchObject(refused)
-    expect(offered).toBe(1)
-    later *= 2
-    await expect(use()).rejects.toMatchObject(refused)
-    expect(offered).toBe(2)
-  } finally {
-    clock.mockRestore()
-    await server.close()
-  }
-})
+    const start = Date.now() - performance.now()
+    let later = 10 * 60_000
+    const clock = vi.spyOn(Date, 'now').mockImplementation(() => start + performance.now() + later)
+    try {
+      await expect(use()).rejects.toMatchObject(refused)
+      expect(offered).toBe(1)
+      later *= 2
+      await expect(use()).rejects.toMatchObject(refused)
+      expect(offered).toBe(2)
+    } finally {
+      clock.mockRestore()
+      await server.close()
+    }
+  },
+)

@@ -17,13 +17,14 @@ import { watchChanges } from '../jobs/watchChanges.ts'
 import { ConnectionList, type ConnectionPatch } from './connectionList.ts'
 import { addressOf } from '../dockerEndpoints/endpoint.ts'
 import type { Engine } from '../docker/engine.ts'
+import { FAILED_LOGIN_DELAY_MS, isFailedLogin } from '../jobs/retryPolicy.ts'
 import { Semaphore } from '../jobs/semaphore.ts'
 import type { Attempt, TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import { testConnection } from '../docker/testConnection.ts'
 import type { FallbackManager } from '../nodeConnections/nodeConnections.ts'
 import type { CurrentRoute } from '../nodeConnections/nodeRoutes.ts'
 import { ClusterHandle, type Recorder } from './clusterHandle.ts'
-import { hopsOf, splitEndpoint } from '../store/endpointSecrets.ts'
+import { splitEndpoint } from '../store/endpointSecrets.ts'
 import type { SavedConnection } from '../store/savedConnections.ts'
 import type { Store } from '../store/store.ts'
 import type { ClusterFeed } from './clusterFeed.ts'
@@ -49,11 +50,6 @@ export interface ManagerFinder {
 
 /** The minimum delay between connection attempts after a permanent failure, such as a changed host key. */
 const RETRY_ON_USE_MS = 15_000
-/**
- * How long to wait before retrying a rejected password. Servers often lock an account after a few failed
- * logins within 15 minutes.
- */
-const PASSWORD_RETRY_MS = 15 * 60_000
 /** Timeout for reading a host's addresses. */
 const ADDRESS_TIMEOUT_MS = 8_000
 /** Limited because clusters may share a jump host, and sshd drops logins beyond its MaxStartups limit. */
@@ -138,8 +134,7 @@ export class Clusters {
     const { state } = link
     // Without a cooldown, every request to a failed connection would trigger another login attempt.
     if (state.state === 'failed' && state.nextTryAt === null) {
-      const isPassword = state.error.code === 'ssh.authFailed' && this.#usesPassword(id)
-      const cooldownMs = isPassword ? PASSWORD_RETRY_MS : RETRY_ON_USE_MS
+      const cooldownMs = isFailedLogin(state.error) ? FAILED_LOGIN_DELAY_MS : RETRY_ON_USE_MS
       if (Date.now() - Date.parse(state.since) < cooldownMs) throw AppError.fromData(state.error)
     }
     return link.ready(signal)
@@ -496,10 +491,6 @@ export class Clusters {
     })
     this.#closing.add(settled)
     void settled.finally(() => this.#closing.delete(settled))
-  }
-
-  #usesPassword(id: string): boolean {
-    return hopsOf(this.#list.get(id).endpoint).some(({ auth }) => auth.kind === 'password')
   }
 
   #waitsForSecret(id: string): boolean {

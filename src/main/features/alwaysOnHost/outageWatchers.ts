@@ -5,14 +5,12 @@ import { z } from 'zod'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { asAppError } from '../../../shared/rpc/dispatch.ts'
 import { pluralize } from '../../core/actions/previewText.ts'
+import { FAILED_LOGIN_DELAY_MS, isFailedLogin } from '../../core/jobs/retryPolicy.ts'
 import type { SelfCheck } from '../alerts/index.ts'
 import { storedDocument } from '../../core/store/database.ts'
 import { readStatus, type HostConnection } from './hostConnection.ts'
 
 const CHECK_INTERVAL_MS = 30_000
-/** Wait longer after a rejected login, because servers may lock the account after a few failures. */
-const REFUSED_LOGIN_DELAY_MS = 15 * 60_000
-const LOGIN_ERRORS: readonly string[] = ['ssh.authFailed', 'host.rootNeeded']
 
 interface HostStatus {
   readonly name: string
@@ -54,7 +52,7 @@ export class HostWatch {
 
   /** Returns false if no check was due, or if `reset` was called during the check. */
   async checkIfDue(now: number): Promise<boolean> {
-    const delayMs = this.#isLoginRefused() ? REFUSED_LOGIN_DELAY_MS : CHECK_INTERVAL_MS
+    const delayMs = this.#isLoginRefused() ? FAILED_LOGIN_DELAY_MS : CHECK_INTERVAL_MS
     if (this.#pending !== null || Math.abs(now - this.#checkedAt) < delayMs) return false
     this.#checkedAt = now
     const name = this.#connection.chosen()?.name
@@ -85,7 +83,8 @@ export class HostWatch {
   }
 
   #isLoginRefused(): boolean {
-    return LOGIN_ERRORS.includes(this.#status?.error?.code ?? '')
+    const error = this.#status?.error ?? null
+    return error !== null && (isFailedLogin(error) || error.code === 'host.rootNeeded')
   }
 }
 

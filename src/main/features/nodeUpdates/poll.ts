@@ -4,13 +4,17 @@ import { pause } from '../../../shared/util/pause.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { StepProgress } from '../../core/actions/steps.ts'
 import { pollAttempts } from '../../core/jobs/waitUntil.ts'
-import { isRebootError, isRejectedLogin } from '../../core/jobs/retryPolicy.ts'
+import { isFailedLogin, isRebootError } from '../../core/jobs/retryPolicy.ts'
 
 export type Work<Result = void> = AsyncGenerator<StepProgress, Result>
 
 const POLL_INTERVAL_MS = 1000
 const ATTEMPT_TIMEOUT_MS = 60_000
-/** The delay after a failed SSH login. It is long because servers block clients that fail repeatedly. */
+/**
+ * A booting server can reject valid credentials, for example until it reaches its directory service. fail2ban
+ * blocks a client after five failures by default.
+ */
+const MAX_REJECTED_LOGINS = 3
 const LOGIN_RETRY_DELAY_MS = 60_000
 
 /**
@@ -24,12 +28,17 @@ export async function* poll(
   signal: AbortSignal,
   check: (signal: AbortSignal) => Promise<string | null>,
 ): Work {
+  let rejectedLogins = 0
   for await (const attempt of pollAttempts({ intervalMs: POLL_INTERVAL_MS, signal })) {
     const attemptSignal = withTimeout(signal, ATTEMPT_TIMEOUT_MS)
     const status = await check(attemptSignal).catch(async (error: unknown) => {
       if (attemptSignal.aborted) return 'no response'
-      if (!isRebootError(error)) throw error
-      if (isRejectedLogin(error)) await pause(LOGIN_RETRY_DELAY_MS, signal)
+      if (!isRebootError(error)) {
+        rejectedLogins += 1
+        if (!(error instanceof AppError && isFailedLogin(error)) || rejectedLogins === MAX_REJECTED_LOGINS)
+          throw error
+        await pause(LOGIN_RETRY_DELAY_MS, signal)
+      }
       return errorMessage(error).replace(/\.$/, '')
     })
     if (status === null) return
