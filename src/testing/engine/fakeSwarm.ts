@@ -175,7 +175,7 @@ export class FakeSwarm extends FakeEngine {
         NodeID: this.state === 'active' ? this.#nodeId : '',
         NodeAddr: isMember ? this.#address : '',
         LocalNodeState: this.state,
-        ControlAvailable: this.#isManager,
+        ControlAvailable: this.#isManager || (this.state === 'pending' && this.manager),
         Error: this.error,
         RemoteManagers: isMember ? [{ NodeID: this.#nodeId, Addr: `${this.#address}:2377` }] : null,
         ...(this.#isManager && { Cluster: { ID: 'swarm1' } }),

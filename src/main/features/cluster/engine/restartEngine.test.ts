@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, it } from 'vitest'
+import { afterEach, beforeAll, beforeEach, expect, it } from 'vitest'
 import { fakeHost, type FakeHost } from '../../../../testing/docker/fakeHost.ts'
 import { fakeRestartOutput } from '../../../../testing/cluster/dockerRestartFixture.ts'
 import { sampleState } from '../../../../testing/state/samples.ts'
@@ -6,6 +6,9 @@ import type { StepStatus } from '../../../core/actions/acceptedAction.ts'
 import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
 import { startEngine, startEnginePreview } from './startEngine.ts'
 import { fakeSwarm, type FakeSwarm } from '../../../../testing/engine/fakeSwarm.ts'
+import { startFastClock } from '../../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 const { signal } = new AbortController()
 const action = { kind: 'swarm.startEngine', node: 'n2', name: 'node2', restart: true } as const
@@ -19,14 +22,35 @@ beforeEach(async () => {
 })
 afterEach(() => fake.close())
 
-it('restarts Docker with a detached job and reports the resulting state', async () => {
+async function restartDocker(onStatus: (status: StepStatus) => void = () => {}) {
   const { follow } = await startEngine(action, tools, signal)
   if (follow.kind !== 'steps') throw new Error(`followed as ${follow.kind}`)
   const stepTools = { engine: async () => fake.engine, state: () => sampleState({}) }
   let last: StepStatus | undefined
-  for await (const status of follow.run(stepTools, signal)) last = status
-  expect(last).toMatchObject({ state: 'converged', detail: expect.stringContaining('listen tcp :2377') })
+  for await (last of follow.run(stepTools, signal)) onStatus(last)
+  return last
+}
+
+it('restarts Docker with a detached job and reports the resulting state', async () => {
+  expect(await restartDocker()).toMatchObject({
+    state: 'converged',
+    detail: expect.stringContaining('listen tcp :2377'),
+  })
   expect(host.ran.map(({ script }) => script).filter((each) => each.includes('detach guard'))).toHaveLength(1)
+})
+
+it('waits for a pending manager to become active', async () => {
+  Object.assign(fake, { state: 'pending', manager: true, error: '' })
+  const last = await restartDocker(({ detail }) => {
+    if (detail.includes('“pending”')) fake.state = 'active'
+  })
+  expect(fake.state).toBe('active')
+  expect(last?.detail).toContain('has rejoined')
+})
+
+it('does not report that a manager has rejoined if it stays pending', async () => {
+  Object.assign(fake, { state: 'pending', manager: true, error: '' })
+  expect((await restartDocker())?.detail).toContain('has not rejoined')
 })
 
 it('previews the restart', async () => {

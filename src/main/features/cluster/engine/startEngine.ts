@@ -14,7 +14,7 @@ import { consequence } from '../../../core/actions/previewText.ts'
 import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { runSteps, type StepsSummary, type Step } from '../../../core/actions/steps.ts'
-import { stopOnAbort, waitForMembership } from './restartChecks.ts'
+import { isActiveManager, stopOnAbort, waitForMembership } from './restartChecks.ts'
 import { checkRestartable, createRestartStep, restartPreview, type StartStep } from './restartEngine.ts'
 import type { PreviewBody } from '../../../core/actions/defineAction.ts'
 import { pause } from '../../../../shared/util/pause.ts'
@@ -24,6 +24,8 @@ export type StartEngineAction = ActionOf<'swarm.startEngine'>
 
 /** Without quorum, Docker takes about 30 s to respond. */
 const RESPONSE_TIMEOUT_MS = 2 * 60_000
+/** Without quorum, a node can stay `pending` until another manager is started. */
+const PENDING_TIMEOUT_MS = 30_000
 const LOG_TIMEOUT_MS = 10_000
 const STARTUP_CHECK_DELAY_MS = 2000
 /** A placeholder for a required argument. Detecting the init system does not depend on this path. */
@@ -132,12 +134,15 @@ function withWaitStep(
   const wait: Step = {
     title: 'Wait for Docker to respond',
     async *run(_, signal) {
-      const membership = yield* waitForMembership(() => true, {
+      let deadline: number | null = null
+      const hasSettled = ({ state, error }: SwarmMembership): boolean =>
+        state !== 'pending' || error !== '' || Date.now() >= (deadline ??= Date.now() + PENDING_TIMEOUT_MS)
+      const membership = yield* waitForMembership(hasSettled, {
         engine: async (each) => (await host(each)).engine(each),
         name,
         key: '',
         signal,
-        timeoutMs: RESPONSE_TIMEOUT_MS,
+        timeoutMs: RESPONSE_TIMEOUT_MS + PENDING_TIMEOUT_MS,
       })
       stateText = describeMembership(membership)
       return { state: 'done', detail: stateText }
@@ -155,15 +160,13 @@ function withWaitStep(
   }
 }
 
-function describeMembership({ state, manager, error }: SwarmMembership): string {
+function describeMembership(membership: SwarmMembership): string {
+  const { state, manager, error } = membership
+  if (isActiveManager(membership)) return 'The node has rejoined the swarm'
   if (state === 'locked') return 'The node is waiting for the unlock key'
   if (state === 'inactive') return 'The node is no longer in a swarm'
-  if (!manager) {
-    return error === ''
-      ? 'The node has not rejoined the swarm yet'
-      : `The node could not rejoin the swarm: ${error}`
-  }
-  return error === '' ? 'The node has rejoined the swarm' : 'The node is waiting for quorum'
+  if (error === '') return 'The node has not rejoined the swarm yet'
+  return manager ? 'The node is waiting for quorum' : `The node could not rejoin the swarm: ${error}`
 }
 
 /** Checks for a running Docker process. Some init systems report success even if Docker exits immediately. */

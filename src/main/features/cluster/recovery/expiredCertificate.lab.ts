@@ -141,11 +141,9 @@ describe.skipIf(!canStartLab)(
       expect((await swarmdeck.preview(connection, action)).title).toMatch(/Restart.*node2/)
       const ended = await swarmdeck.runToEnd(connection, action)
       expect(ended.state, formatOperation(ended)).toBe('converged')
+      expect(ended.detail).toContain('has rejoined')
+      expect(await docker('node2', 'info', '--format', '{{.Swarm.LocalNodeState}}')).toBe('active')
       await eventually(async () => expect(await kinds()).toEqual(['done']))
-      // A manager counts toward quorum before it leaves the `pending` state, in which a restart is still allowed.
-      await eventually(async () =>
-        expect(await docker('node2', 'info', '--format', '{{.Swarm.LocalNodeState}}')).toBe('active'),
-      )
       await expect(swarmdeck.run(connection, action)).rejects.toMatchObject({ code: 'engine.conflict' })
     })
 
