@@ -1,5 +1,6 @@
 // After a deploy, rechecks the websites that worked before it. The deploy is not reported as successful
 // until this check has finished.
+import type { Caller } from '../../../shared/contract/index.ts'
 import type { StepStatus } from './acceptedAction.ts'
 
 export interface SiteVerdict {
@@ -29,7 +30,12 @@ export interface GuardedDeploy {
    * count as automatic.
    */
   readonly isAutomatic?: boolean | undefined
+  /** If true, the deploy stays in place even if it is automatic. */
+  readonly neverRollBack?: boolean
 }
+
+export const shouldRollBack = (deploy: GuardedDeploy, { ruleId }: Pick<Caller, 'ruleId'>): boolean =>
+  deploy.neverRollBack !== true && (deploy.isAutomatic === true || ruleId !== undefined)
 
 /** Runs the website check and returns its result. Yields each progress message, converted with `toUpdate`. */
 export async function* runSiteGuard<Update>(

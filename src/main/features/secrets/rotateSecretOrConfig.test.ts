@@ -1,9 +1,15 @@
 // Tests rotation against a stateful fake engine. It covers concurrent changes and updates that cannot be
 // verified.
-import { afterEach, beforeAll, expect, it } from 'vitest'
+import { afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import type { StepStatus } from '../../core/actions/acceptedAction.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import {
+  shouldRollBack,
+  type GuardedDeploy,
+  type SiteVerdict,
+} from '../../core/actions/siteCheckAfterDeploy.ts'
 import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { rotateSecretOrConfig } from './rotateSecretOrConfig.ts'
@@ -43,7 +49,11 @@ const secret = (Name: string, Labels = {}) => ({ ID: `id-${Name}`, Spec: { Name,
 
 /** @param onPoll called with the poll count each time a service is polled after its update */
 async function rotate(
-  { data, keep = 0 }: { readonly data: RotateAction['data']; readonly keep?: number },
+  {
+    data,
+    keep = 0,
+    ...siteTools
+  }: { readonly data: RotateAction['data']; readonly keep?: number } & Pick<ActionTools, 'guardSites'>,
   secrets: ReadonlyArray<ReturnType<typeof secret>>,
   services: StoredService[],
   onPoll: (service: StoredService, polls: number) => void = () => {},
@@ -73,7 +83,7 @@ async function rotate(
   })
   const { engine, requests } = fake
   const action: RotateAction = { kind: 'secret.rotate', secret: 'db', data, keep }
-  const { follow, undo } = await rotateSecretOrConfig(action, { engine, tools: toolsWith({}), signal })
+  const { follow, undo } = await rotateSecretOrConfig(action, { engine, tools: toolsWith(siteTools), signal })
   if (follow.kind !== 'steps') throw new Error('no steps')
   const tools = { engine: async () => engine, state: () => emptyClusterState({ state: 'idle' }) }
   let last: StepStatus | undefined
@@ -152,4 +162,50 @@ it('offers undo only if no other service would move to the old version', async (
   await fake?.close()
   const others = [service('web', 'db'), service('there', 'db_v2')]
   expect((await rotate(stored, [first, second], others, completeUpdate)).undo).toBeNull()
+})
+
+describe('the site check', () => {
+  const listChanges = () =>
+    fake?.requests.flatMap(({ method, path }) => (method === 'GET' ? [] : `${method} ${path}`))
+  const updates = ['POST /secrets/create', 'POST /services/id-api/update', 'POST /services/id-web/update']
+
+  function rotateWith(verdict: SiteVerdict) {
+    const seen: { deploy?: GuardedDeploy; before?: unknown; after?: unknown } = {}
+    const guardSites: ActionTools['guardSites'] = async (deploy) => {
+      Object.assign(seen, { deploy, before: listChanges() })
+      return async function* () {
+        seen.after = listChanges()
+        yield 'Checking'
+        return verdict
+      }
+    }
+    const services = [service('api', 'db'), service('web', 'db')]
+    return { seen, rotated: rotate({ ...fresh, guardSites }, [first], services, completeUpdate) }
+  }
+
+  it('runs before any change, and again between the last update and the removal of old versions', async () => {
+    const { seen, rotated } = rotateWith({ state: 'converged', detail: 'Not verified', isUnverified: true })
+    const { last, sent } = await rotated
+    expect(seen).toMatchObject({ deploy: { services: ['id-api', 'id-web'] }, before: [], after: updates })
+    expect(sent).toEqual([...updates, deleteOldRequest])
+    expect(last).toMatchObject({ state: 'converged', detail: '2 services use db_v2. Not verified' })
+  })
+
+  it('fails the rotation if a site is down, and keeps the old version', async () => {
+    const { rotated } = rotateWith({ state: 'failed', detail: 'The site is down' })
+    await expect(rotated).rejects.toThrow('The site is down. api and web use db_v2.')
+    expect(listChanges()).toEqual(updates)
+  })
+
+  it('keeps the old version if the check is stopped', async () => {
+    const { last, sent } = await rotateWith({ state: 'stopped', detail: 'Stopped' }).rotated
+    expect([last?.state, sent]).toEqual(['stopped', updates])
+  })
+
+  it('does not roll back a rotation that a rule started', async () => {
+    const { seen, rotated } = rotateWith({ state: 'converged', detail: 'Passed' })
+    await rotated
+    const deploys = [seen.deploy ?? expect.fail('no site check'), { services: ['id-web'] }]
+    expect(deploys.map((deploy) => shouldRollBack(deploy, { ruleId: 'rule' }))).toEqual([false, true])
+  })
 })

@@ -1,5 +1,5 @@
-// Rotates a secret or config: creates a new version, updates the services one at a time, then removes unused
-// old versions. If a service fails to update, the rotation stops and reports which version each service uses.
+// Rotates a secret or config: creates a new version, updates the services one at a time, checks their sites,
+// then removes unused old versions. If a step fails, the rotation reports which version each service uses.
 // To resume a stopped rotation, the user rotates again and selects the version that was already created.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
@@ -8,6 +8,7 @@ import type { StepTools, AcceptedAction } from '../../core/actions/acceptedActio
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { pluralize, formatList } from '../../core/actions/previewText.ts'
 import { watchServiceUpdate } from '../../core/actions/watchServiceUpdate.ts'
+import { unverifiedSuffix } from '../../core/actions/siteCheckAfterDeploy.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import {
   retryRequest,
@@ -36,6 +37,7 @@ import {
   type RotateAction,
   type RotationPlan,
 } from './rotationPlan.ts'
+import { prepareSiteCheck } from './rotationSiteCheck.ts'
 
 /**
  * Creates the new version immediately, and returns the steps that update the services. Throws AppError
@@ -50,6 +52,8 @@ export async function rotateSecretOrConfig(
   const kind = action.kind === 'secret.rotate' ? 'secret' : 'config'
   const plan = planRotation(action, await listObjects(engine, kind, signal))
   const { from, to, existing, affected, pruned } = plan
+  let siteNote = ''
+  const siteCheck = await prepareSiteCheck(plan, context, (verdict) => (siteNote = unverifiedSuffix(verdict)))
   const id = existing?.id ?? (await createVersion(engine, action, plan, signal))
   const updatedServiceIds = new Set<string>()
   const oldIds = new Set([...plan.kept, ...pruned].map((each) => each.id))
@@ -59,15 +63,17 @@ export async function rotateSecretOrConfig(
     ...(action.stackFile === false
       ? []
       : listStacks(plan).map((stack) => stackFileStep(plan, stack, context))),
+    ...siteCheck,
     ...pruned.map((object) => pruneStep(plan, object)),
   ]
+  const { done, describeState } = createSummary(plan, updatedServiceIds)
   const name = from.name
   const data = action.data.from === 'version' ? action.data : { from: 'hidden' as const }
   return {
     target: { kind, id, name: to },
     follow: {
       kind: 'steps',
-      run: (tools, stop) => runSteps(steps, createSummary(plan, updatedServiceIds), tools, stop),
+      run: (tools, stop) => runSteps(steps, { done: () => done() + siteNote, describeState }, tools, stop),
     },
     warnings: [],
     undo: createUndoAction(plan, action),

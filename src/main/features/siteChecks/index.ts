@@ -5,7 +5,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { App, SiteCheck } from '../../../shared/model/apps/app.ts'
 import { isLive } from '../../../shared/model/connection.ts'
 import type { MonitoredSite } from '../../../shared/model/apps/site.ts'
-import type { GuardedDeploy } from '../../core/actions/siteCheckAfterDeploy.ts'
+import { shouldRollBack, type GuardedDeploy } from '../../core/actions/siteCheckAfterDeploy.ts'
 import type { ActionTools, GetTools } from '../../core/actions/actionTools.ts'
 import type { Core } from '../../core/core.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
@@ -134,16 +134,15 @@ export function createSiteChecksFeature(core: Core, getTools: GetTools) {
         readRefreshDelayMs(engine, proxy, stateOf(id), { nodeHost: host }, stop),
       isReachable: (stop) => isReachable(id, stop),
       onLeftBroken: (site) => monitors.get(id)?.expectFailure(site),
-      prepareRollback:
-        deploy.isAutomatic === true || caller.ruleId !== undefined
-          ? (services) =>
-              prepareRollback(
-                services,
-                { engine, state: () => stateOf(id) },
-                getTools(connection, caller),
-                signal,
-              )
-          : null,
+      prepareRollback: shouldRollBack(deploy, caller)
+        ? (services) =>
+            prepareRollback(
+              services,
+              { engine, state: () => stateOf(id) },
+              getTools(connection, caller),
+              signal,
+            )
+        : null,
     }
     return guardDeploy(guardDeps, signal)
   }
