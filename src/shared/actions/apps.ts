@@ -6,7 +6,7 @@ import { appSource, appType, imagePrefix } from '../model/apps/app.ts'
 import { previewMark } from '../model/apps/appPreview.ts'
 import { domainName, proxySettings } from '../model/apps/proxy.ts'
 import { containerPath, replicaCount, serviceName } from '../services/serviceSpec.ts'
-import { proxyDraft, proxyNetwork } from '../network/proxyService.ts'
+import { proxyDraft, proxyName, proxyNetwork } from '../network/proxyService.ts'
 import { shellLine } from '../text/shellQuote.ts'
 import { registryStack } from '../apps/swarmRegistry.ts'
 import { acceptDataLoss, describeAction, labelsFor, acceptOutage } from './describeAction.ts'
@@ -165,6 +165,7 @@ export const deployApp = describeAction(
   }),
   {
     sources: ({ source }) => toSources('repository', source.url),
+    isRollout: true,
     verb: () => 'Deploy',
     labels: ({ app, commit }) =>
       onService(app, `Deploying ${app}`, `build and deploy commit ${commit.slice(0, 12)}`),
@@ -187,6 +188,8 @@ export const switchApp = describeAction(
     acceptOutage,
   }),
   {
+    isRollout: true,
+    checksSitesOf: ({ app }) => app,
     verb: () => 'Switch',
     labels: ({ app }) => onService(app, `Switching ${app} to another version`, 'run another version'),
     commands: ({ app, image }) => [shellLine(['docker', 'service', 'update', '--image', image, app])],
@@ -236,6 +239,7 @@ export const finishCanary = describeAction(
     acceptDataLoss,
   }),
   {
+    checksSitesOf: ({ app }) => app,
     verb: () => 'Finish the rollout of',
     labels: ({ app, keep }) =>
       keep === 'next'
@@ -293,6 +297,8 @@ export const changeApp = describeAction(
     acceptOutage,
   }),
   {
+    isRollout: true,
+    checksSitesOf: ({ app }) => app,
     verb: () => 'Change settings of',
     labels: ({ app, asksCertificates }) =>
       onService(
@@ -318,6 +324,7 @@ export const setUpRegistry = describeAction(
 
 /** Starts Traefik, or updates its settings if Swarmdeck has already set it up. */
 export const setUpProxy = describeAction(z.object({ kind: z.literal('app.proxy'), ...proxySettings.shape }), {
+  checksSitesOf: () => proxyName,
   verb: () => 'Set up',
   labels: ({ node }) => onService('traefik', `Setting up Traefik on ${node}`, `run on ${node}`),
   commands: (action) => [

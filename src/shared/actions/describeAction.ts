@@ -63,6 +63,11 @@ export interface ActionDescription<Parsed, Input = Parsed> {
    * the Viewer role.
    */
   readonly storesSecretsInRule?: boolean
+  /**
+   * True if the action only replaces service specs. It then supersedes the result and the undo of an earlier
+   * rollout of its target, because Docker keeps the state of only the latest update.
+   */
+  readonly isRollout?: boolean
   /** The minimum role. Default: operator. */
   readonly role?: Role
   /** Boolean fields that only an admin may set to true. */
@@ -79,6 +84,11 @@ export interface ActionDescription<Parsed, Input = Parsed> {
   resources?(request: Input): StackResources
   /** Returns every Git address and stack revision that the action names. */
   sources?(request: Input): SourceReference[]
+  /**
+   * Returns the service whose sites are checked before and after the action. An action that must run the check
+   * between its own steps calls `ActionTools.guardSites` instead.
+   */
+  checksSitesOf?(request: Parsed): string
   /** The button text before the target's name, such as `Change image of`. */
   verb(request: Input): string
   /**

@@ -150,6 +150,12 @@ export const mayRepeat = (input: ActionInput): boolean => getDescription(input).
 export const storesSecretsInRule = (input: ActionInput): boolean =>
   getDescription(input).storesSecretsInRule === true
 
+export const isRollout = (input: ActionInput): boolean => getDescription(input).isRollout === true
+
+/** The service whose sites are checked before and after the action, if any. */
+export const getSiteCheckService = (input: Action): string | undefined =>
+  getDescription(input).checksSitesOf?.(input)
+
 export function getRequiredRole(input: Pick<ActionInput, 'kind'>): Role {
   const { role = 'operator', adminFields = [] } = getDescription(input)
   return adminFields.some((field) => Reflect.get(input, field) === true) ? 'admin' : role

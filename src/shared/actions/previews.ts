@@ -42,6 +42,7 @@ export const createPreview = describeAction(
 export const changePreviews = describeAction(
   z.object({ kind: z.literal('app.previews'), app: appName, ...previewSettings.shape }),
   {
+    isRollout: true,
     verb: () => 'Change preview settings for',
     labels: ({ app }) =>
       onService(app, `Changing preview settings for ${app}`, 'change the preview settings'),

@@ -42,6 +42,7 @@ export const scaleService = describeAction(
       },
     ],
     resources: ({ service }) => toStackResources('service', service),
+    isRollout: true,
     verb: () => 'Scale',
     labels: ({ service, replicas }) =>
       onService(
@@ -100,6 +101,8 @@ export const changeImage = describeAction(
       },
     ],
     resources: ({ service }) => toStackResources('service', service),
+    isRollout: true,
+    checksSitesOf: ({ service }) => service,
     verb: () => 'Change image of',
     labels: ({ service, image, newest }) =>
       newest === undefined
@@ -156,6 +159,8 @@ export const editService = describeAction(
   {
     resources: ({ service, changes }) =>
       changes.some(movesToOtherStack) ? null : toStackResources('service', service),
+    isRollout: true,
+    checksSitesOf: ({ service }) => service,
     verb: () => 'Update',
     labels: ({ service, changes }) => {
       const fields = [
@@ -192,6 +197,7 @@ export const restartService = describeAction(
       },
     ],
     resources: ({ service }) => toStackResources('service', service),
+    isRollout: true,
     verb: () => 'Restart',
     labels: ({ service }) => onService(service, `Restarting ${service}`, 'restart every task'),
     commands: ({ service }) => [shellLine(['docker', 'service', 'update', '--force', service])],
@@ -218,6 +224,8 @@ export const rollBackService = describeAction(
       },
     ],
     resources: ({ service }) => toStackResources('service', service),
+    isRollout: true,
+    checksSitesOf: ({ service }) => service,
     verb: () => 'Roll back',
     labels: ({ service }) =>
       onService(service, `Rolling back ${service}`, 'roll back to the previous version'),
@@ -246,6 +254,8 @@ export const removeService = describeAction(
 export const createService = describeAction(
   z.object({ kind: z.literal('service.create'), draft: serviceDraft, acceptDataLoss, acceptOutage }),
   {
+    isRollout: true,
+    checksSitesOf: ({ draft }) => draft.name,
     verb: () => 'Create',
     labels: ({ draft: { name, image } }) => onService(name, `Creating ${name}`, `create from ${image}`),
     commands: ({ draft }) => [shellLine(createCommand(draft))],

@@ -26,6 +26,7 @@ export const deployStack = describeAction(
   z.object({ kind: z.literal('stack.deploy'), stack: stackName, plan: planId, acceptDataLoss, acceptOutage }),
   {
     resources: ({ stack }) => toStackResources('stack', stack),
+    isRollout: true,
     verb: () => 'Deploy',
     labels: ({ stack }) => onStack(stack, `Deploying ${stack}`, 'deploy the stack as planned'),
     commands: deployCommands,
@@ -60,6 +61,7 @@ export const deployNewest = describeAction(
     repeats: true,
     resources: ({ stack }) => toStackResources('stack', stack),
     sources: ({ from }) => toSources('repository', from?.url),
+    isRollout: true,
     verb: () => 'Deploy the latest commit of',
     labels: ({ stack }) => onStack(stack, `Deploying ${stack} from Git`, 'deploy the latest commit'),
     commands: deployCommands,
@@ -82,6 +84,7 @@ export const restoreStack = describeAction(
   {
     resources: ({ stack }) => toStackResources('stack', stack),
     sources: ({ revision }) => toSources('revision', revision),
+    isRollout: true,
     verb: () => 'Restore a revision of',
     labels: ({ stack }) => onStack(stack, `Restoring a revision of ${stack}`, 'deploy an earlier revision'),
     commands: deployCommands,

@@ -193,6 +193,7 @@ export const mountVolume = describeAction(
     acceptDataLoss,
   }),
   {
+    isRollout: true,
     verb: () => 'Mount a volume in',
     labels: (action) =>
       onService(
@@ -230,6 +231,7 @@ export const unmountVolume = describeAction(
   }),
   {
     resources: (action) => toStackResources('service', action.service),
+    isRollout: true,
     verb: () => 'Unmount a volume from',
     labels: (action) =>
       onService(

@@ -154,6 +154,8 @@ export const operation = z.object({
     kind: targetKind,
     id: z.string().nullable(),
     name: z.string(),
+    /** For a service in a stack, the value of its stack label. */
+    stack: z.string().optional(),
   }),
   state: operationState,
   /** How many tasks have reached the desired state. Null if progress cannot be counted. */

@@ -105,8 +105,8 @@ export interface AcceptedAction {
   /** A final check that runs after the change has converged. If it throws, the operation fails with that error. */
   readonly verify?: (tools: StepTools, signal: AbortSignal) => Promise<void>
   /**
-   * Checks that the service's websites still respond after the change has converged. Stack and app deploys
-   * omit this field and run the check themselves.
+   * Checks that the service's websites still respond after the change has converged. Set for actions that
+   * declare `checksSitesOf`.
    */
   readonly siteGuard?: SiteGuard | undefined
   readonly onEnd?: (state: OperationState, detail: string) => void

@@ -48,3 +48,18 @@ it('adds one marker for each change made inside or outside Swarmdeck, with the i
     'Settings changed',
   ])
 })
+
+it('marks only the changes to a stack’s own services', () => {
+  const marks = buildMarkers({
+    kind: 'stack',
+    names: ['shop'],
+    serviceNames: ['shop_api'],
+    audit: [],
+    events: [
+      event(time(1), { 'replicas.new': '2' }),
+      event(time(5), { 'replicas.new': '3' }, { actorName: 'shop_v2_api' }),
+    ],
+    since: Date.parse(time(0)),
+  })
+  expect(marks.map(({ text }) => text)).toEqual(['Scale to 2'])
+})

@@ -12,6 +12,8 @@ export interface MarkersInput {
   readonly kind: MetricsSubject['kind']
   /** The name of the node, service or stack. For a service, the second element is its stack's name. */
   readonly names: readonly string[]
+  /** For a stack, the names of its services. */
+  readonly serviceNames?: readonly string[]
   /** Newest first. */
   readonly audit: readonly Entry[]
   readonly events: readonly SwarmEvent[]
@@ -23,12 +25,23 @@ export interface MarkersInput {
 const MERGE_WINDOW_MS = 20_000
 
 /** Oldest first. */
-export function buildMarkers({ kind, names, audit, events, since }: MarkersInput): Marker[] {
+export function buildMarkers({
+  kind,
+  names,
+  serviceNames = [],
+  audit,
+  events,
+  since,
+}: MarkersInput): Marker[] {
+  const matchesSubject = ({ type, actorName }: SwarmEvent): boolean =>
+    kind === 'stack'
+      ? type === 'service' && serviceNames.includes(actorName)
+      : type === kind && actorName === names[0]
   const audited = audit
     .filter((entry) => shouldMarkEntry(entry, kind, names))
     .map(({ at, text }) => ({ at: Date.parse(at), text: text.charAt(0).toUpperCase() + text.slice(1) }))
   const external = events.flatMap((event): Marker[] => {
-    const text = matchesSubject(event, kind, names) ? describeChange(event) : null
+    const text = matchesSubject(event) ? describeChange(event) : null
     return text === null ? [] : [{ at: Date.parse(event.at), text }]
   })
   const marks: Marker[] = [...audited]
@@ -48,15 +61,6 @@ function shouldMarkEntry(
   const prefixes = kind === 'node' ? ['node'] : ['service', 'stack']
   return outcome !== 'refused' && prefixes.includes(what.split('.')[0] ?? '') && names.includes(target)
 }
-
-const matchesSubject = (
-  { type, actorName }: SwarmEvent,
-  kind: MetricsSubject['kind'],
-  names: readonly string[],
-): boolean =>
-  kind === 'stack'
-    ? type === 'service' && actorName.startsWith(`${names[0]}_`)
-    : type === kind && actorName === names[0]
 
 const GENERIC_TEXT = 'Settings changed'
 const isGeneric = ({ text }: Marker): boolean => text === GENERIC_TEXT

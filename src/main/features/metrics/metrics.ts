@@ -172,6 +172,9 @@ export class Metrics {
     const marks = buildMarkers({
       kind: requested.kind,
       names,
+      serviceNames: [...state.services.values()].flatMap(({ name, stack }) =>
+        stack === requested.id ? name : [],
+      ),
       audit: audit.list({ connectionId, limit: MAX_ENTRIES }),
       events: activity.list(connectionId, {
         // Do not filter by name for a stack, because its events are recorded under the names of its services.

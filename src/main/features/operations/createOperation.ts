@@ -9,6 +9,7 @@ import {
 } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
 
 /**
  * The accepted action and its undo include values that were read from Docker. Other tools can set values that
@@ -27,7 +28,9 @@ export function createOperation(
   connectionId: string,
   requested: Action,
   { action: accepted, target, warnings, undo, commands, follow: next }: AcceptedAction,
+  services?: ClusterState['services'],
 ): Operation {
+  const stack = target.id === null ? null : (services?.get(target.id)?.stack ?? null)
   const at = new Date().toISOString()
   const applied = withoutSecrets(accepted)
   const action = withoutConsent(isValidAction(applied) ? applied : withoutSecrets(requested))
@@ -42,7 +45,7 @@ export function createOperation(
     action,
     title: getActionLabels(action).title,
     commands: [...(commands ?? commandLine(action))],
-    target,
+    target: stack === null ? target : { ...target, stack },
     state: 'running',
     progress: null,
     steps: [],

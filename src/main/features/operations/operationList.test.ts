@@ -8,11 +8,14 @@ it('removing a stack makes only the failed operations on it and its services obs
   const list = new OperationList()
   const add = (id: string, more: Partial<Operation>): void =>
     void list.add(sampleOperation({ id, connectionId: 'c', state: 'failed', ...more }), () => {})
-  const on = (kind: Operation['target']['kind'], name: string) => ({ target: { kind, id: null, name } })
+  const on = (kind: Operation['target']['kind'], name: string, stack?: string) => ({
+    target: { kind, id: null, name, stack },
+  })
   add('deploy', on('stack', 'shop'))
-  add('service', on('service', 'shop_web'))
+  add('service', on('service', 'shop_web', 'shop'))
   add('other stack', on('stack', 'shop2'))
-  add('other service', on('service', 'shop2_web'))
+  add('other service', on('service', 'shop_v2_web', 'shop_v2'))
+  add('plain service', on('service', 'shop_x'))
   add('other swarm', { ...on('stack', 'shop'), connectionId: 'd' })
   add('again', { ...on('stack', 'shop'), state: 'running' })
   const removal = sampleOperation({
@@ -27,7 +30,7 @@ it('removing a stack makes only the failed operations on it and its services obs
 })
 
 describe('a later operation', () => {
-  const web = { kind: 'service', id: 's1', name: 'shop_web' } as const
+  const web = { kind: 'service', id: 's1', name: 'shop_web', stack: 'shop' } as const
   const rollback = { kind: 'service.rollback', service: 'shop_web' } as const
   const restart = { kind: 'service.restart', service: 'shop_web' } as const
   const stack = (name: string) => ({
@@ -53,6 +56,14 @@ describe('a later operation', () => {
   it.each<[string, Partial<Operation>, Partial<Operation>, Operation['state'], boolean, boolean]>([
     ['a rollback of the service', {}, {}, 'running', true, false],
     ['a deploy of its stack', {}, stack('shop'), 'running', true, false],
+    [
+      'a deploy of a stack with a similar name',
+      { target: { ...web, name: 'shop_v2_web', stack: 'shop_v2' } },
+      stack('shop'),
+      'running',
+      false,
+      true,
+    ],
     ['a deploy of another stack', stack('shop'), stack('blog'), 'converged', false, true],
     ['another service with the same name', {}, { target: { ...web, id: 's2' } }, 'converged', false, true],
     ['another cluster', {}, { connectionId: 'other' }, 'converged', false, true],

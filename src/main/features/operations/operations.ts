@@ -3,11 +3,11 @@ import {
   commandLine,
   type Action,
   getActionLabels,
+  getSiteCheckService,
   withoutSecrets,
   maskForAudit,
 } from '../../../shared/actions/index.ts'
 import type { Caller, CoalescedSource } from '../../../shared/contract/index.ts'
-import { proxyName } from '../../../shared/network/proxyService.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
@@ -134,9 +134,11 @@ export class Operations {
       )
       work.signal.throwIfAborted()
       const actionTools = tools({ id: connectionId, name }, caller)
-      const service = findUpdatedService(action)
+      const service = getSiteCheckService(action)
       const siteGuard =
-        service === null ? undefined : await actionTools.guardSites?.({ services: [service] }, connecting)
+        service === undefined
+          ? undefined
+          : await actionTools.guardSites?.({ services: [service] }, connecting)
       work.signal.throwIfAborted()
       const result = await this.#deps.guard.run(action, {
         engine,
@@ -151,7 +153,12 @@ export class Operations {
     }
     const auditId = record(accepted.action, 'running', '', accepted.commands)
     log('info', 'An action was accepted', { what: action.kind, connectionId })
-    const operation = createOperation(connectionId, action, accepted)
+    const operation = createOperation(
+      connectionId,
+      action,
+      accepted,
+      clusters.snapshot(connectionId)?.services,
+    )
     this.#clearInterrupted(operation)
     const trackingSignal = this.#list.add(operation, (updated) => {
       const { id, state, detail } = updated
@@ -345,14 +352,4 @@ export class Operations {
       return null
     }
   }
-}
-
-/** Returns the service that the action deploys in a single update, or null for other actions. */
-function findUpdatedService(action: Action): string | null {
-  const { kind } = action
-  if (kind === 'app.switch' || kind === 'app.settings' || kind === 'app.settle') return action.app
-  if (kind === 'service.image' || kind === 'service.edit' || kind === 'service.rollback')
-    return action.service
-  if (kind === 'service.create') return action.draft.name
-  return kind === 'app.proxy' ? proxyName : null
 }

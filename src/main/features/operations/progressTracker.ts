@@ -10,6 +10,7 @@ import { pollProgress, type PolledPlan } from '../../core/actions/pollProgress.t
 import { withSiteGuard } from '../../core/actions/siteCheckAfterDeploy.ts'
 import type { OperationList } from './operationList.ts'
 import { describePublishedUrls } from './publishedUrls.ts'
+import { hasSameTarget, isInStack } from './supersede.ts'
 
 /** How long Docker's response may lag behind the change that it confirms. */
 const RESPONSE_GRACE_MS = 500
@@ -168,12 +169,10 @@ export class ProgressTracker {
     // Give the newer operation time to appear in the list. It is added only when Docker responds, which can
     // be after a poll has already seen the change.
     await pause(RESPONSE_GRACE_MS)
-    const { connectionId, target } = this.#list.get(id)
+    const earlier = this.#list.get(id)
     const all = this.#list.all()
     const later = all.slice(all.findIndex((each) => each.id === id) + 1)
-    const hasSameTarget = ({ target: other }: Operation): boolean =>
-      other.id === target.id || (other.kind === 'stack' && target.name.startsWith(`${other.name}_`))
-    return later.find((each) => each.connectionId === connectionId && hasSameTarget(each)) ?? null
+    return later.find((each) => hasSameTarget(each, earlier) || isInStack(earlier, each)) ?? null
   }
 
   /** Refreshes the cluster state now, so that the change appears before the next poll. */

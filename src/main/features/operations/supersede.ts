@@ -1,25 +1,6 @@
 // Decides what a later operation means for an earlier one on the same object.
-import type { ActionKind } from '../../../shared/actions/index.ts'
+import { isRollout } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
-
-/** Actions that only replace specs. Docker forgets the state of the previous update when it accepts one. */
-const ROLLOUTS: ReadonlySet<ActionKind> = new Set<ActionKind>([
-  'service.create',
-  'service.scale',
-  'service.image',
-  'service.edit',
-  'service.restart',
-  'service.rollback',
-  'volume.mount',
-  'volume.unmount',
-  'app.deploy',
-  'app.switch',
-  'app.settings',
-  'app.previews',
-  'stack.deploy',
-  'stack.deployNewest',
-  'stack.restore',
-])
 
 /** Some targets, such as stacks, have no ID. */
 export const hasSameTarget = (a: Operation, b: Operation): boolean =>
@@ -30,14 +11,11 @@ export const hasSameTarget = (a: Operation, b: Operation): boolean =>
     : a.target.name === b.target.name)
 
 export const isInStack = ({ connectionId, target }: Operation, stack: Operation): boolean =>
-  connectionId === stack.connectionId &&
-  stack.target.kind === 'stack' &&
-  target.kind === 'service' &&
-  target.name.startsWith(`${stack.target.name}_`)
+  connectionId === stack.connectionId && stack.target.kind === 'stack' && target.stack === stack.target.name
 
 const replacesRollout = (later: Operation, earlier: Operation): boolean =>
-  ROLLOUTS.has(later.action.kind) &&
-  ROLLOUTS.has(earlier.action.kind) &&
+  isRollout(later.action) &&
+  isRollout(earlier.action) &&
   (hasSameTarget(later, earlier) || isInStack(earlier, later))
 
 /** The target of a rotation is the new version, and its action names the version that it replaces. */

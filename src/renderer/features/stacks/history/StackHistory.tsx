@@ -17,6 +17,7 @@ import { StatusLabel } from '../../../ui/status/StatusLabel.tsx'
 import typography from '../../../ui/typography.module.css'
 import { revisionsQuery } from '../../stackDrafts/initialStackSource.ts'
 import { CompareRevisions } from './CompareRevisions.tsx'
+import type { Operation } from '../../../../shared/state/operation.ts'
 import { formatRevisionCounts, revisionStatus } from './revisionLabels.ts'
 import classes from './History.module.css'
 
@@ -25,13 +26,21 @@ export interface StackHistoryProps {
   readonly stack: string
 }
 
+/** A secret, config or volume can be used by any stack. */
+function mayAddRevision({ target }: Operation, stack: string): boolean {
+  if (target.kind === 'service') return target.stack === stack
+  return target.kind === 'stack'
+    ? target.name === stack
+    : ['secret', 'config', 'volume'].includes(target.kind)
+}
+
 export function StackHistory({ connectionId, stack }: StackHistoryProps) {
   const client = useClient()
   const query = useQuery(revisionsQuery(client, connectionId, stack))
   const refetch = query.refetch
   // Refetch when a deploy or service update starts or finishes, because either can add or change a revision.
   const deploys = useOperations()
-    .filter((each) => each.connectionId === connectionId && `${each.target.name}_`.startsWith(`${stack}_`))
+    .filter((each) => each.connectionId === connectionId && mayAddRevision(each, stack))
     .map((each) => `${each.id} ${each.state}`)
     .join()
   useEffect(() => {
