@@ -95,6 +95,8 @@ export interface ActionTools {
    * @returns the names of the changed rules
    */
   readonly followMove: (move: DataMove) => readonly string[]
+  /** Adds a listener for the outcome of the action's operation. Returns false if the operation has ended. */
+  readonly onOperationEnd?: (listener: Required<AcceptedAction>['onEnd']) => boolean
   /** Set if an automation rule started the action. */
   readonly imageRule?: ImageRule
 }

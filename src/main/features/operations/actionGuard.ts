@@ -4,7 +4,7 @@ import { getAffectedResources, type Action } from '../../../shared/actions/index
 import { preventsStart } from '../../../shared/compose/planSummary.ts'
 import type { ActionPreview } from '../../../shared/state/operation.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
-import type { PinJournal } from '../../core/actions/actionTools.ts'
+import type { ActionTools, PinJournal } from '../../core/actions/actionTools.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { consequence } from '../../core/actions/previewText.ts'
 import type { PreflightPass, Proposal } from '../../core/actions/proposal.ts'
@@ -102,12 +102,18 @@ export function createActionGuard({ actions, store, journal }: ActionGuardDeps):
     })
     const preflight = (proposal: Proposal, step: Pick<ActionContext, 'engine' | 'signal'>) =>
       writes.propose(proposal, step)
+    const endListeners: Required<AcceptedAction>['onEnd'][] = []
+    let hasEnded = false
+    const onOperationEnd: ActionTools['onOperationEnd'] = (listener) => {
+      if (!hasEnded) endListeners.push(listener)
+      return !hasEnded
+    }
     let accepted: AcceptedAction
     try {
       accepted = await actions.run(action, {
         ...context,
         engine: writes.guard(engine),
-        tools: { ...tools, preflight },
+        tools: { ...tools, preflight, onOperationEnd },
       })
     } catch (error) {
       // The request may have taken effect, so the constraints stay until the services are running.
@@ -138,7 +144,8 @@ export function createActionGuard({ actions, store, journal }: ActionGuardDeps):
       },
       onEnd: (finalState, detail) => {
         for (const id of writes.pinned) pins.releaseLater(id)
-        accepted.onEnd?.(finalState, detail)
+        hasEnded = true
+        for (const listener of [...endListeners, accepted.onEnd]) listener?.(finalState, detail)
       },
     }
   }

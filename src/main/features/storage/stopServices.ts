@@ -262,13 +262,15 @@ export async function* returnToNode(
     ) {
       reason = 'its tasks are still starting'
     } else {
-      yield* retryRequest(tools, signal, (engine, requestSignal) =>
+      const removed = yield* retryRequest(tools, signal, (engine, requestSignal) =>
         removePin(engine, pin, pins, requestSignal),
       )
       if (status.state === 'elsewhere') throw dataLeftBehindError(pin.name, pin.nodes, status.nodes, nodes)
+      if (removed === null) break
       return
     }
   }
+  if (signal.aborted) throw new AppError('cancelled', `Stopped waiting for ${pin.name} to restart.`)
   throw notStartedError(pin, reason, tools)
 }
 

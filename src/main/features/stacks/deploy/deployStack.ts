@@ -50,13 +50,13 @@ export async function deployPlan(
   const byName = (objects: LiveSwarm['secrets']): Record<string, string> =>
     Object.fromEntries(objects.map(({ name, id }) => [name, id]))
   const existingIds = { secrets: byName(live.secrets), configs: byName(live.configs) }
-  const { undo, settle, ...callbacks } = await recordDeploy(pendingPlan, tools, live)
+  const { undo, withFingerprints, onEnd, ...callbacks } = await recordDeploy(pendingPlan, tools, live)
   return {
     target: { kind: 'stack', id: null, name: plan.stack },
     follow: {
       kind: 'steps',
       run: (steps, stop) =>
-        settle(
+        withFingerprints(
           withSiteGuard(
             runDeploySteps(pendingPlan, existingIds, tools, steps, stop, callbacks),
             siteGuard,
@@ -68,6 +68,7 @@ export async function deployPlan(
     undo,
     action,
     commands: plan.commands,
+    onEnd,
   }
 }
 

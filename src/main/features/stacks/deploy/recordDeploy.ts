@@ -7,10 +7,9 @@ import {
   type StackSource,
 } from '../../../../shared/model/swarm/stack.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
-import type { StepStatus } from '../../../core/actions/acceptedAction.ts'
+import type { AcceptedAction, StepStatus } from '../../../core/actions/acceptedAction.ts'
 import type { PendingPlan, DesiredObject } from '../plan/pendingPlans.ts'
 import { stableStringify, textOf } from '../../../../shared/util/json.ts'
-import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import type { LiveSwarm } from '../plan/readLiveSwarm.ts'
 import type { StoredRevision, NewRevision, Outcome } from '../revisions/revisionTable.ts'
 import { withoutSecrets } from '../revisions/stripSecretsFromFiles.ts'
@@ -25,7 +24,10 @@ export interface DeployRecorder {
    * stack is new.
    */
   readonly undo: Action | null
-  readonly settle: (updates: AsyncIterable<StepStatus>) => AsyncIterable<StepStatus>
+  /** Saves the fingerprints before the last update, so that a plan made right after the deploy has them. */
+  readonly withFingerprints: (updates: AsyncIterable<StepStatus>) => AsyncIterable<StepStatus>
+  /** Records the operation's outcome, which includes the removal of temporary constraints after the last step. */
+  readonly onEnd: Required<AcceptedAction>['onEnd']
   /**
    * Call this for each secret or config that Docker accepts. It records a fingerprint of a secret's value, so
    * that later plans can detect a change.
@@ -75,8 +77,10 @@ export async function recordDeploy(
   const onCredentialsChange: DeployRecorder['onCredentialsChange'] = (id, credentials) => {
     fingerprints[id] = createFingerprint(credentials)
   }
-  const saveFingerprints = (revisionId: string) => (): Promise<void> =>
-    stacks.marks.save(revisionId, fingerprints)
+  const saveFingerprintsTo =
+    (revisionId: string): DeployRecorder['withFingerprints'] =>
+    (updates) =>
+      runBeforeEnd(() => stacks.marks.save(revisionId, fingerprints), updates)
   // Redeploying the same files without changes does not create a revision.
   const hasChanges = document.created + document.updated + document.removed > 0
   const newest = history[0]
@@ -90,10 +94,10 @@ export async function recordDeploy(
     // If the stored variables were lost, save the values that the user just reentered.
     if (stacks.variables.get(newest.revision.id, newest.document.variables) === null)
       await stacks.variables.save(newest.revision.id, source.env)
-    const save = saveFingerprints(newest.revision.id)
     return {
       undo: null,
-      settle: (updates) => recordOutcome(() => {}, save, updates),
+      withFingerprints: saveFingerprintsTo(newest.revision.id),
+      onEnd: () => {},
       onObject,
       onCredentialsChange,
     }
@@ -108,12 +112,8 @@ export async function recordDeploy(
     !live.services.some((each) => each.stack === stack) && !live.networks.some((each) => each.stack === stack)
   return {
     undo: undoOf(),
-    settle: (updates) =>
-      recordOutcome(
-        (outcome, detail) => stacks.revisions.settle(revision.id, outcome, detail),
-        saveFingerprints(revision.id),
-        updates,
-      ),
+    withFingerprints: saveFingerprintsTo(revision.id),
+    onEnd: (state, detail) => stacks.revisions.settle(revision.id, outcomeOf(state), detail),
     onObject,
     onCredentialsChange,
   }
@@ -162,28 +162,19 @@ export async function addRevision(
   return revision
 }
 
-async function* recordOutcome(
-  write: (outcome: Outcome, detail: string) => void,
-  saveFingerprints: () => Promise<void>,
+async function* runBeforeEnd(
+  save: () => Promise<void>,
   updates: AsyncIterable<StepStatus>,
 ): AsyncGenerator<StepStatus> {
-  const settle = async (outcome: Outcome, detail: string): Promise<void> => {
-    try {
-      write(outcome, detail)
-      await saveFingerprints()
-    } catch {
-      // Ignore the error, which occurs if Swarmdeck is shutting down. On the next start, a revision without a
-      // saved outcome is shown as `detached`.
-    }
-  }
+  // Saving fails if Swarmdeck is shutting down. Later plans then report that a value cannot be compared.
+  const trySave = (): Promise<void> => save().catch(() => {})
   try {
     for await (const update of updates) {
-      // Save before yielding, so that anyone waiting for the operation sees the revision's final outcome.
-      if (update.state !== 'running') await settle(outcomeOf(update.state), update.detail)
+      if (update.state !== 'running') await trySave()
       yield update
     }
   } catch (error) {
-    await settle('failed', errorMessage(error))
+    await trySave()
     throw error
   }
 }

@@ -6,6 +6,7 @@ import { getPath, listOf, textOf as stringOf } from '../../../../shared/util/jso
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { readSpecPairs } from '../../../../shared/services/serviceSettings.ts'
+import type { OperationState } from '../../../../shared/state/operation.ts'
 import { passwordVariable } from '../../../../shared/storage/shareOptions.ts'
 import { extractPasswords } from '../../../../shared/storage/volumeOptions.ts'
 import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
@@ -197,7 +198,7 @@ function getSharePasswordVariables(
  */
 export function saveChangedFile(
   change: PreparedChange,
-  tools: Pick<StackActionTools, 'stacks' | 'caller'>,
+  tools: StackActionTools,
   [before, after]: SpecPair,
 ): Promise<Required<Pick<AcceptedAction, 'onEnd'>>> {
   const { digests, images } = change.from.document
@@ -211,8 +212,8 @@ export function saveChangedFile(
 }
 
 export async function saveRevision(
-  { from: { document, revision }, swarmId, env, path, after: text }: PreparedChange,
-  { stacks, caller }: Pick<StackActionTools, 'stacks' | 'caller'>,
+  { from: { document, revision }, swarmId, live, env, path, after: text }: PreparedChange,
+  { stacks, caller, replicaJournal, onOperationEnd }: StackActionTools,
   services: Pick<RevisionDocument, 'digests' | 'images' | 'updated'>,
 ): Promise<Required<Pick<AcceptedAction, 'onEnd'>>> {
   const files = document.source.files.map((file) => (file.path === path ? { ...file, text } : file))
@@ -236,7 +237,18 @@ export async function saveRevision(
     env,
   )
   await stacks.marks.save(added.id, stacks.marks.get(revision.id))
-  return { onEnd: (state, detail) => stacks.revisions.settle(added.id, outcomeOf(state), detail) }
+  const settle = (state: OperationState, detail: string): void =>
+    stacks.revisions.settle(added.id, outcomeOf(state), detail)
+  return {
+    onEnd: (state, detail) => {
+      // The operation still fails if it cannot remove a service's temporary constraint.
+      const isDeferred =
+        state === 'converged' &&
+        live.services.some(({ ID }) => replicaJournal.pins?.get(ID)) &&
+        onOperationEnd?.((end, reason) => settle(end, end === 'converged' ? detail : reason)) === true
+      if (!isDeferred) settle(state, detail)
+    },
+  }
 }
 
 /** Returns the edited file without saving it. Throws AppError `stack.fileUnchanged` if it cannot be edited safely. */

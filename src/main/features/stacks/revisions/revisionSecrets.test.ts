@@ -102,14 +102,15 @@ async function setUpStack(live: Live = {}) {
     deploy: async (source: StackSource, sent: Readonly<Record<string, string>> = {}) => {
       const pending = await plan(source)
       expect(pending.plan.findings.filter(({ severity }) => severity === 'error')).toEqual([])
-      const { settle, onObject, onCredentialsChange } = await recordDeploy(
+      const { withFingerprints, onEnd, onObject, onCredentialsChange } = await recordDeploy(
         pending,
         { stacks, caller: { via: 'rest', user: 'ada' } },
         await readLiveSwarm(engine, signal),
       )
       for (const object of pending.objects) onObject(object, `id of ${object.name}`)
       for (const [id, login] of Object.entries(sent)) onCredentialsChange(id, login)
-      for await (const _ of settle(converged())) continue
+      for await (const _ of withFingerprints(converged())) continue
+      onEnd('converged', '')
       const id = stacks.revisions.list('', 'shop')[0]?.revision.id ?? ''
       const written = JSON.stringify(database.prepare('SELECT * FROM stack_revisions').all())
       return { id, written }
