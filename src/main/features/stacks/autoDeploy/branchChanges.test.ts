@@ -89,7 +89,13 @@ PATH=\${PATH#*:} exec git "$@"`
     repository.commit('Link', { live: { link: 'stacks/shop' }, 'next/compose.yml': compose('web:2') })
     const before = await read('live')
     repository.commit('Switch', { live: { link: 'next' }, 'next/compose.override.yml': 'services: {}' })
-    const { source } = await fetchNewestFiles(before, before.git, { variables: {}, git: deps, signal })
+    const { source } = await fetchNewestFiles(before, before.git, {
+      stack: 'shop',
+      mayDiffer: async () => false,
+      variables: {},
+      git: deps,
+      signal,
+    })
     expect(source.files[0]?.text).toBe(compose('web:2'))
     expect(source.compose).toEqual(['compose.yml', 'compose.override.yml'])
   })

@@ -195,6 +195,26 @@ it('follows a moved file, and keeps variables, secrets and edits', async () => {
   expect(await liveFile()).toMatch(/edited/)
 })
 
+it('keeps an edited secret file, and holds back a commit that changes it', async () => {
+  const file = (image: string): string =>
+    `${compose(image, '    secrets: [key]\n')}secrets: { key: { file: ./key.txt } }\n`
+  await deployFirst({ 'shop/compose.yml': file('web:1'), 'shop/key.txt': 'hush-1' }, (source) => ({
+    ...source,
+    files: source.files.map((each) => (each.path === 'key.txt' ? { ...each, text: 'hush-edited' } : each)),
+  }))
+  repository.commit('Update', { 'shop/compose.yml': file('web:2') })
+  await runRule()
+  expect(await testStack(app, connectionId, stack).savedText()).toBe(file('web:2'))
+
+  repository.commit('Change the key', { 'shop/key.txt': 'hush-2' })
+  await expect(runRule()).rejects.toMatchObject({
+    details: { reason: 'conflict', conflicts: [{ file: 'key.txt', ours: '••••••', theirs: '••••••' }] },
+  })
+  await run({ kind: 'stack.deployNewest', stack, onConflict: 'useRepository' })
+  expect(await liveFile()).toContain(`${stack}_key_v2`)
+  expect(app.logged.join()).not.toContain('hush')
+})
+
 it('moves a stack to Git with its variables', async () => {
   const file = (image: string): string => compose(image, '    environment: ["COLOR=${COLOR}"]\n')
   await deployFirst({ 'shop/compose.yml': file('web:1') }, (source) => ({

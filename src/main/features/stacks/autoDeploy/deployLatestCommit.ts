@@ -36,14 +36,14 @@ export async function deployNewest(
   const { source, conflicts, isBaseMissing } = await readNewestFiles(
     history,
     { ...request, from: action.from, choices },
-    stacks,
+    { engine, stacks, isReadOnly: false },
     signal,
   )
   if (conflicts.length > 0 && choices === undefined) throw conflictError(stack, conflicts, isBaseMissing)
   // Cloning can take minutes, so the cluster state is read again.
   const state = await tools.clusterState(signal)
   const pendingPlan = await planNewest(
-    { engine, state, logins, stacks },
+    { engine, state, logins, stacks, isReadOnly: false },
     { ...request, source, isUnattended },
     signal,
   )

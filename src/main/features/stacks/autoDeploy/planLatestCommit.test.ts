@@ -74,6 +74,7 @@ it('a renamed config keeps its name until its content changes', async () => {
   const context = {
     engine: fake.engine,
     state: emptyClusterState({ state: 'idle' }),
+    isReadOnly: false,
     logins: async () => null,
     stacks: {
       plans: new PendingPlans(),
@@ -92,7 +93,7 @@ it('a renamed config keeps its name until its content changes', async () => {
     const { signal } = new AbortController()
     const request = { connectionId: 'c', stack: 'shop' }
     const history = context.stacks.revisions.list(context.state.info?.swarmId ?? '', request.stack)
-    const merged = await readNewestFiles(history, request, context.stacks, signal)
+    const merged = await readNewestFiles(history, request, context, signal)
     const source = await renameChangedObjects(context, request, merged.source, signal)
     return [source.files.map(({ text }) => text), source.git?.commit]
   }

@@ -8,14 +8,17 @@ import {
   type MergeChoices,
   type StackSource,
 } from '../../../../shared/model/swarm/stack.ts'
+import { textOf } from '../../../../shared/util/json.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { withInheritedVariables } from '../revisions/inheritedVariables.ts'
 import { fetchNewestFiles, type NewestFiles } from '../files/fetchNewestFiles.ts'
 import { readRepository } from '../files/readRepository.ts'
+import { isSecretValue, type SecretAccess } from '../plan/compareSecretValue.ts'
+import { readLiveSwarm, type LiveSwarm } from '../plan/readLiveSwarm.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
 import { planSource, type PlanRequest, type PlanContext } from '../plan/planFromFiles.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
-import type { StackTools } from '../stackTools.ts'
+import { collectFingerprints } from '../stackTools.ts'
 
 /** True if the stack has any services. Automatic deploys check this to avoid recreating a removed stack. */
 export const hasStackServices = ({ services }: Pick<ClusterState, 'services'>, stack: string): boolean =>
@@ -65,9 +68,10 @@ export function getTrackedLocation(
 export async function readNewestFiles(
   history: readonly StoredRevision[],
   request: NewestRequest,
-  stacks: Pick<StackTools, 'git' | 'variables'>,
+  context: Pick<PlanContext, 'stacks'> & SecretAccess,
   signal: AbortSignal,
 ): Promise<NewestFiles> {
+  const { engine, stacks } = context
   const location = getTrackedLocation(history, request)
   const { revision, document } = history[0] ?? getLastGitRevision(history, request.stack)
   const { git } = document.source
@@ -78,7 +82,16 @@ export async function readNewestFiles(
   }
   const deployedSource = { ...document.source, git, kept: document.secretFiles, variablesOf: revision.id }
   const variables = stacks.variables.get(revision.id, document.variables) ?? {}
+  const fingerprints = collectFingerprints(history, stacks.marks)
+  let live: LiveSwarm | undefined
+  const mayDiffer = async (name: string, data: string): Promise<boolean> => {
+    live ??= await readLiveSwarm(engine, signal)
+    const secret = live.secrets.find((each) => each.name === name)
+    return secret !== undefined && (await isSecretValue(context, fingerprints, secret, data, signal)) !== true
+  }
   return fetchNewestFiles(deployedSource, location, {
+    stack: request.stack,
+    mayDiffer,
     choices: request.choices,
     variables,
     git: stacks.git,
@@ -88,18 +101,27 @@ export async function readNewestFiles(
 
 /** Renames secrets and configs whose content has changed, because Docker cannot update them. */
 export async function renameChangedObjects(
-  context: PlanContext,
+  context: PlanContext & SecretAccess,
   { connectionId, stack }: NewestRequest,
   source: StackSource,
   signal: AbortSignal,
 ): Promise<StackSource> {
-  const { stacks } = context
+  const { stacks, state } = context
   const resolved = withInheritedVariables(source, stacks)
   try {
     const planRequest = { connectionId, stack, ...resolved, prune: false, resolveImage: 'never' } as const
-    const { plan } = await planSource(context, planRequest, signal)
+    const { plan, objects } = await planSource(context, planRequest, signal)
     stacks.plans.drop(plan.id)
     const names = plan.findings.flatMap(({ newName }) => newName ?? [])
+    // The plan cannot compare a secret that has no fingerprint. If the deploy failed for that reason, the next
+    // update would mistake the old value for an edit.
+    const history = stacks.revisions.list(state.info?.swarmId ?? '', stack)
+    const fingerprints = collectFingerprints(history, stacks.marks)
+    for (const { kind, live, body, newName } of objects) {
+      const data = textOf(body['Data'])
+      if (kind !== 'secret' || !live || !newName || data === '' || live.id in fingerprints) continue
+      if ((await isSecretValue(context, {}, live, data, signal)) === false) names.push(newName)
+    }
     return names.reduce((files, name) => renameSecretOrConfig(files, name) ?? files, source)
   } catch (error) {
     // Ignore invalid files here, because planning the deploy reports the same errors later.
@@ -113,7 +135,7 @@ export async function renameChangedObjects(
  * last deploy. A manually added service does not turn it on.
  */
 export async function planNewest(
-  context: PlanContext,
+  context: PlanContext & SecretAccess,
   request: Pick<PlanRequest, 'connectionId' | 'stack' | 'source' | 'isUnattended'>,
   signal: AbortSignal,
 ): Promise<PendingPlan> {

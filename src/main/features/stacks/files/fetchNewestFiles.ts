@@ -1,6 +1,7 @@
 // Fetches the newest files from a stack's repository, and merges in the edits that were made in Swarmdeck.
 import type { GitLocation, GitOrigin, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import type { GitDeps } from '../../../core/git/runGit.ts'
+import { mergeSecretFiles, type SecretMergeOptions } from './mergeSecretFiles.ts'
 import { mergeStackFiles, type FindBase, type MergedSource, type MergeOptions } from './mergeStackFiles.ts'
 import { digestComposeFiles, readEarlierCommit, readRepository, type GitSource } from './readRepository.ts'
 
@@ -16,7 +17,7 @@ export interface NewestFiles extends MergedSource {
 export async function fetchNewestFiles(
   deployed: GitSource,
   location: GitLocation,
-  options: MergeOptions,
+  options: MergeOptions & SecretMergeOptions,
 ): Promise<NewestFiles> {
   const { git, signal } = options
   const { source: fetched } = await readRepository(location, git, signal)
@@ -46,14 +47,16 @@ export async function fetchNewestFiles(
   const keepsFileList =
     (ours.compose.join() !== base?.compose.join() || ours.compose.some((path) => !paths.has(path))) &&
     ours.compose.every((path) => source.files.some((file) => file.path === path))
+  const merged = {
+    ...source,
+    compose: keepsFileList ? ours.compose : fetched.compose,
+    kept: (deployed.kept ?? []).filter((each) => !paths.has(each)),
+    git: fetched.git,
+  }
+  const withSecrets = await mergeSecretFiles(base, ours, merged, options)
   return {
-    source: {
-      ...source,
-      compose: keepsFileList ? ours.compose : fetched.compose,
-      kept: (deployed.kept ?? []).filter((each) => !paths.has(each)),
-      git: fetched.git,
-    },
-    conflicts,
+    source: withSecrets.source,
+    conflicts: [...conflicts, ...withSecrets.conflicts],
     isBaseMissing: base === null,
   }
 }

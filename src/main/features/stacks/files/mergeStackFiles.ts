@@ -14,7 +14,7 @@ import type { GitDeps } from '../../../core/git/runGit.ts'
 import { findSecretValues } from '../revisions/maskVariables.ts'
 import { redactDotEnv } from '../revisions/stripSecretsFromFiles.ts'
 import { maskConflictValue } from './maskConflictValue.ts'
-import type { ResolveConflict } from './mergeEntries.ts'
+import type { ResolveConflict, Side } from './mergeEntries.ts'
 import { mergeEnvFile } from './mergeEnvFile.ts'
 import { mergeLines } from './mergeLines.ts'
 import { mergeYaml } from './mergeYaml.ts'
@@ -38,6 +38,9 @@ export interface MergedSource {
 /** Returns a file as it was before the edits: undefined if it did not exist, or null if its content is unknown. */
 export type FindBase = (path: string) => StackFile | undefined | null
 
+export const chooseSide = (choices: MergeChoices | undefined, conflictId: string): Side =>
+  typeof choices === 'string' ? choices : (choices?.[conflictId] ?? 'ours')
+
 const findFile = ({ files }: StackSource, path: string) => files.find((file) => file.path === path)
 const normalize = (text: string): string =>
   text
@@ -54,7 +57,7 @@ export async function mergeStackFiles(
   theirs: StackSource,
   options: MergeOptions,
 ): Promise<MergedSource> {
-  const { choices = {}, variables } = options
+  const { choices, variables } = options
   const secretValues = findSecretValues([{ ...ours, env: variables }, theirs])
   const files: StackFile[] = []
   const conflicts: MergeConflict[] = []
@@ -76,7 +79,7 @@ export async function mergeStackFiles(
         (value) => value && maskConflictValue(key, value, secretValues),
       )
       found.push({ id, file: path, key, ours: left, theirs: right })
-      return typeof choices === 'string' ? choices : (choices[id] ?? 'ours')
+      return chooseSide(choices, id)
     }
     const original = findBase(path)
     const base = original && path === '.env' ? redactLike(original, ours, variables) : original

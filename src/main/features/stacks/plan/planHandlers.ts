@@ -174,7 +174,10 @@ export function stackPlanHandlers({
       return { name: template.entry.name, from: origin.version, to: template.entry.version }
     },
     newestFiles: async (request, { signal }) => {
-      const context = await getPlanContext(request.connectionId, signal)
+      const context = {
+        ...(await getPlanContext(request.connectionId, signal)),
+        isReadOnly: clusters.connection(request.connectionId).readOnly,
+      }
       const deployedSource = await getLastDeployedSource(request.connectionId, request.stack, signal)
       const finish = async ({ source, conflicts }: MergedSource) => ({
         source: await renameChangedObjects(context, request, source, signal),
@@ -182,7 +185,7 @@ export function stackPlanHandlers({
       })
       if (deployedSource?.template === undefined) {
         const history = stacks.revisions.list(context.state.info?.swarmId ?? '', request.stack)
-        return finish(await readNewestFiles(history, request, stacks, signal))
+        return finish(await readNewestFiles(history, request, context, signal))
       }
       const { template } = deployedSource
       const inherited = withInheritedVariables(deployedSource, stacks)

@@ -11,10 +11,8 @@ import { engineName } from '../../../core/compose/convert/conversionContext.ts'
 import { usedObjects } from '../../../core/compose/convert/secretsAndConfigs.ts'
 import { loadInWorker } from '../../../core/compose/loadInWorker.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { toSwarmError } from '../../../core/docker/swarmError.ts'
-import { updateObject } from '../../../core/docker/api/objects.ts'
+import { hasSecretValue } from './compareSecretValue.ts'
 import { readLiveSwarm, type LiveObject, type LiveSwarm } from './readLiveSwarm.ts'
-import { isOutOfSequence } from '../../../core/docker/retryOnConflict.ts'
 
 /**
  * Throws AppError `connection.readOnly` if a secret must be compared over a read-only connection, because the
@@ -86,26 +84,6 @@ async function findByContent(
     if (each.data === null ? await hasSecretValue(engine, each, data, signal) : each.data === data)
       return each
   return null
-}
-
-/**
- * Checks whether a secret's value equals `data`. Swarm never returns a secret's value, so this function sends
- * an update that contains `data` and looks at the error.
- * The update uses version 0, which no object has, so it always fails and changes nothing. Swarm checks the
- * value first and the version second. If the error is about the version, the value must have matched.
- */
-async function hasSecretValue(engine: Engine, secret: LiveObject, data: string, signal: AbortSignal) {
-  const subject = `secret ${secret.name}`
-  const spec = { ...secret.spec, Data: data }
-  try {
-    await updateObject(engine, 'secret', secret.id, spec, signal, { version: 0, about: subject })
-    return true
-  } catch (error) {
-    if (isOutOfSequence(error)) return true
-    const failure = toSwarmError(error, subject)
-    if (/only updates to labels/i.test(failure.message)) return false
-    throw failure
-  }
 }
 
 /**
