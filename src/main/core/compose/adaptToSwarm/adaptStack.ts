@@ -29,8 +29,8 @@ import { adaptInclude, inlineIncludedVariables } from './topLevel/include.ts'
 import { adaptNetwork } from './topLevel/networks.ts'
 import { adaptVersions } from './topLevel/version.ts'
 import { adaptVolume } from './topLevel/volumes.ts'
-import { createYamlReader } from './yamlFile.ts'
-import { keyOf, mapIn, dropKey, hasKey, textsOf, valueOf } from './yamlNodes.ts'
+import { createYamlReader } from '../../../../shared/yaml/yamlFile.ts'
+import { keyOf, mapIn, dropKey, hasKey, textsOf, valueOf } from '../../../../shared/yaml/yamlNodes.ts'
 
 export interface AdaptResult {
   readonly adaptations: Adaptation[]

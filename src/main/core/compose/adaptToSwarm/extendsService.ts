@@ -18,7 +18,7 @@ import {
   textOf,
   valueOf,
   ensureMap,
-} from './yamlNodes.ts'
+} from '../../../../shared/yaml/yamlNodes.ts'
 
 /**
  * For these keys, the extending service's list is added to the base service's list instead of replacing it.

@@ -1,6 +1,6 @@
 // Generates names for the volumes and configs that are added when a file is adapted to Swarm.
 import type { YAMLMap } from 'yaml'
-import { hasKey, mapIn } from './yamlNodes.ts'
+import { hasKey, mapIn } from '../../../../shared/yaml/yamlNodes.ts'
 
 /** Derives a valid config or volume name: `./conf/nginx.conf` → `conf_nginx_conf`. */
 export const nameFromPath = (path: string): string =>

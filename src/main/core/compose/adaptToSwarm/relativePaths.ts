@@ -3,7 +3,7 @@
 import { isMap, isSeq, type YAMLMap } from 'yaml'
 import type { RuleContext } from './ruleContext.ts'
 import { splitMount } from './service/parseMount.ts'
-import { pairOf, seqIn, textIn, textOf, plainScalar } from './yamlNodes.ts'
+import { pairOf, seqIn, textIn, textOf, plainScalar } from '../../../../shared/yaml/yamlNodes.ts'
 
 /** Returns the base folder of this file's relative paths before the merge (`from`) and after it (`to`). */
 export function foldersOf({ file, stack }: RuleContext): readonly [from: string, to: string] {

@@ -3,7 +3,7 @@
 import { isMap, isNode, type YAMLMap } from 'yaml'
 import { definitionsOf, type RuleContext } from './ruleContext.ts'
 import { joinNames } from './service/lifecycle.ts'
-import { dropKey, hasKey, keyOf, mapIn } from './yamlNodes.ts'
+import { dropKey, hasKey, keyOf, mapIn } from '../../../../shared/yaml/yamlNodes.ts'
 
 /** Returns null if the value has neither tag. */
 export function getMergeTag(value: unknown): '!reset' | '!override' | null {

@@ -10,8 +10,8 @@ import type {
 } from '../../../../shared/model/swarm/stack.ts'
 import { substitute } from '../load/substituteVariables.ts'
 import type { Lookup } from '../load/variables.ts'
-import type { YamlFile } from './yamlFile.ts'
-import { pairOf } from './yamlNodes.ts'
+import type { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
+import { pairOf } from '../../../../shared/yaml/yamlNodes.ts'
 
 /** A change that a rule proposes for one key. */
 export interface Proposal {

@@ -12,7 +12,7 @@ import {
   shareOptions,
 } from '../../../../shared/storage/shareOptions.ts'
 import type { RuleContext } from './ruleContext.ts'
-import { mapping, quoted, plainScalar } from './yamlNodes.ts'
+import { mapping, quoted, plainScalar } from '../../../../shared/yaml/yamlNodes.ts'
 
 const idOf = ({ id }: ShareProfile): string => `share:${id}`
 

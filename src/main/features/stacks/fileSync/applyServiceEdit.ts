@@ -6,7 +6,7 @@ import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { toLocalName } from '../../../../shared/network/traefikDefinitions.ts'
 import { repairRule } from '../../../../shared/network/traefikRule.ts'
 import { stableStringify } from '../../../../shared/util/json.ts'
-import { YamlFile } from '../../../core/compose/adaptToSwarm/yamlFile.ts'
+import { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
 import {
   hasKey,
   keyOf,
@@ -17,10 +17,15 @@ import {
   textIn,
   textOf,
   valueOf,
-} from '../../../core/compose/adaptToSwarm/yamlNodes.ts'
+} from '../../../../shared/yaml/yamlNodes.ts'
 import { stripStackPrefix } from '../../../core/compose/export/stackFileKeys.ts'
 import { findLabel, readLabels, startsWithLabel, type WrittenLabel } from '../composeLabels.ts'
-import { toScalarText, UnsafeEdit, YamlTextEditor, type NewItem } from './yamlTextEditor.ts'
+import {
+  toScalarText,
+  UnsafeEdit,
+  YamlTextEditor,
+  type NewItem,
+} from '../../../../shared/yaml/yamlTextEditor.ts'
 
 /** One Compose file's definition of the service. */
 interface Definition {

@@ -13,7 +13,7 @@ import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
 import type { SpecPair } from '../../../core/actions/actionTools.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
-import { YamlFile } from '../../../core/compose/adaptToSwarm/yamlFile.ts'
+import { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import {
   dropKey,
@@ -26,7 +26,7 @@ import {
   textOf,
   valueOf,
   ensureMap,
-} from '../../../core/compose/adaptToSwarm/yamlNodes.ts'
+} from '../../../../shared/yaml/yamlNodes.ts'
 import { exportStack } from '../../../core/compose/export/exportStack.ts'
 import { liveService, type LiveStack } from '../../../core/compose/export/deployedObjectSchemas.ts'
 import { stripStackPrefix } from '../../../core/compose/export/stackFileKeys.ts'

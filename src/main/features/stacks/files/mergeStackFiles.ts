@@ -8,7 +8,7 @@ import type {
   StackSource,
 } from '../../../../shared/model/swarm/stack.ts'
 import { getPath, recordOf, textOf } from '../../../../shared/util/json.ts'
-import { YamlFile } from '../../../core/compose/adaptToSwarm/yamlFile.ts'
+import { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
 import { dotEnvOf } from '../../../core/compose/load/loadFiles.ts'
 import type { GitDeps } from '../../../core/git/runGit.ts'
 import { findSecretValues } from '../revisions/maskVariables.ts'

@@ -2,8 +2,8 @@
 import { isAlias, isCollection, isMap, isNode, isPair, isScalar, visit, type Node } from 'yaml'
 import { stableStringify } from '../../../../shared/util/json.ts'
 import { splitMount } from '../../../core/compose/adaptToSwarm/service/parseMount.ts'
-import { YamlFile } from '../../../core/compose/adaptToSwarm/yamlFile.ts'
-import { keyOf, plainOf, type PlainValue } from '../../../core/compose/adaptToSwarm/yamlNodes.ts'
+import { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
+import { keyOf, plainOf, type PlainValue } from '../../../../shared/yaml/yamlNodes.ts'
 
 export interface Style {
   readonly isMap: boolean

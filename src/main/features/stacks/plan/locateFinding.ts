@@ -1,8 +1,8 @@
 // Finds the line of the setting that a finding about a service refers to, and the edit that fixes it.
 import { isMap, type YAMLMap } from 'yaml'
 import type { PlanFinding, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { createYamlReader, type YamlFile } from '../../../core/compose/adaptToSwarm/yamlFile.ts'
-import { mapIn, pairOf, textOf, valueOf } from '../../../core/compose/adaptToSwarm/yamlNodes.ts'
+import { createYamlReader, type YamlFile } from '../../../../shared/yaml/yamlFile.ts'
+import { mapIn, pairOf, textOf, valueOf } from '../../../../shared/yaml/yamlNodes.ts'
 import { stripStackPrefix } from '../../../core/compose/export/stackFileKeys.ts'
 import { findLabel, readLabels } from '../composeLabels.ts'
 

@@ -16,7 +16,7 @@ import {
   valueOf,
   plainScalar,
   type PlainValue,
-} from '../yamlNodes.ts'
+} from '../../../../../shared/yaml/yamlNodes.ts'
 
 /** Records the build context before `build` is removed. */
 export function recordBuildContext({ node, service, stack }: RuleContext): void {

@@ -2,7 +2,7 @@
 // one node with a placement constraint. Volumes on a network share need no constraint.
 import { isMap } from 'yaml'
 import { expandVariables, definitionsOf, type RuleContext } from '../ruleContext.ts'
-import { mapIn, seqIn, textIn, textOf, textsOf, valueOf } from '../yamlNodes.ts'
+import { mapIn, seqIn, textIn, textOf, textsOf, valueOf } from '../../../../../shared/yaml/yamlNodes.ts'
 import { splitMount } from './parseMount.ts'
 import { addConstraint } from './placement.ts'
 

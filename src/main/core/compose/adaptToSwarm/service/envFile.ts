@@ -17,7 +17,7 @@ import {
   valueOf,
   ensureMap,
   plainScalar,
-} from '../yamlNodes.ts'
+} from '../../../../../shared/yaml/yamlNodes.ts'
 
 export function adaptEnvFile(context: RuleContext): void {
   adaptEnvValues(context)

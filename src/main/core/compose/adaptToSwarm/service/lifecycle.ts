@@ -11,7 +11,7 @@ import {
   ensureMap,
   plainScalar,
   type PlainValue,
-} from '../yamlNodes.ts'
+} from '../../../../../shared/yaml/yamlNodes.ts'
 
 export function adaptLifecycle(context: RuleContext): void {
   adaptDependsOn(context)

@@ -16,7 +16,7 @@ import {
   mapIn,
   plainOf,
   ensureMap,
-} from '../yamlNodes.ts'
+} from '../../../../../shared/yaml/yamlNodes.ts'
 import { splitMount, targetOf, resolveMount, type Mount } from './parseMount.ts'
 import { addConstraint } from './placement.ts'
 import { adaptRelativeBind } from './relativeBind.ts'

@@ -20,7 +20,7 @@ import {
   ensureMap,
   plainScalar,
   type PlainValue,
-} from '../yamlNodes.ts'
+} from '../../../../../shared/yaml/yamlNodes.ts'
 import { dropUnsupportedKeys } from './unsupportedKeys.ts'
 import { adaptPort } from './ports.ts'
 

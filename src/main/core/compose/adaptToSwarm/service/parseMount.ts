@@ -1,7 +1,7 @@
 // Parses a service mount in the short or long syntax.
 import { isMap } from 'yaml'
 import { expandVariables, expandPath, type RuleContext } from '../ruleContext.ts'
-import { textIn, textOf } from '../yamlNodes.ts'
+import { textIn, textOf } from '../../../../../shared/yaml/yamlNodes.ts'
 
 export interface Mount {
   readonly source: string

@@ -2,7 +2,16 @@
 import { isMap, isScalar } from 'yaml'
 import { DATABASE_PORT_RISK, isDatabasePort } from '../../../../../shared/databases/databasePorts.ts'
 import { definitionsOf, expandVariables, type RuleContext } from '../ruleContext.ts'
-import { dropKey, hasKey, pairOf, setKey, textIn, textOf, valueOf, plainScalar } from '../yamlNodes.ts'
+import {
+  dropKey,
+  hasKey,
+  pairOf,
+  setKey,
+  textIn,
+  textOf,
+  valueOf,
+  plainScalar,
+} from '../../../../../shared/yaml/yamlNodes.ts'
 import { lowerFirst } from '../../../../../shared/text/strings.ts'
 
 const everywhere = { id: 'everywhere', label: 'Publish on all addresses of every node' }

@@ -18,7 +18,7 @@ import {
   ensureMap,
   plainScalar,
   dropKey,
-} from '../yamlNodes.ts'
+} from '../../../../../shared/yaml/yamlNodes.ts'
 import { resolveMount, parseMount, targetOf, type Mount } from './parseMount.ts'
 
 /**

@@ -14,7 +14,7 @@ import {
   valueOf,
   ensureMap,
   plainScalar,
-} from '../yamlNodes.ts'
+} from '../../../../../shared/yaml/yamlNodes.ts'
 
 export function adaptResources(context: RuleContext): void {
   moveResource(context, 'cpus', 'limits', 'cpus')

@@ -17,7 +17,7 @@ import {
   mapping,
   seqIn,
   plainScalar,
-} from '../yamlNodes.ts'
+} from '../../../../../shared/yaml/yamlNodes.ts'
 import { adaptBuild } from './build.ts'
 import { adaptEnvFile } from './envFile.ts'
 import { addConstraint } from './placement.ts'

@@ -1,5 +1,5 @@
 // Removes the keys that Swarm does not support and reports the reason from keySupport.ts.
-import { dropKey, keyOf } from '../yamlNodes.ts'
+import { dropKey, keyOf } from '../../../../../shared/yaml/yamlNodes.ts'
 import type { YAMLMap } from 'yaml'
 import type { KeySupport } from '../keySupport.ts'
 import type { RuleContext } from '../ruleContext.ts'

@@ -1,7 +1,7 @@
 // Replaces `volumes_from` with copies of the other service's mounts.
 import { isMap, type Node } from 'yaml'
 import { definitionsOf, type RuleContext } from '../ruleContext.ts'
-import { dropKey, list, seqIn, setKey, textOf, plainScalar } from '../yamlNodes.ts'
+import { dropKey, list, seqIn, setKey, textOf, plainScalar } from '../../../../../shared/yaml/yamlNodes.ts'
 import { splitMount, targetOf } from './parseMount.ts'
 
 /** Must run before any service's mounts are adapted, so that the original mounts are copied. */

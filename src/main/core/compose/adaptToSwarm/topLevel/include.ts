@@ -6,7 +6,7 @@ import { dotEnvOf } from '../../load/loadFiles.ts'
 import { substitute } from '../../load/substituteVariables.ts'
 import { folderOf, foldersOf, joinPath } from '../relativePaths.ts'
 import type { RuleContext } from '../ruleContext.ts'
-import { dropKey, hasKey, pairOf, textsOf, valueOf } from '../yamlNodes.ts'
+import { dropKey, hasKey, pairOf, textsOf, valueOf } from '../../../../../shared/yaml/yamlNodes.ts'
 
 interface Inclusion {
   readonly paths: readonly string[]

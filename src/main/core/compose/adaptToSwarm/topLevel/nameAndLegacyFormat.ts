@@ -1,7 +1,7 @@
 // Adapts the top level of a Compose file: removes `name` and converts the layout of file format version 1.
 import { isMap, Pair, YAMLMap } from 'yaml'
 import type { RuleContext } from '../ruleContext.ts'
-import { dropKey, hasKey, textIn, plainScalar } from '../yamlNodes.ts'
+import { dropKey, hasKey, textIn, plainScalar } from '../../../../../shared/yaml/yamlNodes.ts'
 
 /** Version 1 files have no `services` key and define services at the top level. */
 export function wrapServices(context: RuleContext): void {

@@ -3,7 +3,16 @@ import { isMap, type YAMLMap } from 'yaml'
 import { networkKeySupport } from '../keySupport.ts'
 import { dropUnsupportedKeys } from '../service/unsupportedKeys.ts'
 import { expandVariables, type RuleContext } from '../ruleContext.ts'
-import { dropKey, hasKey, keyOf, mapIn, seqIn, setKey, textIn, plainScalar } from '../yamlNodes.ts'
+import {
+  dropKey,
+  hasKey,
+  keyOf,
+  mapIn,
+  seqIn,
+  setKey,
+  textIn,
+  plainScalar,
+} from '../../../../../shared/yaml/yamlNodes.ts'
 
 export function adaptNetwork(context: RuleContext, name: string): void {
   const { node } = context

@@ -7,7 +7,7 @@ import { toProjectPath } from '../referencedFiles.ts'
 import { nameFromPath } from '../generatedNames.ts'
 import { foldersOf, rebasePath } from '../relativePaths.ts'
 import type { RuleContext } from '../ruleContext.ts'
-import { dropKey, hasKey, setKey, textIn, plainScalar } from '../yamlNodes.ts'
+import { dropKey, hasKey, setKey, textIn, plainScalar } from '../../../../../shared/yaml/yamlNodes.ts'
 
 export function adaptFileObject(context: RuleContext, kind: 'secrets' | 'configs', name: string): void {
   rebaseFile(context)

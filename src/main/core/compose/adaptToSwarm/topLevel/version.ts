@@ -1,7 +1,7 @@
 // Sets the file format version, which applies to all files of a stack.
 import { isMap, isNode, Pair } from 'yaml'
 import type { RuleContext } from '../ruleContext.ts'
-import { hasKey, mapIn, pairOf, quoted, textOf, plainScalar } from '../yamlNodes.ts'
+import { hasKey, mapIn, pairOf, quoted, textOf, plainScalar } from '../../../../../shared/yaml/yamlNodes.ts'
 
 /** A Swarm-compatible file's format version is raised only if an adaptation requires it. */
 export function adaptVersions(

@@ -2,7 +2,15 @@
 import { pathOnNodes } from '../generatedNames.ts'
 import { expandVariables, expandPath, type RuleContext } from '../ruleContext.ts'
 import { passwordHint, findSavedShare, shareVolume, shareChoices } from '../shares.ts'
-import { dropKey, hasKey, mapIn, setKey, textIn, ensureMap, plainScalar } from '../yamlNodes.ts'
+import {
+  dropKey,
+  hasKey,
+  mapIn,
+  setKey,
+  textIn,
+  ensureMap,
+  plainScalar,
+} from '../../../../../shared/yaml/yamlNodes.ts'
 
 /**
  * Asks the user where to store the volume. This applies to plain local volumes and to volumes whose

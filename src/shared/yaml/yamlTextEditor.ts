@@ -1,7 +1,7 @@
 // Edits a YAML file by replacing parts of its text, so that all other text stays exactly as it is.
 import { isCollection, isMap, isNode, isPair, isScalar, Scalar, type YAMLMap, type YAMLSeq } from 'yaml'
-import { YamlFile } from '../../../core/compose/adaptToSwarm/yamlFile.ts'
-import { hasKey, keyOf, pairOf } from '../../../core/compose/adaptToSwarm/yamlNodes.ts'
+import { YamlFile } from './yamlFile.ts'
+import { hasKey, keyOf, pairOf } from './yamlNodes.ts'
 
 export type Collection = YAMLMap | YAMLSeq
 

@@ -16,8 +16,8 @@ import {
   type LineCounter,
   type Node,
 } from 'yaml'
-import type { ComposeLocation, StackFile } from '../../../../shared/model/swarm/stack.ts'
-import { parseYamlDocument } from '../load/yamlDocument.ts'
+import type { ComposeLocation, StackFile } from '../model/swarm/stack.ts'
+import { parseYamlDocument } from './yamlDocument.ts'
 import { keyOf, plainScalar } from './yamlNodes.ts'
 
 /** Limits the expansion of aliases and merge keys, to guard against alias bombs. */
