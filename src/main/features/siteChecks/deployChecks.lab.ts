@@ -214,6 +214,24 @@ describe.skipIf(!hasLab || !hasTraefik)('site checks of deploys, on the lab', { 
     await expectSite('shop', { state: 'up', text: 'No certificate is configured' })
   })
 
+  it('fails a rotation that breaks a site, and keeps the old version', async () => {
+    labInput('X-Version: 1\n', 'exec', 'node1', 'docker', 'secret', 'create', 'header', '-')
+    await deploy('keyed', routedService('keyed', { script: 'busybox cat /run/secrets/header' }))
+    dockerOn(1, 'service', 'update', '--secret-add', 'header', 'keyed_web')
+    await expectSite('keyed', { state: 'up' })
+    const rotation = { kind: 'secret.rotate', keep: 0, stackFile: false } as const
+    const data = { from: 'text', text: 'Status: 500 Error\n' } as const
+    const failed = await lab.runToEnd({ ...rotation, secret: 'header', data }, TIMEOUT_MS)
+    expect(failed, formatOperation(failed)).toMatchObject({
+      state: 'failed',
+      detail: expect.stringMatching(/500 afterward.*keyed_web uses header_v2/),
+    })
+    const old = { from: 'version', name: 'header' } as const
+    const reverted = await lab.runToEnd({ ...rotation, secret: 'header_v2', data: old }, TIMEOUT_MS)
+    expect(reverted.state, formatOperation(reverted)).toBe('converged')
+    await expectSite('keyed', { state: 'up' })
+  })
+
   it.each(cases)('ends the automatic deploy "%s" as %s', async (stack, state, detail) => {
     const operation = await results.get(stack)
     expect(operation, operation && formatOperation(operation)).toMatchObject({
