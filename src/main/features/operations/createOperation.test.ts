@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest'
 import { operation } from '../../../shared/state/operation.ts'
-import { sampleService } from '../../../testing/state/samples.ts'
 import { createOperation } from './createOperation.ts'
 
 const scaleTo = (replicas: number) => ({ kind: 'service.scale', service: 'web', replicas }) as const
@@ -39,22 +38,3 @@ test('the stored action omits the consent to data loss and any rejected values f
   expect(storedAction({ note: 'x' })).toEqual({ ...requested, from: { note: 'x' } })
   expect(storedAction({ note: 'x'.repeat(5000) })).toEqual(requested)
 })
-
-test.each([['shop'], [null]])(
-  'the target’s stack is the service’s label, here %s, whatever its name',
-  (stack) => {
-    const { target } = createOperation(
-      'connection',
-      scaleTo(1),
-      {
-        action: scaleTo(1),
-        undo: null,
-        target: { kind: 'service', id: 'id', name: 'blog_web' },
-        warnings: [],
-        follow: { kind: 'nothing', detail: '' },
-      },
-      new Map([['id', sampleService({ id: 'id', name: 'blog_web', stack })]]),
-    )
-    expect(target.stack).toBe(stack ?? undefined)
-  },
-)

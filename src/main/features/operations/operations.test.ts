@@ -1,0 +1,69 @@
+import { expect, it } from 'vitest'
+import { action } from '../../../shared/actions/index.ts'
+import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
+import { sampleService, sampleState } from '../../../testing/state/samples.ts'
+import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { runSteps } from '../../core/actions/steps.ts'
+import { WorkTracker } from '../../core/jobs/runningWork.ts'
+import type { Clusters } from '../../core/state/clusters.ts'
+import type { AuditLog } from '../../core/store/auditLog.ts'
+import { UNUSED_ENGINE } from './actionRegistry.ts'
+import { Operations } from './operations.ts'
+
+const state = {
+  ...sampleState({}),
+  services: new Map([['s1', sampleService({ id: 's1', name: 'blog_web', stack: 'shop' })]]),
+}
+const guardSites: ActionTools['guardSites'] = async ({ services }) =>
+  async function* () {
+    yield 'Checking'
+    return { state: 'failed', detail: `${services.join()} is down` }
+  }
+
+/** Runs an action that succeeds at once and breaks every site. */
+async function run(input: object) {
+  const clusters = {
+    connection: () => ({ name: 'prod' }),
+    snapshot: () => state,
+    get: () => ({ feed: { state } }),
+  }
+  const operations = new Operations({
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- no other method is called
+    clusters: clusters as unknown as Clusters,
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- no other method is called
+    audit: { add: () => 1, settle: () => {} } as unknown as AuditLog,
+    log: () => {},
+    tools: () => toolsWith({ guardSites }),
+    unfinished: { note: () => {}, forget: () => {} },
+    work: new WorkTracker(),
+    actions: { engineFor: async () => UNUSED_ENGINE },
+    guard: {
+      run: async (accepted) => ({
+        action: accepted,
+        target: { kind: 'service', id: 's1', name: 'blog_web' },
+        follow: {
+          kind: 'steps',
+          run: (tools, signal) =>
+            runSteps([], { done: () => 'Done', describeState: () => '' }, tools, signal),
+        },
+        warnings: [],
+        undo: null,
+      }),
+    },
+  })
+  const { id } = await operations.run('c', action.parse(input), { via: 'rest', user: 'ana' })
+  await expect.poll(() => operations.get(id).state, { interval: 1 }).not.toBe('running')
+  return operations.get(id)
+}
+
+const scale = { kind: 'service.scale', service: 'blog_web', replicas: 2 }
+
+it('fails an action that breaks a site, if the action declares a site check', async () => {
+  const failed = await run({ kind: 'service.image', service: 'blog_web', image: 'web:2' })
+  expect(failed).toMatchObject({ state: 'failed', detail: 'blog_web is down' })
+  expect(await run(scale)).toMatchObject({ state: 'converged' })
+})
+
+it('takes the stack of a service from its label, not from its name', async () => {
+  expect((await run(scale)).target.stack).toBe('shop')
+})
