@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { authorizeScript } from './directLogin.ts'
-import { createId } from './nodePipe.ts'
+import { createId, readerCommand } from './nodePipe.ts'
 
 const OTHER = 'ssh-ed25519 AAAAother Jos\u00E9\r\n# note\n'
 
@@ -15,9 +15,9 @@ describe('the key of a transfer', { tags: 'linux' }, () => {
   let file: string
   const read = (): string => fs.readFileSync(file, 'latin1')
   const write = (text: string): void => fs.writeFileSync(file, text, 'latin1')
-  async function authorize(preamble = '') {
+  async function authorize(preamble = '', lifetimeSeconds?: number) {
     const id = createId()
-    const child = spawn('sh', ['-c', preamble + authorizeScript(id)], {
+    const child = spawn('sh', ['-c', preamble + authorizeScript(id, lifetimeSeconds)], {
       env: { ...process.env, HOME: home, LC_ALL: 'C' },
       detached: true,
     })
@@ -32,7 +32,7 @@ describe('the key of a transfer', { tags: 'linux' }, () => {
       else process.kill(-Number(child.pid), signal)
       await closed
     }
-    return { id, isAuthorized, finish }
+    return { id, isAuthorized, finish, closed }
   }
 
   beforeEach(() => {
@@ -57,6 +57,28 @@ describe('the key of a transfer', { tags: 'linux' }, () => {
       expect(fs.readdirSync(join(home, '.ssh'))).toEqual(['authorized_keys'])
     },
   )
+
+  it('can only run the reader, and expires within minutes', async () => {
+    const { id, finish } = await authorize('date() { command date -u "$@"; }\n')
+    const [, expiry = '', command] = /expiry-time="(\d+)",command="(.*)" ssh/.exec(read()) ?? []
+    await finish()
+    expect(command).toBe(readerCommand(id))
+    expect(expiry < new Date(Date.now() + 5 * 60_000).toISOString().replaceAll(/\D/g, '')).toBe(true)
+  })
+
+  it('is removed at its expiry if Swarmdeck hangs', async () => {
+    const { closed } = await authorize('timeout() { [ "$1" = 7 ] || cat; }\n', 7)
+    await closed
+    expect(read()).toBe(OTHER)
+  })
+
+  it('keeps a new file to which someone else has added a key', async () => {
+    fs.rmSync(file)
+    const { finish } = await authorize()
+    fs.appendFileSync(file, 'other\n')
+    await finish()
+    expect(read()).toBe('other\n')
+  })
 
   it('keeps a symlink, an unterminated line and a key that was added meanwhile', async () => {
     fs.rmSync(file)

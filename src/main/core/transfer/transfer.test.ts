@@ -1,17 +1,17 @@
 // Runs both ends in the local shell, with a fake `docker` that runs the command outside of a container.
+import { execFileSync } from 'node:child_process'
 import { createHash, randomBytes } from 'node:crypto'
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, assert, beforeAll, describe, expect, it, vi } from 'vitest'
+import { afterAll, assert, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { localDeps } from '../../../testing/docker/hostFixture.ts'
 import { fakeEngine, handshake, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import type { Host } from '../hosts/host.ts'
+import type { Host, Shell } from '../hosts/host.ts'
 import { openHost } from '../hosts/openHost.ts'
 import { findNodeCli } from './nodeCli.ts'
-import { createId, runNodePipe } from './nodePipe.ts'
+import { createId, readerCommand, runNodePipe } from './nodePipe.ts'
 import { openTransfer, type PipeCommand, type PipeOptions } from './transfer.ts'
-import { needs } from '../../../testing/platform/needs.ts'
 
 const { signal } = new AbortController()
 const data = randomBytes(9 * 2 ** 20)
@@ -103,10 +103,28 @@ describe.each([
     )
   })
 
-  it(
-    'runs neither command and removes its FIFO if the login has ended',
-    needs('a route within one node', kind === 'sameNode'),
-    async () => {
+  it('fails if the target’s script is killed', async () => {
+    await expect(pipe(sh('printf x'), sh('cat >/dev/null; kill -s KILL 0'))).rejects.toThrow(/interrupted/)
+  })
+
+  it('stops when it is cancelled', async () => {
+    const stop = new AbortController()
+    const options = { signal: stop.signal, onBytes: () => stop.abort(new Error('Cancelled.')) }
+    await expect(pipe(sh('cat /dev/urandom'), sh('cat >/dev/null'), options)).rejects.toThrow('Cancelled.')
+  })
+
+  if (kind === 'relay') return
+
+  it('does not use a CLI that reaches another engine', async () => {
+    fake.stub('/info', { body: { ID: 'other' } })
+    onTestFinished(() => fake.stub('/info', { body: { ID: 'engine' } }))
+    const shell = await host.shell(signal)
+    const run: Shell['run'] = (script) => shell.run(script, { signal })
+    expect(await findNodeCli({ ...host, shell: async () => ({ ...shell, run }) }, signal)).toBeNull()
+  })
+
+  describe('over a login', () => {
+    it('runs neither command and removes its FIFO if the login has ended', async () => {
       const cli = await findNodeCli(host, signal)
       assert(cli !== null)
       const transferId = createId()
@@ -120,12 +138,44 @@ describe.each([
       ).toBeNull()
       await vi.waitFor(() => expect(readdirSync('/tmp').join()).not.toContain(transferId), 10_000)
       expect(readdirSync(folder)).not.toContain('started')
-    },
-  )
+    })
 
-  it('stops when it is cancelled', async () => {
-    const stop = new AbortController()
-    const options = { signal: stop.signal, onBytes: () => stop.abort(new Error('Cancelled.')) }
-    await expect(pipe(sh('cat /dev/urandom'), sh('cat >/dev/null'), options)).rejects.toThrow('Cancelled.')
+    async function pipeOver(read: (reader: string) => string) {
+      const cli = await findNodeCli(host, signal)
+      assert(cli !== null)
+      const transferId = createId()
+      const ssh = { check: 'true', read: read(`( ${readerCommand(transferId)} )`) }
+      const nodes = { transferId, source: cli, target: cli, ssh }
+      let output = ''
+      const onOutput = (text: string) => (output += text)
+      await runNodePipe(nodes, { line: 'echo data' }, { line: 'cat' }, { signal, onOutput })
+      return output
+    }
+
+    it('omits the output of the login shell’s profile', async () => {
+      expect(await pipeOver((reader) => `{ echo Welcome; ${reader}; }`)).toBe('data\n')
+    })
+
+    it.each<[string, (reader: string) => string]>([
+      ['breaks in the middle of the data', (reader) => `{ ${reader} | head -c -2; exit 255; }`],
+      ['ends before the data', () => 'true'],
+    ])('fails if the connection %s', async (_, read) => {
+      await expect(pipeOver((reader) => `( ${read(reader)} )`)).rejects.toMatchObject({ code: 'link.lost' })
+    })
+
+    it('keeps the data from other users', async () => {
+      const stat = `until stat -c %a /tmp/*$id/ /tmp/*$id/pipe >${folder}/modes 2>&1; do sleep 0.01; done`
+      await pipeOver((reader) => `{ read id; ${stat}; echo $id | ${reader}; }`)
+      expect(readFileSync(join(folder, 'modes'), 'utf8')).toBe('700\n600\n')
+    })
+
+    it('does not let the key read a path outside of its transfer', () => {
+      const transferId = createId()
+      const outside = `/tmp/swarmdeck-transfer-${transferId}-`
+      onTestFinished(() => rmSync(outside, { recursive: true, force: true }))
+      const script = `mkdir -p ${outside}/x; mkfifo ${outside}/x/pipe; exec 3<>${outside}/x/pipe
+echo /x | ( ${readerCommand(transferId)} ) 3>&- | head -n 2`
+      expect(execFileSync('sh', ['-c', script], { encoding: 'utf8', timeout: 10_000 })).toContain('waiting')
+    })
   })
 })
