@@ -42,8 +42,14 @@ interface MoveFeatureDeps {
   readonly copyAppImage: CopyAppImage
 }
 
+interface MoveCore {
+  readonly clusters: Pick<Core['clusters'], 'snapshot' | 'connection' | 'engine'>
+  readonly deps: Pick<Core['deps'], 'isOneShot' | 'log'>
+  readonly work: Pick<Core['work'], 'signal'>
+}
+
 export function createMoveFeature(
-  { clusters, deps, work }: Core,
+  { clusters, deps, work }: MoveCore,
   { tools, journal, moveBackupHistory, copyAppImage }: MoveFeatureDeps,
 ) {
   /** The IDs of the services that this process could not restart, by operation ID. */

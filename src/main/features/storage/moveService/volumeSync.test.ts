@@ -7,6 +7,7 @@ import { Readable } from 'node:stream'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import type { PipeCommand, Transfer } from '../../../core/transfer/transfer.ts'
 import { createLocalShell } from '../../../../testing/storage/localShell.ts'
+import { isUntouched, parseFileList } from './fileList.ts'
 import { BLOCK_BYTES } from './syncScripts.ts'
 import type { VolumeShell } from './volumeShell.ts'
 import { VolumeSync } from './volumeSync.ts'
@@ -76,6 +77,42 @@ describe('copying a volume in passes', { tags: 'linux', timeout: 60_000 }, () =>
     expect(await sync.hasTargetChanged(signal)).toBe(true)
   })
 
+  test.each([
+    ['a new file', 'touch new'],
+    ['a removed file', 'rm small'],
+    ['another mode', 'chmod 600 small'],
+  ])('notices %s on the target', async (_, change) => {
+    const { sh, sync } = createFolders()
+    sh('source', 'echo 1 >small')
+    await sync.runPass({ isLive: false, signal })
+    sh('target', change)
+    expect(await sync.hasTargetChanged(signal)).toBe(true)
+  })
+
+  test.each([
+    ['the target has an extra file', 'touch target/extra', /differs/],
+    ['a file’s mode is not applied', 'ln -sf /bin/true bin/chmod; chmod 600 target/small', /differs/],
+    ['the target cannot be flushed', 'ln -sf /bin/false bin/sync', /copy failed/],
+  ])('the last pass fails if %s', async (_, afterWrite, message) => {
+    const { sh, sync } = createFolders({ afterWrite })
+    sh('source', 'echo 1 >small')
+    await expect(sync.runPass({ isLive: false, signal })).rejects.toThrow(message)
+  })
+
+  test('does not take two missing checksums for a match', async () => {
+    const { sh, sync } = createFolders()
+    sh('source', 'echo 1 >small; ln -s /bin/true ../bin/md5sum')
+    await expect(sync.runPass({ isLive: false, signal })).rejects.toThrow('differs')
+    expect(await sync.hasTargetChanged(signal)).toBe(true)
+  })
+
+  test('copies the owner of a folder', { tags: 'root' }, async () => {
+    const { sh, sync } = createFolders()
+    sh('source', 'mkdir folder; chown 70:71 . folder')
+    await sync.runPass({ isLive: false, signal })
+    expect(sh('target', 'stat -c %u:%g . folder')).toBe('70:71\n70:71\n')
+  })
+
   test('skips the holes of a sparse file', async () => {
     const { sh, sync } = createFolders()
     sh('source', 'truncate -s 30M sparse; echo data | dd of=sparse bs=1M seek=9 conv=notrunc status=none')
@@ -111,4 +148,18 @@ describe('copying a volume in passes', { tags: 'linux', timeout: 60_000 }, () =>
       /differs from the original in [12] file/,
     )
   })
+})
+
+test.each([
+  ['mode', '81a0 0:0 2 8 10 20 1:3 0:0'],
+  ['owner', '81a4 0:1 2 8 10 20 1:3 0:0'],
+  ['size', '81a4 0:0 3 8 10 20 1:3 0:0'],
+  ['mtime', '81a4 0:0 2 8 11 20 1:3 0:0'],
+  ['ctime', '81a4 0:0 2 8 10 21 1:3 0:0'],
+  ['inode', '81a4 0:0 2 8 10 20 1:4 0:0'],
+])('a file with another %s counts as changed', (_, changed) => {
+  const [before, after] = ['81a4 0:0 2 8 10 20 1:3 0:0', changed].map((record) =>
+    parseFileList(`41ed 0:0 0 0 0 0 1:2 0:0 .//\n${record} ./file//\n`).get('./file'),
+  )
+  expect(before && [isUntouched(before, before), isUntouched(before, after)]).toEqual([true, false])
 })
