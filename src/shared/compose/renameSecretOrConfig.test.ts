@@ -15,24 +15,24 @@ const renamed = (text: string): string | undefined =>
 describe('renaming a secret or config in a stack file', () => {
   it.each([
     [
-      'before the other keys, with the same indentation',
+      'after the other keys, with the same indentation',
       'configs:\n    # greets\n    motd:\n        file: ./motd.txt # short\nsecrets: {}\n',
-      'configs:\n    # greets\n    motd:\n        name: shop_motd_v2\n        file: ./motd.txt # short\nsecrets: {}\n',
+      'configs:\n    # greets\n    motd:\n        file: ./motd.txt # short\n        name: shop_motd_v2\nsecrets: {}\n',
     ],
     [
       'inline in a flow mapping',
       'configs: { motd: { file: ./motd.txt }, other: { file: x } }\n',
-      'configs: { motd: { name: shop_motd_v2, file: ./motd.txt }, other: { file: x } }\n',
+      'configs: { motd: { file: ./motd.txt, name: shop_motd_v2 }, other: { file: x } }\n',
     ],
     [
       'in place of the existing name',
       'configs:\n  motd:\n    file: ./motd.txt\n    name: "shop_motd" # ours\n',
-      'configs:\n  motd:\n    file: ./motd.txt\n    name: shop_motd_v2 # ours\n',
+      'configs:\n  motd:\n    file: ./motd.txt\n    name: "shop_motd_v2" # ours\n',
     ],
     [
       'with Windows line endings',
       'configs:\r\n  motd:\r\n    file: x\r\n',
-      'configs:\r\n  motd:\r\n    name: shop_motd_v2\r\n    file: x\r\n',
+      'configs:\r\n  motd:\r\n    file: x\r\n    name: shop_motd_v2\r\n',
     ],
   ])('is written %s', (_, text, after) => {
     expect(renamed(text)).toBe(after)
@@ -44,6 +44,10 @@ describe('renaming a secret or config in a stack file', () => {
     const source: StackSource = { files, compose: ['a.yml', 'b.yml'], env: {}, profiles: [] }
     const texts = renameSecretOrConfig(source, motd)?.files.map((file) => file.text.includes('shop_motd_v2'))
     expect(texts).toEqual([false, true, false])
+  })
+
+  it('writes nothing if another object would get the name through an anchor', () => {
+    expect(renamed('configs:\n  motd: &motd { file: x }\n  other: *motd\n')).toBeUndefined()
   })
 
   it('writes nothing if the name contains a variable or the file version does not support the name key', () => {

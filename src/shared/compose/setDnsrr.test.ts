@@ -2,10 +2,12 @@ import { expect, it } from 'vitest'
 import { setDnsrr } from './setDnsrr.ts'
 
 it.each([
-  ['image: db # pinned', 'deploy: { endpoint_mode: dnsrr }\n    image: db # pinned'],
-  ['deploy:\n      replicas: 1', 'deploy:\n      endpoint_mode: dnsrr\n      replicas: 1'],
+  ['image: db # pinned', 'image: db # pinned\n    deploy:\n      endpoint_mode: dnsrr'],
+  ['deploy:\n      replicas: 1', 'deploy:\n      replicas: 1\n      endpoint_mode: dnsrr'],
   ['deploy: { endpoint_mode: vip }', 'deploy: { endpoint_mode: dnsrr }'],
-  ['deploy: &shared { replicas: 1 }', undefined],
+  ['deploy: &shared { replicas: 1 }', 'deploy: &shared { replicas: 1, endpoint_mode: dnsrr }'],
+  ['deploy: &shared { replicas: 1 }\n  web: { deploy: *shared }', undefined],
+  ['<<: { deploy: { replicas: 2 } }', undefined],
   ['deploy: *shared', undefined],
   ['<<: *defaults', undefined],
 ])('edits %j only if no other setting changes', (before, after) => {

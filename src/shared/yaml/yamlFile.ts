@@ -26,6 +26,8 @@ const MAX_EXPANDED_NODES = 100_000
 export class YamlFile {
   readonly path: string
   readonly document: Document
+  /** True if an alias refers to an anchor that does not exist. */
+  hasUnknownAlias = false
   readonly #lines: LineCounter
   readonly #unindentedLists: boolean
   readonly #byteOrderMark: string
@@ -52,7 +54,8 @@ export class YamlFile {
     visit(document, {
       Alias: (_, alias) => {
         const target = anchors.get(alias.source)
-        if (target !== undefined) this.#aliasTargets.set(alias, target)
+        if (target === undefined) this.hasUnknownAlias = true
+        else this.#aliasTargets.set(alias, target)
       },
       Value: (_, node) => {
         if (node.anchor !== undefined) anchors.set(node.anchor, node)

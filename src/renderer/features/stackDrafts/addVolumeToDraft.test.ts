@@ -33,8 +33,12 @@ it.each([
   expect(mountInWeb(text).files[0]?.text).toContain('\n      - team:/data\n')
 })
 
+it('adds the mount to an inline service', () => {
+  const { files } = mountInWeb('services:\n  web: &web { image: a }\n')
+  expect(files[0]?.text).toContain('web: &web { image: a, volumes: ["team:/data"] }\n')
+})
+
 it.each([
-  'services:\n  web: &web { image: a }\n',
   'x-base: &base { image: a }\nservices:\n  web: *base\n',
   'x-mounts: &mounts [a:/a]\nservices:\n  web:\n    volumes: *mounts\n',
   'x-base: &base { volumes: [a:/a] }\nservices:\n  web:\n    <<: *base\n',
@@ -42,5 +46,5 @@ it.each([
   'services:\n  web: &web\n    image: a\n  worker:\n    <<: *web\n',
   'services:\n  web:\n    volumes: &mounts\n      - a:/a\n  worker:\n    volumes: *mounts\n',
 ])('reports that the mount cannot be added to %j', (text) => {
-  expect(() => mountInWeb(text)).toThrow('cannot be added to web automatically')
+  expect(() => mountInWeb(text)).toThrow(/cannot be added to .* automatically/)
 })

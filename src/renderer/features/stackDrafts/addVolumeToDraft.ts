@@ -20,8 +20,6 @@ export interface VolumeForFile {
   readonly password?: string
 }
 
-const formatVolumeEntry = ({ name, options, keepsName = false }: VolumeForFile, variable: string): string[] =>
-  volumeEntry(options, keepsName ? name : undefined, variable)
 const withPassword = (
   source: StackSource,
   { password = '' }: VolumeForFile,
@@ -40,21 +38,15 @@ const choosePasswordVariable = ({ files }: StackSource, { name }: VolumeForFile)
 
 /** Creates a draft with one service that mounts the volume. */
 export function newDraftWithVolume(volume: VolumeForFile, target: string): StackDraft {
-  const text = withMount(
-    withVolume(starterComposeFile, volume.name, formatVolumeEntry(volume, defaultPasswordVariable)),
-    'web',
-    volume.name,
-    target,
-  )
   return {
     name: '',
-    source: withPassword(sourceOf(text), volume, defaultPasswordVariable),
+    source: sourceWithVolume(sourceOf(starterComposeFile), volume, { service: 'web', target }),
   }
 }
 
 /**
  * Adds the volume to an existing stack's draft, creating the draft if needed. Throws if the files cannot be read
- * or the mount cannot be added.
+ * or edited.
  * @param mount The service (without the stack prefix) and the container path. If null, the volume is declared
  * but not mounted.
  */
@@ -85,24 +77,25 @@ export function sourceWithVolume(
   mount: { readonly service: string; readonly target: string } | null,
 ): StackSource {
   const variable = choosePasswordVariable(source, volume)
-  const textOf = (path: string): string => findSourceFile(source, path)?.text ?? ''
   const [firstComposePath = ''] = source.compose
-  const withEntry = withPassword(
-    withText(
-      source,
-      firstComposePath,
-      withVolume(textOf(firstComposePath), volume.name, formatVolumeEntry(volume, variable)),
-    ),
-    volume,
-    variable,
-  )
+  const entry = volumeEntry(volume.options, volume.keepsName ? volume.name : undefined, variable)
+  const declared = withVolume(findSourceFile(source, firstComposePath)?.text ?? '', volume.name, entry)
+  if (declared === null)
+    throw new AppError(
+      'stack.fileUnchanged',
+      `The volume cannot be added to ${firstComposePath} automatically.`,
+      {
+        hint: 'The file has a YAML error, or shares its volumes through a YAML anchor. Add the volume in the editor.',
+      },
+    )
+  const withEntry = withPassword(withText(source, firstComposePath, declared), volume, variable)
   if (mount === null) return withEntry
   for (const path of source.compose) {
     const text = findSourceFile(withEntry, path)?.text ?? ''
     const mounted = withMount(text, mount.service, volume.name, mount.target)
-    if (mounted.trimEnd() !== text.trimEnd()) return withText(withEntry, path, mounted)
+    if (mounted !== null) return withText(withEntry, path, mounted)
   }
   throw new AppError('stack.fileUnchanged', `The mount cannot be added to ${mount.service} automatically.`, {
-    hint: 'Clear the “Mount in service” field, then add the mount in the editor. This is necessary if the service uses inline YAML, shares its mounts through a YAML anchor or is not in the Compose files.',
+    hint: 'Clear the “Mount in service” field, then add the mount in the editor. This is necessary if the service shares its mounts through a YAML anchor or is not in the Compose files.',
   })
 }

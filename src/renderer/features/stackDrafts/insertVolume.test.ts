@@ -22,12 +22,12 @@ networks:
 
 describe('withVolume', () => {
   it('adds the declaration and leaves other lines unchanged', () => {
-    const text = withVolume(file, 'data', entry)
+    const text = withVolume(file, 'data', entry)!
     expect(parse(text)).toMatchObject({ volumes: { old: {}, data: expected }, networks: { front: null } })
     for (const line of file.split('\n')) expect(text.split('\n')).toContain(line)
   })
   it('replaces a volume with the same name', () => {
-    const twice = withVolume(withVolume(file, 'old', entry), 'old', ['external: true'])
+    const twice = withVolume(withVolume(file, 'old', entry)!, 'old', ['external: true'])!
     expect(parse(twice)).toMatchObject({ volumes: { old: { external: true } } })
     expect(parse(twice)['volumes']).not.toHaveProperty('old.driver')
   })
@@ -39,7 +39,7 @@ describe('withVolume', () => {
       'volumes: {}\nservices: {}\n',
       'volumes: # none yet\n',
     ])
-      expect(parse(withVolume(text, 'data', entry))['volumes']).toEqual({ data: expected })
+      expect(parse(withVolume(text, 'data', entry)!)['volumes']).toEqual({ data: expected })
   })
   it.each([
     'volumes: { a: {} } # note',
@@ -50,10 +50,21 @@ describe('withVolume', () => {
     const text = withVolume(`${before}\nservices: {}\n`, 'data', [
       ...entry,
       '  o: addr=nas,password=${PASSWORD}',
-    ])
+    ])!
     const data = { driver: 'local', driver_opts: { type: 'nfs', o: 'addr=nas,password=${PASSWORD}' } }
     expect(parse(text)).toEqual({ volumes: { a: {}, data }, services: {} })
     expect(text).toContain('# note')
+  })
+  it.each([
+    ['volumes: { a: }\n', 'volumes: { a: , data: { name: b } }\n'],
+    ['volumes: {} # none\nname: a\n', 'volumes: # none\n  data:\n    name: b\nname: a\n'],
+    [
+      'volumes:\n  a:\n    # name: c\n# End\n',
+      'volumes:\n  a:\n    # name: c\n  data:\n    name: b\n# End\n',
+    ],
+    ['\uFEFFa:\n    b: c\n# End\n', '\uFEFFa:\n    b: c\n# End\n\nvolumes:\n    data:\n        name: b\n'],
+  ])('keeps the comments and indentation of %j', (before, after) => {
+    expect(withVolume(before, 'data', ['name: b'])).toBe(after)
   })
   it('preserves Windows line endings', () => {
     expect(withVolume(file.replaceAll('\n', '\r\n'), 'data', entry)).not.toMatch(/[^\r]\n/)
@@ -61,7 +72,7 @@ describe('withVolume', () => {
 })
 
 describe('withMount', () => {
-  const mountsOf = (text: string, service: string): unknown => parse(text).services[service].volumes
+  const mountsOf = (text: string | null, service: string): unknown => parse(text!).services[service].volumes
   it('appends to the service’s mounts in any list style', () => {
     expect(mountsOf(withMount(file, 'web', 'data', '/data'), 'web')).toEqual(['old:/old', 'data:/data'])
     expect(mountsOf(withMount(file, 'db', 'data', '/data'), 'db')).toEqual(['data:/data'])
@@ -70,7 +81,10 @@ describe('withMount', () => {
     const left = 'services:\n  web:\n    volumes:\n    - a:/a\n    image: x\n'
     expect(mountsOf(withMount(left, 'web', 'data', '/data'), 'web')).toEqual(['a:/a', 'data:/data'])
   })
+  it('escapes a dollar sign in the path', () => {
+    expect(mountsOf(withMount(file, 'db', 'data', '/$HOME'), 'db')).toEqual(['data:/$$HOME'])
+  })
   it('changes nothing if the service is not found', () => {
-    expect(withMount(file, 'mail', 'data', '/data')).toBe(file)
+    expect(withMount(file, 'mail', 'data', '/data')).toBeNull()
   })
 })

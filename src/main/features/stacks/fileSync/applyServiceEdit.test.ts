@@ -113,6 +113,7 @@ test.each<[string, ServiceEdit, string]>([
 +    networks:
 +      - default
 +      - edge
++
 +networks:
 +  edge:
 +    external: true`,

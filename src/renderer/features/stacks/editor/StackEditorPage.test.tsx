@@ -316,7 +316,7 @@ describe('an existing stack', () => {
     view.emitOperation(operation({ id: 'o1', state: 'failed', error: { ...error, details: { newName } } }))
     await userEvent.click(await screen.findByRole('button', { name: /^Rename in file/ }))
     expect(await screen.findByRole('button', { name: 'Deploy shop' })).toBeVisible()
-    const text = 'secrets:\n  key:\n    name: shop_key_v2\n    file: ./key.txt\n'
+    const text = 'secrets:\n  key:\n    file: ./key.txt\n    name: shop_key_v2\n'
     expect(view.inputsOf('stacks.plan')).toEqual([expect.objectContaining({ source: source(text) })])
     await expectDraft(key, { source: source(text) })
   })
