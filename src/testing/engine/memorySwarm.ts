@@ -120,6 +120,7 @@ const notFound = (name: string): never => {
 }
 const filtersOf = ({ query }: Request, ...allowed: string[]) =>
   readFilters(JSON.stringify(query['filters'] ?? {}), allowed)
+const responseSchema = z.union([z.array(z.unknown()), z.looseObject({})])
 const labels = z.record(z.string(), z.string()).default({})
 
 export class MemorySwarm {
@@ -371,7 +372,10 @@ export class MemorySwarm {
       try {
         this.onRequest(request)
         const json = JSON.stringify(this.#routeNode(node, request) ?? this.#routeSwarm(request))
-        callback?.(null, isStream === true ? Readable.from([Buffer.from(json)]) : JSON.parse(json))
+        callback?.(
+          null,
+          isStream === true ? Readable.from([Buffer.from(json)]) : responseSchema.parse(JSON.parse(json)),
+        )
       } catch (error) {
         if (!(error instanceof DockerApiError)) throw error
         callback?.(Object.assign(error, { statusCode: error.status, json: { message: error.message } }), null)
@@ -415,7 +419,8 @@ export class MemorySwarm {
     const { State } = node.containers.get(name) ?? notFound(name)
     if (method === 'GET') return { State: { Status: State } }
     if (State === 'running' && query['force'] !== true) throw new DockerApiError(409, 'container is running')
-    return node.containers.delete(name)
+    node.containers.delete(name)
+    return {}
   }
 
   #routeSwarm(request: Request): unknown {
