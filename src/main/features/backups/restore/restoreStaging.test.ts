@@ -1,8 +1,17 @@
-import { expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
 import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
-import { scratchLabel } from '../../storage/index.ts'
-import { newStaging, removeAbandonedStaging, stagingLabel } from './restoreStaging.ts'
+import { FakeNode } from '../../../../testing/backups/fakeNode.ts'
+import { fastForward } from '../../../../testing/fastForward.ts'
+import { scratchLabel, scratchLabels } from '../../storage/index.ts'
+import {
+  createStaging,
+  findInterruptedSwaps,
+  newStaging,
+  releaseStaging,
+  removeAbandonedStaging,
+  stagingLabel,
+} from './restoreStaging.ts'
 
 it.each([
   [['.swarmdeck-before-1'], 'exited', ['containers', 'volumes']],
@@ -31,3 +40,63 @@ it.each([
     expect(removed).toEqual(expected)
   },
 )
+
+describe('the cleanup of staging volumes', { tags: 'linux' }, () => {
+  const { signal } = new AbortController()
+  const { logins } = toolsWith({})
+  const local = { target: 'data', before: 'data-before', isShare: false, image: 'web' }
+  const cleanUp = ({ host }: FakeNode) => fastForward(() => removeAbandonedStaging(host, logins, signal))
+
+  it('removes only a volume that its label names, after its restore has ended', async () => {
+    const node = new FakeNode()
+    const [active, ended] = [newStaging(local), newStaging(local)]
+    for (const staging of [active, ended]) await createStaging(node.host, staging, signal)
+    onTestFinished(() => releaseStaging(active))
+    releaseStaging(ended)
+    node.addVolume('restored-copy', node.volumes.get(ended.staging))
+    await cleanUp(node)
+    expect([...node.volumes.keys()]).toEqual([active.staging, 'restored-copy'])
+  })
+
+  /** Creates the staging volume of a restore that has ended. */
+  function addStaging(node: FakeNode, changes = {}, files = {}): string {
+    const staging = newStaging({ ...local, ...changes })
+    const Labels = { ...scratchLabels(), [stagingLabel]: JSON.stringify(staging) }
+    node.addVolume(staging.staging, { Labels }, files)
+    return staging.staging
+  }
+
+  it('first completes an interrupted swap', async () => {
+    const node = new FakeNode()
+    addStaging(node, {}, { file: 'restored' })
+    node.addVolume('data')
+    node.addVolume('data-before', {}, { file: 'old' })
+    node.onScript = (script) => `rmdir "$1/data/_data"\n${script}`
+    await cleanUp(node)
+    expect([...node.volumes.keys()].map((name) => node.read(name)['file'])).toEqual(['restored', 'old'])
+  })
+
+  it('keeps the record of a share that has a mix of old and restored files', async () => {
+    const node = new FakeNode()
+    const name = addStaging(node, { isShare: true })
+    node.addVolume('data', {}, { [`.swarmdeck-restoring-${name.slice(-8)}/swapping`]: '' })
+    await expect(cleanUp(node)).rejects.toThrow('was interrupted')
+    expect(node.volumes.has(name)).toBe(true)
+  })
+
+  it('does not create a local volume in place of a share that was removed', async () => {
+    const node = new FakeNode()
+    addStaging(node, { isShare: true })
+    await cleanUp(node)
+    expect(node.volumes.size).toBe(0)
+  })
+
+  it('does not take a failed search for proof that no swap was interrupted', async () => {
+    const node = new FakeNode()
+    node.onScript = () => 'echo cannot/read/; exit 1'
+    const job = { host: node.host, image: 'web', logins, volume: 'data' }
+    await expect(fastForward(() => findInterruptedSwaps(job, newStaging(local), signal))).rejects.toThrow(
+      'cannot be read',
+    )
+  })
+})

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { databaseStorage } from '../../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import { nodeOf } from '../../../../testing/services/swarmFixtures.ts'
+import { bindOptions } from '../../../../shared/storage/hostPaths.ts'
 import { groupByVolume } from '../../storage/serviceMounts.ts'
 import { findCurrentVolume, findDatabaseVolume, findVolumeInUse } from './restoreTarget.ts'
 
@@ -69,5 +70,17 @@ describe('choosing the node for an in-place restore', () => {
     expect(() => findVolumeInUse(context, { ...usage, taskNodeIds: new Set(['id-node3']) })).toThrow(
       expect.objectContaining({ code: 'input.invalid' }),
     )
+  })
+  it('prefers the node of the backup, and does not guess between other nodes', () => {
+    expect(findVolumeInUse({ ...both, instances: both.instances.toReversed() }, usage).node.hostname).toBe(
+      'node2',
+    )
+    expect(() => findVolumeInUse(both, { ...usage, origin: 'node1' })).toThrow('each have a volume')
+  })
+  it('treats the same host path on two nodes as different data, unless it is shared', () => {
+    const instances = ['node3', 'node2'].map((name) => ({ ...held(name), ...bindOptions('/srv/app') }))
+    const find = (isShared: boolean) =>
+      findVolumeInUse({ instances, unreachable: [] }, { ...usage, isShared })
+    expect([find(false).node.hostname, find(true).node.hostname]).toEqual(['node2', 'node3'])
   })
 })

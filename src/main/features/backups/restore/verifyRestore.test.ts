@@ -1,5 +1,12 @@
-import { expect, it } from 'vitest'
-import { findMountProblem } from './verifyRestore.ts'
+import { describe, expect, it } from 'vitest'
+import { backupAt } from '../../../../testing/backups/backupFixture.ts'
+import { FakeDataSwarm } from '../../../../testing/backups/fakeDataSwarm.ts'
+import { FakeNode } from '../../../../testing/backups/fakeNode.ts'
+import { NFS_OPTIONS } from '../../../../testing/backups/servicesAndVolumesFixture.ts'
+import { manager } from '../../../../testing/services/swarmFixtures.ts'
+import { fastForward } from '../../../../testing/fastForward.ts'
+import { runToEnd } from '../../../core/actions/steps.ts'
+import { findMountProblem, verifyServicesStep, verifyVolume } from './verifyRestore.ts'
 
 const volume = (Name: string, Destination: string) => ({ Type: 'volume', Name, Destination })
 const use = { volume: 'data', folder: '/var/lib/postgresql/data' }
@@ -17,3 +24,85 @@ it.each([
 ])('checks a restored volume that is %s', (_, mounts, isUsed) =>
   expect(findMountProblem(mounts, use) === null).toBe(isUsed),
 )
+
+const { signal } = new AbortController()
+
+it('accepts only a bind mount of the restored folder', () => {
+  const bind = (Source: string) => ({ Type: 'bind', Name: '', Source, Destination: '/data' })
+  const problems = ['/srv/app/', '/srv/other'].map((source) =>
+    findMountProblem([bind(source)], { volume: '/srv/app', folder: '/data' }),
+  )
+  expect(problems).toEqual([null, expect.any(String)])
+})
+
+it.each([
+  ['data', 'file', 4, 'verified'],
+  ['data', 'file', 5, 'missing or incomplete'],
+  ['data', 'other', 0, 'missing or incomplete'],
+  ['data', 'PG_VERSION', null, 'PG_VERSION is missing'],
+  ['removed', 'file', 4, 'was removed'],
+])(
+  'checks that the volume %s has %s with %j bytes: %s',
+  { tags: 'posix' },
+  async (name, path, bytes, result) => {
+    const node = new FakeNode()
+    node.addVolume('data', {}, { first: '', file: 'text' })
+    const expected = [
+      { path: 'first', bytes: null },
+      { path, bytes },
+    ]
+    const check = verifyVolume(
+      node.engine,
+      { volume: name, folder: '', expected, logins: async () => null },
+      signal,
+    )
+    expect(await check.then(() => 'verified', String)).toContain(result)
+  },
+)
+
+describe('the check of the services fails', { tags: 'posix' }, () => {
+  const share = { address: 'nas:/srv', volume: { driver: 'local', options: NFS_OPTIONS } }
+  const backup = backupAt('2026-01-01T00:00:00.000Z')
+
+  it.each<[string, (swarm: FakeDataSwarm) => unknown, object, string]>([
+    ['no task starts', ({ node1 }) => node1.containers.clear(), {}, 'has no running task'],
+    [
+      'the container mounts another volume',
+      (swarm) => swarm.addService('web', ['other:/data']),
+      {},
+      'the volume other',
+    ],
+    ['the volume is not the restored share', () => {}, { share }, 'does not point to nas:/srv'],
+    [
+      'the container cannot be inspected',
+      ({ node1 }) => (node1.isReachable = false),
+      {},
+      'could not be inspected',
+    ],
+    [
+      'Redis reads other files',
+      ({ node1 }) => {
+        node1.containers.get('web.1')?.config.Cmd.push('redis-server', '/etc/redis.conf')
+        node1.onExec = () => ({ stdout: 'dir=/data\ndbfilename=other.rdb' })
+      },
+      { backup: { ...backup, kind: 'redis' } },
+      'overrides the “dbfilename” setting',
+    ],
+  ])('if %s', async (_, arrange, changes, message) => {
+    const swarm = new FakeDataSwarm()
+    const { model } = swarm.addService('web', ['data:/data'])
+    arrange(swarm)
+    const uses = [{ serviceId: model.id, volume: 'data', folder: '/data' }]
+    const plan = {
+      backup,
+      node: manager('node1'),
+      volume: 'data',
+      share: null,
+      users: [model],
+      uses,
+      ...changes,
+    }
+    const step = verifyServicesStep(plan, swarm.context().tools)
+    await expect(fastForward(() => runToEnd(step.run(swarm.steps, signal)))).rejects.toThrow(message)
+  })
+})

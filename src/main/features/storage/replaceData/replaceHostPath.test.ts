@@ -1,10 +1,17 @@
 // Runs the scripts that replace a host path in the local shell. A temporary folder stands for the node's root.
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, realpathSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, realpathSync, rmSync, statSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { EXIT_KEPT_PATH_SET_ASIDE, hostScripts } from './replaceHostPath.ts'
+import { FakeNode } from '../../../../testing/backups/fakeNode.ts'
+import { fastForward } from '../../../../testing/fastForward.ts'
+import {
+  createHostFolder,
+  EXIT_KEPT_PATH_SET_ASIDE,
+  hostScripts,
+  resolveHostTarget,
+} from './replaceHostPath.ts'
 import { EXIT_FOUND_INTERRUPTED, EXIT_SHARE_HAS_FILES, EXIT_SWAP_INCOMPLETE } from './replaceShareContents.ts'
 
 const STAGE = '.swarmdeck-restoring-1'
@@ -229,5 +236,61 @@ describe('replacing a host path', { tags: 'linux' }, () => {
     const before = node.files()
     expect(node.run(hostScripts.swap)).toBe(1)
     expect(node.files()).toEqual(before)
+  })
+})
+
+describe('the target of a change', { tags: 'linux' }, () => {
+  const { signal } = new AbortController()
+
+  function setUp() {
+    const node = new FakeNode()
+    node.dockerRoot = '/mnt/disk/docker'
+    node.write('/', { 'etc/ssh/': '', 'mnt/disk/docker/volumes/': '', 'srv/data/file': '', 'var/log/': '' })
+    const links = { '/srv/keys': '../etc/ssh', '/srv/docker': '../mnt/disk/docker', '/run': 'srv/data' }
+    for (const [path, target] of Object.entries(links)) symlinkSync(target, node.pathOf(path))
+    const job = { host: node.host, image: 'busybox', logins: async () => null, volume: 'data' }
+    const attributes = { owner: `${process.getuid?.()}`, mode: '710' }
+    return {
+      node,
+      resolve: (path: string) => fastForward(() => resolveHostTarget(job, path, signal)),
+      create: (path: string) => fastForward(() => createHostFolder(job, path, attributes, signal)),
+    }
+  }
+
+  it.each([
+    ['a link to a system folder', '/srv/keys'],
+    ['a system path that is a link to data', '/run'],
+    ['a folder inside Docker’s data, behind a link', '/srv/docker/volumes'],
+    ['a folder that contains Docker’s data', '/mnt/disk'],
+    ['a log folder', '/var/log/app'],
+  ])('cannot be %s', async (_, path) => {
+    await expect(setUp().resolve(path)).rejects.toThrow('belongs to the system')
+  })
+
+  it.each([
+    ['a pipe', 'mkfifo srv/new', 'belongs to the system'],
+    ['the result of a failed script', 'echo folder 0 /srv/new; exit 1', 'cannot be read'],
+  ])('cannot be %s', async (_, setup, message) => {
+    const { node, resolve } = setUp()
+    node.onScript = (script) => `${setup}\n${script}`
+    await expect(resolve('/srv/new')).rejects.toThrow(message)
+  })
+
+  it('of a new folder can be a log folder, but no other system path, and no existing folder', async () => {
+    const { node, create } = setUp()
+    const modeOf = (path: string): number => statSync(node.pathOf(path)).mode & 0o777
+    const mode = modeOf('/srv/data')
+    await create('/var/log/app')
+    await create('/srv/data')
+    await expect(create('/srv/keys/new')).rejects.toThrow('belongs to the system')
+    expect([modeOf('/var/log/app'), modeOf('/srv/data')]).toEqual([0o710, mode])
+    expect(existsSync(node.pathOf('/etc/ssh/new'))).toBe(false)
+  })
+
+  it('of a new folder is not changed if it has become a link', async () => {
+    const { node, create } = setUp()
+    node.onScript = (script) =>
+      script === hostScripts.resolve ? script : `ln -s ../etc/ssh srv/new\n${script}`
+    await expect(create('/srv/new')).rejects.toThrow('could not be created')
   })
 })

@@ -1,6 +1,16 @@
+import { hostname } from 'node:os'
 import { expect, onTestFinished, test } from 'vitest'
 import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
-import { cleanUpScratch, removeScratch, scratchLabels } from './scratchContainers.ts'
+import { DockerApiError } from '../../../../demo/dockerApiError.ts'
+import { FakeNode } from '../../../../testing/backups/fakeNode.ts'
+import {
+  cleanUpScratch,
+  pauseContainer,
+  removeScratch,
+  scratchLabel,
+  scratchLabels,
+  uninterruptibleLabel,
+} from './scratchContainers.ts'
 
 test('the cleanup removes a container that was left during an outage, but not one that is in use', async () => {
   const containers = ['left', 'busy'].map((name) => ({
@@ -18,4 +28,39 @@ test('the cleanup removes a container that was left during an outage, but not on
 
   const removed = fake.requests.filter(({ method }) => method === 'DELETE').map(({ path }) => path)
   expect(removed).toEqual([expect.stringContaining('/containers/left-id')])
+})
+
+const { signal } = new AbortController()
+const crashed = { [scratchLabel]: `${hostname()} ${process.pid} earlier-instance` }
+
+test.each([
+  ['a crashed process', crashed, ['running']],
+  [
+    'a swap that a crashed process started',
+    { ...crashed, [uninterruptibleLabel]: '' },
+    ['paused', 'running'],
+  ],
+  ['another computer', { [scratchLabel]: `other-computer ${2 ** 30} a` }, ['paused', 'running']],
+])('the cleanup ends a pause only if its helper is abandoned: %s', async (_, labels, states) => {
+  const node = new FakeNode()
+  node.addContainer('web', {}, 'paused')
+  node.addContainer('helper', { Labels: { ...scratchLabels(['web']), ...labels } })
+  await cleanUpScratch(node.engine, signal)
+  expect([...node.containers.values()].map(({ state }) => state)).toEqual(states)
+})
+
+test.each([
+  ['Container web is already paused', 'done'],
+  ['cannot pause container web: cgroup freezer is not available', 'failed'],
+])('a pause that ends with “%s” is %s', async (message, result) => {
+  const node = new FakeNode()
+  node.intercept = () => {
+    throw new DockerApiError(409, message)
+  }
+  expect(
+    await pauseContainer(node.engine, 'web', signal).then(
+      () => 'done',
+      () => 'failed',
+    ),
+  ).toBe(result)
 })

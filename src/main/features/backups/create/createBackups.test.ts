@@ -1,0 +1,286 @@
+// @module-tag posix
+// Runs whole backups on fake nodes.
+import { Readable } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
+import { zstdDecompressSync } from 'node:zlib'
+import { beforeEach, describe, expect, test, vi } from 'vitest'
+import { DockerApiError } from '../../../../demo/dockerApiError.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import { toolsWith, type AllTools } from '../../../../testing/actions/actionDepsFixture.ts'
+import { backupAt } from '../../../../testing/backups/backupFixture.ts'
+import { FakeDataSwarm } from '../../../../testing/backups/fakeDataSwarm.ts'
+import { fromTar, toTar, type FakeNode, type Files } from '../../../../testing/backups/fakeNode.ts'
+import { MemoryStorage, repositoryIn } from '../../../../testing/backups/memoryStorage.ts'
+import { NFS_OPTIONS } from '../../../../testing/backups/servicesAndVolumesFixture.ts'
+import * as hostPaths from '../../../core/hosts/inspectHostPaths.ts'
+import type { BackupData, ScopedBackups, StoredBackup } from '../backupTypes.ts'
+import * as fullBackups from '../sqlite/archiveWithSqlite.ts'
+import * as incrementalBackups from '../sqlite/snapshotWithSqlite.ts'
+import type { SqliteGuard } from '../sqlite/sqliteGuard.ts'
+import type { BackupAction } from './backupPlan.ts'
+import { createBackups } from './createBackups.ts'
+import * as unpausing from './scheduleUnpause.ts'
+
+const { signal } = new AbortController()
+const POSTGRES = { image: 'postgres:16' }
+const PGDATA = '/var/lib/postgresql/data'
+const RULE = { caller: { via: 'rest', user: 'tester', ruleId: 'nightly' } } as const
+
+let swarm: FakeDataSwarm
+let node: FakeNode
+let isIncremental: boolean
+let stored: Array<StoredBackup & { readonly files: Files }>
+/** The states of the other containers during each read of the data, such as `web.1 paused`. */
+let reads: string[][]
+/** Can replace the response to a read. */
+let onRead: () => unknown
+const prune = vi.fn<ScopedBackups['prune']>()
+
+const listStates = (): string[] =>
+  [swarm.node1, swarm.node2]
+    .flatMap(({ containers }) => [...containers.values()])
+    .flatMap(({ name, state }) => (name.startsWith('swarmdeck-') ? [] : `${name} ${state}`))
+
+function read(): unknown {
+  reads.push(listStates())
+  return onRead()
+}
+
+beforeEach(() => {
+  swarm = new FakeDataSwarm()
+  node = swarm.node1
+  isIncremental = false
+  stored = []
+  reads = []
+  onRead = () => undefined
+  prune.mockReset().mockResolvedValue({ deleted: [], notes: [] })
+  for (const each of [node, swarm.node2])
+    each.intercept = ({ line }) => (/^GET .*\/archive$/.test(line) ? read() : undefined)
+  node.onExec = ({ script }) => {
+    if (!script.includes('restic backup')) return { stdout: script.includes('restic') ? '' : 'ready\n' }
+    read()
+    return { stdout: `{"snapshot_id":"${'a'.repeat(64)}"}\n` }
+  }
+})
+
+async function consume(data: BackupData): Promise<Files> {
+  if ('zstd' in data) return fromTar(zstdDecompressSync(await buffer(data.zstd)))
+  if (!('repository' in data)) return { dump: String(await buffer(data)) }
+  return { snapshot: (await data.createSnapshot()).id }
+}
+
+function backUp(changes: Partial<BackupAction> = {}, tools: Partial<AllTools> = {}, stop = signal) {
+  const copies: ScopedBackups = {
+    ...toolsWith({}).copies,
+    isIncremental: () => isIncremental,
+    chooseRepository: async () => 'repo-1',
+    openRepository: async () => repositoryIn(new MemoryStorage()),
+    listOwn: async () => [],
+    prune,
+    add: async (_, backup, data) => {
+      const files = await consume(data)
+      const added = backupAt('2026-01-01T00:00:00.000Z', { ...backup, inconsistent: data.isInconsistent?.() })
+      stored.push({ ...added, files })
+      return added
+    },
+  }
+  const action = { kind: 'backup.create', destination: 'nas', sources: [], meanwhile: 'pause' } as const
+  const context = swarm.context({ copies, ...tools })
+  return swarm.run(() => createBackups({ ...action, sources: [], ...changes }, context), stop)
+}
+
+const fail = (code: AppError['code']) => (): never => {
+  throw new AppError(code, `Failed with ${code}.`)
+}
+const volumeOn = (volume: string, on = 'node1'): Partial<BackupAction> => ({
+  sources: [{ kind: 'volume', volume, node: on }],
+})
+
+describe.each([false, true])('a backup (incremental: %s)', (incremental) => {
+  beforeEach(() => void (isIncremental = incremental))
+
+  test.each([
+    ['pause', ['web.1 paused', 'agent.1 paused']],
+    ['stop', ['agent.1 paused']],
+  ] as const)(
+    'reads a volume only while its writers %s, and then resumes them',
+    async (meanwhile, states) => {
+      swarm.addService('web', ['data:/data'])
+      swarm.addService('agent', ['data:/data'], { mode: { kind: 'global' } })
+      expect(await backUp({ meanwhile })).toMatch(/^converged/)
+      expect([reads, listStates().sort()]).toEqual([[states], ['agent.1 running', 'web.1 running']])
+      const mounts = node.created.flatMap(({ config }) => config.HostConfig.Mounts)
+      expect(mounts.filter(({ ReadOnly }) => !ReadOnly)).toEqual([])
+      expect(prune).toHaveBeenCalledOnce()
+    },
+  )
+
+  test.each(['pause', 'stop'] as const)(
+    'resumes the writers after a failure during a %s',
+    async (meanwhile) => {
+      swarm.addService('web', ['data:/data'])
+      onRead = fail('backup.destinationFull')
+      node.onExec = ({ script }) => ({ code: script.includes('restic backup') ? 1 : 0 })
+      expect(await backUp({ meanwhile })).toMatch(/^failed/)
+      expect([listStates(), stored, prune.mock.calls]).toEqual([['web.1 running'], [], []])
+    },
+  )
+
+  test('pauses a database that is copied as files, even if services may keep running', async () => {
+    swarm.addService('db', [`data:${PGDATA}`], { ...POSTGRES, labels: { 'swarmdeck.backup': 'volume' } })
+    await backUp({ meanwhile: 'run' })
+    expect(reads).toEqual([['db.1 paused']])
+  })
+
+  test('pauses the writers of a share on all nodes', async () => {
+    for (const each of [node, swarm.node2]) each.addVolume('data', { DriverOpts: NFS_OPTIONS })
+    swarm.addService('web', ['data:/data'])
+    swarm.addService('worker', ['data:/data'], { node: 'node2' })
+    await backUp()
+    expect(reads).toEqual([['web.1 paused', 'worker.1 paused']])
+  })
+
+  test('fails, marks the backup and deletes nothing if a SQLite database may be corrupt', async () => {
+    const scheduleUnpause = vi.spyOn(unpausing, 'scheduleUnpause')
+    const readDatabase = async (guard: SqliteGuard): Promise<void> => {
+      const shell = await guard.openShell(signal)
+      if (shell !== null) await guard.readPaused(shell, [], async () => async () => void read(), signal)
+      guard.markInconsistent('volume/app.db', 'otherWriter')
+    }
+    vi.spyOn(fullBackups, 'archiveWithSqlite').mockImplementation(async function* (guard, sources) {
+      await readDatabase(guard)
+      yield* sources.readCompressed()
+    })
+    vi.spyOn(incrementalBackups, 'snapshotWithSqlite').mockImplementation((guard, sources) =>
+      readDatabase(guard).then(sources.create),
+    )
+    swarm.addService('web', ['data:/data'])
+    expect(await backUp({ meanwhile: 'run' })).toMatch(/^failed.*may be corrupt/)
+    expect(reads).toEqual([['web.1 paused'], ['web.1 running']])
+    expect([stored, prune.mock.calls]).toMatchObject([[{ inconsistent: true }], []])
+    expect(scheduleUnpause.mock.calls).toMatchObject([[{}, { paused: ['web.1'] }, {}]])
+  })
+
+  test('does not save an empty volume in place of one that was removed', async () => {
+    node.addVolume('data')
+    node.intercept = ({ line }) => void (line === 'GET /volumes/data' && node.volumes.clear())
+    expect(await backUp({ ...volumeOn('data'), meanwhile: 'run' })).toMatch(
+      /^failed: There is no volume named/,
+    )
+    expect([stored, node.volumes.size]).toEqual([[], 0])
+  })
+
+  test('hides the folders that it omits, and records them for the restore', async () => {
+    const attributes = { owner: '1:1', mode: '750' }
+    vi.spyOn(hostPaths, 'inspectHostPaths').mockImplementation(
+      async (_, paths) =>
+        new Map(
+          paths.map((path) => [path, { kind: 'folder', realPath: path, fileSystem: 'ext4', attributes }]),
+        ),
+    )
+    node.write('/srv/app', { file: 'saved', 'media/film': 'omitted' })
+    swarm.addService('web', ['/srv/app:/data'])
+    await backUp({ exclude: ['/srv/app/media'] })
+    expect(stored).toMatchObject([{ hostPath: { excluded: [{ path: 'media', ...attributes }] } }])
+    const targets = node.created.flatMap(({ config }) => config.HostConfig.Mounts.map(({ Target }) => Target))
+    expect(targets).toContain('/volume/media')
+  })
+})
+
+test('leaves a container paused if someone else paused it', async () => {
+  swarm.addService('web', ['data:/data'])
+  node.addContainer(
+    'other',
+    { HostConfig: { Mounts: [{ Type: 'volume', Source: 'data', Target: '/' }] } },
+    'paused',
+  )
+  await backUp()
+  expect(listStates()).toEqual(['web.1 running', 'other paused'])
+})
+
+test('records the pause on the node, and ends it after an outage', async () => {
+  swarm.addService('web', ['data:/data'])
+  onRead = () => {
+    node.isReachable = false
+    setTimeout(() => (node.isReachable = true), 5000)
+  }
+  await backUp()
+  expect(listStates()).toEqual(['web.1 running'])
+  expect(node.created[0]?.config.Labels).toMatchObject({ 'swarmdeck.backup-paused': 'web.1' })
+})
+
+test('ends the pause if the destination stops reading', async () => {
+  swarm.addService('web', ['data:/data'])
+  const add: ScopedBackups['add'] = async (_, __, data) => {
+    if ('zstd' in data) await data.zstd[Symbol.asyncIterator]().next()
+    return fail('backup.destinationFull')()
+  }
+  await backUp({}, { copies: { ...toolsWith({}).copies, add } })
+  expect([reads, listStates()]).toEqual([[['web.1 paused']], ['web.1 running']])
+})
+
+test('pauses a database in an anonymous volume instead of stopping it', async () => {
+  swarm.addService('db', ['data:/uploads'], POSTGRES)
+  await backUp({ ...volumeOn('data'), meanwhile: 'stop' })
+  expect([reads, swarm.scaled]).toEqual([[['db.1 paused']], []])
+})
+
+test('does not stop a service if the preflight refuses', async () => {
+  swarm.addService('web', ['data:/data'])
+  expect(await backUp({ meanwhile: 'stop' }, { preflight: fail('data.atRisk') })).toContain('data.atRisk')
+  expect(swarm.scaled).toEqual([])
+})
+
+test('fails if a stopped service cannot be started again', async () => {
+  swarm.addService('web', ['data:/data'])
+  node.intercept = ({ line }) => {
+    if (line.endsWith('/update') && swarm.scaled.length > 0) throw new DockerApiError(400, 'invalid spec')
+  }
+  expect(await backUp({ meanwhile: 'stop' })).toMatch(
+    /^failed: The backup of data was written, but a later step/,
+  )
+})
+
+test.each<[string, (tar: Buffer) => Buffer]>([
+  ['after a file', (tar) => tar.subarray(0, -1024)],
+  ['inside a file of zeros', (tar) => Buffer.concat([tar, Buffer.alloc(1)])],
+  ['before it begins', () => Buffer.alloc(0)],
+])('retries and then fails if Docker ends the archive %s', async (_, truncate) => {
+  swarm.addService('web', ['data:/data'])
+  const archive = truncate(await toTar({ file: 'text' }))
+  onRead = () => Readable.from([archive])
+  expect(await backUp()).toMatch(/^failed: Files in data changed/)
+  expect([reads.length, stored]).toEqual([3, []])
+})
+
+test('fails if one node is unreachable, but backs up the others', async () => {
+  swarm.addService('web', ['data:/data'])
+  swarm.addService('worker', ['other:/data'], { node: 'node2' })
+  node.write('data', { file: 'text' })
+  swarm.node2.isReachable = false
+  expect(await backUp()).toMatch(/^failed: The volumes on node2 cannot be read/)
+  expect(stored).toMatchObject([
+    { files: { 'volume/file': 'text' }, mounts: [{ service: 'web', target: '/data' }] },
+  ])
+})
+
+test('fails if there is nothing to back up', async () => {
+  expect(await backUp()).toMatch(/^failed: There is nothing to back up/)
+})
+
+test('fails a rule that backs up the volume that a service has left on another node', async () => {
+  node.addVolume('data')
+  swarm.addService('web', ['data:/data'], { node: 'node2' })
+  expect(await backUp(volumeOn('data'), RULE)).toMatch(/^failed.*is out of date/)
+  expect(await backUp(volumeOn('data'))).toMatch(/^converged/)
+})
+
+test('stores a dump only if it is complete', async () => {
+  swarm.addService('db', [`data:${PGDATA}`], POSTGRES)
+  const dump = '-- PostgreSQL database cluster dump complete'
+  node.onExec = () => ({ stdout: dump.slice(0, -1) })
+  expect(await backUp()).toMatch(/^failed: The dump of db is incomplete/)
+  node.onExec = () => ({ stdout: dump })
+  await backUp()
+  expect(stored).toMatchObject([{ kind: 'postgres', image: 'postgres:16', files: { dump } }])
+})

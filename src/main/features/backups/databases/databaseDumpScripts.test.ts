@@ -1,0 +1,56 @@
+// Runs the dump and load scripts in `sh`, with fake database tools.
+import { spawnSync } from 'node:child_process'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { databaseTools } from './databaseDumpScripts.ts'
+import type { DatabaseKind } from './databaseImages.ts'
+
+const redisEnd = `\xFF${'c'.repeat(8)}`
+
+test.each<[DatabaseKind, string]>([
+  ['postgres', '-- PostgreSQL database cluster dump complete'],
+  ['mysql', '-- Dump completed'],
+  ['mongodb', '\xFF\xFF\xFF\xFF'],
+  ['redis', redisEnd],
+  ['redis', redisEnd + '0'.repeat(40)],
+])('a %s dump is complete only with its whole end marker', (kind, end) => {
+  const tail = Buffer.from(`-- PostgreSQL database dump complete\n${end}`, 'latin1')
+  expect([tail, tail.subarray(0, -1)].map(databaseTools[kind].isComplete)).toEqual([true, false])
+})
+
+describe('the scripts', { tags: 'linux' }, () => {
+  /** @param programs scripts by program name */
+  function run(script: string, programs: Record<string, string>) {
+    const cwd = mkdtempSync(join(tmpdir(), 'swarmdeck-dump-'))
+    onTestFinished(() => rmSync(cwd, { recursive: true }))
+    for (const [name, text] of Object.entries(programs))
+      writeFileSync(join(cwd, name), `#!/bin/sh\n${text}`, { mode: 0o755 })
+    const env = { PATH: `${cwd}:/usr/bin:/bin`, SWARMDECK_DUMP: 'pid', SWARMDECK_FOLDER: cwd }
+    const local = script.replaceAll(/\/(?:dev\/shm|tmp)\//g, './')
+    return spawnSync('sh', ['-c', local], { cwd, env, input: '', encoding: 'utf8' })
+  }
+
+  test.each<[DatabaseKind, string, RegExp]>([
+    ['postgres', 'pg_dumpall', /--lock-wait-timeout/],
+    ['mysql', 'mariadb-dump', /--single-transaction .*--routines --events --triggers .*--all-databases/],
+    ['mongodb', 'mongodump', /--archive/],
+    ['redis', 'redis-cli', /--rdb/],
+  ])('dump all of %s, and pass on the exit code of %s', (kind, program, options) => {
+    const { status, stdout } = run(databaseTools[kind].dump, { mariadb: '', [program]: 'echo "$@"; exit 7' })
+    expect([status, stdout]).toEqual([7, expect.stringMatching(options)])
+  })
+
+  // Like the real tools, `psql` and `mongorestore` ignore errors unless an option tells them to stop.
+  test.each<[DatabaseKind, string, string]>([
+    ['postgres', 'psql', 'case $* in *ON_ERROR_STOP=1*"-o /dev/null") exit $failure ;; esac; echo 1'],
+    ['mysql', 'mariadb', 'case $* in *" -e "* | *--force*) ;; *) exit $failure ;; esac'],
+    ['mongodb', 'mongorestore', 'case $* in *--stopOnError*) exit $failure ;; esac'],
+    ['redis', 'redis-cli', '[ $failure = 1 ] || echo aof_last_bgrewrite_status:ok'],
+  ])('fail to load a %s dump if %s reports an error', (kind, program, text) => {
+    const load = (failure: number) =>
+      run(databaseTools[kind].load, { 'mariadb-dump': '', [program]: `failure=${failure}\n${text}` })
+    expect([load(0).status, load(1).status]).toEqual([0, 1])
+  })
+})
