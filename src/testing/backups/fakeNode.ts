@@ -291,7 +291,9 @@ export class FakeNode {
       write: (chunk: Buffer, _, done) => done(void (input += String(chunk))),
       final: (done) => {
         const last = exec.command.at(-1) ?? ''
-        const script = last.startsWith('read -r script') ? atob(input.split('\n')[0] ?? '') : last
+        const script = last.startsWith('read -r script')
+          ? String(Buffer.from(input.split('\n')[0] ?? '', 'base64'))
+          : last
         const { code = 0, stdout = '', stderr = '' } = this.onExec({ ...exec, script, stdin: input })
         exec.code = code
         stream.push(Buffer.concat([toFrame(1, stdout), toFrame(2, stderr)]))

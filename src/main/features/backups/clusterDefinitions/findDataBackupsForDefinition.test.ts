@@ -44,3 +44,14 @@ test('reports data as missing and uses its last backup if the new backup failed 
     'missing volumes of node2',
   ])
 })
+
+test('does not refer to a damaged backup, even if this run wrote it', () => {
+  const cluster = inventory([service('web', ['uploads:/data'])], [volume('uploads', 'node1', ['web'])])
+  const backup = { ...backupOf('uploads', 'node1'), fileProblem: 'wrongSize' } as const
+  const plan = planBackup(cluster, { sources: [], meanwhile: 'run' })
+  const input = { plan, services: [], nodes: [], written: new Set([backup.path]), backups: [backup] }
+  expect(findDataBackupsForDefinition(input)).toMatchObject({
+    data: [{ backup: null }],
+    gaps: [{ severity: 'missing' }],
+  })
+})

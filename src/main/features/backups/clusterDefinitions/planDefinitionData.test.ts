@@ -144,3 +144,17 @@ test('groups overlapping mounts of one node, and reports only data that is missi
   expect(items).toMatchObject([{ services: ['web', 'inner'], isReadOnly: false }])
   expect(problems).toMatchObject([{ service: 'elsewhere', volumes: ['/opt/notes'] }])
 })
+
+test.each([
+  ['has no usable backup', [], []],
+  [
+    'was not in a local volume',
+    [full],
+    [{ name: 'uploads', nodeId: 'a', driver: 'plugin', options: {}, labels: {} }],
+  ],
+])('reports data as missing if it %s', (text, backups, volumes) => {
+  const definition = { services: [savedService('web', ['a'], [uploads])], data: [savedData(full)], volumes }
+  expect(plan(definition, backups).items).toMatchObject([
+    { backup: undefined, problems: [{ isMissing: true, text: expect.stringContaining(text) }] },
+  ])
+})

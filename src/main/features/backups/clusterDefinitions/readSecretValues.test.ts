@@ -3,6 +3,7 @@ import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
 import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
 import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
 import { sampleNode, sampleState } from '../../../../testing/state/samples.ts'
+import { FakeDataSwarm } from '../../../../testing/backups/fakeDataSwarm.ts'
 import { readSecretValues } from './readSecretValues.ts'
 
 test('warns if the temporary service cannot be removed', async () => {
@@ -28,4 +29,23 @@ test('warns if the temporary service cannot be removed', async () => {
   expect(warn).toHaveBeenCalledExactlyOnceWith(
     expect.stringMatching(/could not be removed.*docker service rm /),
   )
+})
+
+test.each([
+  [{ stdout: 'value' }, [btoa('value')]],
+  [{ stdout: 'val', code: null }, []],
+  [{ stdout: '' }, []],
+])('saves a value only if `cat` returns all of it: %j', async (output, expected) => {
+  const swarm = new FakeDataSwarm()
+  const task = {
+    NodeID: 'id-node1',
+    Status: { State: 'running', ContainerStatus: { ContainerID: 'web' } },
+    Spec: { ContainerSpec: { Secrets: [{ SecretID: 'id', File: { Name: 'token' } }] } },
+  }
+  swarm.node1.addContainer('web', {})
+  swarm.node1.intercept = ({ line }) => (line === 'GET /tasks' ? [task] : undefined)
+  swarm.node1.onExec = () => output
+  const secrets = [{ id: 'id', name: 'token', stack: null, spec: {} }]
+  const { values } = await readSecretValues(secrets, () => {}, swarm.context())
+  expect([...values.values()]).toEqual(expected)
 })

@@ -174,3 +174,13 @@ describe('the preview', () => {
     ])
   })
 })
+
+it.each<[string, DataSource]>([
+  ['a volume that was removed', on('removed', 'node1')],
+  ['a volume on a node that left the swarm', on('uploads', 'node9')],
+  ['a service that is not a database', { kind: 'database', service: 'web' }],
+  ['a database that is not running and has no volume on any node', { kind: 'database', service: 'db' }],
+])('fails for %s', (_, source) => {
+  const db = service('db', ['pgdata:/var/lib/postgresql/data'], { image: 'postgres:16', running: 0 })
+  expect(planBackup(inventory([web, db], [uploads]), only(source)).items).toMatchObject([{ kind: 'missing' }])
+})

@@ -88,6 +88,21 @@ describe('a snapshot of files', () => {
     await expect(create()).rejects.toMatchObject({ code })
   })
 
+  test('does not count as read during a pause if the pause ended first', async () => {
+    const pause = new AbortController()
+    const run: ResticContainer['run'] = (_repository, _script, _signal, onLine) => {
+      onLine?.('held')
+      return new Promise(() => {})
+    }
+    const reading = withWriter(async (writer) => {
+      vi.spyOn(writer.container, 'run').mockImplementation(run)
+      const { read } = await createSnapshotSources(writer, progress, signal).hold()
+      setImmediate(() => pause.abort(new Error('The pause ended.')))
+      return read(['volume/app.db'], pause.signal)
+    })
+    await expect(reading).rejects.toThrow('The pause ended.')
+  })
+
   test('gives the password only to the script, and leaves no container', async () => {
     const requests: unknown[] = []
     swarm.node1.intercept = (request) => void requests.push(request)

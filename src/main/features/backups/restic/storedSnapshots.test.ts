@@ -339,3 +339,39 @@ test.each([
   expect(await store.list('s3', signal)).toEqual([])
   expect(destinations.find('s3').problem?.code).toBe('backup.damaged')
 })
+
+test('gives a node only the password of one repository, and only with the right passphrase', async () => {
+  const backups = [await backUp(), await backUp({ node: 'node2' })] as const
+  const envs = await Promise.all(
+    backups.map(async (each) => (await store.openRepositoryOf(each, signal)).env),
+  )
+  const passwords = envs.map((env) => env['RESTIC_PASSWORD'] ?? '')
+  expect(new Set([...passwords, 'passphrase']).size).toBe(3)
+  expect(JSON.stringify(backups)).not.toContain(passwords[0])
+  await write(
+    backups[0].path,
+    JSON.stringify({ ...backups[0], restic: { ...backups[0].restic, passwordHash: '' } }),
+  )
+  await expect(store.openRepositoryOf(backups[0], signal)).rejects.toThrow('does not decrypt')
+})
+
+test('keeps a repository whose last backup is removed while the next one is written', async () => {
+  const first = await backUp()
+  const repository = await store.openRepositoryOf(first, signal)
+  const createSnapshot = async () => {
+    await remove(first)
+    await write(snapshotOf(first))
+    return { id: first.sha256, bytes: 1, addedBytes: 1, isEmpty: true }
+  }
+  expect(await store.add('s3', volume, { repository, createSnapshot }, signal)).toMatchObject({ empty: true })
+})
+
+test('fails if the repository has lost its key during the backup', async () => {
+  const { sha256: id, ...first } = await backUp()
+  const repository = await store.openRepositoryOf(first, signal)
+  await storage.remove([`${repository.path}/keys/a`], signal)
+  const createSnapshot = async () => ({ id, bytes: 1, addedBytes: 1, isEmpty: false })
+  await expect(store.add('s3', volume, { repository, createSnapshot }, signal)).rejects.toThrow(
+    'is not at s3',
+  )
+})

@@ -17,6 +17,7 @@ import { hostScripts } from '../../storage/replaceData/replaceHostPath.ts'
 import { shareScripts } from '../../storage/replaceData/replaceShareContents.ts'
 import { volumeScripts } from '../../storage/replaceData/replaceVolumeContents.ts'
 import type { ScopedBackups, StoredBackup } from '../backupTypes.ts'
+import * as databases from '../databases/loadDatabase.ts'
 import { restoreBackup } from './restoreBackup.ts'
 import { restoreIntoNewVolume } from './restoreNewVolume.ts'
 import type { RestoreAction } from './restorePlan.ts'
@@ -359,5 +360,27 @@ describe('a restore during a rebuild', () => {
     node.addContainer('other', mountOf('/home/ann'))
     expect(await rebuild(folder)).toContain('still in use by other')
     expect([node.read('/home'), existsSync(node.pathOf('/home/ann'))]).toEqual([{ 'ann/file': 'old' }, true])
+  })
+})
+
+describe('a restore in place of a dump', () => {
+  beforeEach(() => {
+    node.write('/srv/db', { PG_VERSION: 'old' })
+    swarm.addService('db', ['/srv/db:/var/lib/postgresql/data'], { image: 'postgres:16' })
+    backup = { ...backup, kind: 'postgres', name: 'db', service: 'db' }
+  })
+
+  test.each<[string, Files, string, string]>([
+    ['is loaded', { PG_VERSION: 'restored' }, '', 'restored'],
+    ['leaves no data files', {}, '', 'old'],
+    ['is only partly copied', { PG_VERSION: 'restored' }, 'cp() { command cp "$@"; return 1; }', 'old'],
+  ])('replaces the database only with a complete one: the dump %s', async (_, files, copy, expected) => {
+    vi.spyOn(databases, 'loadDatabase').mockImplementation(async (_engine, { volume }) => {
+      node.write(volume?.name ?? '', files)
+      return '1 table'
+    })
+    prepend(hostScripts.upload, copy)
+    expect(await restore()).toMatch(expected === 'old' ? /^failed/ : /^converged/)
+    expect(node.read('/srv/db')).toEqual({ PG_VERSION: expected })
   })
 })

@@ -1,6 +1,7 @@
 // @module-tag linux
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { createSqliteVolume } from '../../../../testing/backups/sqliteFixture.ts'
+import { AppError } from '../../../../shared/errors.ts'
 import type { PreparedRead } from './sqliteGuard.ts'
 import { snapshotWithSqlite } from './snapshotWithSqlite.ts'
 
@@ -73,4 +74,11 @@ test('leaves no snapshot if the second one fails', async () => {
     'restic failed',
   )
   expect(volume.events.slice(-3)).toEqual(['unpause', 'close', 'discard 1'])
+})
+
+test('does not skip the check for databases if the connection is lost', async () => {
+  const { guard } = createSqliteVolume('', {
+    openShell: () => Promise.reject(new AppError('link.lost', 'Lost.')),
+  })
+  await expect(guard.openShell(new AbortController().signal)).rejects.toMatchObject({ code: 'link.lost' })
 })

@@ -1,14 +1,18 @@
 // Every storage type must read, list and remove its files, and leave nothing behind after a failed write.
 // The SSH storage runs its scripts in a local shell. The S3 storage uses a fake in-process server.
 import { randomBytes } from 'node:crypto'
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
+import { spawnSync } from 'node:child_process'
 import { afterAll, expect, test } from 'vitest'
 import { localDeps } from '../../../../testing/docker/hostFixture.ts'
 import { openHost } from '../../../core/hosts/openHost.ts'
 import { startFakeBucket, type FakeBucket } from '../../../../testing/backups/bucketFixture.ts'
+import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
+import type { AppError } from '../../../../shared/errors.ts'
+import { chunksToStream } from '../chunksToStream.ts'
 import { createFolderStorage } from './folderStorage.ts'
 import type { BackupStorage } from './storage.ts'
 import { createS3Storage } from './s3Storage.ts'
@@ -84,4 +88,63 @@ test.each(['ECONNREFUSED', 'ECONNRESET'])('S3 names the address and the reason f
     field: 'place.url',
     message: `${storage.url} is not responding (${code}).`,
   })
+})
+
+/** Each script runs in the parent of the destination's folder, and gets only the first `limit` bytes of its input. */
+function openOverSsh(limit: number) {
+  const cwd = mkdtempSync(join(folder, 'home-'))
+  const host = fakeHost({
+    run: (script, _, { input }) => {
+      const { status, stdout } = spawnSync('sh', ['-c', script], { cwd, input: input.slice(0, limit) })
+      return { code: status ?? 1, stdout: String(stdout) }
+    },
+  })
+  const root = join(cwd, 'disk')
+  return { cwd, root, storage: createSshStorage(host, root) }
+}
+
+test(
+  'SSH keeps no file whose upload was cut off, and others cannot read a file',
+  { tags: 'linux' },
+  async () => {
+    const { root, storage } = openOverSsh(2)
+    mkdirSync(root)
+    await storage.write('whole', chunksToStream('ab'), signal)
+    await expect(storage.write('cut', chunksToStream('abc'), signal)).rejects.toThrow('exited with status 1')
+    expect([readdirSync(root), statSync(join(root, 'whole')).mode & 0o077]).toEqual([['whole'], 0])
+  },
+)
+
+test.each(['folder', 'ssh'])(
+  '%s does not take a missing root folder for an empty one',
+  { tags: 'linux' },
+  async (kind) => {
+    const { cwd, root, storage: overSsh } = openOverSsh(Infinity)
+    const storage = kind === 'ssh' ? overSsh : createFolderStorage(root)
+    for (const attempt of [
+      () => storage.list('', signal),
+      () => buffer(storage.read('a', signal)),
+      () => storage.write('a/b', chunksToStream('a'), signal),
+    ])
+      await expect(attempt()).rejects.toMatchObject({ code: 'backup.destinationRefused' })
+    expect(readdirSync(cwd)).toEqual([])
+  },
+)
+
+test.each([
+  ['continues the same object', 'a', 'bytes 2-3/4', 'abcd'],
+  ['has another object', 'b', 'bytes 2-3/4', 'backup.destinationRefused'],
+  ['ignores the range', 'a', '', 'backup.destinationRefused'],
+])('S3 resumes a download only if the server continues it: the server %s', async (_, etag, range, result) => {
+  const interrupted = new ReadableStream({
+    start: (controller) => controller.enqueue(Buffer.from('ab')),
+    pull: (controller) => controller.error(new TypeError('terminated')),
+  })
+  const responses = [
+    new Response(interrupted, { headers: { etag: 'a' } }),
+    new Response('cd', { headers: { etag, 'content-range': range } }),
+  ]
+  const send = async () => responses.shift() ?? Response.error()
+  const storage = createS3Storage(await bucket(), 'secret', { send, maxAttempts: 1 })
+  expect(await buffer(storage.read('a', signal)).then(String, (error: AppError) => error.code)).toBe(result)
 })

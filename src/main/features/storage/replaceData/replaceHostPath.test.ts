@@ -229,6 +229,40 @@ describe('replacing a host path', { tags: 'linux' }, () => {
     expect(node.output('stat -c %a outside/films')).toBe(mode)
   })
 
+  it.each([
+    ['the staging folder is a link', `put outside/volume/file x; ln -s ../outside srv/${STAGE}`],
+    ['the staged data is a link', `put outside/file x; mkdir srv/${STAGE}; ln -s "$PWD/outside" $staged`],
+    ['the folder for the old content exists', 'put $staged backup; put srv/before/data older'],
+  ])('changes nothing if %s', (_, setup) => {
+    const node = nodeWith(`put srv/data old; ${setup}`)
+    const before = node.files()
+    expect([node.run(hostScripts.swap), node.files()]).toEqual([1, before])
+  })
+
+  it.each(['prepare', 'upload', 'clean', 'closeInterrupted'] as const)(
+    'does not %s behind a link',
+    (script) => {
+      const node = nodeWith(
+        `mkdir outside; ln -s outside srv; ${script === 'prepare' ? '' : 'put $staged/file x'}`,
+      )
+      expect(node.run(`cp() { :; }\n${hostScripts[script]}`)).toBe(1)
+    },
+  )
+
+  it('keeps the staged file, and hides the old one from other users, if the swap cannot be undone', () => {
+    const node = nodeWith('put $staged backup; put srv/data old')
+    const failingMove = 'mv() { case $2 in */srv/data) return 1 ;; esac; command mv "$@"; }'
+    expect(node.run(`${failingMove}\n${hostScripts.swap}`)).toBe(EXIT_SWAP_INCOMPLETE)
+    expect(node.run(hostScripts.clean)).toBe(EXIT_SWAP_INCOMPLETE)
+    expect(node.output('stat -c %a srv/before; cat srv/before/data')).toBe('700\nold')
+  })
+
+  it('never moves an omitted folder at the top level, because it may be a mount point', () => {
+    const node = nodeWith('mkdir -p $staged/media; put srv/data/media/song old')
+    const failingMove = 'mv() { case $1 in */media) return 1 ;; esac; command mv "$@"; }'
+    expect(node.run(`${failingMove}\n${hostScripts.swap}`, '', '', 'media')).toBe(0)
+  })
+
   it.each(['srv/data', 'srv'])('changes nothing if %s has become a link', (path) => {
     const node = nodeWith(
       `put $staged/file backup; put srv/data/file old; mv ${path} outside; ln -s "$PWD/outside" ${path}`,
@@ -274,6 +308,12 @@ describe('the target of a change', { tags: 'linux' }, () => {
     const { node, resolve } = setUp()
     node.onScript = (script) => `${setup}\n${script}`
     await expect(resolve('/srv/new')).rejects.toThrow(message)
+  })
+
+  it('is its own work folder if it is a mount point, so that nothing is copied to another disk', async () => {
+    const { node, resolve } = setUp()
+    node.onScript = (script) => `stat() { echo "$3"; }\n${script}`
+    expect(await resolve('/srv/data')).toMatchObject({ workFolder: '/srv/data' })
   })
 
   it('of a new folder can be a log folder, but no other system path, and no existing folder', async () => {

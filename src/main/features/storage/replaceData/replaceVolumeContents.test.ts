@@ -74,6 +74,15 @@ describe('swapping local volumes', { tags: 'linux' }, () => {
     expect(files()).toEqual(swapped)
   })
 
+  it.each([
+    ['the backup is missing', { 'live/_data/file': 'earlier', 'before/_data/': '' }, 'before'],
+    ['a new volume already has files', loaded, ''],
+  ])('moves nothing if %s', (_, entries, before) => {
+    const { run, files } = folderWith(entries, 'staging', 'live', before)
+    const unchanged = files()
+    expect([run(`mv() { exit 9; }\n${volumeScripts.swap}`), files()]).toEqual([1, unchanged])
+  })
+
   it('never overwrites or removes the volume for the old data if it is not empty', () => {
     const entries = { ...loaded, 'before/_data/file': 'even earlier' }
     const { run, files } = volumes(entries)
@@ -112,6 +121,37 @@ describe('swapping the content of a share', { tags: 'linux' }, () => {
     const { run, files } = share()
     expect([run(failingMove(pattern, shareScripts.swap)), run(shareScripts.clean)]).toEqual([1, 0])
     expect(files()).toEqual(earlier)
+  })
+
+  it.each(['./z', `${before}/a`])('deletes nothing if %s cannot be moved back', (pattern) => {
+    const { run } = folderWith(
+      { ...earlier, [`${stage}/volume/z`]: '', [`${stage}/volume/zz`]: '' },
+      stage,
+      before,
+    )
+    const statuses = [
+      run(failingMove(`*/volume/zz | ${pattern}`, shareScripts.swap)),
+      run(shareScripts.clean),
+    ]
+    expect(statuses).toEqual([EXIT_SWAP_INCOMPLETE, EXIT_SWAP_INCOMPLETE])
+  })
+
+  it('does not overwrite a file that another client writes during the swap', () => {
+    const { root, run, files } = share()
+    const client = 'mv() { case $1 in */volume/a) printf new >z ;; esac; command mv "$@"; }'
+    expect(run(`${client}\n${shareScripts.swap}`)).toBe(EXIT_SWAP_INCOMPLETE)
+    expect([files()['z'], statSync(join(root, before)).mode & 0o777]).toEqual(['new', 0o700])
+  })
+
+  it('does not empty the share if the backup is missing', () => {
+    const { run, files } = folderWith(earlier, stage, before)
+    expect([run(shareScripts.prepare), run(shareScripts.swap), files()]).toEqual([0, 1, earlier])
+  })
+
+  it('creates a staging folder that is new and private', () => {
+    const { root, run } = folderWith({}, stage, before)
+    expect([run(shareScripts.prepare), run(shareScripts.prepare)]).toEqual([0, 1])
+    expect(statSync(join(root, stage)).mode & 0o777).toBe(0o700)
   })
 
   const staged = { [`${stage}/volume/a`]: 'backup', [`${stage}/volume/z`]: 'backup' }
