@@ -63,7 +63,10 @@ const areCredentialsRejected = ({ error, testedAt }: FailedState): boolean =>
   !(isInconclusiveAuthFailure(error) && Date.now() - Date.parse(testedAt) >= INCONCLUSIVE_AUTH_RETRY_MS)
 
 /** Only an active manager can report the state of the swarm. */
-function assertActiveManager(name: string, { state, manager }: SwarmMembership): void {
+function assertActiveManager({ nodeId, hostname: name }: NodeConnectionRow, found: SwarmMembership): void {
+  const { state, manager } = found
+  if (found.nodeId !== null && found.nodeId !== nodeId)
+    throw new AppError('nodeLink.otherMachine', `A different node now responds at the address of ${name}.`)
   if (state === 'locked') throw new AppError('swarm.locked', `${name} is locked because Docker restarted.`)
   if (state === 'active' && manager) return
   throw new AppError('swarm.notManager', `${name} is not currently an active manager.`)
@@ -216,8 +219,8 @@ export class ClusterNodeConnections {
 
   /**
    * Connects to a manager through its custom endpoint or its last working route, and checks that Docker
-   * responds. Returns null if neither exists. The node ID check is skipped, because it takes 20 s in a swarm
-   * with no leader.
+   * responds. Returns null if neither exists. The node's ID and role are checked only if Docker reports them
+   * promptly, because that takes 20 s in a swarm with no leader.
    */
   async #tryKnownRoute(row: NodeConnectionRow, signal: AbortSignal): Promise<RouteCandidate | null> {
     const way = (await this.#routes.getCandidates(row)).find(
@@ -230,7 +233,7 @@ export class ClusterNodeConnections {
       const engine = await host.engine(signal)
       const read = (deadline: AbortSignal) => readMembership(engine, deadline)
       const membership = await runWithTimeout(signal, MEMBERSHIP_CHECK_TIMEOUT_MS, read, () => null)
-      if (membership !== null) assertActiveManager(row.hostname, membership)
+      if (membership !== null) assertActiveManager(row, membership)
       return way
     } catch (error) {
       if (error instanceof AppError && isFailedLogin(error) && !isInconclusiveAuthFailure(error))
@@ -249,10 +252,10 @@ export class ClusterNodeConnections {
     if (!hasConnectedSince) throw rejection.error
   }
 
-  async #findNewRoute({ nodeId, hostname }: NodeConnectionRow, signal: AbortSignal): Promise<RouteCandidate> {
-    const host = await this.hostUnlessRefused(nodeId, signal)
-    assertActiveManager(hostname, await readMembership(await host.engine(signal), signal))
-    return this.route(nodeId, signal)
+  async #findNewRoute(row: NodeConnectionRow, signal: AbortSignal): Promise<RouteCandidate> {
+    const host = await this.hostUnlessRefused(row.nodeId, signal)
+    assertActiveManager(row, await readMembership(await host.engine(signal), signal))
+    return this.route(row.nodeId, signal)
   }
 
   /**
