@@ -1,9 +1,12 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { planSwarmRules } from './applySwarmRules.ts'
-import { parseRules } from './readRules.ts'
+import { createSandboxHost } from '../../../testing/docker/sandboxHost.ts'
+import { fakeFirewallNode } from '../../../testing/nodes/fakeFirewallNode.ts'
+import { applySwarmRules, deleteTaggedRules, planSwarmRules } from './applySwarmRules.ts'
+import { parseRules, readRules } from './readRules.ts'
 
+const signal = new AbortController().signal
 const worker = { address: '10.0.0.1', manager: false }
 const recorded = (name: string): string =>
   readFileSync(join(import.meta.dirname, '../../../testing/data/firewalls', `${name}.txt`), 'utf8')
@@ -48,4 +51,46 @@ it('never bypasses the port restriction', () => {
   const restricted =
     '=== iptables\n*security\n:INPUT ACCEPT\n:SWARMDECK-INPUT -\n-A INPUT -j SWARMDECK-INPUT\n-A SWARMDECK-INPUT -p udp -j DROP\n=== end\n'
   expect(plan(restricted)).toEqual([])
+})
+
+const swarm = { members: [worker, { address: '10.0.0.2', manager: true }], dataPathPort: 4789 }
+const node = { ...worker, hostname: 'node1' }
+
+it('opens the ports only to valid peer addresses, and warns if the rules end at a restart', async () => {
+  const host = fakeFirewallNode({ policy: 'DROP' })
+  const members = [...swarm.members, ...['0.0.0.0/0', 'any'].map((address) => ({ address, manager: false }))]
+  const added = await applySwarmRules(host, node, { ...swarm, members }, { signal })
+  expect(host.state.rules.map((rule) => rule.split(' ')[2])).toEqual(Array(5).fill('10.0.0.2/32'))
+  expect(added?.warnings).toEqual([expect.stringContaining('until node1 restarts')])
+})
+
+it('changes nothing if the rules cannot be read', async () => {
+  const host = fakeFirewallNode({ policy: 'DROP', fault: 'unreadable' })
+  expect(await applySwarmRules(host, node, swarm, { signal })).toBeNull()
+  expect(host.state.rules).toEqual([])
+})
+
+it('fails if any rule is rejected, not only the last', { tags: 'linux' }, async () => {
+  const host = createSandboxHost({
+    'iptables-save': String.raw`printf '*filter\n:INPUT DROP [0:0]\n'`,
+    iptables: 'case $* in *7946*) exit 1 ;; esac',
+  })
+  await expect(applySwarmRules(host, node, swarm, { signal })).rejects.toThrow('status 1')
+})
+
+it('also deletes a peer’s tagged rules from the boot files', { tags: 'linux' }, async () => {
+  const rule = (peer: string, comment = 'swarmdeck-node') =>
+    `-A INPUT -s ${peer}/32 -p esp -m comment --comment ${comment} -j ACCEPT\n`
+  const kept = rule('10.0.0.22') + rule('110.0.0.2') + rule('10.0.0.2', 'swarmdeck-nodes')
+  const host = createSandboxHost({
+    'iptables-save': 'cat /run/rules',
+    iptables: `[ "$1 $2 $3 $4" = '-w -t filter -D' ] || refuse; : >/run/rules`,
+  })
+  host.write({
+    '/run/rules': `*filter\n[0:0] ${rule('10.0.0.2')}`,
+    '/etc/iptables/rules.v4': rule('10.0.0.2') + kept,
+  })
+  const firewall = await readRules(host, '', signal)
+  await deleteTaggedRules(host, firewall!, (peer) => peer === '10.0.0.2', signal)
+  expect(host.read('/etc/iptables/rules.v4')).toBe(kept)
 })

@@ -79,14 +79,17 @@ describe('findDropRule', () => {
 describe('opening a port to the other nodes', () => {
   const opening = { proto: 'udp', port: 4789, peer: '10.0.0.15', direction: 'in' } as const
   it.each([
-    [{ tool: 'ufw' } as const, 'ufw prepend allow proto udp from 10.0.0.15 to any port 4789'],
+    [
+      { tool: 'ufw' } as const,
+      'ufw prepend allow proto udp from 10.0.0.15 to any port 4789 comment swarmdeck-node',
+    ],
     [
       { tool: 'firewalld', zone: 'public', hasPriorities: true } as const,
       `firewall-cmd --zone=public --add-rich-rule='rule priority="-2377" family="ipv4" source address="10.0.0.15" port port="4789" protocol="udp" accept' && `,
     ],
     [
       { tool: 'nft', family: 'inet', table: 'filter', chain: 'input' } as const,
-      'nft insert rule inet filter input ip saddr 10.0.0.15 udp dport 4789 accept',
+      'nft insert rule inet filter input ip saddr 10.0.0.15 udp dport 4789 accept comment "swarmdeck-node"',
     ],
     [
       { tool: 'iptables', table: 'raw', chain: 'PREROUTING' } as const,

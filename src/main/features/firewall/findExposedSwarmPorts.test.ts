@@ -23,10 +23,33 @@ test.each([
   ['-s 192.0.2.1/32 -j DROP', allPorts],
   ['-i eth1 -j DROP', allPorts],
   ['-m recent --rcheck -j DROP', allPorts],
+  ['-j ACCEPT\n-A INPUT -j DROP', allPorts],
+  ['-m recent --rcheck -j ACCEPT\n-A INPUT -j DROP', allPorts],
+  ['-s 0.0.0.0/0 -j ACCEPT\n-A INPUT -j DROP', allPorts],
+  ['-m conntrack --ctstate INVALID -j DROP', allPorts],
+  ['-m set --match-set banned src -j DROP', allPorts],
+  ['-j LOG', allPorts],
+  ['-j RETURN\n-A INPUT -j DROP', allPorts],
+  ['-m comment --comment "-j DROP" -j ACCEPT', allPorts],
   ['-i eth+ -p udp -m multiport --dports 4000:5000,7946 -j REJECT', ['2377/tcp', '7946/tcp']],
 ])('evaluates the rule %s', (rule, open) => {
   const output = `=== route4\ndefault dev eth0\n=== iptables\n*filter\n:INPUT ACCEPT\n-A INPUT ${rule}\n=== end\n`
   expect(parseSwarmPorts(output, 4789)?.open).toEqual(open)
+})
+
+test.each([
+  ['ip', 'drop', []],
+  ['ip6', 'drop', allPorts],
+  ['bridge', 'drop', allPorts],
+  ['inet', 'ip6 saddr ::/0 drop', allPorts],
+  ['inet', 'meta mark 1 drop', allPorts],
+  ['inet', 'tcp dport @closed drop', allPorts],
+  ['inet', 'ip saddr . tcp dport @open accept\ndrop', ['2377/tcp', '7946/tcp']],
+  ['inet', 'iifname vmap @zones\ndrop', allPorts],
+  ['inet', 'tcp dport != 2377 drop', ['2377/tcp', '7946/udp', '4789/udp']],
+])('evaluates the nftables rule %s %j', (family, rule, open) => {
+  const chain = `chain input {\ntype filter hook input priority 0; policy accept;\n${rule}\n}`
+  expect(parseSwarmPorts(`=== nft\ntable ${family} own {\n${chain}\n}\n=== end\n`, 4789)?.open).toEqual(open)
 })
 
 test('returns null for truncated output', () => {

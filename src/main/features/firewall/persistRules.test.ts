@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { createSandboxHost } from '../../../testing/docker/sandboxHost.ts'
 import { getPersistCommands } from './persistRules.ts'
 import { getOpenPortCommands } from './openPort.ts'
 import type { RuleLocation } from './readRules.ts'
@@ -55,4 +56,11 @@ describe('persisting an opened port', () => {
     const legacy = openedBy({ tool: 'iptables-legacy', table: 'filter', chain: 'INPUT' })
     expect(getPersistCommands(legacy, system('debian'))).toEqual([])
   })
+})
+
+it('keeps the boot file if nft rejects the extended copy', { tags: 'linux' }, () => {
+  const host = createSandboxHost({ nft: 'exit 1', systemctl: 'refuse' })
+  host.write({ '/etc/nftables.conf': 'table inet filter {}\n' })
+  expect(host.run(getPersistCommands(byNft, system('debian'))?.join('\n') ?? '').code).toBe(1)
+  expect(host.read('/etc/nftables.conf')).toBe('table inet filter {}\n')
 })

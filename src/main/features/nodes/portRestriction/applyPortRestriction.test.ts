@@ -15,15 +15,19 @@ const plan = {
   isUpdate: false,
 }
 
-/** Applies rules that block one route, and records the firewall commands that the nodes receive. */
-function applyBlockingRules(wasBlocked: boolean) {
+/**
+ * Applies rules that block one route, and records the firewall commands that the nodes receive.
+ * @param failing a command that fails, or `effect` if the rules leave the ports open
+ */
+function applyBlockingRules(wasBlocked: boolean, failing = '') {
   const commands: string[] = []
   const host: Host = {
     ...fakeHost({}),
     async simulated(request) {
       if (request === 'network') return wasBlocked || commands.includes('try') ? [route] : []
       commands.push(...(/(?<=command=)[a-z]+/.exec(request) ?? []))
-      return { lines: plan.lines }
+      if (request.includes('=') && commands.at(-1) === failing) throw new Error('Failed.')
+      return { lines: failing === 'effect' ? null : plan.lines }
     },
   }
   const result = applyPortRestriction(
@@ -45,4 +49,18 @@ test('a route that was already broken does not prevent saving the rules', async 
   const { commands, result } = applyBlockingRules(true)
   await result
   expect(commands).toEqual(['try', 'try', 'keep', 'keep'])
+})
+
+test.each([
+  ['try', 'could not be loaded', 'try try undo undo'],
+  ['effect', 'still open', 'try try undo undo'],
+  ['keep', 'could not be saved', 'try try keep keep undo undo'],
+])('the rules are undone if their %s step fails', async (failing, message, expected) => {
+  const { commands, result } = applyBlockingRules(true, failing)
+  await expect(result).rejects.toThrow(message)
+  expect(commands.join(' ')).toBe(expected)
+})
+
+test('a failed undo is not reported as undone', async () => {
+  await expect(applyBlockingRules(false, 'undo').result).rejects.toThrow('could not be undone')
 })
