@@ -118,11 +118,15 @@ export async function createApp(deps: AppDeps): Promise<App> {
   const { store, clusters, nodeConnections } = core
   const run: RunAction = (...args) => lateBindings.operations.get().operations.run(...args)
   const tools: GetTools = (...args) => lateBindings.all.get().tools(...args)
-  // Action previews do not retry credentials that a node has rejected. They refresh every few seconds, and
-  // each refresh would be another failed login.
-  const previewTools: GetTools = (connection, caller) => ({
+  // Work that repeats must not retry credentials that a node has rejected, because each attempt would be
+  // another failed login.
+  const repeatingTools: GetTools = (connection, caller) => ({
     ...tools(connection, caller),
     nodeHost: (nodeId, signal) => nodeConnections.hostUnlessRefused(connection.id, nodeId, signal),
+  })
+  const previewTools: GetTools = (connection, caller) => ({
+    ...repeatingTools(connection, caller),
+    clusterState: (signal) => clusters.get(connection.id).feed.synced(signal),
   })
 
   const activity = createActivityFeature(core, {
@@ -268,7 +272,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     createNodeUpdatesFeature(core, { testNetwork: nodes.testNetwork }),
     createServicesFeature(core),
     createMoveFeature(core, {
-      tools: previewTools,
+      tools: repeatingTools,
       journal: operations.journal,
       moveBackupHistory: backups.moveHistory,
       copyAppImage: copyImage,
@@ -301,7 +305,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     tools: (connection, caller = core.self) => ({
       connection,
       caller,
-      clusterState: (signal) => clusters.get(connection.id).feed.synced(signal),
+      clusterState: (signal) => clusters.get(connection.id).feed.readSince(performance.now(), signal),
       nodeHost: (nodeId, signal) => nodeConnections.host(connection.id, nodeId, signal),
       connectedHost: nodeConnections.pinConnectedHost(connection.id),
       socket: socketOf(clusters.connection(connection.id).endpoint),

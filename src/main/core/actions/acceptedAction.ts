@@ -17,6 +17,7 @@ export interface StepTools {
    * node.
    */
   engine(signal: AbortSignal): Promise<Engine>
+  /** The cached state, which can be seconds old. Base a decision on `ActionTools.clusterState` instead. */
   state(): ClusterState
   history?(): FeedHistory
 }

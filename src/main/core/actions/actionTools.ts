@@ -20,7 +20,10 @@ import type { PreflightPass, Proposal } from './proposal.ts'
 export interface ActionTools {
   readonly connection: { readonly id: string; readonly name: string }
   readonly caller: Caller
-  /** Waits until the cluster state is synced. */
+  /**
+   * In an action's `run`, returns a state that was read after the run began. In its steps, the state is read
+   * after this call. Previews get the cached state. Throws if the swarm cannot be read.
+   */
   clusterState(signal: AbortSignal): Promise<ClusterState>
   /**
    * Provides access to a node's Docker API and shell. The host is shared, so do not close it. Throws a

@@ -22,6 +22,11 @@ export interface ActionDefinition<Input extends Action, Tools = ActionTools> {
    * because Docker may be down.
    */
   readonly needsEngine?: false
+  /**
+   * Names the action's service if no other service can be a reason to refuse the action. `run` then waits only
+   * for a read of that service and the nodes, which is much faster in a large swarm.
+   */
+  readonly onlyService?: (action: Input) => string
   /** Returns the changes to services and nodes, which the preflight checks before `preview` and `run`. */
   readonly propose?: ((action: Input, context: ActionContext<Tools>) => Promise<Proposal>) | undefined
   /** Describes the effects without changing anything. Throws if it is already clear that `run` would fail. */

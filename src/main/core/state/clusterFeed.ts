@@ -13,6 +13,7 @@ import { toResetChange } from './feed/clusterChanges.ts'
 import type { ClusterPoller } from './feed/clusterPoller.ts'
 import type { FeedSnapshot } from './feed/feedSnapshot.ts'
 import { NodeEventStreams } from './feed/nodeEventStreams.ts'
+import { ServiceStateReader } from './feed/serviceStateReader.ts'
 import { SnapshotStore, type CheckResults } from './feed/snapshotStore.ts'
 import { streamClusterChanges } from './feed/streamClusterChanges.ts'
 import { SyncRunner, type FeedConnection, type SyncOptions } from './feed/syncRunner.ts'
@@ -43,6 +44,7 @@ const NODE_WAIT_MS = 500
 export class ClusterFeed {
   readonly #store: SnapshotStore
   readonly #sync: SyncRunner
+  readonly #serviceReader: ServiceStateReader
   readonly #scheduler = new TaskPollScheduler()
   readonly #pollTimer = new WakeableTimer()
   readonly #pollListeners = new Set<() => void>()
@@ -67,6 +69,10 @@ export class ClusterFeed {
       nodeEngine && new HealthCheckInspector({ nodeEngine, onCorrection: (id) => this.refresh(id) })
     this.#isOneShot = isOneShot
     this.#store = new SnapshotStore(connection.state)
+    this.#serviceReader = new ServiceStateReader({
+      engine: () => connection.engine(),
+      snapshot: () => this.#store.snapshot,
+    })
     this.#sync = new SyncRunner(
       {
         connection,
@@ -163,6 +169,28 @@ export class ClusterFeed {
       }
       return null
     })
+  }
+
+  /**
+   * Like `synced`, but returns a state whose read began after `moment`. Concurrent callers share the read.
+   * @param moment from `performance.now()`
+   */
+  readSince(moment: number, signal: AbortSignal): Promise<ClusterState> {
+    this.#markWatched()
+    return this.#waitForState(signal, () => {
+      const { poller, isFullySynced } = this.#sync
+      if (poller === null || !isFullySynced) return null
+      if (poller.hasReadAllSince(moment)) return this.state
+      if (poller.requestAllSince(moment)) this.#pollTimer.wake()
+      return null
+    })
+  }
+
+  /** Like `readSince` with the current time, but the networks and the other services may come from the cache. */
+  async readForService(reference: string, signal: AbortSignal): Promise<ClusterState> {
+    const requestedAt = performance.now()
+    await this.synced(signal)
+    return (await this.#serviceReader.read(reference)) ?? this.readSince(requestedAt, signal)
   }
 
   /** Starts loading the remaining tasks if the snapshot is partial. */

@@ -26,7 +26,7 @@ import { createPreviewLookup } from './previewImageLookup.ts'
 import { ServiceWrites } from './serviceWrites.ts'
 
 interface ActionGuardDeps {
-  readonly actions: ActionRegistry
+  readonly actions: Pick<ActionRegistry, 'preview' | 'run'>
   readonly store: PinStore
   readonly journal: (connectionId: string) => PinJournal
 }

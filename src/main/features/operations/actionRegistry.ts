@@ -9,6 +9,7 @@ import type { ActionTools } from '../../core/actions/actionTools.ts'
 export interface ActionRegistry<Tools = ActionTools> {
   /** Calls `connect` only if the action needs the cluster's Docker API. Otherwise returns a placeholder. */
   readonly engineFor: (action: Action, connect: () => Promise<Engine>) => Promise<Engine>
+  readonly onlyService: (action: Action) => string | undefined
   readonly preview: (action: Action, context: ActionContext<Tools>) => Promise<ActionPreview>
   readonly run: (action: Action, context: ActionContext<Tools>) => Promise<AcceptedAction>
 }
@@ -32,6 +33,7 @@ export function createActionRegistry<Tools extends ActionTools>(
   }
   return {
     engineFor: async ({ kind }, connect) => (find(kind).needsEngine === false ? UNUSED_ENGINE : connect()),
+    onlyService: (action) => find(action.kind).onlyService?.(action),
     preview: async (action, context) => {
       const asOf = new Date().toISOString()
       const body = await find(action.kind).preview(action, context)

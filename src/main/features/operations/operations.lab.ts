@@ -448,6 +448,19 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
     docker('service', 'rm', 'act-drain')
   })
 
+  it('sees a change that the Docker CLI made just before the action', async () => {
+    const create = (name: string) =>
+      run({ kind: 'service.create', draft: draftOf({ name, constraints: ['node.labels.act-zone==a'] }) })
+    expect(formatOperation(await create('act-early'))).toContain('act-zone')
+    // The CLI blocks this process, so Swarmdeck cannot handle Docker's events before the action starts.
+    docker('node', 'update', '--label-add', 'act-zone=a', 'node3')
+    expect(formatOperation(await create('act-labeled'))).not.toContain('act-zone')
+
+    createService('act-new')
+    await expectConverged({ kind: 'service.scale', service: 'act-new', replicas: 1 })
+    await expectConverged({ kind: 'service.restart', service: 'act-new' })
+  })
+
   it('refuses changes on a read-only connection, and audits the attempt', async () => {
     await app.handlers.connections.update({ id: connectionId, readOnly: true }, context)
     try {

@@ -36,7 +36,7 @@ async function run(input: object) {
     tools: () => toolsWith({ guardSites }),
     unfinished: { note: () => {}, forget: () => {} },
     work: new WorkTracker(),
-    actions: { engineFor: async () => UNUSED_ENGINE },
+    actions: { onlyService: () => undefined, engineFor: async () => UNUSED_ENGINE },
     guard: {
       run: async (accepted) => ({
         action: accepted,

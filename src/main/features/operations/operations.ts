@@ -18,6 +18,7 @@ import type { AuditLog } from '../../core/store/auditLog.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { ActionRegistry } from './actionRegistry.ts'
+import { createActionState } from './actionState.ts'
 import { createOperation } from './createOperation.ts'
 import { emptiesNode } from './interruptedOperations.ts'
 import type { ActionGuard } from './actionGuard.ts'
@@ -42,7 +43,7 @@ interface OperationsDeps {
   /** Records multi-step operations while they run, so that Swarmdeck can report them after a crash. */
   readonly unfinished: Pick<OperationJournal, 'note' | 'forget'>
   readonly work: WorkTracker
-  readonly actions: Pick<ActionRegistry, 'engineFor'>
+  readonly actions: Pick<ActionRegistry, 'engineFor' | 'onlyService'>
   readonly guard: Pick<ActionGuard, 'run'>
 }
 
@@ -133,7 +134,9 @@ export class Operations {
         clusters.engine(connectionId, connecting),
       )
       work.signal.throwIfAborted()
-      const actionTools = tools({ id: connectionId, name }, caller)
+      const getFeed = () => clusters.get(connectionId).feed
+      const state = createActionState(getFeed, this.#deps.actions.onlyService(action), signal)
+      const actionTools = { ...tools({ id: connectionId, name }, caller), clusterState: state.read }
       const service = getSiteCheckService(action)
       const siteGuard =
         service === undefined
@@ -145,6 +148,7 @@ export class Operations {
         tools: { ...actionTools, replicaJournal: scaledServices.recording(actionTools.replicaJournal) },
         signal,
       })
+      state.onAccepted()
       accepted = { ...result, siteGuard }
     } catch (error) {
       const appError = this.#toRunError(error, signal)

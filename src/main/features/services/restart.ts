@@ -176,6 +176,7 @@ export function restartPreview(context: ServiceContext): PreviewBody {
 }
 
 export const restart = defineAction<'service.restart'>({
+  onlyService: ({ service }) => service,
   propose: async (action, { engine, signal }) => {
     const service = await readService(engine, action.service, signal)
     return { services: [toSpecChange(service, specForRestart(service))] }

@@ -167,6 +167,7 @@ function describeScaleDown(
 }
 
 export const scale = defineAction<'service.scale'>({
+  onlyService: ({ service }) => service,
   preview: (action, context) =>
     previewServiceAndStackFile(
       context,

@@ -4,8 +4,10 @@
 import type { Network } from '../../../../shared/model/swarm/network.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Service } from '../../../../shared/model/swarm/service.ts'
+import type { Task } from '../../../../shared/model/swarm/task.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { ResponseComparer } from '../../docker/responseComparer.ts'
+import { WakeableTimer } from '../../jobs/wakeableTimer.ts'
 import { readClusterInfo } from '../read/clusterInfo.ts'
 import { listNetworks } from '../read/networks.ts'
 import { listNodes } from '../read/nodes.ts'
@@ -24,6 +26,11 @@ export const MIN_SERVICES_INTERVAL_MS = 1_500
  * took 200 ms, its result is reused for 2 s. This reduces the load on slow swarms.
  */
 const MAX_AGE_FACTOR = 10
+/**
+ * A poll for `requestAllSince` reads every task of a swarm up to this size, at about 1.5 kB per task. In a
+ * larger swarm, it reads the tasks of the services that have changed or are unstable.
+ */
+const MAX_TASKS_TO_REREAD = 1_000
 
 /** The object types that the next poll must read, even if their poll interval has not elapsed. */
 export interface PollRequest {
@@ -38,6 +45,8 @@ export interface PollIntervals {
   /** For networks and the cluster's information. */
   readonly restMs: number
 }
+
+type TasksByService = FeedSnapshot['tasksOf']
 
 interface ServicesRead {
   /** Fingerprints for change detection, by service id. */
@@ -63,6 +72,11 @@ export class ClusterPoller {
   #lastPoll: { readonly startedAt: number; readonly durationMs: number }
   /** When an event or a caller last requested a poll. */
   #requestedAt = 0
+  #isAllRequested = false
+  /** When the last poll for `requestAllSince` started, and the same for the last one that finished. */
+  #allStartedAt = -Infinity
+  #allReadAt = -Infinity
+  readonly #pauseTimer = new WakeableTimer()
 
   constructor(
     engine: Engine,
@@ -101,6 +115,28 @@ export class ClusterPoller {
     }
   }
 
+  /** @param moment from `performance.now()` */
+  hasReadAllSince(moment: number): boolean {
+    return this.#allReadAt > moment
+  }
+
+  /**
+   * Makes the next poll read every object type, unless such a poll is already requested or started after
+   * `moment`. Returns true for a new request.
+   */
+  requestAllSince(moment: number): boolean {
+    if (this.#isAllRequested || this.#allStartedAt > moment) return false
+    this.#isAllRequested = true
+    this.request({ services: true, nodes: true, rest: true })
+    this.#pauseTimer.wake()
+    return true
+  }
+
+  /** Waits between two polls. `requestAllSince` ends the wait. */
+  pause(milliseconds: number, signal: AbortSignal): Promise<void> {
+    return this.#pauseTimer.wait(milliseconds, signal)
+  }
+
   /**
    * Reads everything that is requested or due, and passes the next snapshot to `apply`.
    * @param current returns the latest snapshot, which may be replaced while a request is in progress
@@ -115,6 +151,9 @@ export class ClusterPoller {
     const startedAt = performance.now()
     const requested = this.#requested
     this.#requested = { services: false, nodes: false, rest: false }
+    const readAll = this.#isAllRequested
+    this.#isAllRequested = false
+    if (readAll) this.#allStartedAt = startedAt
     const readNodes = requested.nodes || now - this.#nodesAt >= nodesMs
     const readServices =
       requested.services ||
@@ -145,7 +184,18 @@ export class ClusterPoller {
       }
     }
     apply(snapshot)
-    await this.#readTasks(current, apply, readServices, signal)
+    const { state, tasksOf } = current()
+    const due = this.#scheduler.next(state.services, (id) => tasksOf.get(id), Date.now(), readServices)
+    const tasks = await (readAll
+      ? this.#fetchChangedTasks(current(), new Set(due), signal)
+      : listTasksOf(
+          this.#engine,
+          due.flatMap((id) => state.services.get(id) ?? []),
+          state.nodes,
+          signal,
+        ))
+    await this.#applyTasks(current, apply, tasks)
+    if (readAll) this.#allReadAt = startedAt
     if (raw !== null) this.#lastPoll = { startedAt, durationMs: performance.now() - startedAt }
   }
 
@@ -227,22 +277,37 @@ export class ClusterPoller {
     return withServices(snapshot, changed, fingerprints, now)
   }
 
-  async #readTasks(
+  /** Like a regular poll of the `due` services, but also finds the changes that such a poll would postpone. */
+  async #fetchChangedTasks(
+    { state, tasksOf }: FeedSnapshot,
+    due: ReadonlySet<string>,
+    signal: AbortSignal,
+  ): Promise<TasksByService> {
+    const services = [...state.services.values()]
+    const isDue = (id: string): boolean => due.has(id) || this.#scheduler.isDirty(id)
+    if ([...tasksOf.values()].reduce((sum, { length }) => sum + length, 0) > MAX_TASKS_TO_REREAD)
+      return listTasksOf(
+        this.#engine,
+        services.filter(({ id }) => isDue(id)),
+        state.nodes,
+        signal,
+      )
+    const all = await listTasksOf(this.#engine, services, state.nodes, signal, 0)
+    // Skip unchanged services, because correcting their tasks would wait for connections to their nodes.
+    return new Map(
+      [...all].filter(
+        ([id, tasks]) => isDue(id) || getTasksFingerprint(tasks) !== getTasksFingerprint(tasksOf.get(id)),
+      ),
+    )
+  }
+
+  async #applyTasks(
     current: () => FeedSnapshot,
     apply: (next: FeedSnapshot) => void,
-    includeStable: boolean,
-    signal: AbortSignal,
+    reported: TasksByService,
   ): Promise<void> {
-    const before = current()
-    const ids = this.#scheduler.next(
-      before.state.services,
-      (id) => before.tasksOf.get(id),
-      Date.now(),
-      includeStable,
-    )
-    const services = ids.map((id) => before.state.services.get(id)).filter((each) => each !== undefined)
+    const services = [...reported.keys()].flatMap((id) => current().state.services.get(id) ?? [])
     if (services.length === 0) return
-    const reported = await listTasksOf(this.#engine, services, before.state.nodes, signal)
     const corrected = services.map(
       async (service) =>
         [service.id, await this.#correctTasks(service, reported.get(service.id) ?? [])] as const,
@@ -255,6 +320,9 @@ export class ClusterPoller {
     apply(snapshot)
   }
 }
+
+const getTasksFingerprint = (tasks: readonly Task[] = []): string =>
+  tasks.map(({ id, state, desiredState }) => `${id} ${state} ${desiredState}`).join()
 
 const applyNetworks = (snapshot: FeedSnapshot, networks: readonly Network[]): FeedSnapshot =>
   withNetworks(snapshot, networks)

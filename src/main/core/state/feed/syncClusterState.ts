@@ -134,7 +134,7 @@ async function pollLoop(
     await deps.pulse.wait(waitMs, signal)
     if (!isSufficient()) return
     // Debounces events, and keeps an expensive poll from repeating immediately.
-    await pause(pauseMs, signal)
+    await poller.pause(pauseMs, signal)
   }
 }
 
@@ -145,7 +145,7 @@ function getPollIntervals(deps: SyncClusterStateDeps): PollIntervals {
 
 /**
  * Returns two consecutive delays to apply before the next poll. `waitMs` comes first and ends early if a
- * Docker event arrives. `pauseMs` follows and never ends early.
+ * Docker event arrives. `pauseMs` follows and ends early only for an action.
  */
 export function delayAfterPoll(tookMs: number, intervalMs: number, objectCount: number) {
   const limitMs = Math.min(MAX_POLL_MS, Math.max(MIN_BACKOFF_LIMIT_MS, objectCount * BACKOFF_PER_OBJECT_MS))

@@ -84,6 +84,10 @@ export class TaskPollScheduler {
     return stable === null || !includeStable ? ids : [...ids, stable.id]
   }
 
+  isDirty(id: string): boolean {
+    return this.#entries.get(id)?.isDirty === true
+  }
+
   /** Whether any service needs fast polling. */
   isBusy(now: number): boolean {
     if (this.#watchCounts.size > 0) return true

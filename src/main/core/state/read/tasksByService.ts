@@ -14,7 +14,7 @@ type Nodes = ReadonlyMap<string, Pick<SwarmNode, 'hostname' | 'state'>>
 type Items = AsyncIterable<readonly unknown[]>
 
 /** IDs are sent in batches, because they are part of the URL and Docker limits the URL length. */
-const IDS_PER_REQUEST = 40
+export const IDS_PER_REQUEST = 40
 /** Above this number of services, one request for all tasks is cheaper than several filtered requests. */
 export const MAX_BATCHED_SERVICES = 3 * IDS_PER_REQUEST
 const request = { path: '/tasks', about: 'the tasks' }
@@ -59,7 +59,7 @@ export async function findServicesOnNodes(
 
 /** Groups a streamed task list by service. */
 export async function tasksByService(
-  response: Items,
+  response: Items | Iterable<readonly unknown[]>,
   services: ReadonlyMap<string, ServiceRef>,
   nodes: Nodes,
 ): Promise<Map<string, Task[]>> {

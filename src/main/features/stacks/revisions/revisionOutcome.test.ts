@@ -75,7 +75,7 @@ async function saveInOperation(pin: Pin | null) {
     saved = await saveRevision(change, { ...tools, ...context.tools }, change.from.document)
     return deploy
   }
-  const actions = { run, engineFor: () => expect.fail(), preview: () => expect.fail() }
+  const actions = { run, preview: () => expect.fail() }
   const guard = createActionGuard({ actions, store: createPinStore(database), journal: () => pins })
   const operation = await guard.run(action, { engine, tools, signal })
   return { operation, saved, newest }
