@@ -8,6 +8,7 @@ import { promisify } from 'node:util'
 import { z } from 'zod'
 import { token } from '../src/testing/server/webHostFixture.ts'
 import { openWebSocketTransport } from '../src/renderer/api/webSocketTransport.ts'
+import { action, type ActionInput } from '../src/shared/actions/index.ts'
 import { contract } from '../src/shared/contract/index.ts'
 import { createClient } from '../src/shared/rpc/client.ts'
 import { computeStats, formatTable } from './helpers/stats.ts'
@@ -28,6 +29,9 @@ interface Measurement {
   readonly firstSync: number
   readonly firstList: number
   readonly repeatedList: number
+  /** Milliseconds until Docker accepts the action. A restart reads one service, and an edit reads all. */
+  readonly restart: number
+  readonly edit: number
   /** The duration of `docker service ls` in milliseconds. Null if the command is not installed or fails. */
   readonly dockerList: number | null
   /** Percent of one core. */
@@ -76,6 +80,13 @@ async function measure(services: number, rounds: number): Promise<Measurement> {
     await pause(MEASURE_MS)
     const after = await getResourceUsage(app)
     const repeatedList = await measureMedianMs(rounds, list)
+    const replicated = (await client.services.list({ connectionId: id })).filter(
+      ({ mode, data }) => mode.kind === 'replicated' && data.localVolumes.length === 0,
+    )
+    const measureAction = (create: (service: string) => ActionInput) =>
+      measureMedianMs(rounds, () =>
+        client.actions.run({ connectionId: id, action: action.parse(create(replicated.pop()!.name)) }),
+      )
     return {
       firstSync,
       firstList,
@@ -83,6 +94,12 @@ async function measure(services: number, rounds: number): Promise<Measurement> {
       dockerList: await measureMedianMs(rounds, () =>
         run('docker', ['-H', `unix://${socket}`, 'service', 'ls', '--quiet'], { maxBuffer: 64 * 2 ** 20 }),
       ).catch(() => null),
+      restart: await measureAction((service) => ({ kind: 'service.restart', service })),
+      edit: await measureAction((service) => ({
+        kind: 'service.edit',
+        service,
+        changes: [{ field: 'env', name: 'BENCH', to: '1' }],
+      })),
       idleCpu: (100 * (after.cpu - before.cpu)) / MEASURE_MS,
       memoryBytes: after.memoryBytes,
     }
@@ -123,6 +140,8 @@ function formatReport(results: ReadonlyMap<number, Measurement>, rounds: number)
     row('from connect to first REST list', (each) => each.firstList, seconds),
     row('repeated list', (each) => each.repeatedList, seconds),
     row('`docker service ls`', (each) => each.dockerList, seconds),
+    row('a restart is accepted', (each) => each.restart, seconds),
+    row('an edit is accepted', (each) => each.edit, seconds),
     row(
       'idle CPU with a viewer (of one core)',
       (each) => each.idleCpu,
@@ -142,7 +161,7 @@ function formatReport(results: ReadonlyMap<number, Measurement>, rounds: number)
 
 ${formatTable(['', ...[...results.keys()].map((services) => `${services} services`), 'ratio'], rows)}
 ${comparison}
-The demo engine has one node per ${SERVICES_PER_NODE} services and runs in a separate process. Repeated lists show the median of ${rounds} requests. After the first list, a viewer makes the same requests as the overview page, including metrics. Idle CPU is measured after ${SETTLE_MS / 1000} s, for ${MEASURE_MS / 1000} s.
+The demo engine has one node per ${SERVICES_PER_NODE} services and runs in a separate process. Repeated lists and actions show the median of ${rounds} requests. After the first list, a viewer makes the same requests as the overview page, including metrics. Idle CPU is measured after ${SETTLE_MS / 1000} s, for ${MEASURE_MS / 1000} s.
 
 ${describeMachine(large.dockerList === null ? '' : `, ${execFileSync('docker', ['--version'], { encoding: 'utf8' }).trim()}`)}
 `
