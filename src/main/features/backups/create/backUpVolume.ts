@@ -85,8 +85,10 @@ export async function backUpVolume(
   signal: AbortSignal,
 ): Promise<VolumeBackup> {
   const { action, tools, steps } = context
+  // The backup of the previous volume may have just scaled the same services down and up.
+  const state = action.meanwhile === 'stop' ? await tools.clusterState(signal) : null
   const stoppedServices = item.services.flatMap(({ id }): StoppedService[] => {
-    const service = action.meanwhile === 'stop' ? steps.state().services.get(id) : undefined
+    const service = state?.services.get(id)
     return service?.mode.kind === 'replicated' && stopsForBackup(service)
       ? [{ id, name: service.name, replicas: service.mode.replicas }]
       : []
