@@ -10,7 +10,9 @@ import { rpcError } from '../../demo/dockerApiError.ts'
 import { checkNodeRemoval, checkNodeSpec } from '../../demo/swarm/nodes.ts'
 import { swarmSpec } from '../../demo/swarm/swarmState.ts'
 import type { StepTools } from '../../main/core/actions/acceptedAction.ts'
-import { emptyClusterState } from '../../main/core/state/clusterState.ts'
+import { emptyClusterState, type ClusterState } from '../../main/core/state/clusterState.ts'
+import { normalizeNode } from '../../main/core/state/records/nodeRecord.ts'
+import { normalizeService } from '../../main/core/state/records/serviceRecord.ts'
 import { connected } from '../state/samples.ts'
 import { errorResponse, FakeEngine, type FakeRequest, type FakeResponse } from './fakeEngine.ts'
 import {
@@ -62,8 +64,16 @@ export class FakeSwarm extends FakeEngine {
     const local = this.#findNode('node1') ?? managerNode('node1')
     this.#nodeId = local.ID
     this.#address = local.Status.Addr
-    const snapshot = { ...emptyClusterState(connected), synced: true }
-    this.tools = { engine: async () => this.engine, state: () => snapshot }
+    this.tools = { engine: async () => this.engine, state: () => this.#readState() }
+  }
+
+  #readState(): ClusterState {
+    return {
+      ...emptyClusterState(connected),
+      synced: true,
+      nodes: new Map([...this.nodes].map(([id, node]) => [id, normalizeNode(node)])),
+      services: new Map([...this.services].map(([id, service]) => [id, normalizeService(service)])),
+    }
   }
 
   get #isManager(): boolean {

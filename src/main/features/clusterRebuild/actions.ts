@@ -34,7 +34,7 @@ async function readSource(
       field: 'backups',
       hint: 'Use a key from the proposal’s “backups”.',
     })
-  const nodes = source.currentNodes ?? [...(await tools.clusterState(signal)).nodes.values()]
+  const nodes = [...(await tools.clusterState(signal)).nodes.values()]
   return { source, nodes, proposed: proposeMapping(source.nodes, nodes, tools.rebuildJournal().read().nodes) }
 }
 

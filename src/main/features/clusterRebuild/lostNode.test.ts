@@ -8,7 +8,7 @@ import { keychain } from '../../../testing/appFixture.ts'
 import { backupAt } from '../../../testing/backups/backupFixture.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import { bodiesByPath, fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { rawNode, rawService } from '../../../testing/engine/swarmObjects.ts'
+import { rawService } from '../../../testing/engine/swarmObjects.ts'
 import { sampleNode, sampleService, sampleState, sampleTask } from '../../../testing/state/samples.ts'
 import { openMemoryDatabase } from '../../core/store/database.ts'
 import { Secrets } from '../../core/store/secrets.ts'
@@ -54,26 +54,13 @@ interface Scenario {
   readonly services: Service[]
   readonly backups: StoredBackup[]
   readonly nodes?: SwarmNode[]
-  /** The lost node's state in Docker, if it differs from the cluster state. */
-  readonly currentState?: SwarmNode['state']
   readonly tasks?: Task[]
   /** The file system type of each path that exists on the replacement. */
   readonly paths?: Readonly<Record<string, string>>
   readonly to?: string
 }
 
-async function plan({
-  services,
-  backups,
-  nodes = [...live, lost],
-  tasks = [],
-  paths = {},
-  to,
-  currentState,
-}: Scenario) {
-  const changedNodes = currentState
-    ? [{ ...rawNode('lost'), ID: 'lost', Status: { State: currentState } }]
-    : []
+async function plan({ services, backups, nodes = [...live, lost], tasks = [], paths = {}, to }: Scenario) {
   const specs = services.map(({ id, name, constraints }) => {
     const raw = rawService(name, 1)
     const TaskTemplate = { ContainerSpec: { Image: 'web:1' }, Placement: { Constraints: constraints } }
@@ -82,7 +69,6 @@ async function plan({
   const { engine, close } = await fakeEngine(
     bodiesByPath({
       ...Object.fromEntries(specs),
-      '/nodes': changedNodes,
       '/containers/json': [],
       '/volumes': { Volumes: [] },
     }),
@@ -107,12 +93,7 @@ async function plan({
     rebuildJournal: () => createRebuildJournal({ database, secrets }, 'c1'),
   })
   const source = await readLostNodeSource('lost', {}, { engine, tools, signal: new AbortController().signal })
-  const { currentNodes = [] } = source
-  const mapping = applyChoices(
-    proposeMapping(source.nodes, currentNodes, {}),
-    to ? { lost: to } : {},
-    currentNodes,
-  )
+  const mapping = applyChoices(proposeMapping(source.nodes, nodes, {}), to ? { lost: to } : {}, nodes)
   const { steps, consequences, ...rest } = await source.plan(mapping, {})
   return {
     ...rest,
@@ -121,12 +102,10 @@ async function plan({
   }
 }
 
-test('asks Docker whether the node is down, because the cluster state can be behind', async () => {
+test('refuses to restore a node that is running', async () => {
   const scenario = { services: [service('web', ['uploads'], [PINNED])], backups: [backup('uploads')] }
-  const { steps } = await plan(scenario)
   const nodes = [...live, { ...lost, state: 'ready' as const }]
-  expect((await plan({ ...scenario, nodes, currentState: 'down' })).steps).toEqual(steps)
-  await expect(plan({ ...scenario, currentState: 'ready' })).rejects.toThrow('lost is still running')
+  await expect(plan({ ...scenario, nodes })).rejects.toThrow('lost is still running')
 })
 
 test('restores the newest usable backup from the lost node', () => {

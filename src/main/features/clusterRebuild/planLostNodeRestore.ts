@@ -33,7 +33,6 @@ import type { RebuildAction, RebuildContext, RebuildTools } from './rebuildTools
 import { restoreImageStep } from './restoreImages.ts'
 import { describeRestores, listBackups, restoreVolumeStep } from './restoreVolumes.ts'
 import { checkServiceStep } from './verifyRestoredServices.ts'
-import { listNodes } from '../../core/state/read/nodes.ts'
 import { orNull } from '../../core/docker/notFound.ts'
 
 interface Replacement {
@@ -50,14 +49,8 @@ export async function readLostNodeSource(
   chosen: RebuildAction['backups'],
   context: RebuildContext,
 ): Promise<RebuildSource> {
-  const { engine, tools, signal } = context
-  // The cluster state can be a moment behind, and the node may have just gone down or come back.
-  const [snapshot, nodes] = await Promise.all([tools.clusterState(signal), listNodes(engine, signal)])
-  const states = new Map(nodes.map((node) => [node.id, node.state]))
-  const current = [...snapshot.nodes].map(
-    ([id, node]) => [id, { ...node, state: states.get(id) ?? node.state }] as const,
-  )
-  const state = { ...snapshot, nodes: new Map(current) }
+  const { tools, signal } = context
+  const state = await tools.clusterState(signal)
   const destinations = tools.destinationNames()
   const listings = await Promise.allSettled(destinations.map((name) => listBackups(name, context)))
   const backups = listings
@@ -76,7 +69,6 @@ export async function readLostNodeSource(
         data: data.map(({ source, choice }) => choice?.backup.name ?? source),
       },
     ],
-    currentNodes: [...state.nodes.values()],
     missingSecrets: [],
     choices: data.flatMap(({ choice }) => choice ?? []),
     plan: async ([pair], options) => {
@@ -97,7 +89,7 @@ async function planMoves({ impact, state, node, options }: Replacement, context:
     impact.services
       .toSorted((a, b) => Number(b.database !== undefined) - Number(a.database !== undefined))
       .map(async (service) => {
-        // The cluster state can still list a service that was just removed.
+        // The service may have been removed while the backups were listed.
         const raw = await orNull(readService(context.engine, service.id, context.signal))
         if (raw === null) return []
         const { Spec: before } = raw

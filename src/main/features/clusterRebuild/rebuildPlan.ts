@@ -10,7 +10,6 @@ import type { RawSpec } from '../../core/state/read/rawService.ts'
 import type { BackupChoice } from '../backups/index.ts'
 import { placementOf, type NodeMapping, type NodeToReplace } from './nodeMapping.ts'
 import type { RebuildAction } from './rebuildTools.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 
 export type RebuildOptions = Pick<RebuildAction, 'dropConstraints' | 'useCurrentImages'>
 
@@ -20,8 +19,6 @@ export type RebuildOptions = Pick<RebuildAction, 'dropConstraints' | 'useCurrent
  */
 export interface RebuildSource {
   readonly nodes: ReadonlyArray<NodeToReplace & { readonly data: string[] }>
-  /** The swarm's nodes, if they are more recent than those of the cluster state. */
-  readonly currentNodes?: readonly SwarmNode[]
   readonly missingSecrets: RebuildProposal['secrets']
   /** The results of `chooseBackup`. */
   readonly choices?: readonly BackupChoice[]

@@ -1,6 +1,5 @@
 // Verifies that restored services run, use their restored volumes and accept their new passwords.
 import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { isUpdateInProgress, type Service } from '../../../shared/model/swarm/service.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
@@ -8,7 +7,6 @@ import type { ProgressPoller } from '../../core/actions/progressPoller.ts'
 import { watch, type Step } from '../../core/actions/steps.ts'
 import { watchServiceUpdate, type createBatchReader } from '../../core/actions/watchServiceUpdate.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
-import { listNodes } from '../../core/state/read/nodes.ts'
 import { readService, replicasOf } from '../../core/state/read/rawService.ts'
 import { acceptsPassword, verifyServicesStep } from '../backups/index.ts'
 import { findUnschedulable, mountsOf } from '../services/index.ts'
@@ -38,23 +36,13 @@ export const checkServiceStep = (
   async *run(steps, signal) {
     const engine = await steps.engine(signal)
     const { ID: id, Spec: spec } = await readService(engine, name, signal)
-    const findObstacle = (nodes: readonly SwarmNode[]) => findUnschedulable([{ name, spec }], nodes)[0]
-    // The cluster state may not show yet the labels that the restore has added.
-    const obstacle =
-      replicasOf(spec) !== 0 &&
-      findObstacle([...steps.state().nodes.values()]) &&
-      findObstacle(await listNodes(engine, signal))
+    const { nodes } = await tools.clusterState(signal)
+    const [obstacle] = replicasOf(spec) === 0 ? [] : findUnschedulable([{ name, spec }], [...nodes.values()])
     if (obstacle) throw new AppError('operation.failed', obstacle.message, { hint: obstacle.hint })
     yield { detail: 'Waiting for the service’s tasks', isAccepted: !isBlocking }
     const result = yield* watch(steps, signal, watchUnlessUnschedulable(id, read))
     if (result === null) return { state: 'stopped' }
-    const service = await waitUntil({
-      read: async () => steps.state().services.get(id),
-      isDone: Boolean,
-      intervalMs: POLL_INTERVAL_MS,
-      timeoutMs: CHECK_TIMEOUT_MS,
-      signal,
-    })
+    const service = steps.state().services.get(id)
     if (result.state !== 'converged' || service === undefined)
       throw new AppError(
         'operation.failed',

@@ -6,10 +6,7 @@ import type { Task } from '../../../shared/model/swarm/task.ts'
 import type { StepTools } from '../../core/actions/acceptedAction.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { StepProgress } from '../../core/actions/steps.ts'
-import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { collectFromServices } from '../../core/state/read/rawServices.ts'
-import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import type { StoppedService } from '../storage/index.ts'
 import { tasksOf, type FoundDatabase } from './findDatabase.ts'
 import { pollAttempts } from '../../core/jobs/waitUntil.ts'
@@ -20,23 +17,6 @@ export const clientsOf = (
   { services }: Pick<ClusterState, 'services'>,
 ): Service[] =>
   [...services.values()].filter((each) => each.id !== database.id && sharesNetwork(each, database))
-
-/**
- * Like `clientsOf`, but queries Docker. The cached cluster state may be missing a service that was just
- * started or attached to the network.
- */
-export async function readClients(
-  engine: Engine,
-  database: FoundDatabase['service'],
-  { services }: Pick<ClusterState, 'services'>,
-  signal: AbortSignal,
-): Promise<Service[]> {
-  const all = await collectFromServices(engine, normalizeService, signal)
-  return clientsOf(database, { services: new Map(all.map((each) => [each.id, each])) }).map((each) => ({
-    ...each,
-    running: services.get(each.id)?.running ?? each.running,
-  }))
-}
 
 /** Throws AppError `engine.conflict` if a client that could write to the database cannot be stopped. */
 export function clientsToStop(

@@ -109,7 +109,6 @@ export async function findFreeVolumeName(
   }
 }
 
-/** Queries Docker directly, because the cached cluster state can be out of date. */
 export const tasksOf = (engine: Engine, services: readonly string[], signal: AbortSignal): Promise<Task[]> =>
   services.length === 0
     ? Promise.resolve([])

@@ -21,7 +21,7 @@ import {
   restartServicesStep,
   stopServiceStep,
 } from '../storage/index.ts'
-import { clientsOf, clientsToStop, readClients, withClientsStopped } from './databaseClients.ts'
+import { clientsOf, clientsToStop, withClientsStopped } from './databaseClients.ts'
 import { copyDatabase } from './copyDatabase.ts'
 import { layoutOf, volumeOf, withData } from './databaseSpec.ts'
 import { acceptWithSteps, updateAndWait } from './databaseSteps.ts'
@@ -46,7 +46,6 @@ import { serverConfigs } from './serverConfigs.ts'
 async function planUpgrade(
   { service: reference, image }: ActionOf<'database.raise'>,
   context: ActionContext,
-  isRun = false,
 ) {
   const { engine, tools, signal } = context
   const found = await findDatabase(reference, context)
@@ -59,8 +58,7 @@ async function planUpgrade(
   const oldData = getCurrentData(found)
   if (oldData === null) throw unknownLocationError(name)
   const database = { id: service.id, name }
-  const clients = isRun ? await readClients(engine, service, state, signal) : clientsOf(service, state)
-  const servicesToStop = clientsToStop(found, clients)
+  const servicesToStop = clientsToStop(found, clientsOf(service, state))
   const running = await findRunningContainer(engine, database, tools, signal)
   const volume = await findFreeVolumeName(
     running.engine,
@@ -135,7 +133,7 @@ export const upgrade = defineAction<'database.raise'>({
   },
   run: async (action, context) => {
     const { tools } = context
-    const plan = await planUpgrade(action, context, true)
+    const plan = await planUpgrade(action, context)
     const { name, database, spec, record, oldData, node, volume, servicesToStop, oldVersion, newVersion } =
       plan
     const withRegistryAuth = (await tools.logins(action.image)) !== null

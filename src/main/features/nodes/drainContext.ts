@@ -1,11 +1,9 @@
-// Reads the input for a drain plan. Nodes, services and affected tasks come straight from Docker; other tasks
-// come from the cached cluster state.
+// Reads the input for a drain plan. The affected tasks come from Docker, because the cluster state of a large
+// swarm can miss a task that was replaced.
 import type { Engine } from '../../core/docker/engine.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { getNode, listNodes } from '../../core/state/read/nodes.ts'
-import { collectFromServices } from '../../core/state/read/rawServices.ts'
-import { normalizeService } from '../../core/state/records/serviceRecord.ts'
+import { getNode } from '../../core/state/read/nodes.ts'
 import { listTasksOf } from '../../core/state/read/tasksByService.ts'
 import { liveTasks } from '../services/index.ts'
 import type { DrainContext } from './drainPlan.ts'
@@ -22,12 +20,8 @@ export async function readDrainContext(
   { node: reference, together = [] }: Pick<DrainAction | RemoveAction, 'node' | 'together'>,
   signal: AbortSignal,
 ): Promise<DrainContext> {
-  const [node, all, services] = await Promise.all([
-    getNode(engine, reference, signal),
-    listNodes(engine, signal),
-    collectFromServices(engine, normalizeService, signal),
-  ])
-  const nodes = new Map(all.map((each) => [each.id, each]))
+  const { nodes, services } = state
+  const node = await getNode(engine, reference, signal)
   const names = { service: () => undefined, nodeName: () => node.hostname }
   // Include `complete`, because that is the desired state of a job's tasks even while they are running.
   const filters = { node: [node.id], 'desired-state': ['running', 'complete'] }
@@ -38,18 +32,18 @@ export async function readDrainContext(
       ({ serviceId }) => serviceId,
     ),
   )
-  const affected = services.filter(({ id }) => serviceIds.has(id))
+  const affected = [...serviceIds].flatMap((id) => services.get(id) ?? [])
   const fresh = await listTasksOf(engine, affected, nodes, signal)
   return {
-    node: nodes.get(node.id) ?? node,
-    nodes,
+    node,
+    nodes: new Map(nodes).set(node.id, node),
     together: new Set(
-      all
+      [...nodes.values()]
         .filter(({ id, hostname }) => together.includes(id) || together.includes(hostname))
         .map(({ id }) => id)
         .filter((id) => id !== node.id),
     ),
-    services: new Map(services.map((each) => [each.id, each])),
+    services,
     tasks: [
       ...cachedTasks.filter(({ serviceId }) => !serviceIds.has(serviceId)),
       ...[...fresh.values()].flat(),

@@ -19,7 +19,7 @@ export interface PreflightContext
   readonly isUnattended: boolean
   /** Returns null if the registry must not be asked. */
   readonly lookUpImage: (image: string) => Promise<ResolvedImage | null>
-  /** The ports of the other services. Defaults to the ports in `state`, which can be a moment behind. */
+  /** The ports of the other services. Defaults to the ports in `state`. */
   readonly otherPorts?: readonly PublishedPort[]
 }
 

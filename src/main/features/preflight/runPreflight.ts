@@ -2,8 +2,6 @@
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { isSpecChange, type Proposal, type ProposedService } from '../../core/actions/proposal.ts'
 import { lookUpImage } from '../../core/images/resolveImage.ts'
-import { retryDuringElection } from '../../core/state/leaderElection.ts'
-import { listNodes } from '../../core/state/read/nodes.ts'
 import { readMountedTasks, type MountedTask } from '../services/index.ts'
 import { assessData, createAssessmentDeps, mayAffectData } from './assessDataLocation.ts'
 import { assessNodeChange } from './assessNodeChange.ts'
@@ -73,15 +71,12 @@ async function locateData(
   { services = [], node, managesData = false }: Proposal,
   context: PreflightContext,
 ): Promise<Pick<PreflightResult, 'services' | 'nodes' | 'assessments'>> {
-  const { engine, state, signal } = context
+  const { nodes } = context.state
   const changes = managesData ? [] : services.filter(isSpecChange).filter(mayAffectData)
-  if (node === undefined && changes.length === 0) return { services, nodes: state.nodes, assessments: [] }
-  // The cluster state may not show yet that a node was just drained or labeled.
-  const current = await retryDuringElection(() => listNodes(engine, signal), signal)
-  const nodes = new Map(current.map((each) => [each.id, each]))
+  if (node === undefined && changes.length === 0) return { services, nodes, assessments: [] }
   if (node !== undefined) return assessNodeChange(node, managesData, nodes, context)
   const deps = createAssessmentDeps(changes, nodes, context)
-  return { services, nodes, assessments: await assessData(changes, deps, signal) }
+  return { services, nodes, assessments: await assessData(changes, deps, context.signal) }
 }
 
 function createTaskReader({ engine, signal }: PreflightContext): Facts['readRunningTasks'] {

@@ -12,7 +12,7 @@ import { formatList } from '../../../core/actions/previewText.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { readService } from '../../../core/state/read/rawService.ts'
 import { findPortConflicts, listPublishedPorts } from '../../services/index.ts'
-import { labelsOf, variablesOf, type AppResources, type DeployApp } from '../appSpec.ts'
+import { variablesOf, type AppResources, type DeployApp } from '../appSpec.ts'
 import { chooseBuildNode, type Builder } from '../build/chooseBuildNode.ts'
 import { resolveAppResources } from './resolveAppResources.ts'
 import { folderOf } from '../build/inspectSource.ts'
@@ -122,15 +122,10 @@ export async function planDeploy(
       },
     )
   const previewInfo = input.preview ?? existingPreviewInfo
-  // Read the parent app from Docker. The cached state may lack a password or middleware that was just added.
   const labels =
     input.preview === undefined
       ? {}
-      : inheritedLabels(
-          app,
-          input.preview,
-          labelsOf((await readService(engine, input.preview.of, signal)).Spec),
-        )
+      : inheritedLabels(app, input.preview, getParentLabels(input.preview.of, services))
   assertPortAvailable(input, existing, services)
   const env =
     input.env ??
@@ -194,4 +189,10 @@ export async function planDeploy(
       signal,
     ),
   }
+}
+
+function getParentLabels(parent: string, services: readonly Service[]): Service['labels'] {
+  const service = services.find(({ name }) => name === parent)
+  if (service === undefined) throw new AppError('engine.notFound', `There is no app named ${parent}.`)
+  return service.labels
 }

@@ -172,25 +172,16 @@ test("an app can join only the swarm's overlay networks", async () => {
     })
 })
 
-test('a preview environment inherits a middleware that the cached cluster state does not have yet', async () => {
-  const Spec = {
-    Name: 'shop',
-    Labels: { 'traefik.http.routers.shop.middlewares': 'office-only@file' },
-    Mode: {},
-    TaskTemplate: { ContainerSpec: { Image: 'shop' } },
+test('a preview environment inherits the middlewares of its app', async () => {
+  const parent = {
+    ...serviceOf('shop'),
+    labels: { 'traefik.http.routers.shop.middlewares': 'office-only@file' },
   }
-  fake = await fakeEngine(({ path }) =>
-    path.includes('/services/shop') ? { body: { ID: 'shop', Version: { Index: 2 }, Spec } } : { body: [] },
-  )
+  fake = await fakeEngine(() => ({ body: [] }))
   const input = {
     preview: { of: 'shop', branch: 'search', pullRequest: null, isFork: false },
     proxy: { node: 'node1', email: 'ops@lab.example' },
   }
-  const { labels } = await planDeploy(
-    fake.engine,
-    deployAction(input),
-    createTools([serviceOf('shop')]),
-    signal,
-  )
+  const { labels } = await planDeploy(fake.engine, deployAction(input), createTools([parent]), signal)
   expect(labels).toMatchObject({ 'traefik.http.routers.returns.middlewares': 'office-only@file' })
 })

@@ -169,8 +169,7 @@ function findUsers(
   const uses = volumes.flatMap((volume) =>
     (mounts.get(volume) ?? []).map(({ id, name, target }) => {
       const service = state.services.get(id)
-      // The mounts were just read from the manager, so they can include a service that is not in the cached
-      // cluster state yet.
+      // The mounts were read after the cluster state, so they can include a newer service.
       if (service === undefined)
         throw new AppError(
           'engine.conflict',

@@ -1,7 +1,7 @@
 // Validates and starts the backup of one manager's Raft state.
 import type { ActionOf } from '../../../../shared/actions/index.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { getNode, listNodes } from '../../../core/state/read/nodes.ts'
+import { getNode } from '../../../core/state/read/nodes.ts'
 import { readUnlockKey } from '../keys/unlockKey.ts'
 import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
 import { runSteps } from '../../../core/actions/steps.ts'
@@ -20,16 +20,13 @@ export async function backUp(
   tools: ClusterTools,
   signal: AbortSignal,
 ): Promise<AcceptedAction> {
-  // The cluster state is not used here, but it must be loaded before the backup steps can connect to the
-  // node.
-  const [, node, nodes, swarm] = await Promise.all([
+  const [{ nodes }, node, swarm] = await Promise.all([
     tools.clusterState(signal),
     getNode(engine, action.node, signal),
-    listNodes(engine, signal),
     readSwarm(engine, signal),
   ])
   assertNoBackupRunning(swarm.ID)
-  assertCanBackUp(node, quorumWithout(nodes, node.id), action.consent)
+  assertCanBackUp(node, quorumWithout([...nodes.values()], node.id), action.consent)
   const autolock = isAutolocked(swarm)
   // With autolock, the manager is locked after Docker restarts, so read the unlock key beforehand.
   const key = autolock ? await readUnlockKey(engine, signal) : ''
