@@ -1,9 +1,11 @@
-// Reads the input for a drain plan. The affected tasks come from Docker, because the cluster state of a large
-// swarm can miss a task that was replaced.
+// Reads the input for a drain plan. Nodes, services and affected tasks come from Docker, so that the preview
+// cannot miss a service that the drain would stop. Other tasks come from the cluster state.
 import type { Engine } from '../../core/docker/engine.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { getNode } from '../../core/state/read/nodes.ts'
+import { getNode, listNodes } from '../../core/state/read/nodes.ts'
+import { collectFromServices } from '../../core/state/read/rawServices.ts'
+import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { listTasksOf } from '../../core/state/read/tasksByService.ts'
 import { liveTasks } from '../services/index.ts'
 import type { DrainContext } from './drainPlan.ts'
@@ -20,8 +22,12 @@ export async function readDrainContext(
   { node: reference, together = [] }: Pick<DrainAction | RemoveAction, 'node' | 'together'>,
   signal: AbortSignal,
 ): Promise<DrainContext> {
-  const { nodes, services } = state
-  const node = await getNode(engine, reference, signal)
+  const [node, all, services] = await Promise.all([
+    getNode(engine, reference, signal),
+    listNodes(engine, signal),
+    collectFromServices(engine, normalizeService, signal),
+  ])
+  const nodes = new Map(all.map((each) => [each.id, each]))
   const names = { service: () => undefined, nodeName: () => node.hostname }
   // Include `complete`, because that is the desired state of a job's tasks even while they are running.
   const filters = { node: [node.id], 'desired-state': ['running', 'complete'] }
@@ -32,18 +38,18 @@ export async function readDrainContext(
       ({ serviceId }) => serviceId,
     ),
   )
-  const affected = [...serviceIds].flatMap((id) => services.get(id) ?? [])
+  const affected = services.filter(({ id }) => serviceIds.has(id))
   const fresh = await listTasksOf(engine, affected, nodes, signal)
   return {
-    node,
-    nodes: new Map(nodes).set(node.id, node),
+    node: nodes.get(node.id) ?? node,
+    nodes,
     together: new Set(
-      [...nodes.values()]
+      all
         .filter(({ id, hostname }) => together.includes(id) || together.includes(hostname))
         .map(({ id }) => id)
         .filter((id) => id !== node.id),
     ),
-    services,
+    services: new Map(services.map((each) => [each.id, each])),
     tasks: [
       ...cachedTasks.filter(({ serviceId }) => !serviceIds.has(serviceId)),
       ...[...fresh.values()].flat(),
