@@ -231,6 +231,18 @@ test('does not stop a service if the preflight refuses', async () => {
   expect(swarm.scaled).toEqual([])
 })
 
+test('stops a service that the cached state still shows as stopped for an earlier volume', async () => {
+  swarm.addService('web', ['data:/data'])
+  const { steps } = swarm
+  const cached = steps.state()
+  const stopped = [...cached.services].map(
+    ([id, each]) => [id, { ...each, mode: { kind: 'replicated', replicas: 0 } }] as const,
+  )
+  vi.spyOn(steps, 'state').mockReturnValue({ ...cached, services: new Map(stopped) })
+  await backUp({ meanwhile: 'stop' })
+  expect(reads).toEqual([[]])
+})
+
 test('fails if a stopped service cannot be started again', async () => {
   swarm.addService('web', ['data:/data'])
   node.intercept = ({ line }) => {
