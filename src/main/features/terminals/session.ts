@@ -94,6 +94,8 @@ export class Session {
         backend.startProgram === undefined || args.length === 0
           ? await backend.start(this.#handshakeToken, shell, size, run.stop.signal)
           : await backend.startProgram(args, size, run.stop.signal)
+      // Nothing awaits the exit if the terminal is closed first.
+      pty.ended.catch(() => {})
       if (run.stop.signal.aborted) return pty.close()
       run.pty = pty
       pty.stream.on('silent', (isSilent: boolean) => this.#setUnresponsive(run, isSilent))
