@@ -1,6 +1,12 @@
 // Checks the steps that `swarmdeck service install` generates. alwaysOn.lab.ts runs them with systemd.
-import { expect, it } from 'vitest'
-import { toShellScript, installSteps, type HostInfo } from './systemdService.ts'
+import { expect, it, vi } from 'vitest'
+import {
+  toShellScript,
+  installSteps,
+  runServiceCommand,
+  uninstallSteps,
+  type HostInfo,
+} from './systemdService.ts'
 
 const host: HostInfo = {
   node: '/usr/bin/node',
@@ -86,3 +92,18 @@ it('keeps the files that it is running from when it reinstalls', { tags: 'linux'
     `cp -L /home/ana/sw/package.json ${dir}`,
   ])
 })
+
+it('keeps the data when it uninstalls', () => {
+  expect(toShellScript(uninstallSteps())).not.toMatch(/\/var\/lib\/swarmdeck(?!-update)/)
+})
+
+it.each(['ops;id', 'ops\nUser=root', '-ops'])(
+  'refuses the account name %j',
+  { tags: 'posix' },
+  async (user) => {
+    // Even if this check and the dry run both fail, the command must not change this computer.
+    vi.spyOn(process, 'getuid').mockReturnValue(1000)
+    vi.spyOn(console, 'error').mockReturnValue()
+    expect(await runServiceCommand(['install', '--dry-run', `--user=${user}`], import.meta.filename)).toBe(2)
+  },
+)

@@ -255,6 +255,33 @@ describe('a token for one cluster', () => {
     expect(await request('GET', `/api/swarm/services?connection=${demo}`)).toMatchObject({ status: 404 })
   })
 
+  test('cannot use the terminals, rules or port forwards of another cluster by their ID', async () => {
+    const { client } = await person('admin', { clusters: [other] })
+    const scope = { connectionId: demo }
+    // Other tests restart the shop's services, which would end the sessions.
+    const services = await admin.services.list(scope)
+    const service = services.find(({ stack, running }) => stack !== 'shop' && running > 0)?.id ?? ''
+    const tasks = await admin.services.tasks({ ...scope, service })
+    const task = tasks.find(({ state }) => state === 'running')?.id ?? ''
+    const terminal = await admin.terminals.open({
+      ...scope,
+      target: { kind: 'task', id: task },
+      size: { cols: 80, rows: 24 },
+    })
+    const forward = await admin.forwards.open({ ...scope, task, port: 8080 })
+    const actions = [{ kind: 'service.restart', service: 'shop_web' } as const]
+    const when = { kind: 'alert', rule: 'disk' } as const
+    const rule = await admin.automation.add({ ...scope, name: 'Hidden', on: false, when, actions })
+    for (const [name, { id }] of [
+      ['terminals.close', terminal],
+      ['forwards.close', forward],
+      ['automation.remove', rule],
+    ] as const) {
+      expect([name, await callForCode(client, name, { id })]).toEqual([name, 'connection.notFound'])
+      expect(await callForCode(admin, name, { id })).toBe('done')
+    }
+  })
+
   test('cannot access other clusters or global resources', async () => {
     const { client } = await person('admin', { clusters: [other] })
     const [operation] = (await first(admin.actions.watch())).operations

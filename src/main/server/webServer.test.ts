@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { request as httpRequest } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { WebSocket } from 'ws'
 import { contract } from '../../shared/contract/index.ts'
 import { createClient } from '../../shared/rpc/client.ts'
@@ -153,6 +153,22 @@ function toTransport(socket: WebSocket): RpcTransport {
     close: () => socket.close(),
   }
 }
+
+it('ends a running request when its token is revoked', async () => {
+  const { promise: revoke, resolve } = Promise.withResolvers<() => void>()
+  const authenticate = (_token: string, _from: string, end: () => void) => {
+    resolve(end)
+    return { caller: { user: 'guest' }, leave: () => {} }
+  }
+  const server = await startTestHost(
+    { connections: { list: () => new Promise(() => {}) } },
+    { people: { authenticate } },
+  )
+  onTestFinished(() => server.close())
+  const response = fetch(`${server.address}api/connections`, { headers: { authorization: 'Bearer guest' } })
+  ;(await revoke)()
+  await expect(response).rejects.toThrow('fetch failed')
+})
 
 describe('a WebSocket transport', () => {
   it('carries calls and never echoes the token', async () => {

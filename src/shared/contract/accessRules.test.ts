@@ -214,6 +214,8 @@ const task = { kind: 'task' }
 const perTask = ['shop_web.1', 'hidden.1'].map((name) => ({ name, target: task }))
 const perService = ['shop_web', 'hidden'].map((id) => ({ id, serviceId: id, serviceName: id }))
 const secret = { base: 'key', stack: 'shop', users: perStack, rollbacks: ['shop_web', 'hidden'] }
+const users = ['shop_web', 'hidden'].map((service) => ({ service }))
+const volume = { stack: 'shop', on: [{ users }], services: perStack, failures: users }
 const runWithOutput = { results: [{ serviceName: 'hidden' }] }
 
 it.each<[string, string, unknown]>([
@@ -243,6 +245,17 @@ it.each<[string, string, unknown]>([
   }
 })
 
+it('hides a rule’s command from a viewer', () => {
+  const rule = { actions: [{ kind: 'service.exec', service: 'web', command: 'hidden' }] }
+  const show = (name: string, response: object) =>
+    methods.get(name)?.rules.show?.(response, stub({ role: 'viewer' }))
+  const shown = JSON.stringify([
+    show('automation.get', rule),
+    show('automation.watch', { rules: [rule], runs: [] }),
+  ])
+  expect(shown.match(/service.exec|hidden/g)).toEqual(['service.exec', 'service.exec'])
+})
+
 it.each<[string, unknown]>([
   ['services.list sites.list stacks.removed', perStack],
   ['stacks.list', [{ name: 'shop' }, { name: 'hidden' }]],
@@ -253,6 +266,24 @@ it.each<[string, unknown]>([
   ],
   ['networks.get', { services: perService, containers: perTask }],
   ['forwards.watch terminals.watch', perTask],
+  ['metrics.watch metrics.now', { nodes: ['hidden'], services: perService, tasks: perService }],
+  [
+    'alerts.watch',
+    [
+      { link: { kind: 'stack', name: 'shop' } },
+      { link: { kind: 'service', name: 'hidden' } },
+      { text: 'hidden' },
+    ],
+  ],
+  [
+    'actions.audit',
+    [
+      { what: 'stack.deploy', target: 'shop' },
+      { what: 'service.scale', target: 'hidden' },
+      { what: 'person.add', target: 'shop hidden' },
+    ],
+  ],
+  ['volumes.read', { volumes: [volume, { ...volume, name: 'hidden', stack: null, services: [] }] }],
   ['terminals.watch', [perTask[0], { name: 'shop', target: { kind: 'node', id: 'hidden' } }]],
   [
     'actions.watch',

@@ -111,12 +111,40 @@ it('loads the saved rules at boot, before Docker starts, and ends an open trial'
   await expect(send('keep', 'second')).rejects.toThrow('expired or were replaced')
 })
 
+it.each([
+  ['OpenRC', '/bin/rc-update', '/etc/local.d/swarmdeck-firewall.start'],
+  ['SysV init', '/etc/init.d/docker', '/etc/default/docker'],
+])('loads the rules at boot with %s, until they are removed', async (_, program, bootFile) => {
+  const { host, send, tryRules, admitted } = createNode()
+  host.remove('/run/systemd')
+  host.setProgram(
+    program,
+    '[ "$*" = "add local default" ] && echo enabled >/run/local # Reads /etc/default/docker',
+  )
+  host.write({ '/etc/local.d/': '', '/etc/default/docker': 'DOCKER_OPTS=own\n' })
+  await tryRules('run', OLD)
+  await send('keep', 'run')
+  expect(host.exists('/run/local')).toBe(program.includes('rc-update'))
+  host.remove('/run/iptables.jump')
+  host.run(`sh ${bootFile} start`)
+  expect(admitted()).toEqual([OLD])
+  await send('remove')
+  expect(host.run('cat /etc/local.d/* /etc/default/docker').stdout.trim()).toBe('DOCKER_OPTS=own')
+})
+
 it('saves nothing if the rules would be lost at boot', async () => {
   const { host, send, tryRules, saved } = createNode()
   host.remove('/run/systemd')
   await tryRules('run', NEW)
   await expect(send('keep', 'run')).rejects.toThrow('requires systemd, OpenRC or SysV init')
   expect(await saved()).toBeNull()
+})
+
+it('holds a lock while it changes the rules', async () => {
+  const { host, tryRules } = createNode()
+  host.setProgram('iptables-restore', 'flock -n /run/swarmdeck-firewall.lock sh -c : || true >/run/locked')
+  await tryRules('run', NEW)
+  expect(host.exists('/run/locked')).toBe(true)
 })
 
 it('loads no rules that it could not undo by itself', async () => {
@@ -129,7 +157,7 @@ it('loads no rules that it could not undo by itself', async () => {
 it('allows and revokes whole lines, and saves only rules that have loaded', async () => {
   const { host, send, tryRules, saved, admitted } = await createRestrictedNode()
   await tryRules('second', STRANGER)
-  await send('allow', OLD, `${OLD}1`)
+  await send('allow', OLD, STRANGER)
   expect([admitted(), await saved()]).toEqual([
     [OLD, STRANGER],
     [OLD, STRANGER],
@@ -154,11 +182,19 @@ it('removes the restriction and its saved copies, but not the user’s rules', a
 })
 
 it('also uses nftables with firewalld, whose reload deletes iptables rules', async () => {
-  const { host, tryRules } = createNode()
+  const { host, send, tryRules } = createNode()
   host.setProgram('firewall-cmd', 'refuse')
   await expect(tryRules('run', OLD)).rejects.toThrow('need the nft command')
 
-  host.setProgram('nft', `[ "$*" = '-f -' ] || refuse; cat >/run/nft`)
+  host.setProgram(
+    'nft',
+    `case $* in
+    '-f -') cat >/run/nft ;;
+    'list table inet swarmdeck') [ -e /run/nft ] ;;
+    'delete table inet swarmdeck') rm /run/nft ;;
+    *) refuse ;;
+  esac`,
+  )
   await tryRules('run', `${OLD},fd00::1`)
   const rulesOf = (chain: string) => host.read('/run/nft')?.match(new RegExp(`(?<=rule .*${chain} ).*`, 'g'))
   const ruleset = [
@@ -171,4 +207,6 @@ it('also uses nftables with firewalld, whose reload deletes iptables rules', asy
     toPackets(source).filter((packet) => listBlockingNftChains(ruleset.flat().join('\n'), packet).length > 0)
       .length
   expect([OLD, 'fd00::1', STRANGER, 'fd00::2'].map(countBlockedPorts)).toEqual([0, 0, 4, 4])
+  await send('remove')
+  expect(host.exists('/run/nft')).toBe(false)
 })

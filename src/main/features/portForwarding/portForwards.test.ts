@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import net from 'node:net'
 import { expect, test } from 'vitest'
 import { testApp } from '../../../testing/appFixture.ts'
+import { listenOnPreferredPort } from './portForwards.ts'
 
 test('a forwarded port is listed and audited, and closes when the connection becomes read-only', async () => {
   const app = await testApp()
@@ -45,4 +46,12 @@ test('a forwarded port is listed and audited, and closes when the connection bec
     expect.objectContaining({ what: 'port.forward', target: task?.name, who: 'tester', outcome: 'done' }),
   )
   await app.close()
+})
+
+test('a tunnel listens only on loopback', async () => {
+  const server = net.createServer()
+  await listenOnPreferredPort(server, 0)
+  const address = server.address()
+  server.close()
+  expect(address).toMatchObject({ address: '127.0.0.1' })
 })

@@ -1,4 +1,5 @@
 // @module-tag linux
+import { runInNewContext } from 'node:vm'
 import { expect, it } from 'vitest'
 import { createSandboxHost } from '../../../../testing/docker/sandboxHost.ts'
 import { ScriptLines } from '../../../core/hosts/scriptOutputLines.ts'
@@ -19,7 +20,7 @@ const DATABASE = `${DATA_DIR}/swarmdeck.db`
 // The unit file holds only the build's folder, and /proc/7 exists while the service runs. Each file in /run/faults
 // causes a failure.
 const systemctl = `case $1 in
-  is-active) exit 3 ;;
+  is-active) [ -e /run/faults/earlierUpdate ] && rm /run/faults/earlierUpdate ;;
   show) if [ -e /run/faults/restarts ]; then echo 7 >>/run/pids; grep -c . /run/pids; else echo 7; fi ;;
   stop) [ ! -e /run/faults/stop ] && rm -rf /proc/7 ;;
   start) mkdir -p /proc/7 /proc/1; cp ${UNIT_FILE} /proc/7/cmdline; cp ${UNIT_FILE} /proc/1/cmdline ;;
@@ -27,7 +28,8 @@ const systemctl = `case $1 in
   *) refuse ;;
 esac`
 const node = `case $1 in
-  -e) grep -qs build-old /proc/7/cmdline && [ ! -e /run/faults/oldSilent ] && exit
+  -e) printf %s "$2" >/run/probe
+      grep -qs build-old /proc/7/cmdline && [ ! -e /run/faults/oldSilent ] && exit
       grep -qs build-new /proc/7/cmdline && [ ! -e /run/faults/silent ] ;;
   ${NEW}/out/main/cli.js)
     echo ${NEW}/ >${UNIT_FILE}; mkdir -p ${DATA_DIR}; echo migrated >>${DATABASE}
@@ -74,6 +76,24 @@ it('deletes the old build and the copy of the data once the new build responds',
   expect(host.list(INSTALL_DIR)).toEqual(['build-new', `node-${NODE_VERSION}`])
   expect(host.exists(`${UPDATE_DIR}/previous`)).toBe(false)
   expect(host.run(`find ${UPDATE_DIR} -maxdepth 0 -perm /077`).stdout).toBe('')
+  expect(host.calls()).toContain('sleep 10')
+
+  const probe = (ok: boolean): unknown =>
+    runInNewContext(host.read('/run/probe') ?? '', {
+      fs: { readFileSync: () => 'token' },
+      process: { argv: [], exit: (code: number) => code },
+      fetch: async (_: string, { headers }: RequestInit) => ({
+        ok: ok && JSON.stringify(headers).includes('Bearer token'),
+      }),
+      AbortSignal,
+    })
+  expect([await probe(true), await probe(false)]).toEqual([0, 1])
+})
+
+it('waits for an earlier update that is still running', async () => {
+  const { host, activate } = createServer('earlierUpdate')
+  await activate()
+  expect(host.calls()[1]).toBe('sleep 1')
 })
 
 it.each(['install', 'silent', 'restarts', 'oldProcess'])(

@@ -59,6 +59,7 @@ it('returns the rules, revokes the key, removes the service and its credentials,
   const { server, cluster, uninstall, keptDatabases, ...spies } = await setUp()
   spies.revokeKey.mockResolvedValue(['The key was not removed from node2.'])
   expect(JSON.stringify(await uninstall())).toContain('not removed from node2')
+  expect(server.calls()).toContain('systemctl disable --quiet --now swarmdeck')
   expect(server.read('/root/swarmdeck.db-wal')).toBe('recent changes')
   expect(server.run('find /root -type f -perm /077').stdout).toBe('')
   for (const spy of [spies.returnRules, spies.abandonAll, spies.detach, spies.closeCopy])
