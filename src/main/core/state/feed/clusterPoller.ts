@@ -5,6 +5,7 @@ import type { Network } from '../../../../shared/model/swarm/network.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Service } from '../../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'
+import { listTasks } from '../../docker/api/services.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { ResponseComparer } from '../../docker/responseComparer.ts'
 import { WakeableTimer } from '../../jobs/wakeableTimer.ts'
@@ -14,7 +15,7 @@ import { listNodes } from '../read/nodes.ts'
 import { streamRawServices } from '../read/rawServices.ts'
 import type { FeedHistory } from '../read/services.ts'
 import { normalizeService, getServiceFingerprint } from '../records/serviceRecord.ts'
-import { listTasksOf, findServicesOnNodes } from '../read/tasksByService.ts'
+import { listTasksOf, findServicesOnNodes, tasksByService } from '../read/tasksByService.ts'
 import { reuseIfEqual } from './reuseUnchanged.ts'
 import { withNetworks, withNodes, withServices, withTasks, type FeedSnapshot } from './feedSnapshot.ts'
 import { isUnstable, type TaskPollScheduler } from './taskPollScheduler.ts'
@@ -159,11 +160,12 @@ export class ClusterPoller {
       requested.services ||
       now - this.#servicesAt >= (this.#areCountsOutdated ? MIN_SERVICES_INTERVAL_MS : servicesMs)
     const readNetworksAndInfo = requested.rest || now - this.#networksAndInfoAt >= restMs
-    const [raw, nodes, networks, info] = await Promise.all([
+    const [raw, nodes, networks, info, rawTasks] = await Promise.all([
       readServices ? this.#fetchServices(signal) : null,
       readNodes ? this.#fetchNodes(signal) : null,
       readNetworksAndInfo ? listNetworks(this.#engine, signal) : null,
       readNetworksAndInfo ? readClusterInfo(this.#engine, signal) : null,
+      readAll && countTasks(current()) <= MAX_TASKS_TO_REREAD ? listTasks(this.#engine, signal) : null,
     ])
     if (nodes !== null && current().state.partial === true)
       await this.#scheduleServicesOnDownNodes(current(), nodes, signal)
@@ -185,15 +187,19 @@ export class ClusterPoller {
     }
     apply(snapshot)
     const { state, tasksOf } = current()
-    const due = this.#scheduler.next(state.services, (id) => tasksOf.get(id), Date.now(), readServices)
-    const tasks = await (readAll
-      ? this.#fetchChangedTasks(current(), new Set(due), signal)
-      : listTasksOf(
+    const due = new Set(
+      this.#scheduler.next(state.services, (id) => tasksOf.get(id), Date.now(), readServices),
+    )
+    // A regular poll postpones some services if many have changed.
+    if (readAll) for (const id of state.services.keys()) if (this.#scheduler.isDirty(id)) due.add(id)
+    const tasks = await (rawTasks === null
+      ? listTasksOf(
           this.#engine,
-          due.flatMap((id) => state.services.get(id) ?? []),
+          [...due].flatMap((id) => state.services.get(id) ?? []),
           state.nodes,
           signal,
-        ))
+        )
+      : selectChangedTasks(rawTasks, current(), due))
     await this.#applyTasks(current, apply, tasks)
     if (readAll) this.#allReadAt = startedAt
     if (raw !== null) this.#lastPoll = { startedAt, durationMs: performance.now() - startedAt }
@@ -277,30 +283,6 @@ export class ClusterPoller {
     return withServices(snapshot, changed, fingerprints, now)
   }
 
-  /** Like a regular poll of the `due` services, but also finds the changes that such a poll would postpone. */
-  async #fetchChangedTasks(
-    { state, tasksOf }: FeedSnapshot,
-    due: ReadonlySet<string>,
-    signal: AbortSignal,
-  ): Promise<TasksByService> {
-    const services = [...state.services.values()]
-    const isDue = (id: string): boolean => due.has(id) || this.#scheduler.isDirty(id)
-    if ([...tasksOf.values()].reduce((sum, { length }) => sum + length, 0) > MAX_TASKS_TO_REREAD)
-      return listTasksOf(
-        this.#engine,
-        services.filter(({ id }) => isDue(id)),
-        state.nodes,
-        signal,
-      )
-    const all = await listTasksOf(this.#engine, services, state.nodes, signal, 0)
-    // Skip unchanged services, because correcting their tasks would wait for connections to their nodes.
-    return new Map(
-      [...all].filter(
-        ([id, tasks]) => isDue(id) || getTasksFingerprint(tasks) !== getTasksFingerprint(tasksOf.get(id)),
-      ),
-    )
-  }
-
   async #applyTasks(
     current: () => FeedSnapshot,
     apply: (next: FeedSnapshot) => void,
@@ -319,6 +301,23 @@ export class ClusterPoller {
     for (const id of polledTasks.keys()) this.#scheduler.done(id, now, changed.has(id))
     apply(snapshot)
   }
+}
+
+const countTasks = ({ tasksOf }: FeedSnapshot): number =>
+  [...tasksOf.values()].reduce((sum, { length }) => sum + length, 0)
+
+/** Skips unchanged services that are not due, because correcting their tasks would wait for their nodes. */
+async function selectChangedTasks(
+  rawTasks: readonly unknown[],
+  { state, tasksOf }: FeedSnapshot,
+  due: ReadonlySet<string>,
+): Promise<TasksByService> {
+  const all = await tasksByService([rawTasks], state.services, state.nodes)
+  return new Map(
+    [...all].filter(
+      ([id, tasks]) => due.has(id) || getTasksFingerprint(tasks) !== getTasksFingerprint(tasksOf.get(id)),
+    ),
+  )
 }
 
 const getTasksFingerprint = (tasks: readonly Task[] = []): string =>
