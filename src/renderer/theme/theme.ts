@@ -4,6 +4,7 @@ import {
   Badge,
   Button,
   Checkbox,
+  Combobox,
   createTheme,
   Input,
   Kbd,
@@ -151,6 +152,8 @@ export const theme = createTheme({
       defaultProps: { size: 'sm' },
       classNames: { controls: classes.numberControls },
     }),
+    // By default, Mantine also renders the options of every closed list.
+    Combobox: Combobox.extend({ defaultProps: { keepMounted: false } }),
     Select: Select.extend({
       defaultProps: { ...dropdown, size: 'sm', checkIconPosition: 'right', allowDeselect: false },
     }),

@@ -1,6 +1,7 @@
 // Adds the jest-dom matchers. Also stubs browser APIs that jsdom lacks, such as matchMedia and ResizeObserver.
 import '@testing-library/jest-dom/vitest'
 import { cleanup, configure } from '@testing-library/react'
+import React from 'react'
 import { afterAll, afterEach, vi } from 'vitest'
 
 afterEach(cleanup)
@@ -10,6 +11,13 @@ afterAll(() => {
 })
 // A generous timeout keeps tests from failing on a busy machine.
 configure({ asyncUtilTimeout: 20_000 })
+
+// React's development build captures a stack trace for each element until this counter reaches its limit.
+const internals: unknown = Reflect.get(
+  React,
+  '__CLIENT_INTERNALS_DO_NOT_USE_OR_WARN_USERS_THEY_CANNOT_UPGRADE',
+)
+Object.defineProperty(internals, 'recentlyCreatedOwnerStacks', { get: () => Infinity, set: () => {} })
 
 class NoResizeObserver implements ResizeObserver {
   observe(): void {}
