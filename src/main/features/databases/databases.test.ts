@@ -5,9 +5,12 @@ import type { ActionInput } from '../../../shared/actions/index.ts'
 import { databaseLabel } from '../../../shared/databases/databaseStateLabels.ts'
 import { rawSpec } from '../../core/state/read/rawService.ts'
 import { connectTestApp, type LabApp } from '../../../testing/lab/labApp.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
 import { checkManagedVersion, limitUpdateStep } from '../services/databaseVersionGuard.ts'
 import { withImage } from '../services/changeImage.ts'
 import { withData } from './databaseSpec.ts'
+
+beforeAll(startFastClock)
 
 const service = 'orders'
 const add = { kind: 'database.add', app: 'shop_api', engine: 'postgres', prefix: 'ORDERS' } as const

@@ -1,13 +1,16 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, it, onTestFinished, vi } from 'vitest'
+import { beforeAll, expect, it, onTestFinished, vi } from 'vitest'
 import { MAX_DRAFT_CHARS } from '../../../shared/contract/drafts.ts'
 import { contract, type Client } from '../../../shared/contract/index.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
 import { keychain, testApp } from '../../../testing/appFixture.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
 import type { AppDeps } from '../../core/deps.ts'
 import { openDatabase } from '../../core/store/database.ts'
+
+beforeAll(startFastClock)
 
 const PASSWORD = 'correct-horse-battery'
 const content = { text: `password: ${PASSWORD}`, operation: null }

@@ -1,9 +1,12 @@
-import { expect, it, onTestFinished } from 'vitest'
+import { beforeAll, expect, it, onTestFinished } from 'vitest'
 import { contract } from '../../../shared/contract/index.ts'
 import { personDraft } from '../../../shared/model/person.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
 import { testApp } from '../../../testing/appFixture.ts'
 import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 it('shows a failed rule in the alerts and metrics of its own stack, and of no other', async () => {
   const app = await testApp({ worksInBackground: true })

@@ -6,6 +6,9 @@ import { sampleConnection, sampleOperation } from '../../../testing/shared/sampl
 import type { StackPlan } from '../../../shared/model/swarm/stack.ts'
 import type { WebHost } from '../webServer.ts'
 import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
+
+beforeAll(startFastClock)
 
 const started = sampleOperation({ id: 'op1', connectionId: 'only', title: 'Updating web', state: 'running' })
 const plan: StackPlan = {

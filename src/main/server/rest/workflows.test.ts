@@ -8,7 +8,10 @@ import { type DemoEngine, startDemoEngine } from '../../../demo/engine.ts'
 import { testApp, type TestApp } from '../../../testing/appFixture.ts'
 import { restClient, type RestClient } from '../../../testing/server/restClient.ts'
 import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { startFastClock } from '../../../testing/fastClock.ts'
 import type { WebHost } from '../webServer.ts'
+
+beforeAll(startFastClock)
 
 const image = 'registry.lab:5000/web:1.0'
 const newImage = 'registry.lab:5000/web:2.0'

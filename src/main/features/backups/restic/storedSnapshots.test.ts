@@ -1,5 +1,5 @@
 // Tests how the store lists, continues, marks and deletes incremental backups. Snapshots are plain files here.
-import { randomBytes } from 'node:crypto'
+import { hash, randomBytes } from 'node:crypto'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
 import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
@@ -9,6 +9,8 @@ import { Secrets } from '../../../core/store/secrets.ts'
 import { createBackupStore } from '../backupStore.ts'
 import type { BackupStore, IdentifiedBackup, Pruner, ScopedBackups, StoredBackup } from '../backupTypes.ts'
 import { chunksToStream } from '../chunksToStream.ts'
+import { DEMO_PASSPHRASE } from '../encryption/demoEncryption.ts'
+import * as scryptKeys from '../encryption/scryptKeys.ts'
 import { findPruneFailures } from '../maintenance/pruneFailures.ts'
 import { createScopedBackups } from '../scopedBackups.ts'
 import { Destinations } from '../storage/destinations.ts'
@@ -45,6 +47,10 @@ const pruneRepository = vi.fn<Pruner['prune']>()
 beforeEach(async () => {
   nowMs = Date.now()
   pruneRepository.mockReset()
+  // Deriving a real password takes about a second for each repository.
+  vi.spyOn(scryptKeys, 'deriveKey').mockImplementation(async (...request) =>
+    hash('sha256', JSON.stringify(request), 'buffer'),
+  )
   bucket = await startFakeBucket()
   const database = openMemoryDatabase()
   destinationStore = createDestinationStore(database)
@@ -58,7 +64,7 @@ beforeEach(async () => {
     name: 's3',
     place: bucket.place,
     secretKey: 'key',
-    passphrase: 'passphrase',
+    passphrase: DEMO_PASSPHRASE,
     incremental: true,
   }
   await destinations.save(draft, true, signal)
@@ -346,7 +352,7 @@ test('gives a node only the password of one repository, and only with the right 
     backups.map(async (each) => (await store.openRepositoryOf(each, signal)).env),
   )
   const passwords = envs.map((env) => env['RESTIC_PASSWORD'] ?? '')
-  expect(new Set([...passwords, 'passphrase']).size).toBe(3)
+  expect(new Set([...passwords, DEMO_PASSPHRASE]).size).toBe(3)
   expect(JSON.stringify(backups)).not.toContain(passwords[0])
   await write(
     backups[0].path,

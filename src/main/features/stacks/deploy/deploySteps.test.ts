@@ -1,5 +1,5 @@
 import { setTimeout as wait } from 'node:timers/promises'
-import { afterEach, expect, it } from 'vitest'
+import { afterEach, beforeAll, expect, it } from 'vitest'
 import { getPath } from '../../../../shared/util/json.ts'
 import type { Json } from '../../../core/compose/buildDeployRequests.ts'
 import type { StepStatus, StepTools } from '../../../core/actions/acceptedAction.ts'
@@ -9,10 +9,13 @@ import {
   type FakeRequest,
   type FakeResponse,
 } from '../../../../testing/engine/fakeEngine.ts'
+import { startFastClock } from '../../../../testing/fastClock.ts'
 import { emptyClusterState } from '../../../core/state/clusterState.ts'
 import { runDeploySteps } from './deploySteps.ts'
 import type { PendingPlan, DesiredService } from '../plan/pendingPlans.ts'
 import { parseLiveService } from '../plan/readLiveSwarm.ts'
+
+beforeAll(startFastClock)
 
 const spec = (name: string, port: number | null, replicas = 0): Json => ({
   Name: name,

@@ -1,9 +1,10 @@
 // Tests the warnings and errors that a deploy plan reports before anything is deployed.
-import { describe, expect, it } from 'vitest'
+import { beforeAll, describe, expect, it } from 'vitest'
 import { sampleNode } from '../../../../testing/shared/samples.ts'
 import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts'
 import { findMissingExternals, findOlderObjects } from './createDeployPlan.ts'
 import { sampleState } from '../../../../testing/state/samples.ts'
+import { startFastClock } from '../../../../testing/fastClock.ts'
 import { findModeChanges, findLongNames, findSharedNames } from './planChecks.ts'
 import { findPortsInUse } from './findPortsInUse.ts'
 import {
@@ -18,6 +19,8 @@ import { planNetworks } from './planNetworks.ts'
 import { planObjects } from './planSecretsAndConfigs.ts'
 import { withCurrentReplicas } from './autoscaledReplicas.ts'
 import { findVirtualIpProblems } from './findVirtualIpProblems.ts'
+
+beforeAll(startFastClock)
 
 const port = (service: string, at: number, host = false): PublishedPort => ({
   service,
