@@ -1,7 +1,10 @@
 // Unit tests are next to the code that they test. Renderer tests that need a DOM end in `.test.tsx`.
+import { availableParallelism, totalmem } from 'node:os'
 import react from '@vitejs/plugin-react'
 import { defineConfig } from 'vitest/config'
 import { platformTags } from './src/testing/platform/needs.ts'
+
+const WORKER_BYTES = 1.2e9
 
 const slow = ['src/**/*.slow.test.ts']
 
@@ -16,7 +19,7 @@ export default defineConfig({
   test: {
     tags: [
       ...platformTags,
-      { name: 'core', description: 'Lab tests that every `npm test` runs.' },
+      { name: 'core', description: 'Lab tests that `npm run test:core` runs.' },
       { name: 'data', description: 'Lab tests of actions that can destroy data: `npm run test:data`.' },
       {
         name: 'incrementalData',
@@ -26,8 +29,8 @@ export default defineConfig({
     // These timeouts only catch hanging tests. They are generous, because the computer may be busy.
     testTimeout: 60_000,
     hookTimeout: 60_000,
-    // Tests spend half their time waiting for child processes, so no CPU needs to be reserved.
-    maxWorkers: '100%',
+    // Tests spend half their time waiting for timers and child processes.
+    maxWorkers: Math.max(1, Math.min(2 * availableParallelism(), Math.floor(totalmem() / 2 / WORKER_BYTES))),
     // `test:all` starts Vitest once for each file. Without this cache, each start would transform the whole
     // app.
     fsModuleCache: true,

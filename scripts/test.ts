@@ -1,18 +1,23 @@
-// `npm test`: the checks that every change must pass. It checks types, lint and formatting, and runs the unit
-// tests and the tests in e2e/shell. It also tests each page in Electron against a simulated swarm, and runs the
-// tests tagged `core` on a real swarm. A failure does not stop the run. `npm run test:all` runs the other tests.
-//   npm test -- --only unit,shell       only these parts: types lint format unit shell lab e2e
-//   npm test -- --grep "drain"          only tests whose name contains this (in unit, shell, lab and e2e)
+// `npm test`: the checks to run after each change. It checks types, lint and formatting, and runs the unit tests,
+// the tests in e2e/shell, and the main workflow in Electron on a real swarm. A failure does not stop the run.
+//   npm test -- --only unit,shell       only these parts: types lint format unit shell workflow
+//   npm test -- --only lab,e2e          the lab tests and specs tagged `core`; same as `npm run test:core`
+//   npm test -- --grep "drain"          only tests whose name contains this
 //   npm test -- --no-lab                skips the tests on a real swarm (by default, CI fails if none can start)
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
 import { needsVirtualDisplay } from '../e2e/electron/display.ts'
+import { findChangedCode } from './changedCode.ts'
+import { root } from './nodeVersion.mjs'
 import { filesTagged, isSpec, readSource, requirementsOf } from './testParts.ts'
 import { type LabEnvironment, TestRun } from './testRun.ts'
-import { check, failure, type Outcome, playwright, skipped, type SpecHosts, vitest } from './testRunners.ts'
+import { check, failure, type Outcome, playwright, skipped, vitest } from './testRunners.ts'
 
-const partNames = ['types', 'lint', 'format', 'unit', 'shell', 'lab', 'e2e'] as const
+const defaultParts = ['types', 'lint', 'format', 'unit', 'shell', 'workflow'] as const
+const partNames = [...defaultParts, 'lab', 'e2e'] as const
 type PartName = (typeof partNames)[number]
+
+const MAIN_WORKFLOW = 'e2e/specs/mainWorkflow.spec.ts'
 
 const { only, grep, useLab } = parseOptions()
 const run = new TestRun()
@@ -20,62 +25,79 @@ const part = async (name: PartName, work: () => Promise<Outcome>): Promise<void>
   if (only.has(name)) await run.part(name, work)
 }
 
-const prepared = only.has('lab') || only.has('e2e') ? run.installPackages() : Promise.resolve()
-const bases = new Set(filesTagged('core').flatMap((file) => requirementsOf(file, readSource(file)).bases))
-async function onLab(work: (env: LabEnvironment) => Promise<Outcome>): Promise<Outcome> {
-  await run.makeBases(['sid', ...bases])
-  return await run.withLab(async (env) => ('SWARMDECK_NO_LAB' in env ? skipped : await work(env)))
-}
-
-// Tests on a real swarm spend most of their time waiting, so they run in parallel with the other checks.
-const files = filesTagged('core').filter((file) => !isSpec(file))
-const core = useLab
-  ? part('lab', () => onLab((env) => vitest('lab', ['lab'], { env, files, tag: 'core', grep })))
+// Some unit tests use the lab's programs if they are installed.
+const prepared = (['workflow', 'lab', 'e2e'] as const).some((name) => only.has(name))
+  ? run.installPackages()
   : Promise.resolve()
-// Start the unit tests first, because they take longest. They often wait for child processes, so other
-// checks can run in the meantime.
-const unit = prepared.then(() => part('unit', () => vitest('unit', ['node', 'renderer'], { grep })))
+const coreFiles = filesTagged('core')
+const labFiles = coreFiles.filter((file) => !isSpec(file))
+const labTests = useLab
+  ? part('lab', () =>
+      onLab(labFiles, (env) => vitest('lab', ['lab'], { env, files: labFiles, tag: 'core', grep })),
+    )
+  : Promise.resolve()
 await Promise.all([
+  labTests,
+  prepared.then(() => part('unit', () => vitest('unit', ['node', 'renderer'], { grep }))),
+  testBuild(),
   // Use one type checker thread. The default of four threads duplicates work and takes twice the CPU time.
   part('types', () => check('typescript/bin/tsc', '--noEmit', '--checkers', '1')),
-  part('lint', async () => {
-    const oxlint = await check('oxlint/bin/oxlint', '--type-aware', '--deny-warnings')
-    return oxlint.counts.failed > 0 ? oxlint : check('knip/bin/knip.js', '--no-progress')
-  }),
+  part('lint', lint),
   part('format', () => check('prettier/bin/prettier.cjs', '--check', '--log-level', 'warn', '.')),
 ])
-await Promise.all([testBuild(), unit, core])
 run.end()
+
+/** The rules that need types are slow, so they check only the changed files. `npm run lint` checks all files. */
+async function lint(): Promise<Outcome> {
+  const changed = await findChangedCode(root)
+  const runs =
+    changed === null ? [['--type-aware']] : changed.length === 0 ? [[]] : [[], ['--type-aware', ...changed]]
+  for (const args of runs) {
+    const outcome = await check('oxlint/bin/oxlint', '--deny-warnings', ...args)
+    if (outcome.counts.failed > 0) return outcome
+  }
+  return await check('knip/bin/knip.js', '--no-progress')
+}
 
 /** Builds the app, then runs the tests that need the build. */
 async function testBuild(): Promise<void> {
-  if (!only.has('shell') && !only.has('e2e')) return
+  const hasSpecs = only.has('e2e') || (only.has('workflow') && useLab)
+  if (!only.has('shell') && !hasSpecs) return
   try {
-    await Promise.all([run.build(), only.has('e2e') ? run.specHosts() : null])
+    await Promise.all([run.build(), hasSpecs ? run.specHosts() : null])
   } catch (error) {
     return await run.part('build', () => Promise.resolve(failure(String(error))))
   }
   await part('shell', () => vitest('shell', ['shell'], { grep }))
-  if (only.has('e2e')) await runSpecs(await run.specHosts())
-}
-
-/**
- * Runs the Playwright tests. The group that uses the simulated swarm starts immediately. The group that needs
- * a real swarm waits for Vitest's lab tests to finish.
- */
-async function runSpecs(hosts: SpecHosts): Promise<void> {
+  if (useLab) await part('workflow', () => runLabSpecs('workflow', [MAIN_WORKFLOW]))
+  if (!only.has('e2e')) return
+  const hosts = await run.specHosts()
   // Without virtual displays, run one spec at a time, because parallel windows would share focus and the clipboard.
   const workers = needsVirtualDisplay() ? Math.min(availableParallelism(), 4) : 1
   await Promise.all([
-    part('e2e', () => playwright('demo', hosts, { tag: 'core', engine: 'demo', grep, show: true, workers })),
+    run.part('e2e', () =>
+      playwright('demo', hosts, { tag: 'core', engine: 'demo', grep, show: true, workers }),
+    ),
     useLab
-      ? core.then(() =>
-          run.part('e2e lab', () =>
-            onLab((env) => playwright('smoke', hosts, { tag: 'core', engine: 'lab', grep, show: true, env })),
-          ),
-        )
+      ? labTests.then(() => run.part('e2e lab', () => runLabSpecs('smoke', coreFiles.filter(isSpec))))
       : null,
   ])
+}
+
+async function runLabSpecs(name: string, files: readonly string[]): Promise<Outcome> {
+  const hosts = await run.specHosts()
+  return await onLab(files, (env) =>
+    playwright(name, hosts, { files, tag: 'core', engine: 'lab', grep, show: true, env }),
+  )
+}
+
+async function onLab(
+  files: readonly string[],
+  work: (env: LabEnvironment) => Promise<Outcome>,
+): Promise<Outcome> {
+  const bases = new Set(files.flatMap((file) => requirementsOf(file, readSource(file)).bases))
+  await run.makeBases(['sid', ...bases])
+  return await run.withLab(async (env) => ('SWARMDECK_NO_LAB' in env ? skipped : await work(env)))
 }
 
 function parseOptions(): { only: ReadonlySet<PartName>; grep: string | undefined; useLab: boolean } {
@@ -87,7 +109,7 @@ function parseOptions(): { only: ReadonlySet<PartName>; grep: string | undefined
     },
     strict: true,
   })
-  const requested: readonly string[] = values.only?.split(',') ?? partNames
+  const requested: readonly string[] = values.only?.split(',') ?? defaultParts
   const unknown = requested.filter((each) => !partNames.some((name) => name === each))
   if (unknown.length > 0) {
     process.stderr.write(
