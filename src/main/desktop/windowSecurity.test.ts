@@ -6,6 +6,7 @@ import { stub } from '../../testing/stub.ts'
 import { openInBrowser } from './dialogs.ts'
 import { acceptIpcTransports } from './ipcTransport.ts'
 import { configureSession, restrictNavigation, SECURE_PREFERENCES } from './sessionSecurity.ts'
+import { Windows } from './windows.ts'
 
 vi.mock('electron', async () => {
   const events = await import('node:events')
@@ -13,6 +14,16 @@ vi.mock('electron', async () => {
     Object.fromEntries(names.split(' ').map((name) => [name, vi.fn<() => Promise<void>>(async () => {})]))
   return {
     ipcMain: new events.EventEmitter(),
+    nativeTheme: {},
+    BrowserWindow: class {
+      readonly webContents = createPage()
+      readonly options: object
+      constructor(options: object) {
+        this.options = options
+      }
+      removeMenu() {}
+      async loadURL() {}
+    },
     protocol: methods('handle'),
     shell: methods('openExternal'),
     session: {
@@ -92,7 +103,10 @@ it('grants only clipboard writes, and serves files only to the app', () => {
   expect(serve({ url: FOREIGN[1] }).status).toBe(404)
 })
 
-it('isolates pages from Node.js', () => {
+it('isolates every window from Node.js and restricts its navigation', () => {
+  const window = new Windows(stub({ dataDir: '/nonexistent', outDir: '' })).showNotice('')
+  expect(window).toMatchObject({ options: { webPreferences: SECURE_PREFERENCES } })
+  expect(window.webContents.listenerCount('will-navigate')).toBe(1)
   const enabled = Object.entries(SECURE_PREFERENCES).flatMap(([name, isOn]) => (isOn ? name : []))
   expect(enabled).toEqual(['contextIsolation', 'sandbox', 'webSecurity'])
 })

@@ -86,7 +86,9 @@ describe('a page', () => {
         'x-frame-options': 'DENY',
         'referrer-policy': 'no-referrer',
       })
-      expect(page.headers['content-security-policy']).toMatch(/default-src 'none'.*script-src 'self';/)
+      expect(page.headers['content-security-policy']).toMatch(
+        /default-src 'none'.*script-src 'self';.*connect-src 'self';.*frame-ancestors 'none'/,
+      )
     }
   })
 

@@ -1,7 +1,12 @@
 import { expect, test } from 'vitest'
 import { endpoint } from '../../../shared/model/connection.ts'
 import { hostAddress } from '../hosts/address.ts'
-import { getRouteCandidates, type ConnectionRoute, type NodeToReach } from './routeCandidates.ts'
+import {
+  getRouteCandidates,
+  getRoutesForLogin,
+  type ConnectionRoute,
+  type NodeToReach,
+} from './routeCandidates.ts'
 
 const ssh = (overrides: object = {}) =>
   endpoint.parse({ kind: 'ssh', host: '10.0.0.11', user: 'ops', auth: { kind: 'password' }, ...overrides })
@@ -100,4 +105,14 @@ test('TLS reaches only one node', () => {
 })
 test.each(['', '0.0.0.0', '127.0.0.1', '::1'])('an unusable address is not tried: %j', (address) => {
   expect(getRouteCandidates(node({ address }), connectionRoute())).toEqual([])
+})
+
+test('a custom login does not get the cluster’s sudo password', () => {
+  const login = { host: '10.0.0.12', port: 22, user: 'guest', auth: { kind: 'password' } } as const
+  const routes = getRoutesForLogin(
+    login,
+    'own',
+    connectionRoute({ secrets: { hops: ['secret'], sudo: 'sudo' } }),
+  )
+  expect(routes.map(({ secrets }) => secrets)).toEqual([{ hops: ['own'] }, { hops: ['own', 'secret'] }])
 })

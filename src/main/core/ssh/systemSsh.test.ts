@@ -384,10 +384,11 @@ describe('sshd', { tags: 'linux', ...needs('sshd', existsSync(sshd)) }, () => {
       const auth = { kind: 'key', path: '~/locked', passphrase: 'open sesame' }
       expect(await test('quantum', { auth })).toMatchObject({ nodeName: 'fake' })
     })
-    it('rejects a host key that differs from the pinned key', async () => {
-      await expect(test('quantum', { hostKey: `SHA256:${'A'.repeat(43)}` })).rejects.toMatchObject({
-        code: 'ssh.hostKeyChanged',
-      })
+    it('rejects a host key that differs from the pinned key, even if it has seen the key before', async () => {
+      for (const _ of [1, 2])
+        await expect(test('quantum', { hostKey: `SHA256:${'A'.repeat(43)}` })).rejects.toMatchObject({
+          code: 'ssh.hostKeyChanged',
+        })
     })
   })
 
