@@ -51,7 +51,7 @@ describe('a push', () => {
       'No credentials were found for registry.lab:5000. Log in to the registry first.',
     ],
     [
-      'Get "https://x/v2/": dial tcp: lookup x: no such host',
+      'Get "https://x/v2/authentication-api/": dial tcp: lookup x: no such host',
       'registry.unreachable',
       /^The build node must be able to reach/,
     ],

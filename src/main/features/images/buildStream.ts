@@ -230,13 +230,15 @@ function registryFailure(text: string, node: string): AppError | null {
 
 function pushError(reason: string, registry: string, hasCredentials: boolean): AppError {
   const text = reason.trim().replace(/\.$/, '')
-  if (/unauthorized|denied|authentication|no basic auth/i.test(text))
+  // A URL contains the image's name, which must not decide the error code.
+  const cause = text.replaceAll(/https?:\/\/\S+/g, '')
+  if (/unauthorized|denied|authentication|no basic auth/i.test(cause))
     return hasCredentials
       ? new AppError('registry.refused', `${registry} refused the push: ${text}.`)
       : new AppError('registry.refused', `${registry} refused the push: ${text}.`, {
           hint: `No credentials were found for ${registry}. Log in to the registry first.`,
         })
-  if (/no such host|connection refused|timeout|i\/o|dial tcp|server gave HTTP|x509|no route/i.test(text))
+  if (/no such host|connection refused|timeout|i\/o|dial tcp|server gave HTTP|x509|no route/i.test(cause))
     return new AppError('registry.unreachable', `The push to ${registry} failed: ${text}.`, {
       hint: 'The build node must be able to reach the registry. Check the address, the certificate and the node’s insecure-registries setting.',
     })
