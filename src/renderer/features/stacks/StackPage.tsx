@@ -2,6 +2,7 @@
 import { Button } from '@mantine/core'
 import { useCallback, useMemo } from 'react'
 import { Link, useParams } from 'react-router'
+import { isRollout } from '../../../shared/actions/index.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { address } from '../../api/pageUrls.ts'
@@ -152,8 +153,9 @@ function DeployInProgressNotice({
     (each) =>
       each.connectionId === connectionId &&
       each.state === 'running' &&
-      (each.action.kind === 'stack.deploy' || each.action.kind === 'stack.restore') &&
-      each.action.stack === stack,
+      isRollout(each.action) &&
+      each.target.kind === 'stack' &&
+      each.target.name === stack,
   )
   if (deploy === undefined) return null
   const query = new URLSearchParams({ step: 'deploy', operation: deploy.id })
