@@ -26,6 +26,7 @@ export class MoveFixture extends MemorySwarm {
   readonly hostScript = vi.spyOn(hostPath, 'runHostScript')
   readonly resolve = vi.spyOn(hostPath, 'resolveHostTarget')
   readonly closeTransfer = vi.fn(async () => {})
+  readonly release = vi.fn()
   overrides: Partial<AllTools> = {}
 
   constructor() {
@@ -75,7 +76,7 @@ export class MoveFixture extends MemorySwarm {
     const save = (id: string, record: MoveRecord | null): void =>
       void (record === null ? this.journal.delete(id) : this.journal.set(id, record))
     return super.context({
-      moves: { ...moves, save, list: () => [...this.journal.values()] },
+      moves: { ...moves, save, release: this.release, list: () => [...this.journal.values()] },
       replicaJournal: { ...replicaJournal, pins: replicaJournal.pins && { ...replicaJournal.pins, isHeld } },
       ...this.overrides,
     })

@@ -5,7 +5,7 @@ import { sampleConnection } from '../../../../testing/shared/samples.ts'
 import { MoveFixture } from '../../../../testing/storage/moveFixture.ts'
 import { constraintsOf, withConstraints } from '../temporaryConstraints.ts'
 import { createMoveFeature } from './moveFeature.ts'
-import { MOVE_LABEL, type MoveRecord } from './moveJournalEntry.ts'
+import { MOVE_LABEL, moveRecord, type MoveRecord } from './moveJournalEntry.ts'
 import { planMove } from './movePlan.ts'
 
 interface Crash {
@@ -17,45 +17,45 @@ interface Crash {
   readonly isOneShot?: boolean
 }
 
-async function recover({ phase, node, isForeign = false, readOnly = false, isOneShot = false }: Crash) {
-  const swarm = new MoveFixture()
-  const followMove = vi.fn(() => [])
-  swarm.overrides = { followMove }
-  swarm.add('db', { mounts: [volume('data')], constraints: ['node.hostname==node1'] })
-  const action = { kind: 'service.move', service: 'db', node: 'node2', stackFile: false } as const
-  const { record } = await planMove(action, swarm.context())
-  swarm.node2.addVolume('data', {}, { [MOVE_LABEL]: record.id })
-  swarm.scale('db', 0)
-  swarm.update('db', (spec) => withConstraints(spec, [`node.hostname==${node}`]))
-  let state: object | null = { ...record, phase }
-  const clusters = {
-    snapshot: () => swarm.state(),
-    connection: () => sampleConnection({ readOnly }),
-    engine: async () => swarm.engine,
-  }
-  const work = new AbortController()
+const action = { kind: 'service.move', service: 'db', node: 'node2', stackFile: false } as const
+
+function start(swarm: MoveFixture, { isForeign = false, readOnly = false, isOneShot = false }: Partial<Crash> = {}) {
+  const clusters = { snapshot: () => swarm.state(), connection: () => sampleConnection({ readOnly }), engine: async () => swarm.engine }
   const moveBackupHistory = vi.fn()
-  createMoveFeature(
-    { clusters, deps: { isOneShot, log() {} }, work },
+  const { actions } = createMoveFeature(
+    { clusters, deps: { isOneShot, log() {} }, work: new AbortController() },
     {
       tools: () => swarm.context().tools,
       journal: {
-        setRecovery: (_, saved) => void (state = saved),
-        recoveries: () => [{ id: 'operation', connectionId: 'connection', state, isForeign }],
+        setRecovery: (id, state) => swarm.context().tools.moves.save(id, moveRecord.nullable().parse(state)),
+        recoveries: () => [...swarm.journal].map(([id, state]) => ({ id, connectionId: 'connection', state, isForeign })),
         forget() {},
       },
       moveBackupHistory,
       copyAppImage: async () => ({ missing: [] }),
     },
   )
+  return { moveBackupHistory, move: () => swarm.run(actions['service.move'].run(action, swarm.context())) }
+}
+
+async function recover(crash: Crash) {
+  const swarm = new MoveFixture()
+  const followMove = vi.fn(() => [])
+  swarm.overrides = { followMove }
+  swarm.add('db', { mounts: [volume('data')], constraints: ['node.hostname==node1'] })
+  const { record } = await planMove(action, swarm.context())
+  swarm.node2.addVolume('data', {}, { [MOVE_LABEL]: record.id })
+  swarm.scale('db', 0)
+  swarm.update('db', (spec) => withConstraints(spec, [`node.hostname==${crash.node}`]))
+  swarm.journal.set('operation', { ...record, phase: crash.phase })
+  const { moveBackupHistory } = start(swarm, crash)
   await vi.advanceTimersByTimeAsync(5000)
-  work.abort()
   return {
     runsOn: swarm.locate('db'),
     assignedTo: constraintsOf(swarm.spec('db')).join().slice(-5),
     hasCopy: swarm.node2.volumes.has('data'),
     backupsFollow: [followMove.mock.calls.length, moveBackupHistory.mock.calls.length],
-    isFinished: state === null,
+    isFinished: swarm.journal.size === 0,
   }
 }
 
@@ -93,3 +93,15 @@ it.each([{ isForeign: true }, { readOnly: true }, { isOneShot: true }])(
     })
   },
 )
+
+it('finishes a revert in the background, and refuses another move until then', async () => {
+  const swarm = new MoveFixture()
+  swarm.add('db', { mounts: [volume('data')] })
+  const { move } = start(swarm)
+  swarm.on('last pass', () => (swarm.onRequest = () => expect.fail('Docker refuses every request.')))
+  await move()
+  swarm.onRequest = () => {}
+  expect(await move()).toContain('already being moved')
+  await vi.advanceTimersByTimeAsync(20_000)
+  expect([swarm.locate('db'), swarm.node2.volumes.size, swarm.journal.size]).toEqual(['node1', 0, 0])
+})

@@ -55,6 +55,7 @@ describe('a move is refused', () => {
       () => swarm.node1.addVolume('data', { type: 'ext4', device: '/dev/sdb' }),
       /uses a device/,
     ],
+    ['the volume uses a plugin', () => Object.assign(swarm.node1.volumes.get('data') ?? {}, { Driver: 'plugin' }), /uses a device/],
     ['the target lacks the share', () => swarm.node1.addVolume('data', nfs), /not set up on node2/],
     [
       'the target has another share with that name',
@@ -221,6 +222,7 @@ it.each<[string, () => unknown]>([
   ],
   ['a finished task on the target', () => swarm.node2.addContainer('old', data, 'exited', task)],
   ['a user of the folder on a third node', () => swarm.add('other', { mounts: files }, swarm.node3)],
+  ['a move of other data', () => addOtherMove({ services: [], volumes: [], paths: [{ path: '/mnt', use: 'write', isLeft: true }] })],
   ['a move that has finished', () => addOtherMove({ phase: 'settled' })],
 ])('a move is not affected by %s', async (_, arrange) => {
   addDb()
@@ -245,11 +247,11 @@ it.each([
 })
 
 it('finds a stopped service’s data only on the nodes that its constraints allow', async () => {
-  swarm.add('db', { mounts: data, replicas: 0, constraints: ['node.hostname==node3'] })
+  swarm.add('db', { mounts: data, replicas: 0, constraints: ['node.role==worker', 'node.hostname==node3'] })
   for (const node of [swarm.node1, swarm.node3]) node.addVolume('data')
   expect((await plan()).record).toMatchObject({
     nodes: { source: { id: 'id-node3' } },
-    services: [{ constraints: { target: ['node.hostname==node2'] } }],
+    services: [{ constraints: { target: ['node.role==worker', 'node.hostname==node2'] } }],
   })
 })
 

@@ -5,6 +5,10 @@ import { folder, volume } from '../../../../testing/engine/memorySwarm.ts'
 import { MoveFixture } from '../../../../testing/storage/moveFixture.ts'
 import { EXIT_SWAP_NOT_STARTED } from '../replaceData/replaceVolumeContents.ts'
 import { constraintsOf, withConstraints } from '../temporaryConstraints.ts'
+import type { MoveTools } from './moveJournalEntry.ts'
+import { planMove } from './movePlan.ts'
+import { runMove } from './runMove.ts'
+import { openVolumeShell } from './volumeShell.ts'
 
 let swarm: MoveFixture
 beforeEach(() => void (swarm = new MoveFixture()))
@@ -233,11 +237,54 @@ it('does not copy an empty volume if the original was removed after the plan', a
   expectReverted(await swarm.move(), /has been removed/)
 })
 
-it('does not start if another move of the service began after the plan', async () => {
+it('changes nothing if another move of the service began after the plan', async () => {
   addDb()
-  swarm.on('live pass', () => swarm.record(`entries: ${swarm.journal.size}`))
-  const results = await Promise.all([swarm.move(), swarm.move()])
-  expect(results.filter((each) => each.includes('already being moved'))).toHaveLength(1)
+  const action = { kind: 'service.move', service: 'db', node: 'node2', stackFile: false } as const
+  const accepted = await runMove(action, swarm.context())
+  swarm.journal.set('other', (await planMove(action, swarm.context())).record)
+  expect([await swarm.run(Promise.resolve(accepted)), swarm.events]).toEqual([expect.stringContaining('already being moved'), []])
+})
+
+it('keeps a service in the journal if its spec cannot be read for the revert', async () => {
+  addDb()
+  swarm.on('last pass', () => {
+    swarm.onRequest = ({ path }) => void (path === '/services/id-db' && fail())
+    fail()
+  })
+  expect(await swarm.move()).toMatch(/did not finish/)
+  expect([swarm.journal.size, swarm.replicaJournal.get('db')]).toEqual([1, 1])
+  expect(swarm.release).toHaveBeenCalledWith('operation', ['id-db'])
+})
+
+it.each<[string, () => unknown, string[], string[]]>([
+  ['a folder with a subfolder', () => addDb([...files, folder('/srv/app/media')]), ['/srv/app'], ['/srv/app', '/srv/app/media']],
+  ['a read-only folder that the target lacks', () => addDb([folder('/srv/app', true)]), ['/srv/app'], ['/srv/app']],
+  [
+    'a read-only folder that another service keeps reading',
+    () => ['db', 'other'].map((name) => swarm.add(name, { mounts: [folder('/srv/app', true)] })),
+    ['/srv/app'],
+    [],
+  ],
+  ['a system path', () => addDb([...files, folder('/etc/ssh')]), ['/srv/app'], ['/srv/app']],
+  [
+    'a folder that both nodes see',
+    () => [addDb(files), swarm.node2.paths.set('/srv/app', {}), (swarm.statuses['marker'] = 86)],
+    [],
+    [],
+  ],
+])('for %s, copies and reassigns only the data that leaves', async (_, arrange, copied, reassigned) => {
+  const followMove = vi.fn<MoveTools['followMove']>(() => [])
+  swarm.overrides = { followMove }
+  arrange()
+  expect(await swarm.move()).toMatch(/^converged/)
+  expect([swarm.events.filter((each) => each.startsWith('fill')), followMove.mock.calls.map(([{ from }]) => from)]).toEqual([copied.map((path) => `fill ${path}`), reassigned])
+})
+
+it('copies a single file from the folder around it', async () => {
+  swarm.node1.paths.set('/srv/app', { kind: 'file' })
+  addDb(files)
+  await swarm.move()
+  expect(vi.mocked(openVolumeShell).mock.lastCall?.[1].workingDir).toBe('/volume')
 })
 
 describe('a volume that the target already has', () => {
@@ -250,6 +297,7 @@ describe('a volume that the target already has', () => {
     expect(await swarm.move()).toMatch(/^converged: .* is in data-before-/)
     expect(swarm.events.join()).toMatch(/last pass,create volume data-before-\S+ on node2,swap data,start db/)
     expect(targetVolumes()).toEqual(['data', 'data-before'])
+    expect(swarm.hostScript).not.toHaveBeenCalled()
   })
 
   it.each<[string, () => unknown, RegExp]>([
@@ -368,6 +416,13 @@ describe('a folder that the target already has', () => {
     addDb(files)
     arrange()
     expectReverted(await swarm.move(), message)
+  })
+
+  it('stops the move if a container starts to use it, and the service writes to only a part of it', async () => {
+    swarm.node2.paths.clear()
+    addDb([folder('/srv/app', true), folder('/srv/app/media')])
+    swarm.on('last pass', () => swarm.node2.addContainer('job', files))
+    expectReverted(await swarm.move(), /job uses/)
   })
 
   it('stops the move if another moved folder links into it', async () => {
