@@ -1,9 +1,14 @@
-// Tests how a transfer chooses its route and handles its login. No data flows.
+// Tests how a transfer chooses its route and handles its login, without real nodes.
+import { Readable } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
 import { expect, it, vi } from 'vitest'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
+import { engineAt } from '../../../testing/engine/fakeEngine.ts'
+import * as containerExec from '../docker/containerExec.ts'
 import * as directLogin from './directLogin.ts'
 import * as nodeCli from './nodeCli.ts'
 import * as nodePipe from './nodePipe.ts'
+import { relayPipe } from './relayPipe.ts'
 import { openTransfer } from './transfer.ts'
 
 const { signal } = new AbortController()
@@ -37,10 +42,12 @@ function createNodes({ address = '10.0.0.1', hasHostKey = true } = {}) {
 }
 
 it('logs in with the host key that Swarmdeck verified, and logs out at the end', async () => {
-  const { open, logIn, target } = createNodes()
+  const { open, logIn, runPipe, target } = createNodes()
   const transfer = await open()
   expect(transfer.route.kind).toBe('direct')
   expect(logIn.mock.calls).toMatchObject([[{ hostKey, addresses: ['10.0.0.1'] }, {}]])
+  await transfer.pipe(command, command, { signal })
+  expect(runPipe.mock.lastCall?.[0].ssh).not.toBeNull()
   await transfer.close()
   expect(target.ran).toMatchObject([{ script: expect.stringContaining('-O exit') }])
 })
@@ -86,4 +93,19 @@ it('fails if no data flows for ten minutes', async () => {
   const piping = (await open()).pipe(command, command, { signal }).catch((error: unknown) => error)
   await vi.advanceTimersByTimeAsync(10 * 60_000)
   expect(await piping).toMatchObject({ code: 'timeout' })
+})
+
+it('relays the input, the data and both exit codes through the Docker API', async () => {
+  vi.spyOn(containerExec, 'execStream').mockImplementation(async function* (_, container, _command, { input }) {
+    yield await buffer(input ?? Readable.from([]))
+    return { code: Number(container), stderr: '' }
+  })
+  const endOf = (container: string) => ({
+    host: fakeHost({ engine: engineAt('/nonexistent') }),
+    cli: null,
+    command: { container, command: ['cat'], input: Buffer.from(container) },
+  })
+  const onOutput = vi.fn()
+  const { source, target } = await relayPipe(endOf('3'), endOf('4'), { signal, onOutput })
+  expect([source.code, target.code, onOutput.mock.calls]).toEqual([3, 4, [['43']]])
 })

@@ -97,6 +97,11 @@ describe.each([
     expect(result).toMatchObject({ source: { code: null }, target: { code: 0 } })
   })
 
+  it('does not report success if the target stops reading after the source has finished', async () => {
+    const result = await pipe(sh('head -c 1000000 /dev/zero'), sh('sleep 0.1; head -c 10 >/dev/null'))
+    expect(result.source.code).toBeNull()
+  })
+
   it('fails if the source’s script is killed', async () => {
     await expect(pipe(sh('head -c 10 data; kill -s KILL 0'), sh('cat >/dev/null'))).rejects.toThrow(
       /interrupted|killed/,

@@ -19,9 +19,11 @@ import { openMemoryDatabase } from '../../core/store/database.ts'
 import { Secrets } from '../../core/store/secrets.ts'
 import * as apps from '../apps/index.ts'
 import * as backupsFeature from '../backups/index.ts'
+import * as stacksFeature from '../stacks/index.ts'
 import { constraintsOf } from '../storage/index.ts'
 import { rebuildActions } from './actions.ts'
 import { createRebuildJournal, type RebuildJournal } from './rebuildJournal.ts'
+import * as stackFiles from './restoreStacksAndRules.ts'
 
 const database = openMemoryDatabase()
 const secrets = new Secrets(database, keychain, () => {})
@@ -75,9 +77,10 @@ beforeEach(() => {
   }))
 })
 
-function restore(request: object): Promise<string> {
+function prepare(request: object) {
   const { copies, definitions, stacks } = swarm.context().tools
   const context = swarm.context({
+    connection: { id: `connection${connections}`, name: 'lab' },
     rebuildJournal: () => journal,
     destinationNames: () => ['nas'],
     copies: { ...copies, list: async () => backups, isOwn: ({ swarmId }) => swarmId === 'swarm1' },
@@ -87,8 +90,10 @@ function restore(request: object): Promise<string> {
     ...overrides,
   })
   const action = rebuildCluster.schema.parse({ kind: 'cluster.rebuild', ...request })
-  return swarm.run(rebuildActions['cluster.rebuild'].run(action, context))
+  return [action, context] as const
 }
+
+const restore = (request: object) => swarm.run(rebuildActions['cluster.rebuild'].run(...prepare(request)))
 
 function expectRefused(result: string, message: string): void {
   expect([result, swarm.events]).toEqual([expect.stringMatching(`^refused: .*${message}`), []])
@@ -128,6 +133,7 @@ describe('the restore of a cluster', () => {
   it('starts a service on the node with its restored data, and verifies it', async () => {
     expect(await run()).toMatch(/^converged/)
     expect(swarm.events).toEqual(['restore data on node2', 'start web on node2', 'verify data'])
+    expect(vi.mocked(backupsFeature.verifyServicesStep).mock.calls[0]?.[0].uses).toMatchObject([{ folder: '/data' }])
     expect(journal.read()).toEqual({ scopes: [], nodes: {}, volumes: {} })
   })
 
@@ -166,7 +172,7 @@ describe('the restore of a cluster', () => {
     ['the original service may write to the same share', defineShare, 'same network share'],
     ...Object.entries({
       'a service': () => swarm.add('other', { mounts: files }, swarm.node2),
-      'a stopped service': () => swarm.add('other', { mounts: [folder('/srv/app', true)], replicas: 0 }),
+      'a stopped service': () => swarm.add('other', { mounts: [folder('/mnt'), folder('/srv/app', true)], replicas: 0 }),
       'a stopped container': () => swarm.node2.addContainer('other', files, 'exited'),
       'an orphaned task': () =>
         swarm.node2.addContainer('other', files, 'running', { 'com.docker.swarm.task.id': 't' }),
@@ -180,6 +186,45 @@ describe('the restore of a cluster', () => {
     expectRefused(await run(), message)
     await run({ acceptDataLoss: true })
     if (/already|in use/.test(message)) expect(swarm.events.join()).not.toContain('restore')
+  })
+
+  it('starts each service with its own data, and not with an old copy on another node', async () => {
+    backups = [backupOf('data', 'a'), backupOf('data', 'b'), backupOf('more', 'b')]
+    definition = definitionWith({
+      services: [saved('web', { mounts: data }), saved('other', { mounts: [volume('more')] }, 'b')],
+      data: backups.map((each) => savedData(each, [each.name === 'data' ? 'web' : 'other'])),
+    })
+    await run()
+    expect([swarm.locate('web'), swarm.locate('other'), [...swarm.node2.volumes.keys()]]).toEqual(['node2', 'node3', ['data']])
+  })
+
+  it('does not trust the cached list of backups', async () => {
+    const cached = backups.splice(0)
+    overrides = { cachedBackups: () => cached }
+    expectRefused(await run(), 'no usable backup')
+  })
+
+  it('saves the new constraint to the stack file, so that the next deploy keeps the data', async () => {
+    const prepareChange = vi.spyOn(stacksFeature, 'prepareStackFileChange').mockResolvedValue(new AppError('input.invalid', 'No file.'))
+    definition = { ...definition, services: [{ ...saved('web', { mounts: data }), stack: 'shop' }] }
+    await run()
+    expect(prepareChange.mock.calls[0]?.[1].map(constraintsOf)).toEqual([[], ['node.hostname==node2']])
+  })
+
+  it.each([
+    ['another backup', 'other', false],
+    ['this backup', 'sum', true],
+  ])('with %s restored to a folder, only fills that folder if it matches', async (_, backup, isFill) => {
+    const path = '/srv/app'
+    define({ mounts: files }, path)
+    swarm.node2.paths.set(path, {})
+    const entry = { id: '', backup, isComplete: true }
+    journal.record({ scopes: ['other'], volumes: { [`id-node2/${path}`]: entry, [`id-node2/${path}/media`]: entry } })
+    await run()
+    expect([swarm.events[0], `id-node2/${path}/media` in journal.read().volumes]).toEqual([
+      `${isFill ? 'fill' : 'restore'} ${path} on node2`,
+      isFill,
+    ])
   })
 
   it('needs consent if two volumes with one name meet on a node', async () => {
@@ -217,6 +262,19 @@ describe('the restore of a cluster', () => {
     expectRefused(await run(more), message)
   })
 
+  it('shows the risks in its preview', async () => {
+    backups = []
+    expect((await rebuildActions['cluster.rebuild'].preview(...prepare({ scope }))).dataRisks).toHaveLength(1)
+  })
+
+  it('does not replace the stack files of a running stack', async () => {
+    const restoreRevisions = vi.spyOn(stackFiles, 'restoreRevisions').mockResolvedValue()
+    swarm.add('other', { spec: { Labels: { 'com.docker.stack.namespace': 'running' } } })
+    Object.assign(definition, { stacks: ['running', 'lost'].map((name) => ({ name, revisions: [{ revision: {} }] })) })
+    await run()
+    expect(restoreRevisions.mock.calls.map(([{ name }]) => name)).toEqual(['lost'])
+  })
+
   it('is refused while another restore runs', async () => {
     const second = Promise.withResolvers<string>()
     swarm.on('start web on node2', () => second.resolve(run()))
@@ -236,10 +294,10 @@ describe('the restore of a cluster', () => {
 
   it('resumes on the same node without restoring a volume again', async () => {
     swarm.onRequest = ({ path }) => void (path === '/services/create' && fail())
-    await run()
+    await run({ nodes: { a: 'node3' } })
     swarm.onRequest = () => {}
     expect(await run({ nodes: {} })).toMatch(/^converged/)
-    expect(swarm.events).toEqual(['restore data on node2', 'start web on node2', 'verify data'])
+    expect(swarm.events).toEqual(['restore data on node3', 'start web on node3', 'verify data'])
   })
 
   it('no longer takes a volume for the backup’s data once a service has used it', async () => {
@@ -388,6 +446,7 @@ describe('the restore of a cluster', () => {
         passwords: [{ user: 'postgres', password: 'new' }],
       })
       expect(swarm.events.join()).toContain('verify data,start web')
+      expect(Object.keys(journal.readLogins())).toEqual(isAccepted ? [] : ['id-password'])
     })
   })
 })
@@ -479,6 +538,25 @@ describe('the restore of the lost node1', () => {
     swarm.on('restore data on node2', () => swarm.scale('worker', 1))
     await run()
     expect([swarm.locate('web'), swarm.events.includes('move history')]).toEqual(['node2', false])
+  })
+
+  it('replaces a folder that one service reads and another writes, and restarts a stopped service after a failure', async () => {
+    lose({ mounts: files }, '/srv/app')
+    swarm.add('reader', { mounts: [folder('/srv/app', true)], ...pinned, replicas: 0 })
+    swarm.node2.paths.set('/srv/app', {})
+    swarm.on('restore /srv/app on node2', fail)
+    expect(await run({ acceptDataLoss: true })).toMatch(/^failed: The step failed/)
+    expect(swarm.spec('web').Mode).toEqual({ Replicated: { Replicas: 1 } })
+  })
+
+  it('updates the stack file, and keeps backing up a volume that another service uses', async () => {
+    lose({ mounts: data, ...pinned })
+    swarm.add('other', { mounts: data, constraints: ['node.hostname==node3'] }, swarm.node3)
+    const [followMove, prepareWrite] = [vi.fn(() => []), vi.fn(async () => async () => ({ warnings: [] }))]
+    overrides = { followMove, stackFile: { ...swarm.context().tools.stackFile, prepareWrite } }
+    await run()
+    expect(followMove.mock.calls).toMatchObject([[{ isOldInUse: true }]])
+    expect(prepareWrite.mock.calls).toMatchObject([[{}, { stackFile: true }, expect.anything()]])
   })
 
   it('only fills a read-only folder that the replacement already has', async () => {

@@ -231,6 +231,20 @@ describe('the removal of a version', () => {
   })
 })
 
+it.each([
+  ['database.switch', ['db-16', 'db-14']],
+  ['database.prune', ['db-14']],
+] as const)('%s remembers the remaining versions', async (kind, remaining) => {
+  addDatabase({ spec: { Labels: databaseLabel({ ...record, others: [old, { ...old, volume: 'db-14' }] }) } })
+  const request = { service: 'db', volume: 'db-15' }
+  await swarm.run(
+    kind === 'database.switch'
+      ? databaseActions[kind].run({ kind, ...request }, swarm.context())
+      : databaseActions[kind].run({ kind, ...request }, swarm.context()),
+  )
+  expect(others()).toEqual(remaining)
+})
+
 describe('the removal of a database', () => {
   const { run, preview } = databaseActions['database.remove']
   const removal = (withData: boolean) => ({ kind: 'database.remove', service: 'db', withData }) as const
@@ -275,6 +289,12 @@ describe('a new database', () => {
       Name: 'new-password',
       Labels: toRetainedLabel({ name: 'new', engine: 'postgres', data: old, others: [] }),
     })
+
+  it('avoids the preferred volume name if the node’s volumes cannot be listed', async () => {
+    swarm.node2.isReachable = false
+    await add({ node: 'node2', image: 'postgres:15' })
+    expect(volumeOf(swarm.spec('new'), 'postgres')).toMatch(/^new-15-/)
+  })
 
   it('starts on the node, volume and version of a removed database with its name', async () => {
     retainData()

@@ -11,11 +11,12 @@ import {
 import type { Proposal, ProposedService } from '../../core/actions/proposal.ts'
 import type { ResolvedImage } from '../../core/images/resolveImage.ts'
 import { DockerApiError } from '../../../demo/dockerApiError.ts'
+import { rawSpec } from '../../core/state/read/rawService.ts'
 import { normalizeNode } from '../../core/state/records/nodeRecord.ts'
 import { toStoppedSpec, withStoppedLocation } from '../../core/state/read/stoppedSpec.ts'
 import { toSpecChange } from '../services/index.ts'
 import { asDataLoss, warning, type PreflightContext } from './check.ts'
-import { assertAccepted, createPreflightContext, getStorageFingerprint, runPreflight } from './index.ts'
+import { assertAccepted, assertNotStopped, createPreflightContext, getStorageFingerprint, runPreflight } from './index.ts'
 
 let swarm: MemorySwarm
 beforeEach(() => void (swarm = new MemorySwarm()))
@@ -23,6 +24,7 @@ beforeEach(() => void (swarm = new MemorySwarm()))
 const PGDATA = '/var/lib/postgresql/data'
 const pinned = { constraints: ['node.hostname==node1'] }
 const files = { mounts: [volume('data')] }
+const logs = volume('logs', { Target: '/logs' })
 const anonymous = { image: 'postgres:17', ...pinned }
 const postgres = { ...anonymous, mounts: [volume('data', { Target: PGDATA })] }
 const nfs = {
@@ -138,6 +140,7 @@ it.each<[string, string, ServiceOptions, ServiceOptions, Partial<ProposedService
   ['replacing a volume', 'everyone', files, { mounts: [volume('other')] }],
   ['replacing it on purpose', 'nobody', files, { mounts: [volume('other')] }, { replacedVolumes: ['data'] }],
   ['replacing it while the service stops', 'everyone', files, { mounts: [volume('other')], replicas: 0 }],
+  ['replacing the second volume', 'everyone', { mounts: [logs, volume('data')] }, { mounts: [logs, volume('other')] }],
   ['a constraint for another node', 'everyone', files, { constraints: ['node.hostname==node2'] }],
 ])('%s refuses %s', async (_, expected, before, changes, more) => {
   expect(await findRefused(propose(before, changes, more))).toBe(expected)
@@ -186,6 +189,25 @@ describe('a node change', () => {
   ])('%s refuses %s', async (_, expected, service, changes, more) => {
     swarm.add('db', service)
     expect(await findRefused(changeNode(changes, more))).toBe(expected)
+  })
+
+  it.each<[string, object, () => unknown]>([
+    ['a single file', folder('/srv/a'), () => swarm.node1.paths.set('/srv/a', { kind: 'file' })],
+    ['an external share', logs, () => swarm.node1.addVolume('logs', nfs.DriverConfig.Options)],
+  ])('refuses to drain a service with a volume next to %s', async (_, mount, arrange) => {
+    arrange()
+    swarm.add('db', { mounts: [mount, volume('data')] })
+    expect(await findRefused(changeNode(drain))).toBe('everyone')
+  })
+
+  it.each([
+    ['a database in an anonymous volume', { image: 'postgres:17' }],
+    ['a volume', files],
+    ['a host folder', { mounts: [folder('/srv/a')] }],
+  ])('refuses to drain one of two replicas with %s', async (_, service) => {
+    swarm.add('db', { ...service, replicas: 2 })
+    swarm.tasks.unshift(...swarm.tasks.map((task) => ({ ...task, Slot: 2, NodeID: 'id-node2' })))
+    expect(await findRefused(changeNode(drain))).toBe('everyone')
   })
 
   it('refuses a label that lets a service start away from its data on a node that is down', async () => {
@@ -266,6 +288,16 @@ it.each<[string, string, Partial<ResolvedImage>, ServiceOptions, boolean?]>([
   expect(await findRefused(propose(before, { image: 'web:2' }), { lookUpImage: async () => lookup })).toBe(
     expected,
   )
+})
+
+it('does not let a rule start or change a service of a stopped stack', async () => {
+  const service = swarm.add('db', { spec: { Labels: { 'com.docker.stack.namespace': 'shop' } } })
+  const after = service.Spec
+  swarm.update('db', (spec) => rawSpec.parse(toStoppedSpec(spec, 1)))
+  const proposal = { services: [toSpecChange(service, after)] }
+  await expect(check(proposal, { isUnattended: true })).rejects.toThrow('shop is stopped')
+  for (const resource of [{ kind: 'stack', id: 'shop' }, { kind: 'service', id: 'db' }] as const)
+    expect(() => assertNotStopped([resource], swarm.state())).toThrow('shop is stopped')
 })
 
 it('treats the actions of a rule as unattended', async () => {

@@ -51,7 +51,8 @@ it.each<[string, () => unknown, string | null]>([
 })
 
 it('does not report the creation of a volume that exists with other options', async () => {
-  const spec = { name: 'data', driver: 'local', options: { type: 'tmpfs' }, labels: {} }
+  swarm.node1.addVolume('data', { type: 'nfs', device: ':/a' })
+  const spec = { name: 'data', driver: 'local', options: { type: 'nfs', device: ':/b' }, labels: {} }
   await expect(createVolume(swarm.engine, spec, swarm.context().signal)).rejects.toMatchObject({
     code: 'object.name',
   })

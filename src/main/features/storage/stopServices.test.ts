@@ -51,11 +51,25 @@ describe('a stopped service', () => {
 
   it.each<[string, () => unknown, string]>([
     ['its node is down', () => (swarm.node1.raw.Status.State = 'down'), 'node1 is down'],
+    [
+      'its task never starts',
+      () => swarm.on('start db on node1', () => swarm.tasks.forEach(({ Status }) => (Status.State = 'preparing'))),
+      'have not started',
+    ],
     ['its task fails', () => (swarm.canStart = () => false), 'failed to restart'],
   ])('keeps its constraint if %s', async (_, whileStopped, message) => {
     addDb()
     expect(await stopAndRestart(whileStopped)).toContain(message)
     expect([swarm.locate('db'), constraintsOf(swarm.spec('db'))]).toEqual([null, [PIN]])
+  })
+
+  it('keeps its own constraints, and cannot be rolled back to 0 replicas', async () => {
+    swarm.add('db', { mounts: [volume('data')], constraints: ['node.hostname==node1'] })
+    await stopAndRestart()
+    expect(swarm.services.get('id-db')).toMatchObject({
+      Spec: { TaskTemplate: { Placement: { Constraints: ['node.hostname==node1'] } } },
+      PreviousSpec: swarm.spec('db'),
+    })
   })
 
   it('stays in the journal if it cannot be started', async () => {
@@ -109,6 +123,18 @@ it.each<[string, string, { update?: string; task?: string; replicas?: number }]>
   const pin = { ...db, nodes: ['id-node1', 'id-node2'], constraints: [] }
   const { signal } = swarm.context()
   expect(await checkPin(swarm.engine, pin, swarm.state().nodes, signal)).toMatchObject({ state: expected })
+})
+
+it.each([
+  [1, 'waiting'],
+  [3, 'blocked'],
+])('a pinned service with %i failed tasks and a pending task is %s', async (count, state) => {
+  Object.assign(addDb(), { UpdatedAt: new Date().toISOString() })
+  const [task = expect.unreachable()] = swarm.tasks
+  const failed = { ...task, DesiredState: 'shutdown', Status: { ...task.Status, State: 'failed' } }
+  swarm.tasks = [...Array.from({ length: count }, () => failed), { ...task, Status: { ...task.Status, State: 'pending' } }]
+  const pin = { ...db, nodes: ['id-node1'], constraints: [] }
+  expect(await checkPin(swarm.engine, pin, swarm.state().nodes, swarm.context().signal)).toMatchObject({ state })
 })
 
 it('keeps a service on its node during any update, and during the rollback of that update', async () => {

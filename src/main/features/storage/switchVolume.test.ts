@@ -47,9 +47,9 @@ it('verifies a read-only copy, and removes the old volume last', async () => {
   expect(followMove.mock.calls).toMatchObject([[{ from: 'data', to: 'new', isOldInUse: false }]])
 })
 
-it('keeps the old volume unless its removal is requested', async () => {
-  await migrate({ removeOld: false })
-  expect(volumes()).toContain('data')
+it('keeps a running service on its node, and keeps the old volume unless its removal is requested', async () => {
+  await migrate({ removeOld: false, stopFirst: false })
+  expect([swarm.locate('db'), volumes()]).toEqual(['node1', ['data', 'logs', 'new']])
 })
 
 it('keeps backing up the old volume while a service may use it', async () => {

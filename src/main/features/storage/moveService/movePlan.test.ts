@@ -102,7 +102,7 @@ describe('a move is refused', () => {
     ['a container writes to the volume', () => swarm.node1.addContainer('job', data), /job also uses data/],
     [
       'a container writes to the folder',
-      () => swarm.node1.addContainer('job', [folder('/srv')]),
+      () => swarm.node1.addContainer('job', [folder('/srv/app', true), folder('/srv')]),
       /job also uses/,
     ],
     [
