@@ -96,7 +96,12 @@ it('fails if no data flows for ten minutes', async () => {
 })
 
 it('relays the input, the data and both exit codes through the Docker API', async () => {
-  vi.spyOn(containerExec, 'execStream').mockImplementation(async function* (_, container, _command, { input }) {
+  vi.spyOn(containerExec, 'execStream').mockImplementation(async function* (
+    _,
+    container,
+    _command,
+    { input },
+  ) {
     yield await buffer(input ?? Readable.from([]))
     return { code: Number(container), stderr: '' }
   })

@@ -133,7 +133,9 @@ describe('the restore of a cluster', () => {
   it('starts a service on the node with its restored data, and verifies it', async () => {
     expect(await run()).toMatch(/^converged/)
     expect(swarm.events).toEqual(['restore data on node2', 'start web on node2', 'verify data'])
-    expect(vi.mocked(backupsFeature.verifyServicesStep).mock.calls[0]?.[0].uses).toMatchObject([{ folder: '/data' }])
+    expect(vi.mocked(backupsFeature.verifyServicesStep).mock.calls[0]?.[0].uses).toMatchObject([
+      { folder: '/data' },
+    ])
     expect(journal.read()).toEqual({ scopes: [], nodes: {}, volumes: {} })
   })
 
@@ -172,7 +174,8 @@ describe('the restore of a cluster', () => {
     ['the original service may write to the same share', defineShare, 'same network share'],
     ...Object.entries({
       'a service': () => swarm.add('other', { mounts: files }, swarm.node2),
-      'a stopped service': () => swarm.add('other', { mounts: [folder('/mnt'), folder('/srv/app', true)], replicas: 0 }),
+      'a stopped service': () =>
+        swarm.add('other', { mounts: [folder('/mnt'), folder('/srv/app', true)], replicas: 0 }),
       'a stopped container': () => swarm.node2.addContainer('other', files, 'exited'),
       'an orphaned task': () =>
         swarm.node2.addContainer('other', files, 'running', { 'com.docker.swarm.task.id': 't' }),
@@ -195,7 +198,11 @@ describe('the restore of a cluster', () => {
       data: backups.map((each) => savedData(each, [each.name === 'data' ? 'web' : 'other'])),
     })
     await run()
-    expect([swarm.locate('web'), swarm.locate('other'), [...swarm.node2.volumes.keys()]]).toEqual(['node2', 'node3', ['data']])
+    expect([swarm.locate('web'), swarm.locate('other'), [...swarm.node2.volumes.keys()]]).toEqual([
+      'node2',
+      'node3',
+      ['data'],
+    ])
   })
 
   it('does not trust the cached list of backups', async () => {
@@ -205,7 +212,9 @@ describe('the restore of a cluster', () => {
   })
 
   it('saves the new constraint to the stack file, so that the next deploy keeps the data', async () => {
-    const prepareChange = vi.spyOn(stacksFeature, 'prepareStackFileChange').mockResolvedValue(new AppError('input.invalid', 'No file.'))
+    const prepareChange = vi
+      .spyOn(stacksFeature, 'prepareStackFileChange')
+      .mockResolvedValue(new AppError('input.invalid', 'No file.'))
     definition = { ...definition, services: [{ ...saved('web', { mounts: data }), stack: 'shop' }] }
     await run()
     expect(prepareChange.mock.calls[0]?.[1].map(constraintsOf)).toEqual([[], ['node.hostname==node2']])
@@ -219,7 +228,10 @@ describe('the restore of a cluster', () => {
     define({ mounts: files }, path)
     swarm.node2.paths.set(path, {})
     const entry = { id: '', backup, isComplete: true }
-    journal.record({ scopes: ['other'], volumes: { [`id-node2/${path}`]: entry, [`id-node2/${path}/media`]: entry } })
+    journal.record({
+      scopes: ['other'],
+      volumes: { [`id-node2/${path}`]: entry, [`id-node2/${path}/media`]: entry },
+    })
     await run()
     expect([swarm.events[0], `id-node2/${path}/media` in journal.read().volumes]).toEqual([
       `${isFill ? 'fill' : 'restore'} ${path} on node2`,
@@ -270,7 +282,9 @@ describe('the restore of a cluster', () => {
   it('does not replace the stack files of a running stack', async () => {
     const restoreRevisions = vi.spyOn(stackFiles, 'restoreRevisions').mockResolvedValue()
     swarm.add('other', { spec: { Labels: { 'com.docker.stack.namespace': 'running' } } })
-    Object.assign(definition, { stacks: ['running', 'lost'].map((name) => ({ name, revisions: [{ revision: {} }] })) })
+    Object.assign(definition, {
+      stacks: ['running', 'lost'].map((name) => ({ name, revisions: [{ revision: {} }] })),
+    })
     await run()
     expect(restoreRevisions.mock.calls.map(([{ name }]) => name)).toEqual(['lost'])
   })

@@ -16,7 +16,13 @@ import { normalizeNode } from '../../core/state/records/nodeRecord.ts'
 import { toStoppedSpec, withStoppedLocation } from '../../core/state/read/stoppedSpec.ts'
 import { toSpecChange } from '../services/index.ts'
 import { asDataLoss, warning, type PreflightContext } from './check.ts'
-import { assertAccepted, assertNotStopped, createPreflightContext, getStorageFingerprint, runPreflight } from './index.ts'
+import {
+  assertAccepted,
+  assertNotStopped,
+  createPreflightContext,
+  getStorageFingerprint,
+  runPreflight,
+} from './index.ts'
 
 let swarm: MemorySwarm
 beforeEach(() => void (swarm = new MemorySwarm()))
@@ -140,7 +146,12 @@ it.each<[string, string, ServiceOptions, ServiceOptions, Partial<ProposedService
   ['replacing a volume', 'everyone', files, { mounts: [volume('other')] }],
   ['replacing it on purpose', 'nobody', files, { mounts: [volume('other')] }, { replacedVolumes: ['data'] }],
   ['replacing it while the service stops', 'everyone', files, { mounts: [volume('other')], replicas: 0 }],
-  ['replacing the second volume', 'everyone', { mounts: [logs, volume('data')] }, { mounts: [logs, volume('other')] }],
+  [
+    'replacing the second volume',
+    'everyone',
+    { mounts: [logs, volume('data')] },
+    { mounts: [logs, volume('other')] },
+  ],
   ['a constraint for another node', 'everyone', files, { constraints: ['node.hostname==node2'] }],
 ])('%s refuses %s', async (_, expected, before, changes, more) => {
   expect(await findRefused(propose(before, changes, more))).toBe(expected)
@@ -296,7 +307,10 @@ it('does not let a rule start or change a service of a stopped stack', async () 
   swarm.update('db', (spec) => rawSpec.parse(toStoppedSpec(spec, 1)))
   const proposal = { services: [toSpecChange(service, after)] }
   await expect(check(proposal, { isUnattended: true })).rejects.toThrow('shop is stopped')
-  for (const resource of [{ kind: 'stack', id: 'shop' }, { kind: 'service', id: 'db' }] as const)
+  for (const resource of [
+    { kind: 'stack', id: 'shop' },
+    { kind: 'service', id: 'db' },
+  ] as const)
     expect(() => assertNotStopped([resource], swarm.state())).toThrow('shop is stopped')
 })
 

@@ -53,7 +53,10 @@ describe('a stopped service', () => {
     ['its node is down', () => (swarm.node1.raw.Status.State = 'down'), 'node1 is down'],
     [
       'its task never starts',
-      () => swarm.on('start db on node1', () => swarm.tasks.forEach(({ Status }) => (Status.State = 'preparing'))),
+      () =>
+        swarm.on('start db on node1', () =>
+          swarm.tasks.forEach(({ Status }) => (Status.State = 'preparing')),
+        ),
       'have not started',
     ],
     ['its task fails', () => (swarm.canStart = () => false), 'failed to restart'],
@@ -132,9 +135,14 @@ it.each([
   Object.assign(addDb(), { UpdatedAt: new Date().toISOString() })
   const [task = expect.unreachable()] = swarm.tasks
   const failed = { ...task, DesiredState: 'shutdown', Status: { ...task.Status, State: 'failed' } }
-  swarm.tasks = [...Array.from({ length: count }, () => failed), { ...task, Status: { ...task.Status, State: 'pending' } }]
+  swarm.tasks = [
+    ...Array.from({ length: count }, () => failed),
+    { ...task, Status: { ...task.Status, State: 'pending' } },
+  ]
   const pin = { ...db, nodes: ['id-node1'], constraints: [] }
-  expect(await checkPin(swarm.engine, pin, swarm.state().nodes, swarm.context().signal)).toMatchObject({ state })
+  expect(await checkPin(swarm.engine, pin, swarm.state().nodes, swarm.context().signal)).toMatchObject({
+    state,
+  })
 })
 
 it('keeps a service on its node during any update, and during the rollback of that update', async () => {

@@ -19,8 +19,15 @@ interface Crash {
 
 const action = { kind: 'service.move', service: 'db', node: 'node2', stackFile: false } as const
 
-function start(swarm: MoveFixture, { isForeign = false, readOnly = false, isOneShot = false }: Partial<Crash> = {}) {
-  const clusters = { snapshot: () => swarm.state(), connection: () => sampleConnection({ readOnly }), engine: async () => swarm.engine }
+function start(
+  swarm: MoveFixture,
+  { isForeign = false, readOnly = false, isOneShot = false }: Partial<Crash> = {},
+) {
+  const clusters = {
+    snapshot: () => swarm.state(),
+    connection: () => sampleConnection({ readOnly }),
+    engine: async () => swarm.engine,
+  }
   const moveBackupHistory = vi.fn()
   const { actions } = createMoveFeature(
     { clusters, deps: { isOneShot, log() {} }, work: new AbortController() },
@@ -28,7 +35,8 @@ function start(swarm: MoveFixture, { isForeign = false, readOnly = false, isOneS
       tools: () => swarm.context().tools,
       journal: {
         setRecovery: (id, state) => swarm.context().tools.moves.save(id, moveRecord.nullable().parse(state)),
-        recoveries: () => [...swarm.journal].map(([id, state]) => ({ id, connectionId: 'connection', state, isForeign })),
+        recoveries: () =>
+          [...swarm.journal].map(([id, state]) => ({ id, connectionId: 'connection', state, isForeign })),
         forget() {},
       },
       moveBackupHistory,

@@ -55,7 +55,11 @@ describe('a move is refused', () => {
       () => swarm.node1.addVolume('data', { type: 'ext4', device: '/dev/sdb' }),
       /uses a device/,
     ],
-    ['the volume uses a plugin', () => Object.assign(swarm.node1.volumes.get('data') ?? {}, { Driver: 'plugin' }), /uses a device/],
+    [
+      'the volume uses a plugin',
+      () => Object.assign(swarm.node1.volumes.get('data') ?? {}, { Driver: 'plugin' }),
+      /uses a device/,
+    ],
     ['the target lacks the share', () => swarm.node1.addVolume('data', nfs), /not set up on node2/],
     [
       'the target has another share with that name',
@@ -222,7 +226,10 @@ it.each<[string, () => unknown]>([
   ],
   ['a finished task on the target', () => swarm.node2.addContainer('old', data, 'exited', task)],
   ['a user of the folder on a third node', () => swarm.add('other', { mounts: files }, swarm.node3)],
-  ['a move of other data', () => addOtherMove({ services: [], volumes: [], paths: [{ path: '/mnt', use: 'write', isLeft: true }] })],
+  [
+    'a move of other data',
+    () => addOtherMove({ services: [], volumes: [], paths: [{ path: '/mnt', use: 'write', isLeft: true }] }),
+  ],
   ['a move that has finished', () => addOtherMove({ phase: 'settled' })],
 ])('a move is not affected by %s', async (_, arrange) => {
   addDb()

@@ -242,7 +242,10 @@ it('changes nothing if another move of the service began after the plan', async 
   const action = { kind: 'service.move', service: 'db', node: 'node2', stackFile: false } as const
   const accepted = await runMove(action, swarm.context())
   swarm.journal.set('other', (await planMove(action, swarm.context())).record)
-  expect([await swarm.run(Promise.resolve(accepted)), swarm.events]).toEqual([expect.stringContaining('already being moved'), []])
+  expect([await swarm.run(Promise.resolve(accepted)), swarm.events]).toEqual([
+    expect.stringContaining('already being moved'),
+    [],
+  ])
 })
 
 it('keeps a service in the journal if its spec cannot be read for the revert', async () => {
@@ -257,8 +260,18 @@ it('keeps a service in the journal if its spec cannot be read for the revert', a
 })
 
 it.each<[string, () => unknown, string[], string[]]>([
-  ['a folder with a subfolder', () => addDb([...files, folder('/srv/app/media')]), ['/srv/app'], ['/srv/app', '/srv/app/media']],
-  ['a read-only folder that the target lacks', () => addDb([folder('/srv/app', true)]), ['/srv/app'], ['/srv/app']],
+  [
+    'a folder with a subfolder',
+    () => addDb([...files, folder('/srv/app/media')]),
+    ['/srv/app'],
+    ['/srv/app', '/srv/app/media'],
+  ],
+  [
+    'a read-only folder that the target lacks',
+    () => addDb([folder('/srv/app', true)]),
+    ['/srv/app'],
+    ['/srv/app'],
+  ],
   [
     'a read-only folder that another service keeps reading',
     () => ['db', 'other'].map((name) => swarm.add(name, { mounts: [folder('/srv/app', true)] })),
@@ -277,7 +290,10 @@ it.each<[string, () => unknown, string[], string[]]>([
   swarm.overrides = { followMove }
   arrange()
   expect(await swarm.move()).toMatch(/^converged/)
-  expect([swarm.events.filter((each) => each.startsWith('fill')), followMove.mock.calls.map(([{ from }]) => from)]).toEqual([copied.map((path) => `fill ${path}`), reassigned])
+  expect([
+    swarm.events.filter((each) => each.startsWith('fill')),
+    followMove.mock.calls.map(([{ from }]) => from),
+  ]).toEqual([copied.map((path) => `fill ${path}`), reassigned])
 })
 
 it('copies a single file from the folder around it', async () => {
