@@ -32,6 +32,7 @@ describe('a node that is down', () => {
   })
 
   it.each([
+    ['still has a task there', {}, [taskOf('wiki.1', 'node2')], []],
     ['is pinned to it', { running: 0 }, [lostTask('wiki.1')], []],
     ['is stopped, and its volume is on no other node', { running: 0, desired: 0 }, [], []],
     [
@@ -83,6 +84,13 @@ describe('a share', () => {
     expect(planBackup(cluster, allData).items).toMatchObject([
       { data: { services: ['api', 'web'] }, uses: [{ volume: 'media' }, { volume: 'uploads' }] },
     ])
+  })
+
+  it('is paused for a database that uses it under another volume name', () => {
+    const db = service('db', ['z:/data'], { image: 'redis:7', labels: { 'swarmdeck.backup': 'volume' } })
+    const cluster = inventory([web, db], [...volumes, volume('z', 'node1', ['db'], nfs)])
+    const { items } = planBackup(cluster, only(on('uploads', 'node1'), on('z', 'node1')))
+    expect(items).toMatchObject([{ databases: [{ name: 'db' }] }])
   })
 
   it('is reported if no node has its volume', () => {

@@ -111,3 +111,9 @@ test('a host folder is covered by its own backup or that of a folder above it, u
     ['id-linked', null],
   ])
 })
+
+test('a volume with the name of a database does not count as its dump', () => {
+  const state = { services: byId([postgres('db', 'pg')]), nodes: new Map() }
+  const coverage = computeCoverage(state, new Map(), [backup('volume', 'db', '2026-12-22T03:00:00Z')])
+  expect([...coverage.values()]).toEqual([null])
+})

@@ -152,3 +152,14 @@ test('a failed restore test fails the backup and prevents deletion of older back
   await finish(0)
   expect(prune).toHaveBeenCalledOnce()
 })
+
+test('a backup that is dated in the future does not push out a real one', () => {
+  const series = [9, 2, 1].map((day) => backupAt(timeOf(day)))
+  expect(days(findExpiredBackups(series, undefined, { copies: 1, days: 0 }, new Date(timeOf(3))))).toEqual([1])
+})
+
+test('a small backup whose file is lost does not hide the drop in size of the next one', () => {
+  const lost = backupAt(timeOf(2), { ...SMALL, fileProblem: 'missing' })
+  const [drop] = findSizeDrops([backupAt(timeOf(3), SMALL), lost, backupAt(timeOf(1))])
+  expect(drop?.small.createdAt).toBe(timeOf(3))
+})

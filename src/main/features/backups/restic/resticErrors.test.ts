@@ -31,6 +31,7 @@ test.each([
     'backup.destinationFull',
   ],
   [1, item('write /volume/payroll: no space left on device'), 'operation.failed'],
+  [11, 'Load(<lock/0e5c887c>) failed: key does not exist', 'backup.destinationRefused'],
   [137, '', 'operation.failed'],
 ])('exit code %s with “%s” is %s', (code, stderr, expected) => {
   const error = toResticError({ code, stderr }, { destination: 's3', node: 'node1' })

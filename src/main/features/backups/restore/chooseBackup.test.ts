@@ -18,6 +18,8 @@ test.each<[string, StoredBackup[], string, number]>([
   ['data that has nearly regrown', [onDay(3, { bytes: 900_000 }), onDay(2, SMALL), onDay(1)], 'day3', 2],
   ['an accepted size', [onDay(3, { ...SMALL, sizeAcceptedAt: onDay(3).createdAt }), onDay(2)], 'day3', 1],
   ['the backup of a lost node', [onDay(3, SMALL), onDay(2, ELSEWHERE)], 'day2', 2],
+  ['its own destination', [onDay(3, SMALL), onDay(2, { destination: 'other' })], 'day3', 1],
+  ['no empty backup', [onDay(3, SMALL), onDay(2, { empty: true })], 'day3', 1],
   ['its own swarm', [onDay(3, SMALL), onDay(2, { ...ELSEWHERE, swarmId: 'other' })], 'day3', 1],
   ['its own volume', [onDay(3, SMALL), onDay(2, { ...ELSEWHERE, name: 'other' })], 'day3', 1],
 ])('proposes %s', (_, backups, path, optionCount) => {

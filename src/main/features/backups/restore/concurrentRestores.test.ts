@@ -2,6 +2,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
 import { fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
 import { byId, manager } from '../../../../testing/services/swarmFixtures.ts'
+import { FakeDataSwarm } from '../../../../testing/backups/fakeDataSwarm.ts'
 import { emptyClusterState } from '../../../core/state/clusterState.ts'
 import { assertOnlyRestore } from './concurrentRestores.ts'
 
@@ -32,4 +33,12 @@ it.each([
   const tools = { nodeHost, clusterState: async () => state }
   const result = assertOnlyRestore({ node, volume, share }, tools, new AbortController().signal)
   expect(await result.then(() => 'allowed', String)).toContain(expected)
+})
+
+it.each(['swarmdeck.restore-lock', 'swarmdeck.volume-copy'])('finds %s by the folder that a volume binds', async (label) => {
+  const swarm = new FakeDataSwarm()
+  const { tools, signal } = swarm.context()
+  swarm.node1.addContainer('other', { Labels: { [label]: '/srv/app', 'swarmdeck.backup-scratch': 'other-computer 1 a' } })
+  const target = { node, volume: 'uploads', share: null, hostPath: { path: '/srv/app', keep: [] } }
+  await expect(assertOnlyRestore(target, tools, signal)).rejects.toMatchObject({ code: 'volume.inUse' })
 })

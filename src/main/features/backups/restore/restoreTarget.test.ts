@@ -77,6 +77,18 @@ describe('choosing the node for an in-place restore', () => {
     )
     expect(() => findVolumeInUse(both, { ...usage, origin: 'node1' })).toThrow('each have a volume')
   })
+  it('uses the node on which a container has the volume', () => {
+    const holders = [{ id: 'a', name: 'a', imageId: '', running: true, task: false, copy: false }]
+    const instances = [held('node2'), { ...held('node3'), holders }]
+    expect(findVolumeInUse({ ...both, instances }, usage).node.hostname).toBe('node3')
+  })
+  it('does not take two shares with the same volume name for one', () => {
+    const instances = ['node3', 'node2'].map((name) => ({
+      ...held(name),
+      options: { type: 'nfs', o: 'addr=nas', device: `:/${name}` },
+    }))
+    expect(findVolumeInUse({ ...both, instances }, usage).node.hostname).toBe('node2')
+  })
   it('treats the same host path on two nodes as different data, unless it is shared', () => {
     const instances = ['node3', 'node2'].map((name) => ({ ...held(name), ...bindOptions('/srv/app') }))
     const find = (isShared: boolean) =>

@@ -4,7 +4,7 @@ import type { Access } from '../../../../shared/access/access.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import { backupLocation } from '../../../../shared/model/data/backupDestination.ts'
 import { destinationState } from '../../../../shared/storage/backupOverview.ts'
-import { openMaskedStorage, visibleDestination } from './destinationPrivacy.ts'
+import { maskError, openMaskedStorage, visibleDestination } from './destinationPrivacy.ts'
 import type { BackupStorage } from './storage.ts'
 import { createS3Storage } from './s3Storage.ts'
 
@@ -110,3 +110,9 @@ test.each([bucket, ssh])(
     expect(shownTo('operator', null)).toEqual(state)
   },
 )
+
+test('masks the access key in any message, and does not blame a backup for a failed SSH command', () => {
+  const mask = (error: AppError, place: typeof ssh) => maskError(error, { name: 'nas', place, encrypted: false })
+  expect(mask(new AppError('backup.destinationRefused', 'AKIAKEY has expired.'), bucket).message).not.toMatch(PRIVATE)
+  expect(mask(new AppError('host.commandFailed', 'cat failed.'), ssh).code).toBe('backup.destinationRefused')
+})
