@@ -211,6 +211,17 @@ test('keeps the data of a backup whose manifest cannot be deleted', async () => 
   expect(storage.files.size).toBe(2)
 })
 
+test('does not take the file of a running backup for a leftover, however old it is', async () => {
+  const write = storage.write.bind(storage)
+  vi.spyOn(storage, 'write').mockImplementationOnce(async (path, data) => {
+    await write(path, data)
+    for (const file of storage.files.values()) file.changedAt = new Date(0)
+    await upload()
+  })
+  await upload()
+  expect(storage.files.size).toBe(4)
+})
+
 test('retention keeps the new backup if another run has written a newer one', async () => {
   const [added] = [await store(1), await store(2)]
   expect((await toolsOf(admin).copies.prune(added, { copies: 1, days: 0 }, signal)).deleted).toEqual([])

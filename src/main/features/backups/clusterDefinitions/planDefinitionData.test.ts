@@ -161,11 +161,16 @@ test.each([
 
 test('does not fall back to the backup of another swarm', () => {
   const definition = { services: [savedService('web', ['a'], [uploads])], data: [savedData(full)] }
-  expect(plan(definition, [{ ...full, path: 'other', swarmId: 'other' }]).items).toMatchObject([{ backup: undefined }])
+  expect(plan(definition, [{ ...full, path: 'other', swarmId: 'other' }]).items).toMatchObject([
+    { backup: undefined },
+  ])
 })
 
-test.each(['nfs', 'cifs'])('treats a volume of the type %s as a share, whose files are never replaced', (type) => {
-  const volumes = [{ name: 'uploads', nodeId: 'a', driver: 'local', options: { type }, labels: {} }]
-  const definition = { services: [savedService('web', ['a'], [uploads])], data: [savedData(full)], volumes }
-  expect(plan(definition, [full]).items).toMatchObject([{ isShare: true, backup: full }])
-})
+test.each(['nfs', 'cifs'])(
+  'treats a volume of the type %s as a share, whose files are never replaced',
+  (type) => {
+    const volumes = [{ name: 'uploads', nodeId: 'a', driver: 'local', options: { type }, labels: {} }]
+    const definition = { services: [savedService('web', ['a'], [uploads])], data: [savedData(full)], volumes }
+    expect(plan(definition, [full]).items).toMatchObject([{ isShare: true, backup: full }])
+  },
+)

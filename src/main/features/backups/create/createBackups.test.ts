@@ -12,6 +12,7 @@ import { FakeDataSwarm } from '../../../../testing/backups/fakeDataSwarm.ts'
 import { fromTar, toTar, type FakeNode, type Files } from '../../../../testing/backups/fakeNode.ts'
 import { MemoryStorage, repositoryIn } from '../../../../testing/backups/memoryStorage.ts'
 import { NFS_OPTIONS } from '../../../../testing/backups/servicesAndVolumesFixture.ts'
+import { bindOptions } from '../../../../shared/storage/hostPaths.ts'
 import * as hostPaths from '../../../core/hosts/inspectHostPaths.ts'
 import type { BackupData, ScopedBackups, StoredBackup } from '../backupTypes.ts'
 import * as fullBackups from '../sqlite/archiveWithSqlite.ts'
@@ -185,6 +186,14 @@ describe.each([false, true])('a backup (incremental: %s)', (incremental) => {
     const targets = node.created.flatMap(({ config }) => config.HostConfig.Mounts.map(({ Target }) => Target))
     expect(targets).toContain('/volume/media')
   })
+})
+
+test('pauses the other writers of the folder that a volume binds', async () => {
+  node.addVolume('data', { DriverOpts: bindOptions('/srv/app').options })
+  swarm.addService('web', ['data:/data'])
+  swarm.addService('uploads', ['/srv/app/uploads:/data'])
+  await backUp(volumeOn('data'))
+  expect(reads).toEqual([['web.1 paused', 'uploads.1 paused']])
 })
 
 test('leaves a container paused if someone else paused it', async () => {

@@ -155,7 +155,9 @@ test('a failed restore test fails the backup and prevents deletion of older back
 
 test('a backup that is dated in the future does not push out a real one', () => {
   const series = [9, 2, 1].map((day) => backupAt(timeOf(day)))
-  expect(days(findExpiredBackups(series, undefined, { copies: 1, days: 0 }, new Date(timeOf(3))))).toEqual([1])
+  expect(days(findExpiredBackups(series, undefined, { copies: 1, days: 0 }, new Date(timeOf(3))))).toEqual([
+    1,
+  ])
 })
 
 test('a small backup whose file is lost does not hide the drop in size of the next one', () => {

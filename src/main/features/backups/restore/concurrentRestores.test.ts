@@ -35,10 +35,15 @@ it.each([
   expect(await result.then(() => 'allowed', String)).toContain(expected)
 })
 
-it.each(['swarmdeck.restore-lock', 'swarmdeck.volume-copy'])('finds %s by the folder that a volume binds', async (label) => {
-  const swarm = new FakeDataSwarm()
-  const { tools, signal } = swarm.context()
-  swarm.node1.addContainer('other', { Labels: { [label]: '/srv/app', 'swarmdeck.backup-scratch': 'other-computer 1 a' } })
-  const target = { node, volume: 'uploads', share: null, hostPath: { path: '/srv/app', keep: [] } }
-  await expect(assertOnlyRestore(target, tools, signal)).rejects.toMatchObject({ code: 'volume.inUse' })
-})
+it.each(['swarmdeck.restore-lock', 'swarmdeck.volume-copy'])(
+  'finds %s by the folder that a volume binds',
+  async (label) => {
+    const swarm = new FakeDataSwarm()
+    const { tools, signal } = swarm.context()
+    swarm.node1.addContainer('other', {
+      Labels: { [label]: '/srv/app', 'swarmdeck.backup-scratch': 'other-computer 1 a' },
+    })
+    const target = { node, volume: 'uploads', share: null, hostPath: { path: '/srv/app', keep: [] } }
+    await expect(assertOnlyRestore(target, tools, signal)).rejects.toMatchObject({ code: 'volume.inUse' })
+  },
+)

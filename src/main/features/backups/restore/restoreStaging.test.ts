@@ -54,8 +54,11 @@ describe('the cleanup of staging volumes', { tags: 'linux' }, () => {
     onTestFinished(() => releaseStaging(active))
     releaseStaging(ended)
     node.addVolume('restored-copy', node.volumes.get(ended.staging))
+    const Mounts = [{ Type: 'volume', Source: 'restored-copy', Target: '/data' }]
+    node.addContainer('stopped', { HostConfig: { Mounts } }, 'exited')
     await cleanUp(node)
     expect([...node.volumes.keys()]).toEqual([active.staging, 'restored-copy'])
+    expect(node.containers.has('stopped')).toBe(true)
   })
 
   /** Creates the staging volume of a restore that has ended. */

@@ -16,6 +16,7 @@ import { runToEnd } from '../../../core/actions/steps.ts'
 import { hostScripts } from '../../storage/replaceData/replaceHostPath.ts'
 import { shareScripts } from '../../storage/replaceData/replaceShareContents.ts'
 import { volumeScripts } from '../../storage/replaceData/replaceVolumeContents.ts'
+import { uninterruptibleLabel } from '../../storage/replaceData/scratchContainers.ts'
 import type { ScopedBackups, StoredBackup } from '../backupTypes.ts'
 import * as databases from '../databases/loadDatabase.ts'
 import { restoreBackup } from './restoreBackup.ts'
@@ -89,6 +90,8 @@ describe('a restore in place of a volume', () => {
     expect([duringSwap, swarm.scaled]).toEqual([['web=0'], ['web=0', 'web=1']])
     expect([...node.volumes.keys()].map((name) => node.read(name))).toEqual([RESTORED, OLD])
     expect([...node.containers.keys()]).toEqual(['web.1'])
+    const swap = node.created.find(({ config }) => config.Entrypoint.includes(volumeScripts.swap))
+    expect(swap?.config.Labels).toHaveProperty([uninterruptibleLabel])
     expect(recordLoad.mock.calls).toEqual([[backup, { holds: expect.stringContaining('1 file') }]])
   })
 

@@ -112,7 +112,10 @@ test.each([bucket, ssh])(
 )
 
 test('masks the access key in any message, and does not blame a backup for a failed SSH command', () => {
-  const mask = (error: AppError, place: typeof ssh) => maskError(error, { name: 'nas', place, encrypted: false })
-  expect(mask(new AppError('backup.destinationRefused', 'AKIAKEY has expired.'), bucket).message).not.toMatch(PRIVATE)
+  const mask = (error: AppError, place: typeof ssh) =>
+    maskError(error, { name: 'nas', place, encrypted: false })
+  expect(mask(new AppError('backup.destinationRefused', 'AKIAKEY has expired.'), bucket).message).not.toMatch(
+    PRIVATE,
+  )
   expect(mask(new AppError('host.commandFailed', 'cat failed.'), ssh).code).toBe('backup.destinationRefused')
 })
