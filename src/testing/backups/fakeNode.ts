@@ -6,12 +6,12 @@ import { tmpdir } from 'node:os'
 import { dirname, join, posix, relative } from 'node:path'
 import { Duplex, Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
-import type { DialOptions } from 'docker-modem'
 import { extract, pack } from 'tar-stream'
 import { onTestFinished } from 'vitest'
 import { z } from 'zod'
 import { DockerApiError } from '../../demo/dockerApiError.ts'
 import { readFilters } from '../../demo/http/filters.ts'
+import type { Engine } from '../../main/core/docker/engine.ts'
 import type { Host } from '../../main/core/hosts/host.ts'
 import { hostScripts } from '../../main/features/storage/replaceData/replaceHostPath.ts'
 import { AppError } from '../../shared/errors.ts'
@@ -36,6 +36,8 @@ const containerConfig = z.looseObject({
 })
 const volumeConfig = z.object({ Driver: z.string().default('local'), DriverOpts: strings, Labels: strings })
 const dialOptions = z.looseObject({ _query: z.looseObject({}).optional(), _body: z.unknown().optional() })
+
+type DialOptions = Parameters<Engine['docker']['modem']['dial']>[0]
 
 export interface FakeContainer {
   readonly name: string
