@@ -4,7 +4,8 @@ import { mkdirSync, mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import * as timers from '../../../../shared/util/pause.ts'
 import type { PipeCommand, Transfer } from '../../../core/transfer/transfer.ts'
 import { createLocalShell } from '../../../../testing/storage/localShell.ts'
 import { isUntouched, parseFileList } from './fileList.ts'
@@ -81,9 +82,10 @@ describe('copying a volume in passes', { tags: 'linux', timeout: 60_000 }, () =>
     ['a new file', 'touch new'],
     ['a removed file', 'rm small'],
     ['another mode', 'chmod 600 small'],
+    ['one changed block', 'echo changed | dd of=large conv=notrunc status=none'],
   ])('notices %s on the target', async (_, change) => {
     const { sh, sync } = createFolders()
-    sh('source', 'echo 1 >small')
+    sh('source', 'echo 1 >small; truncate -s 4M large')
     await sync.runPass({ isLive: false, signal })
     sh('target', change)
     expect(await sync.hasTargetChanged(signal)).toBe(true)
@@ -111,6 +113,15 @@ describe('copying a volume in passes', { tags: 'linux', timeout: 60_000 }, () =>
     sh('source', 'mkdir folder; chown 70:71 . folder')
     await sync.runPass({ isLive: false, signal })
     expect(sh('target', 'stat -c %u:%g . folder')).toBe('70:71\n70:71\n')
+  })
+
+  test('waits for the next second and flushes before a live checksum, so that a later write changes the ctime', async () => {
+    const { sh, sync } = createFolders()
+    sh('bin', `rm sync; echo 'touch "$PWD.flushed"' >sync; chmod +x sync; echo 1 >../source/small`)
+    const wait = vi.spyOn(timers, 'pause').mockResolvedValue()
+    await sync.runPass({ isLive: true, signal })
+    expect(wait.mock.lastCall?.[0]).toBeGreaterThan(1000)
+    expect(sh('.', 'ls')).toContain('source.flushed')
   })
 
   test('skips the holes of a sparse file', async () => {
