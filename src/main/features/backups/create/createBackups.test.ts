@@ -70,7 +70,7 @@ async function consume(data: BackupData): Promise<Files> {
   return { snapshot: (await data.createSnapshot()).id }
 }
 
-function backUp(changes: Partial<BackupAction> = {}, tools: Partial<AllTools> = {}, stop = signal) {
+function backUp(changes: Partial<BackupAction> = {}, tools: Partial<AllTools> = {}) {
   const copies: ScopedBackups = {
     ...toolsWith({}).copies,
     isIncremental: () => isIncremental,
@@ -87,7 +87,7 @@ function backUp(changes: Partial<BackupAction> = {}, tools: Partial<AllTools> = 
   }
   const action = { kind: 'backup.create', destination: 'nas', sources: [], meanwhile: 'pause' } as const
   const context = swarm.context({ copies, ...tools })
-  return swarm.run(() => createBackups({ ...action, sources: [], ...changes }, context), stop)
+  return swarm.run(() => createBackups({ ...action, sources: [], ...changes }, context))
 }
 
 const fail = (code: AppError['code']) => (): never => {

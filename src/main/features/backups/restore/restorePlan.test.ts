@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest'
-import { byId, manager, nodeOf } from '../../../../testing/services/swarmFixtures.ts'
+import { byId, manager, nodeOf, taskOf } from '../../../../testing/services/swarmFixtures.ts'
 import type { Service } from '../../../../shared/model/swarm/service.ts'
 import { bindOptions } from '../../../../shared/storage/hostPaths.ts'
 import { toolsWith, type AllTools } from '../../../../testing/actions/actionDepsFixture.ts'
@@ -206,6 +206,16 @@ describe('the plan of a restore', { tags: 'posix' }, () => {
       expect((await plan()).mounted).toEqual([{ nodeId: 'id-node1', volume: source }])
     },
   )
+
+  it('stops a service whose only task has ended on another node, because it may start on this one', async () => {
+    useVolume('/srv/app')
+    swarm.addService('worker', ['/srv/app:/data'], { node: 'node2' })
+    const tasks = byId([taskOf('web.1', 'node1'), taskOf('worker.1', 'node2', { phase: 'ended' })])
+    const { users } = await planRestore(
+      ...prepare({ clusterState: async () => ({ ...swarm.state(), tasks }) }),
+    )
+    expect(users.map(({ name }) => name)).toEqual(['web', 'worker'])
+  })
 
   it('stops the services on all nodes that mount the share or a folder in it, under any name', async () => {
     const optionsOf = (device: string) => ({ ...NFS_OPTIONS, device })
