@@ -33,3 +33,7 @@ it('requires the Origin to match the Host', () => {
   expect(isOriginAllowed('null', '127.0.0.1:7780')).toBe(false)
   expect(isOriginAllowed('', '127.0.0.1:7780')).toBe(false)
 })
+
+it('treats every address in 127.0.0.0/8 as loopback', () => {
+  expect(isHostAllowed('10.0.0.5', names, '127.0.0.2')).toBe(false)
+})

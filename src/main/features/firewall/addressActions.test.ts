@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { startFirewallSwarm, taggedRule } from '../../../testing/nodes/fakeFirewallNode.ts'
+import { startFirewallSwarm, taggedRule, userRule } from '../../../testing/nodes/fakeFirewallNode.ts'
 import { run, runSteps } from '../../../testing/nodes/nodeActionFixture.ts'
 
 async function change(
@@ -39,6 +39,10 @@ describe('allowing an address', () => {
 
 describe('revoking an address', () => {
   const revoke = change.bind(null, 'cluster.revokeAddress')
+
+  it('warns if the user’s own rule still allows it', async () => {
+    expect((await revoke('10.0.0.7', { rules: [userRule('10.0.0.7')] })).detail).toContain('may still allow')
+  })
 
   it('finds an IPv6 address in any notation', async () => {
     const { states } = await revoke('FD00:0::7', { allowed: ['10.0.0.1', 'extra,fd00::7'] })

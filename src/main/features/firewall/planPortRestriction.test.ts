@@ -36,6 +36,7 @@ it('applies the requested additions and revocations, but never revokes a node', 
 
 it('changes only the selected nodes, and still allows the others', async () => {
   expect(await plan([{}, {}], { nodeIds: ['id-node2'] })).toMatchObject({
+    dataPathPort: 4789,
     targets: [{ id: 'id-node2' }],
     lines: ['10.0.0.1', '10.0.0.2'],
   })

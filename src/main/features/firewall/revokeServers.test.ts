@@ -79,3 +79,11 @@ it.each(['inactive', 'active', 'pending', 'locked', 'error'])(
     expect(host.state).toMatchObject(hasLeft ? { allowed: null, rules: [userRule(OTHER)] } : before)
   },
 )
+
+it('removes the tagged rules of a server that has left and had no restriction', async () => {
+  const swarm = await startFakeSwarm()
+  swarm.intercept = () => ({ body: { Swarm: { LocalNodeState: 'inactive' } } })
+  const host = fakeFirewallNode({ rules: [taggedRule(OTHER)] }, swarm.engine)
+  await removeRulesAfterLeave(host, new AbortController().signal)
+  expect(host.state.rules).toEqual([])
+})
