@@ -43,7 +43,7 @@ await Promise.all([
   // Use one type checker thread. The default of four threads duplicates work and takes twice the CPU time.
   part('types', () => check('typescript/bin/tsc', '--noEmit', '--checkers', '1')),
   part('lint', lint),
-  part('format', () => check('prettier/bin/prettier.cjs', '--check', '--log-level', 'warn', '.')),
+  part('format', () => check('oxfmt/bin/oxfmt', '--check')),
 ])
 run.end()
 

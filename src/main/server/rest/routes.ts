@@ -30,7 +30,7 @@ import * as volumes from './handlers/volumes.ts'
 const longWaitOptions = { waitSeconds: LONG_WAIT_SECONDS }
 const appActionOptions = { ...longWaitOptions, precondition: apps.findApp }
 
-// prettier-ignore
+// oxfmt-ignore
 export const routes: readonly Route[] = [
   route('GET', '/api/openapi.json', 'Get the OpenAPI document', serveOpenApi(() => routes)),
   route('POST', '/api/actions', 'Run or preview any action', actions.run),
