@@ -38,7 +38,8 @@ export interface PlacementRemedy {
     readonly label: string
     /** The action to run, or the page to open. */
     readonly does:
-      ActionInput | { readonly open: 'node' | 'service' | 'logs' | 'edit' | 'restore'; readonly name: string }
+      | ActionInput
+      | { readonly open: 'node' | 'service' | 'logs' | 'edit' | 'restore'; readonly name: string }
   }
 }
 

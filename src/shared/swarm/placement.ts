@@ -28,7 +28,14 @@ export interface Load {
 
 /** Why a node cannot take a task. */
 export type Obstacle =
-  'down' | 'inactive' | 'constraints' | 'platform' | 'plugin' | 'hostPort' | 'full' | 'resources'
+  | 'down'
+  | 'inactive'
+  | 'constraints'
+  | 'platform'
+  | 'plugin'
+  | 'hostPort'
+  | 'full'
+  | 'resources'
 
 export interface PlacementFailure {
   readonly node: SwarmNode

@@ -223,10 +223,7 @@ async function withTasks(
   const iterations = new Map<unknown, number>(found.map((raw) => [raw.ID, iterationOf(raw['JobStatus'])]))
   const isCurrentRun = (task: unknown): boolean =>
     iterationOf(task) === iterations.get(getPath(task, 'ServiceID'))
-  const read = async (
-    ids: readonly string[],
-    filters: Readonly<Record<string, string[]>>,
-  ): Promise<Task[]> =>
+  const read = async (ids: readonly string[], filters: Readonly<Record<string, string[]>>): Promise<Task[]> =>
     ids.length === 0 ? [] : readTasks(engine, { service: ids, ...filters }, names, signal, isCurrentRun)
   const rolledBackIds = [...services.values()].filter(isPausedOrRolledBack).map(({ id }) => id)
   const tasks = await read([...services.keys()], { '_up-to-date': ['true'] })

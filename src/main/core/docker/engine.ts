@@ -30,4 +30,8 @@ export interface EngineRequest {
 }
 
 export type QueryValue =
-  string | number | boolean | readonly string[] | Readonly<Record<string, readonly string[]>>
+  | string
+  | number
+  | boolean
+  | readonly string[]
+  | Readonly<Record<string, readonly string[]>>

@@ -64,11 +64,9 @@ describe('a host', () => {
       await search()
       expect(fixture.addresses()).toHaveLength(tried)
       fixture.machines.set('ops@10.0.0.12', { nodeId: 'n2' })
-      fixture.engines
-        .get('n2')
-        ?.stub('/info', {
-          body: { Swarm: { NodeID: 'n2', LocalNodeState: 'active', ControlAvailable: true } },
-        })
+      fixture.engines.get('n2')?.stub('/info', {
+        body: { Swarm: { NodeID: 'n2', LocalNodeState: 'active', ControlAvailable: true } },
+      })
       vi.setSystemTime(Date.now() + (when === 'after 15 minutes' ? 15 * 60_000 : 1000))
       if (when === 'after a successful test') await fixture.testNode('n2')
       expect(await fixture.links.otherManager(id, never)).toMatchObject({ nodeId: 'n2' })

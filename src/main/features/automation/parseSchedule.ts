@@ -246,8 +246,10 @@ function parseDaysOfMonth(text: string): Days | null {
   const monthly = '(?:monthly|(?:every|each|once a) month)'
   const daysText = new RegExp(`^${monthly}$`).test(text)
     ? '1st'
-    : (new RegExp(`^(?:monthly )?(?:on |every )?(?:the )?(.+) of (?:the|each|every) month$`).exec(text) ??
-        new RegExp(`^${monthly},? on (?:the |day )?(.+)$`).exec(text))?.[1]
+    : (
+        new RegExp(`^(?:monthly )?(?:on |every )?(?:the )?(.+) of (?:the|each|every) month$`).exec(text) ??
+        new RegExp(`^${monthly},? on (?:the |day )?(.+)$`).exec(text)
+      )?.[1]
   if (daysText === undefined) return null
   if (/^last(?: day)?$/.test(daysText)) return { fields: 'L * *', words: 'last day of the month' }
   const [, week = '', dayName = ''] = /^(\w+) (\w+)$/.exec(daysText) ?? []

@@ -29,7 +29,8 @@ type RepositoryRef = Pick<Repository, 'destination' | 'path'>
  * After a zstd stream ends, `bytes()` returns its uncompressed size.
  */
 export type StreamedData =
-  AsyncIterable<Uint8Array> | { readonly zstd: AsyncIterable<Uint8Array>; bytes(): number }
+  | AsyncIterable<Uint8Array>
+  | { readonly zstd: AsyncIterable<Uint8Array>; bytes(): number }
 
 /** An incremental backup, which a node writes into `repository` when `createSnapshot` is called. */
 export interface SnapshotData {

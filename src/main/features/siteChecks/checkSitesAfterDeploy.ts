@@ -56,7 +56,8 @@ interface GuardedSite extends ListedSite {
 }
 
 type Outcome = { readonly site: GuardedSite } & (
-  { readonly state: 'up' | 'protected' | 'unknown' } | { readonly state: 'down'; readonly probe: ProbeResult }
+  | { readonly state: 'up' | 'protected' | 'unknown' }
+  | { readonly state: 'down'; readonly probe: ProbeResult }
 )
 
 const urlsOf = (sites: readonly ListedSite[]): string => formatList([...new Set(sites.map(({ url }) => url))])

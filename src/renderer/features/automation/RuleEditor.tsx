@@ -78,7 +78,9 @@ const SINGLE_ACTION_TRIGGERS = [
 ] as const
 
 type Screen =
-  { readonly kind: 'rule' } | { readonly kind: 'add' } | { readonly kind: 'step'; readonly step: RuleStep }
+  | { readonly kind: 'rule' }
+  | { readonly kind: 'add' }
+  | { readonly kind: 'step'; readonly step: RuleStep }
 
 const nameSchema = z.object({ name: automationRule.shape.name })
 

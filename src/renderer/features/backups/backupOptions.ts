@@ -36,10 +36,7 @@ export const isIntegerInRange = (value: string | number, min: number, max: numbe
   typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max
 
 /** Undefined while a field is invalid. */
-export const toRetention = ({
-  copies,
-  days,
-}: Pick<BackupOptions, 'copies' | 'days'>): BackupAction['keep'] =>
+export const toRetention = ({ copies, days }: Pick<BackupOptions, 'copies' | 'days'>): BackupAction['keep'] =>
   isIntegerInRange(copies, 1, 1000) && isIntegerInRange(days, 0, 3650) ? { copies, days } : undefined
 
 /** Undefined while the field is invalid. */

@@ -20,11 +20,7 @@ export interface VolumeForFile {
   readonly password?: string
 }
 
-const withPassword = (
-  source: StackSource,
-  { password = '' }: VolumeForFile,
-  variable: string,
-): StackSource =>
+const withPassword = (source: StackSource, { password = '' }: VolumeForFile, variable: string): StackSource =>
   password === '' ? source : { ...source, env: { ...source.env, [variable]: escapePassword(password) } }
 const defaultPasswordVariable = 'SHARE_PASSWORD'
 /**

@@ -47,7 +47,8 @@ export function fieldsFromAddress(text: string): Partial<ShareForm> | null {
 }
 
 export type ParsedShareForm =
-  { readonly share: Share; readonly password: string } | { readonly errors: Readonly<Record<string, string>> }
+  | { readonly share: Share; readonly password: string }
+  | { readonly errors: Readonly<Record<string, string>> }
 
 /**
  * Returns the parsed share, or error messages by field. For a local volume, there is no share to parse, so

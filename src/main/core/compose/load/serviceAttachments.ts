@@ -224,7 +224,8 @@ const serviceNetworkOf = (tree: Tree): ComposeNetworkUse => ({
 // Parses the short port syntax: `80`, `8080:80`, `9090-9092:80-82/udp`, `127.0.0.1:80:80`.
 
 export type ParsedPorts =
-  { readonly ports: readonly ComposePort[]; readonly address: string | null } | { readonly problem: string }
+  | { readonly ports: readonly ComposePort[]; readonly address: string | null }
+  | { readonly problem: string }
 
 interface Range {
   readonly from: number

@@ -28,12 +28,8 @@ export function deriveKey(
   const cost = 2 ** workFactor
   const options = { cost, blockSize: BLOCK_SIZE, maxmem: 128 * BLOCK_SIZE * cost + 2 ** 20 }
   const key = new Promise<Uint8Array>((resolve, reject) =>
-    scrypt(
-      passphrase,
-      Buffer.concat([Buffer.from(saltPrefix), salt]),
-      KEY_BYTES,
-      options,
-      (error, derived) => (error === null ? resolve(derived) : reject(error)),
+    scrypt(passphrase, Buffer.concat([Buffer.from(saltPrefix), salt]), KEY_BYTES, options, (error, derived) =>
+      error === null ? resolve(derived) : reject(error),
     ),
   )
   const forget = (): void => void recentKeys.delete(id)

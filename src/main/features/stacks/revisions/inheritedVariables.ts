@@ -23,7 +23,8 @@ export interface SourceWithInheritedVariables {
  * and even the names of the variables are unknown.
  */
 export type LostVariables =
-  { readonly revision: number; readonly names: readonly string[] } | { readonly revision: null }
+  | { readonly revision: number; readonly names: readonly string[] }
+  | { readonly revision: null }
 
 /**
  * Adds the variables that were saved with the revision in `source.variablesOf`. A saved variable is skipped

@@ -21,7 +21,14 @@ export interface TemplateDefinition {
   /** A short description. It is part of the template's hash, so changing it marks deployed stacks as outdated. */
   readonly sentence: string
   readonly category:
-    'Files' | 'Websites' | 'Media' | 'Passwords' | 'Office' | 'Development' | 'Monitoring' | 'Network'
+    | 'Files'
+    | 'Websites'
+    | 'Media'
+    | 'Passwords'
+    | 'Office'
+    | 'Development'
+    | 'Monitoring'
+    | 'Network'
   readonly memory: string
   readonly storage?: string
   /**

@@ -27,7 +27,8 @@ export const toAdvancedForm = ({ options, verifyImage }: SetupChoices): Advanced
 })
 
 type ParseResult =
-  { readonly choices: Pick<SetupChoices, 'options' | 'verifyImage'> } | { readonly errors: AdvancedErrors }
+  | { readonly choices: Pick<SetupChoices, 'options' | 'verifyImage'> }
+  | { readonly errors: AdvancedErrors }
 
 /** Options that the form does not include keep their current values. */
 export function parseAdvancedForm(form: AdvancedForm, current: SetupChoices): ParseResult {
