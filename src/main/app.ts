@@ -155,7 +155,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     git: stacks.git,
     tools: previewTools,
   })
-  const siteChecks = createSiteChecksFeature(core, previewTools)
+  const siteChecks = createSiteChecksFeature(core, repeatingTools)
   const apps = createAppsFeature(core, {
     checkApp: siteChecks.checkApp,
     git: stacks.git,

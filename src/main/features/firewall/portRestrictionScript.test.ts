@@ -147,7 +147,7 @@ it('holds a lock while it changes the rules', async () => {
   expect(host.exists('/run/locked')).toBe(true)
 })
 
-it('loads no rules that it could not undo by itself', async () => {
+it('loads no rules that it could not undo automatically', async () => {
   const { host, tryRules, admitted } = createNode()
   host.remove('/bin/setsid')
   await expect(tryRules('run', NEW)).rejects.toThrow('setsid is not installed')
