@@ -122,6 +122,13 @@ describe('the key of a transfer', { tags: 'linux' }, () => {
     expect(fs.readdirSync(join(home, '.ssh'))).toEqual(['authorized_keys'])
   })
 
+  it('is not added to a file of another user', { tags: 'root' }, async () => {
+    fs.chownSync(file, 70, 70)
+    const { isAuthorized, finish } = await authorize()
+    await finish()
+    expect(isAuthorized).toBe(false)
+  })
+
   it('is not added to a file with hard links', async () => {
     fs.linkSync(file, join(home, 'keys'))
     expect((await authorize()).isAuthorized).toBe(false)

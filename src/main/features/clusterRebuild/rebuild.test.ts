@@ -333,6 +333,54 @@ describe('the restore of a cluster', () => {
     expect([await run(), swarm.events]).toEqual([expect.stringMatching(/^failed: .*in use by late/), []])
   })
 
+  it.each<[string, (addVolume: () => void) => unknown, string]>([
+    [
+      'appears after the plan',
+      (add) => (overrides.adoptCredentials = async () => add()),
+      'different options',
+    ],
+    ['replaces the created volume', (add) => swarm.on('create volume data on node2', add), 'another volume'],
+  ])('does not restore a bound folder if another volume %s', async (_, arrange, message) => {
+    const options = { type: 'none', o: 'bind', device: '/srv/app' }
+    define({ mounts: data }, 'data', {
+      volumes: [{ name: 'data', nodeId: 'a', driver: 'local', options, labels: {} }],
+    })
+    arrange(() => swarm.node2.addVolume('data'))
+    expect(await run()).toMatch(new RegExp(`^failed: .*${message}`))
+    expect(swarm.events.join()).not.toMatch(/restore|start/)
+  })
+
+  it('attaches a service to the swarm network with the saved name, not to a local network', async () => {
+    define({ mounts: data, networks: ['old-backend'] }, 'data', { networks: [savedObject('backend')] })
+    Object.assign(swarm.addObject('networks', { Name: 'backend' }), { Id: 'local', Scope: 'local' })
+    swarm.addObject('networks', { Name: 'backend' })
+    await run()
+    expect(swarm.spec('web').TaskTemplate['Networks']).toEqual([{ Target: 'id-backend' }])
+  })
+
+  it('needs every build secret of an app, and overwrites none that is stored', async () => {
+    const source = { url: 'https://git.example/web', ref: '', path: '' }
+    const Labels = toAppRecordLabel({
+      source,
+      type: 'dockerfile',
+      port: 80,
+      versions: [],
+      buildSecrets: ['A', 'B', 'C'],
+    })
+    define({ mounts: data, spec: { Labels } }, 'data', {
+      buildSecrets: [{ app: 'web', values: { A: 'backup', B: 'backup' } }],
+    })
+    vi.spyOn(apps, 'restoreAppImage').mockImplementation(async function* ({ spec }) {
+      yield { detail: '' }
+      return spec
+    })
+    const save = vi.fn(async () => {})
+    overrides = { buildSecrets: { get: () => ({ A: 'stored' }), save } }
+    expectRefused(await run(), 'needs a value for web/C')
+    await run({ secrets: { 'web/A': 'entered', 'web/C': 'entered' } })
+    expect(save.mock.calls).toEqual([['web', { A: 'stored', B: 'backup', C: 'entered' }]])
+  })
+
   it('only fills a folder that an earlier attempt has restored', async () => {
     define({ mounts: files }, '/srv/app')
     swarm.onRequest = ({ path }) => void (path === '/services/create' && fail())

@@ -104,16 +104,41 @@ describe.each(shells)('copying a volume in $name', ({ words: [program = '', ...r
   })
 
   // Skipped for BusyBox, which uses its built-in sync instead of the fake sync on the PATH.
-  it.each(['echo PRECIOUS >data.db', 'rm data.db', 'rmdir empty'])(
+  it.each(['echo PRECIOUS >data.db', 'rm data.db', 'rmdir empty', 'rm link'])(
     'fails if the copy differs after "%s"',
     needs('a shell without a built-in sync', program === 'sh'),
     async (damage) => {
       mkdirSync(join(from, 'empty'))
+      symlinkSync('/nowhere', join(from, 'link'))
       writeFileSync(join(folder, 'sync'), `#!/bin/sh\ncd '${to}' && ${damage}\n`, { mode: 0o755 })
       expect(await copy('env', `PATH=${folder}:${process.env['PATH']}`)).toMatchObject({
         code: 'host.commandFailed',
         message: expect.stringContaining('does not match'),
       })
+    },
+  )
+
+  it(
+    'fails if cp fails, even without a comparison',
+    needs('a shell without a built-in cp', program === 'sh'),
+    async () => {
+      mode = 'copy'
+      symlinkSync('/bin/false', join(folder, 'cp'))
+      expect(await copy('env', `PATH=${folder}:${process.env['PATH']}`)).toMatchObject({
+        code: 'host.commandFailed',
+      })
+    },
+  )
+
+  it(
+    'fails if the target ignores chown, as CIFS does',
+    needs('root, and a shell without a built-in chown', isRoot && program === 'sh'),
+    async () => {
+      chownSync(join(from, 'data.db'), 999, 998)
+      symlinkSync('/bin/true', join(folder, 'chown'))
+      expect((await copy('env', `PATH=${folder}:${process.env['PATH']}`))?.message).toContain(
+        'cannot preserve',
+      )
     },
   )
 
@@ -143,7 +168,7 @@ describe.each(shells)('copying a volume in $name', ({ words: [program = '', ...r
     expect(readdirSync(join(from, inner))).toEqual([])
   })
 
-  it.each(['data.db', '.env', 'two words'])('refuses to overwrite %s', async (name) => {
+  it.each(['data.db', '.env', '..data', 'two words'])('refuses to overwrite %s', async (name) => {
     writeFileSync(join(from, name), 'of the volume')
     writeFileSync(join(to, name), 'of others')
     expect(await copy()).toMatchObject({
@@ -153,6 +178,17 @@ describe.each(shells)('copying a volume in $name', ({ words: [program = '', ...r
     })
     expect(readdirSync(to)).toEqual([name])
     expect(readFileSync(join(to, name), 'utf8')).toBe('of others')
+  })
+
+  it('refuses to replace a file with a broken link', async () => {
+    symlinkSync('missing', join(from, 'link'))
+    writeFileSync(join(to, 'link'), 'of others')
+    expect((await copy())?.message).toContain('already contains link')
+  })
+
+  it('refuses to merge a lost+found folder that has files', async () => {
+    for (const each of [from, to]) mkdirSync(join(each, 'lost+found', '#12'), { recursive: true })
+    expect((await copy())?.message).toContain('already contains lost+found')
   })
 
   it('does not follow an existing symbolic link with the same name', async () => {

@@ -124,6 +124,22 @@ describe('an image', () => {
   })
 })
 
+test.each([
+  [['node1'], 'node2', []],
+  [['node1', 'node2'], undefined, ['missing']],
+])(
+  'if the export of an image is incomplete on %j, saves it from %s',
+  async (incomplete, saved, severities) => {
+    for (const Id of ['node1', 'node2'] as const) swarm[Id].intercept = () => ({ Id })
+    const { images, gaps } = await saveImages(
+      { services: [savedService('web', ['id-node1', 'id-node2'], [])], data: [] },
+      async (imageId) => (incomplete.includes(imageId) ? damaged() : { imageId, path: '', storedBytes: 1 }),
+      swarm.context(),
+    )
+    expect([images[0]?.archive?.imageId, gaps.map(({ severity }) => severity)]).toEqual([saved, severities])
+  },
+)
+
 describe('the test of a definition', () => {
   const restic = { repository: 'repo-1', passwordHash: '', snapshotBytes: 1 }
   const backup = backupAt('2026-01-01T00:00:00.000Z', { restic })

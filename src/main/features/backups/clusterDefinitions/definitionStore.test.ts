@@ -5,7 +5,7 @@ import { MemoryStorage } from '../../../../testing/backups/memoryStorage.ts'
 import { createFileEntry, createTarStream } from '../../../core/docker/tar.ts'
 import { chunksToStream } from '../chunksToStream.ts'
 import { DEMO_PASSPHRASE } from '../encryption/demoEncryption.ts'
-import { encrypt } from './definitionFiles.ts'
+import { encrypt, readDefinitionManifest } from './definitionFiles.ts'
 import { contentPath, seriesFolder } from './definitionPaths.ts'
 import { createDefinitionStore, type DefinitionStore } from './definitionStore.ts'
 
@@ -40,6 +40,16 @@ async function add(imageIds: string[] = [], changes = {}) {
 }
 
 const makeEverythingOld = (): void => storage.files.forEach((file) => (file.changedAt = new Date(0)))
+
+test('refuses a manifest of more than 8 MiB', async () => {
+  await add()
+  const path = storage.paths().find((each) => each.endsWith('.manifest.json')) ?? ''
+  storage.onWrite = (_, data) => Buffer.concat([data, Buffer.alloc(8 * 2 ** 20, ' ')])
+  await storage.write(path, storage.read(path))
+  await expect(readDefinitionManifest(storage, path, signal)).rejects.toMatchObject({
+    code: 'backup.damaged',
+  })
+})
 
 test('encrypts definitions and images', async () => {
   await add(['a'])

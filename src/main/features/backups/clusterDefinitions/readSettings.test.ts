@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
+import type { Action } from '../../../../shared/actions/index.ts'
 import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
 import { definitionWith, savedService } from '../../../../testing/backups/definitionFixture.ts'
 import { sampleState } from '../../../../testing/state/samples.ts'
@@ -6,15 +7,17 @@ import { openMemoryDatabase } from '../../../core/store/database.ts'
 import { Secrets } from '../../../core/store/secrets.ts'
 import { readSettings } from './readSettings.ts'
 
+const safe = { persistent: false, reason: null, seal: async () => Buffer.alloc(0), open: async () => '' }
+const secrets = new Secrets(openMemoryDatabase(), safe, () => {})
+
 test.each([true, false])(
   'includes registry credentials only together with secret values: %s',
   (secretValues) => {
-    const safe = { persistent: false, reason: null, seal: async () => Buffer.alloc(0), open: async () => '' }
     const deps = {
       ...toolsWith({
         savedCredentials: () => ({ serveraddress: 'docker.io', username: 'ann', password: 'hunter2' }),
       }),
-      secrets: new Secrets(openMemoryDatabase(), safe, () => {}),
+      secrets,
       allRules: () => [],
     }
     const swarm = definitionWith({ services: [savedService('web', [], [])] })
@@ -26,3 +29,37 @@ test.each([true, false])(
     expect(settings.gaps).toMatchObject(secretValues ? [] : [{ kind: 'credentials' }])
   },
 )
+
+function readRules(rule: { actions: Action[]; fromLabels?: boolean; tokenId?: string }) {
+  const services = [savedService('web', [], [{ Type: 'volume', Source: 'data', Target: '/data' }])]
+  const deps = {
+    ...toolsWith({ savedCredentials: () => null }),
+    secrets,
+    allRules: vi.fn().mockReturnValue([rule]),
+  }
+  const request = { swarmId: 'a', stack: 'shop', state: sampleState({}), secretValues: false }
+  return readSettings({ ...request, swarm: definitionWith({ services }) }, deps).rules
+}
+const scale = (service: string): Action => ({ kind: 'service.scale', service, replicas: 1 })
+const backup = { kind: 'backup.create', destination: 'nas', meanwhile: 'run' } as const
+const backUpVolumes = (...volumes: string[]): Action => ({
+  ...backup,
+  sources: volumes.map((volume) => ({ kind: 'volume', volume, node: 'a' })),
+})
+
+test.each<[string, Action[], number]>([
+  ['scales its service', [scale('web')], 1],
+  ['also scales another service', [scale('web'), scale('other')], 0],
+  ['backs up its volume', [backUpVolumes('data')], 1],
+  ['also backs up another volume', [backUpVolumes('data', 'other')], 0],
+  ['backs up the stack', [{ ...backup, sources: [], stack: 'shop' }], 1],
+  ['backs up the cluster', [{ ...backup, sources: [] }], 0],
+  ['drains a node', [{ kind: 'node.drain', node: 'a', scaleUpFirst: false }], 0],
+])('the definition of a stack has a rule only if it affects nothing else: it %s', (_, actions, count) => {
+  expect(readRules({ actions })).toHaveLength(count)
+})
+
+test('omits the API token of a rule, and the rules that labels define', () => {
+  expect(readRules({ actions: [], tokenId: 'token' })).toMatchObject([{ tokenId: null }])
+  expect(readRules({ actions: [], fromLabels: true })).toEqual([])
+})

@@ -42,6 +42,40 @@ describe('the scripts', { tags: 'linux' }, () => {
     expect([status, stdout]).toEqual([7, expect.stringMatching(options)])
   })
 
+  test.each([0, 1])(
+    'allow PostgreSQL logins without a password only during a load that exits with %i',
+    (code) => {
+      const psql = `case $* in *'SHOW hba_file') echo hba; exit ;; esac
+grep -q trust hba || exit 2
+case $* in *'-o /dev/null') exit ${code} ;; esac; echo 1`
+      const script = `echo 'local all all md5' >hba\n(${databaseTools.postgres.load}) >log; echo $?; cat hba`
+      expect(run(script, { psql }).stdout).toBe(`${code}\nlocal all all md5\n`)
+    },
+  )
+
+  describe('if the MySQL root user cannot log in,', () => {
+    const account = `MYSQL_USER=app MYSQL_PASSWORD="it's"`
+    const dump = (variables: string, grants = 'echo GRANT ALL') =>
+      run(`${variables}\n${databaseTools.mysql.dump}`, {
+        mariadb: `[ "$1 $MYSQL_PWD" = "-uapp it's" ] || exit 1
+case $3 in *'CREATE USER'*) echo "CREATE USER app IDENTIFIED AS '<secret>'" ;; *GRANTS) ${grants} ;; esac`,
+        'mariadb-dump': 'echo "$@"',
+      })
+
+    test('dump the application’s database with its account', () => {
+      expect(dump(`${account} MYSQL_DATABASE=shop`).stdout).toMatch(
+        /^CREATE USER app IDENTIFIED BY 'it''s';\nGRANT ALL;\n-uapp .* --databases shop\n$/,
+      )
+    })
+
+    test.each([
+      ['no database is named', account, undefined],
+      ['the grants cannot be read', `${account} MYSQL_DATABASE=shop`, 'exit 1'],
+    ])('fail if %s', (_, variables, grants) => {
+      expect(dump(variables, grants).status).toBe(1)
+    })
+  })
+
   // Like the real tools, `psql` and `mongorestore` ignore errors unless an option tells them to stop.
   test.each<[DatabaseKind, string, string]>([
     ['postgres', 'psql', 'case $* in *ON_ERROR_STOP=1*"-o /dev/null") exit $failure ;; esac; echo 1'],

@@ -1,5 +1,6 @@
 // Loads dumps into a temporary server on a fake node.
 import { spawnSync } from 'node:child_process'
+import { extract } from 'tar-stream'
 import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
 import { FakeNode, type Exec, type ExecOutput } from '../../../../testing/backups/fakeNode.ts'
@@ -64,6 +65,38 @@ test('puts a Redis dump into the volume before the server starts', { tags: 'posi
   expect(states[0]).toEqual({ 'dump.rdb': 'dump' })
 })
 
+describe('a server that runs as another user', () => {
+  /** @param ids the output of the container that reads the user's ID */
+  async function loadAsUser(ids: string): Promise<string[]> {
+    let archive: unknown
+    node.intercept = ({ line, body }) => {
+      if (line.startsWith('PUT')) archive = body
+      return line.endsWith('/logs') ? Buffer.from(ids) : /\/(?:wait|archive)$/.test(line) ? {} : undefined
+    }
+    await load({ user: 'app', env: ['PGDATA=/var/lib/postgresql/data/16'] })
+    const tar = extract()
+    tar.end(archive)
+    const owners = []
+    for await (const entry of tar) {
+      owners.push(`${entry.header.uid}:${entry.header.gid} ${entry.header.name}`)
+      entry.resume()
+    }
+    return owners
+  }
+
+  test('owns the folders from its volume down to its data, and no others', { tags: 'posix' }, async () => {
+    expect(await loadAsUser('70:71\r\n')).toEqual([
+      '70:71 var/lib/postgresql/data',
+      '70:71 var/lib/postgresql/data/16',
+    ])
+  })
+
+  test('is not started if the user’s ID is unknown', async () => {
+    await expect(loadAsUser(':\r\n')).rejects.toThrow('could not be read')
+    expect([node.created[0]?.state, node.containers.size]).toEqual(['created', 0])
+  })
+})
+
 test('refuses a server that stores its data outside the volume', async () => {
   await expect(load({ env: ['PGDATA=/elsewhere'] })).rejects.toThrow('not in the volume')
   expect(loads).toEqual([])
@@ -115,6 +148,25 @@ test.each([0, 1, null])('accepts a password only if the login exits with 0: %j',
   node.onExec = () => ({ code })
   const server = { container: 'db', kind: 'postgres' } as const
   expect(await acceptsPassword(node.engine, server, { user: 'app', file: '/a' }, signal)).toBe(code === 0)
+})
+
+// Like the real server, the fake `psql` checks no password on a local connection.
+test.each([
+  ['postgres', `psql() { [ "$2" != db ] || [ "$4 $PGPASSWORD" = "app it's" ]; }; hostname() { echo db; }`],
+  ['mysql', `mariadb() { [ "$1 $MYSQL_PWD" = "-uapp it's" ]; }`],
+  ['mongodb', `mongodump() { [ "$3" != --username ] || [ "$4 $(cat)" = "app password: 'it''s'" ]; }`],
+] as const)('logs in to %s with the password in the file', { tags: 'linux' }, async (kind, client) => {
+  node.addContainer('db', {})
+  node.write('/', { right: "it's", wrong: 'other' })
+  const accepts = (file: string) => {
+    node.onExec = ({ script }) => ({
+      code: spawnSync('sh', ['-c', `${client}\nLOGIN_USER=app LOGIN_FILE=${file}\n${script}`], {
+        cwd: node.root,
+      }).status,
+    })
+    return acceptsPassword(node.engine, { container: 'db', kind }, { user: 'app', file }, signal)
+  }
+  expect([await accepts('right'), await accepts('wrong')]).toEqual([true, false])
 })
 
 test.each([

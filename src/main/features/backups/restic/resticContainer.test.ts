@@ -113,6 +113,26 @@ describe('a snapshot of files', () => {
   })
 })
 
+describe('the container', () => {
+  test('is stopped if restic keeps retrying', async () => {
+    results = { check: { stderr: 'Stat(<config/>) returned error, retrying after 1s\n'.repeat(4) } }
+    const { code } = await withRestic({ node, tools }, signal, (each) =>
+      each.run(repositoryIn(storage), 'restic check', signal),
+    )
+    expect([code, swarm.node1.created[0]?.state]).toEqual([null, 'exited'])
+  })
+
+  test('interrupts restic on a stop, and waits while it removes its lock', { tags: 'linux' }, async () => {
+    await ResticContainer.start({ node, tools }, signal)
+    const fakes = `wait() { kill -TERM $$; }; sleep() { :; }; killall() { echo "$@"; }
+pidof() { [ $((checks += 1)) -le 2 ] && echo running; }`
+    const script = `${fakes}\n${swarm.node1.created[0]?.config.Entrypoint.at(-1)}`
+    // The empty folder in PATH keeps the script from running a real program.
+    const { stdout } = spawnSync('/bin/sh', ['-c', script], { env: { PATH: swarm.node1.root } })
+    expect(String(stdout)).toBe('-INT restic\nrunning\nrunning\n')
+  })
+})
+
 describe('the check before a backup', () => {
   const prepare = () => withWriter(async ({ repository }) => repository.path)
 
@@ -239,15 +259,17 @@ describe('a snapshot of a dump', () => {
   const TABLE = 'CREATE TABLE a ();\n'
   const END = '-- PostgreSQL database cluster dump complete\n'
   const isConfirmed = (): boolean => scripts.includes(': >/dev/shm/complete')
+  let writeScript = ''
 
   function dump(end: string, code = 0) {
     results = { backup: { stdout: summaryOf() }, ...results }
     swarm.node1.addContainer('db', {})
     const pipe = async (
       _source: unknown,
-      _target: unknown,
+      target: transfers.PipeCommand,
       { onOutput }: { onOutput: (text: string) => void },
     ) => {
+      writeScript = target.command.at(-1) ?? ''
       onOutput(btoa(end))
       return { source: { code, stderr: '' }, target: { code: 0, stderr: '' } }
     }
@@ -273,6 +295,16 @@ describe('a snapshot of a dump', () => {
   ])('is not confirmed if the dump %s', async (message, end, code) => {
     await expect(dump(end, code)).rejects.toThrow(`The dump of db ${message}`)
     expect(isConfirmed()).toBe(false)
+  })
+
+  test('fails on the node if restic did not get the whole dump', { tags: 'linux' }, async () => {
+    await dump(END)
+    const script = writeScript.replaceAll('/dev/shm', '.')
+    const run = (code: number) =>
+      spawnSync('bash', ['-c', `mkfifo() { :; }; tee() { return ${code}; }\n${script}`], {
+        cwd: swarm.node1.root,
+      }).status
+    expect([run(0), run(9)]).toEqual([0, 9])
   })
 
   test('is saved by restic only after the confirmation', { tags: 'linux' }, async () => {

@@ -215,6 +215,43 @@ describe('a restore into a new volume', () => {
     expect([[...node.volumes.keys()], node.read('copy')]).toEqual([['copy'], RESTORED])
   })
 
+  describe('for a service', () => {
+    const into = { ...NEW_VOLUME, move: true }
+    const readMount = () => node.containers.get('web.1')?.config.HostConfig.Mounts[0]?.Source
+    beforeEach(() => {
+      node.addVolume('data', {}, OLD)
+      swarm.addService('web', ['data:/data'])
+    })
+
+    test('switches the service to the new volume, pins it to that node, and keeps the old volume', async () => {
+      expect(await restore(into)).toMatch(/^converged/)
+      expect([readMount(), node.read('copy'), node.read('data')]).toEqual(['copy', RESTORED, OLD])
+      expect(swarm.services.get('id-web')?.spec.TaskTemplate.Placement?.Constraints).toEqual([
+        'node.hostname==node1',
+      ])
+    })
+
+    test('does not switch the service if the backup is damaged', async () => {
+      afterRead = fail('backup.damaged')
+      expect([await restore(into), readMount()]).toEqual([expect.stringMatching(/^failed/), 'data'])
+    })
+
+    test('records where the current data is, only after the restore', async () => {
+      const recordRestore = vi.fn()
+      const action = {
+        kind: 'backup.restore',
+        destination: '',
+        copy: '',
+        name: '',
+        stackFile: false,
+      } as const
+      const { verify } = await restoreBackup({ ...action, into }, createContext({ recordRestore }))
+      expect(recordRestore).not.toHaveBeenCalled()
+      await verify?.(swarm.steps, signal)
+      expect(recordRestore.mock.calls).toMatchObject([[{ volume: 'copy', users: [{ name: 'web' }] }]])
+    })
+  })
+
   test('names a partly restored volume that cannot be removed', async () => {
     prepend(volumeScripts.probe, 'exit 1')
     afterRead = fail('backup.damaged')

@@ -1,5 +1,6 @@
 // Each test moves the service `db` from node1 to node2.
 import { beforeEach, describe, expect, it, vi } from 'vitest'
+import { DockerApiError } from '../../../../demo/dockerApiError.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import { folder, volume } from '../../../../testing/engine/memorySwarm.ts'
 import { MoveFixture } from '../../../../testing/storage/moveFixture.ts'
@@ -117,6 +118,7 @@ describe('a move', () => {
 describe('a move is reverted, and its copy is removed,', () => {
   it.each<[string, () => unknown, RegExp]>([
     ['the target is too small', () => (swarm.outputs['free'] = '1040 1024 disk'), /has only .* free/],
+    ['the volume exceeds 2 TiB', () => (swarm.outputs['used'] = `${2 ** 31 + 1}\t.`), /too large to move/],
     ['the size is unknown', () => (swarm.outputs['used'] = ''), /could not be read/],
     ['a live pass fails', () => swarm.on('live pass', fail), /script failed/],
     ['the last pass fails', () => swarm.on('last pass', fail), /script failed/],
@@ -153,6 +155,18 @@ describe('a move is reverted, and its copy is removed,', () => {
     arrange()
     expectReverted(await swarm.move(), message)
     expect([targetVolumes(), swarm.journal.size, swarm.replicaJournal.size]).toEqual([[], 0, 0])
+  })
+
+  it('if the image of an app cannot be copied to the target', async () => {
+    Object.assign(swarm.node1.raw.Spec.Labels, { 'swarmdeck.app.db': '1' })
+    swarm.add('db', { mounts: data, constraints: ['node.labels.swarmdeck.app.db==1'] })
+    swarm.onRequest = ({ path }) => {
+      if (path.startsWith('/images')) throw new DockerApiError(404, 'No such image')
+    }
+    const copyAppImage = async () => ({ missing: ['node2'] })
+    swarm.overrides = { moves: { ...swarm.context().tools.moves, copyAppImage } }
+    expectReverted(await swarm.move(), /image could not be copied to node2/)
+    expect(swarm.events).toEqual([])
   })
 
   it('if the service gets another volume during the copy', async () => {

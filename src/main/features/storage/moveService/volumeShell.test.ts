@@ -70,3 +70,18 @@ test.each([
 test('a listing without output is not an empty volume', () => {
   expect(() => parseFileList('')).toThrow('could not be listed')
 })
+
+test('refuses a listing of more than 1,000,000 files', () => {
+  expect(() => parseFileList('//\n'.repeat(1_000_001))).toThrow('too large to move')
+})
+
+test('refuses more than 400 MiB of output', async () => {
+  // All chunks share one string, so that the test does not need that much memory.
+  const text = 'x'.repeat(2 ** 20)
+  const chunk = Object.assign(Buffer.alloc(0), { toString: () => text })
+  async function* exec() {
+    yield* Array.from({ length: 401 }, () => chunk)
+    return exit(0)
+  }
+  expect(await succeeds(runScript({ ...shellWith(), exec }, { name: 'list', text: '' }, signal))).toBe(false)
+})
