@@ -23,7 +23,7 @@ import { version } from './core/version.ts'
 import { loadAssets } from './server/assets.ts'
 import { isLoopback } from './server/originChecks.ts'
 import { startWebHost } from './server/webServer.ts'
-import { generateToken, tokenPattern } from './features/accessTokens/index.ts'
+import { formatReadyMessage, loadStartupToken, toSignInUrl } from './server/startupToken.ts'
 import { readBuild } from './core/platform/build.ts'
 import { BUILD_DIR_PREFIX } from './core/platform/servicePaths.ts'
 
@@ -38,8 +38,7 @@ async function main(): Promise<void> {
   process.on('unhandledRejection', (error) => log('error', 'Unhandled rejection', { error }))
   process.on('uncaughtException', (error) => log('error', 'Uncaught exception', { error }))
 
-  const { token, tokenFile } =
-    options.token === null ? loadToken(options) : { token: options.token, tokenFile: null }
+  const { token, tokenFile } = loadStartupToken(options, env)
   const secrets = openHostSecretStore(options)
   const proxyWarning = fetchThroughProxy(env)
   if (proxyWarning !== null) console.error(`swarmdeck: ${proxyWarning}`)
@@ -79,13 +78,7 @@ async function main(): Promise<void> {
     exitOnSignals({ app, server: host, log, print: console.error })
     warnIfInsecure(options.listen, token)
     log('info', 'The browser host is ready', { address: host.address, version })
-    const address = `${host.address}#token=${token}`
-    // If the token is stored in a file, print it only to a terminal. Redirected output could end up in the
-    // system journal, which other users can read.
-    const showToken = tokenFile === null || process.stdout.isTTY
-    console.log(
-      `Swarmdeck is ready at ${showToken ? address : `${host.address}, with the token in ${tokenFile}`}`,
-    )
+    console.log(formatReadyMessage(host.address, { token, tokenFile }, process.stdout.isTTY))
     // Print the port forwarding hint only in a terminal, because scripts expect exactly one line of output.
     const forward =
       isLoopback(listen) && process.stdout.isTTY
@@ -95,7 +88,7 @@ async function main(): Promise<void> {
       console.log(
         `To open Swarmdeck from your own computer, first run this command on that computer:\n  ${forward}`,
       )
-    if (options.open) openInBrowser(address)
+    if (options.open) openInBrowser(toSignInUrl(host.address, token))
   } catch (error) {
     await app.close()
     throw error
@@ -114,17 +107,6 @@ function readOptionsOrPrintUsage(): HeadlessOptions | null {
     process.exitCode = 2
     return null
   }
-}
-
-function loadToken({ tokenFile }: HeadlessOptions): { token: string; tokenFile: string | null } {
-  const file = { option: '--token-file', credential: 'swarmdeck.token', generate: generateToken }
-  const stored = readPrivateFile(file, tokenFile, process.env)
-  if (stored === null) return { token: generateToken(), tokenFile: null }
-  if (!tokenPattern.test(stored.text))
-    throw new Error(
-      `${stored.path} does not contain a valid token. Use up to 256 characters: letters, digits, periods, underscores, tildes or hyphens.`,
-    )
-  return { token: stored.text, tokenFile: stored.path }
 }
 
 function openHostSecretStore({ keyFile }: HeadlessOptions): SecretStore {
