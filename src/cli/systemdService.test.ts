@@ -1,5 +1,9 @@
 // Checks the steps that `swarmdeck service install` generates. alwaysOn.lab.ts runs them with systemd.
-import { expect, it, vi } from 'vitest'
+import childProcess, { spawnSync } from 'node:child_process'
+import fs, { writeFileSync } from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { stub } from '../testing/stub.ts'
 import {
   toShellScript,
   installSteps,
@@ -107,3 +111,65 @@ it.each(['ops;id', 'ops\nUser=root', '-ops'])(
     expect(await runServiceCommand(['install', '--dry-run', `--user=${user}`], import.meta.filename)).toBe(2)
   },
 )
+
+/** Runs the command with fake programs, files and HTTP responses, so that it cannot change this computer. */
+async function runOnFakeSystem(verb: string, { uid = 0, failingCommand = '', httpStatus = 200 } = {}) {
+  const changes: string[] = []
+  onTestFinished(() => {
+    vi.restoreAllMocks()
+    syncBuiltinESMExports()
+  })
+  vi.spyOn(childProcess, 'spawnSync').mockImplementation((command, args) => {
+    const line = [command, args].flat().join(' ')
+    if (command !== 'getent') changes.push(line)
+    return stub({ status: Number(line === failingCommand), stdout: '', stderr: '' })
+  })
+  vi.spyOn(fs, 'writeFileSync').mockImplementation((path) => void changes.push(`write ${String(path)}`))
+  vi.spyOn(fs, 'mkdirSync').mockReturnValue(undefined)
+  vi.spyOn(fs, 'existsSync').mockReturnValue(true)
+  vi.spyOn(fs, 'readFileSync').mockReturnValue('s3cret\n')
+  syncBuiltinESMExports()
+  if (![spawnSync, writeFileSync].every(vi.isMockFunction)) throw new Error('The fakes are not in place.')
+  vi.spyOn(process, 'getuid').mockReturnValue(uid)
+  vi.stubEnv('SUDO_USER', 'ana')
+  vi.useFakeTimers({ toFake: ['Date'] })
+  vi.stubGlobal('fetch', async (_: string, { headers }: RequestInit) => {
+    // The first attempt uses up the timeout.
+    vi.setSystemTime(Date.now() + 60_000)
+    const hasToken = new Headers(headers).get('authorization') === 'Bearer s3cret'
+    return new Response(null, { status: hasToken ? httpStatus : 401 })
+  })
+  const printed: string[] = []
+  for (const method of ['log', 'error'] as const)
+    vi.spyOn(console, method).mockImplementation((text: string) => void printed.push(text))
+  const code = await runServiceCommand([verb], import.meta.filename)
+  return { code, changes, output: printed.join('\n') }
+}
+
+describe('the command', { tags: 'linux' }, () => {
+  it.each(['install', 'uninstall'])('refuses to %s without root', async (verb) => {
+    expect(await runOnFakeSystem(verb, { uid: 1000 })).toMatchObject({ code: 1, changes: [] })
+  })
+
+  it('removes no files if the service cannot be stopped', async () => {
+    const failingCommand = 'systemctl disable --now swarmdeck.service'
+    expect(await runOnFakeSystem('uninstall', { failingCommand })).toMatchObject({
+      code: 1,
+      changes: [failingCommand],
+    })
+  })
+
+  it('fails if the program on the port does not accept the token', async () => {
+    expect(await runOnFakeSystem('install', { httpStatus: 401 })).toMatchObject({
+      code: 1,
+      output: expect.stringContaining('is not responding'),
+    })
+  })
+
+  it('succeeds once Swarmdeck responds, and keeps the token out of redirected output', async () => {
+    expect(await runOnFakeSystem('install')).toMatchObject({
+      code: 0,
+      output: expect.not.stringContaining('s3cret'),
+    })
+  })
+})

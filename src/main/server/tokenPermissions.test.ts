@@ -1,7 +1,7 @@
 // Tests the permissions of access tokens by role, cluster scope and stack scope. The tests use real HTTP
 // and WebSocket connections and the demo swarm.
 import { existsSync, readFileSync } from 'node:fs'
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { WebSocket } from 'ws'
 import type { Role } from '../../shared/access/access.ts'
 import { action, getRequiredRole } from '../../shared/actions/index.ts'
@@ -10,6 +10,8 @@ import { AppError } from '../../shared/errors.ts'
 import { personDraft, type PersonDraft } from '../../shared/model/person.ts'
 import { localClient } from '../../shared/rpc/localClient.ts'
 import { testApp, type TestApp } from '../../testing/appFixture.ts'
+import { openDatabase } from '../core/store/database.ts'
+import { createAlertStore } from '../features/alerts/alertStore.ts'
 import { routes } from './rest/routes.ts'
 import type { WebHost } from './webServer.ts'
 import { sendRequest, startTestHost } from '../../testing/server/webHostFixture.ts'
@@ -282,6 +284,20 @@ describe('a token for one cluster', () => {
     }
   })
 
+  test('cannot mute an alert of another cluster, even together with its own', async () => {
+    const { client } = await person('operator', { clusters: [other] })
+    const database = openDatabase(`${app.home}/data`)
+    onTestFinished(() => database.close())
+    const alerts = createAlertStore(database)
+    const [own, foreign] = [other, demo].map((connectionId) => {
+      const details = { ruleName: 'Disk', text: 'Full', because: '', remedy: '', link: null, concerns: [] }
+      alerts.create(connectionId, 'disk', { ...details, severity: 'critical' }, Date.now())
+      return alerts.newestId()
+    })
+    const mute = (...ids: unknown[]) => callForCode(client, 'alerts.mute', { ids, until: null })
+    expect([await mute(own), await mute(own, foreign)]).toEqual(['done', 'connection.notFound'])
+  })
+
   test('cannot access other clusters or global resources', async () => {
     const { client } = await person('admin', { clusters: [other] })
     const [operation] = (await first(admin.actions.watch())).operations
@@ -524,6 +540,20 @@ describe('a token', () => {
     expect(await (await connectWebSocket(token)).opened).toBe(false)
     expect(await request('GET', '/api/connections')).toMatchObject({ status: 401 })
     expect((await admin.people.list()).map((each) => each.id)).not.toContain(id)
+  })
+
+  test('loses its drafts in every cluster once it is revoked, and other tokens keep theirs', async () => {
+    const [revoked, kept] = [await person('operator'), await person('operator')]
+    const drafts = [demo, other].map(
+      (connectionId) => ({ connectionId, form: 'stack', subject: '' }) as const,
+    )
+    for (const { client } of [revoked, kept])
+      for (const draft of drafts) await client.drafts.save({ ...draft, text: 'secret', operation: null })
+    await admin.people.revoke({ person: revoked.id })
+    // These clients do not authenticate again, so they show what is still stored.
+    const read = ({ client }: typeof kept) => Promise.all(drafts.map((draft) => client.drafts.get(draft)))
+    expect(await read(revoked)).toEqual([null, null])
+    expect(await read(kept)).toMatchObject([{ text: 'secret' }, { text: 'secret' }])
   })
 
   test('is rejected and disconnects open pages once it expires', async () => {

@@ -180,6 +180,10 @@ describe('trusting a key', () => {
     expectMode(join(home, '.ssh'), 0o700)
     expectMode(join(home, '.ssh', 'known_hosts'), 0o600)
   })
+  it('rejects a key with characters that the base64 decoder would skip', async () => {
+    const damaged = first.line.replace(' AAAA', ' AA!AA')
+    await expect(trust('node1', damaged, 'app')).rejects.toMatchObject({ code: 'input.invalid' })
+  })
   it('rejects changed, revoked and malformed keys', async () => {
     await trust('node1', first.line, 'app')
     await expect(trust('node1', second.line, 'app')).rejects.toMatchObject({ code: 'ssh.hostKeyChanged' })

@@ -1,6 +1,7 @@
 import { expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { stub } from '../../../testing/stub.ts'
+import { owners } from '../../core/store/secrets.ts'
 import * as stacksFeature from '../stacks/index.ts'
 import { findBranchTrackingProblem, moveStacks, planStacks } from './moveStacks.ts'
 
@@ -30,6 +31,33 @@ it('copies only the finished revisions and the credentials that the host lacks, 
   expect((await moveStacks(plan, 'b', stub({ client }), stub(deps))).get('shop')).toContain('Disk full.')
   expect(takeRevisions.mock.calls).toMatchObject([[{ revisions: ['2', '3'] }]])
   expect(takeRegistryLogin.mock.calls).toMatchObject([[{ server: 'new.invalid' }]])
+})
+
+it('copies Git credentials only if a stack needs them and the host has none for that server', async () => {
+  const toUrl = (name: string): string => `https://${name}.invalid`
+  const saved = new Map(
+    ['needed', 'known', 'unrelated'].map((name) => [owners.gitServer(toUrl(name)), `ops:${name}:token`]),
+  )
+  const revisions = {
+    newest: () => ['needed', 'known', 'public'].map((stack) => ({ stack })),
+    list: (_: string, stack: string) => [
+      {
+        ...revisionAt('1', 'running'),
+        document: { images: {}, source: { git: { url: `${toUrl(stack)}/shop` } } },
+      },
+    ],
+  }
+  const store = { secrets: { get: (owner: string) => saved.get(owner) ?? null } }
+  const gitDeps = { ...deps, store, stacks: { revisions } }
+  const saveLogin = vi.fn<() => Promise<void>>()
+  const client = {
+    alwaysOn: { newestRevisions: async () => [] },
+    apps: { logins: async () => [{ server: toUrl('known') }], saveLogin },
+    registries: { list: async () => [] },
+  }
+  const plan = await planStacks(stub({ id: 'a' }), [], stub({ client }), stub(gitDeps))
+  await moveStacks(plan, 'b', stub({ client }), stub(gitDeps))
+  expect(saveLogin.mock.calls).toEqual([[{ url: toUrl('needed'), username: 'ops', token: 'needed:token' }]])
 })
 
 it.each([

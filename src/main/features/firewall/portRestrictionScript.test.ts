@@ -74,6 +74,16 @@ it('closes only the swarm ports, over IPv4 and IPv6, to all but the listed addre
   expect(host.read('/run/iptables.rules')).toContain('--ctdir REPLY -j ACCEPT')
 })
 
+it('uses the mangle table if the kernel has no security table', async () => {
+  const { host, send, tryRules, admitted } = createNode()
+  host.setProgram('iptables', iptables.replaceAll('security', 'mangle'))
+  await tryRules('run', OLD)
+  expect(host.read('/run/iptables.rules')).toMatch(/^\*mangle\n/)
+  expect(admitted()).toEqual([OLD])
+  await send('remove')
+  expect(admitted()).toContain(STRANGER)
+})
+
 it('removes a first restriction that is not confirmed in time', async () => {
   const { host, send, tryRules, saved, admitted } = createNode()
   await tryRules('run', NEW)

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
-import { afterAll, expect, test, vi } from 'vitest'
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { SHELL_HANDSHAKE_OSC } from '../../../shared/text/shellHandshake.ts'
 import { endpoint } from '../../../shared/model/connection.ts'
@@ -149,4 +149,22 @@ test('terminates a shell that was closed before its handshake', async () => {
   await closed
   expect(hangUp).toHaveBeenCalledWith(expect.objectContaining({ pid: '12' }), expect.anything())
   expect(session.state).toEqual({ state: 'ended', code: null })
+})
+
+test('causes no unhandled rejection if it is closed while the shell starts', async () => {
+  const onUnhandled = vi.fn<() => void>()
+  process.on('unhandledRejection', onUnhandled)
+  onTestFinished(() => void process.off('unhandledRejection', onUnhandled))
+  const pty = Promise.withResolvers<Pty>()
+  const exit = Promise.withResolvers<number | null>()
+  const close = vi.fn<Pty['close']>(() => exit.reject(new AppError('cancelled', 'The terminal was closed.')))
+  const session = new Session('web.1', size, events)
+  const started = session.start({ ...stubBackend, start: () => pty.promise }, '')
+  await session.close()
+  pty.resolve({ stream: new PassThrough(), resize: async () => {}, ended: exit.promise, close })
+  await started
+  // Node.js reports unhandled rejections before the next turn of the event loop.
+  await new Promise((resolve) => setImmediate(resolve))
+  expect(close).toHaveBeenCalledOnce()
+  expect(onUnhandled).not.toHaveBeenCalled()
 })
