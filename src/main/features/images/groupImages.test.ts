@@ -164,7 +164,7 @@ describe('an image is needed', () => {
       [
         node('n1', {
           images: [pulled('a', '1')],
-          containers: [ended],
+          containers: [ended, container({ id: 'c2', image: web2, imageId: digest('b') })],
           endedAt: new Map([['c1', '2026-01-05T10:00:00.123456789Z']]),
         }),
       ],
