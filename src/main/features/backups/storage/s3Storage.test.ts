@@ -28,7 +28,7 @@ test('uploads equally sized parts with checksums, and retries a throttled part',
   const { bucket, place } = await open({ versioned: true, locked: true })
   const data = Buffer.alloc(67 * MIB, 'seven b')
   bucket.failures.push(s3Error(429, 'TooManyRequests'))
-  await place.write('a/large', Readable.from([data]), signal, 80 * GIB)
+  await place.write('a/large', Readable.from([data.subarray(0, 10), data.subarray(10)]), signal, 80 * GIB)
   expect(bucket.completed).toEqual([[33 * MIB, 33 * MIB, MIB]])
   expect((await buffer(place.read('a/large', signal))).equals(data)).toBe(true)
 })

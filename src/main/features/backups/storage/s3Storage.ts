@@ -280,9 +280,15 @@ async function* splitIntoParts(
   data: AsyncIterable<Uint8Array>,
   partBytes: number,
 ): AsyncIterable<{ readonly piece: Uint8Array<ArrayBuffer>; readonly isLast: boolean }> {
-  const partBuffer = new Uint8Array(partBytes)
+  // Start small, because allocating a whole part for each manifest causes a full garbage collection.
+  let partBuffer = new Uint8Array(2 ** 16)
   let filled = 0
   for await (const chunk of data) {
+    if (partBuffer.length < partBytes && filled + chunk.length > partBuffer.length) {
+      const start = partBuffer
+      partBuffer = new Uint8Array(partBytes)
+      partBuffer.set(start)
+    }
     let rest = chunk
     while (rest.length > 0) {
       // Do not yield a full part until more data arrives, because `isLast` is not known before then.
