@@ -5,6 +5,8 @@ import { defineConfig } from 'vitest/config'
 import { platformTags } from './src/testing/platform/needs.ts'
 
 const WORKER_BYTES = 1.2e9
+/** Tests spend half their time waiting for timers and child processes. */
+const workers = Math.max(1, Math.min(2 * availableParallelism(), Math.floor(totalmem() / 2 / WORKER_BYTES)))
 
 const slow = ['src/**/*.slow.test.ts']
 
@@ -29,8 +31,7 @@ export default defineConfig({
     // These timeouts only catch hanging tests. They are generous, because the computer may be busy.
     testTimeout: 60_000,
     hookTimeout: 60_000,
-    // Tests spend half their time waiting for timers and child processes.
-    maxWorkers: Math.max(1, Math.min(2 * availableParallelism(), Math.floor(totalmem() / 2 / WORKER_BYTES))),
+    maxWorkers: workers,
     // `test:all` starts Vitest once for each file. Without this cache, each start would transform the whole
     // app.
     fsModuleCache: true,
@@ -56,6 +57,9 @@ export default defineConfig({
           name: 'renderer',
           isolate: false,
           environment: 'jsdom',
+          // These tests hardly wait, and each worker needs seconds to load and warm up React and jsdom.
+          maxWorkers: Math.ceil(workers / 2),
+          sequence: { groupOrder: 1 },
           include: ['src/renderer/**/*.test.tsx'],
           setupFiles: ['src/testing/testSetup.ts', 'src/testing/renderer/testSetup.ts'],
         },

@@ -56,7 +56,7 @@ async function lint(): Promise<Outcome> {
     const outcome = await check('oxlint/bin/oxlint', '--deny-warnings', ...args)
     if (outcome.counts.failed > 0) return outcome
   }
-  return await check('knip/bin/knip.js', '--no-progress')
+  return await check('knip/bin/knip.js', '--no-progress', '--cache')
 }
 
 /** Builds the app, then runs the tests that need the build. */
