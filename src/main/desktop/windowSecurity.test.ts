@@ -1,4 +1,4 @@
-// Tests what a page in the desktop app can reach. The modules share one file, because they share the Electron mock.
+// Tests the isolation of the desktop app's pages. The modules share one file, because they share the Electron mock.
 import { EventEmitter } from 'node:events'
 import { ipcMain, protocol, session, shell } from 'electron'
 import { afterEach, expect, it, vi, type Mock } from 'vitest'

@@ -1,4 +1,4 @@
-// Tests what keeps a cluster or a rule on this computer.
+// Tests the conditions that prevent a cluster or a rule from moving to the always-on host.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it, vi } from 'vitest'

@@ -20,7 +20,7 @@ const guardSites: ActionTools['guardSites'] = async ({ services }) =>
     return { state: 'failed', detail: `${services.join()} is down` }
   }
 
-/** Runs an action that succeeds at once and breaks every site. */
+/** Runs an action that succeeds immediately, with a site check that always fails. */
 async function run(input: object) {
   const clusters = {
     connection: () => ({ name: 'prod' }),

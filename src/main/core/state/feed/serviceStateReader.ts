@@ -23,7 +23,7 @@ const READ_TIMEOUT_MS = 10_000
 
 export class ServiceStateReader {
   readonly #deps: ReaderDeps
-  /** Callers join this batch until its read begins. */
+  /** The services for the next request. More can be added until the previous request has finished. */
   #next: Batch | null = null
   #last: Promise<unknown> = Promise.resolve()
 

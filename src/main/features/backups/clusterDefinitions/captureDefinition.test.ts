@@ -1,4 +1,4 @@
-// Tests that a cluster definition reports what it lacks, and what a test of it concludes.
+// Tests that a cluster definition lists its missing parts, and the results of testing a definition.
 import { beforeEach, describe, expect, test, vi, type MockInstance } from 'vitest'
 import { DockerApiError } from '../../../../demo/dockerApiError.ts'
 import { storeService, swarmRegistry } from '../../../../shared/apps/swarmRegistry.ts'

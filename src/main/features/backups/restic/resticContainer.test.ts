@@ -1,4 +1,4 @@
-// Tests what Swarmdeck does with each result of restic, which runs in a container on a fake node.
+// Tests how Swarmdeck handles each result of restic, which runs in a container on a fake node.
 import { spawnSync } from 'node:child_process'
 import { buffer } from 'node:stream/consumers'
 import { beforeEach, describe, expect, test, vi, type MockInstance } from 'vitest'
