@@ -50,12 +50,10 @@ run.end()
 /** The rules that need types are slow, so they check only the changed files. `npm run lint` checks all files. */
 async function lint(): Promise<Outcome> {
   const changed = await findChangedCode(root)
-  const runs =
-    changed === null ? [['--type-aware']] : changed.length === 0 ? [[]] : [[], ['--type-aware', ...changed]]
-  for (const args of runs) {
-    const outcome = await check('oxlint/bin/oxlint', '--deny-warnings', ...args)
-    if (outcome.counts.failed > 0) return outcome
-  }
+  const oxlint = (...args: string[]) => check('oxlint/bin/oxlint', '--deny-warnings', ...args)
+  let outcome = await (changed === null ? oxlint('--type-aware') : oxlint())
+  if (outcome.counts.failed === 0 && changed?.length) outcome = await oxlint('--type-aware', ...changed)
+  if (outcome.counts.failed > 0) return outcome
   return await check('knip/bin/knip.js', '--no-progress', '--cache')
 }
 
