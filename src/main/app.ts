@@ -105,6 +105,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
   // These bindings let a feature call another feature that is created after it.
   const lateBindings = {
     activity: lateBinding<ReturnType<typeof createActivityFeature>>('activity'),
+    stacks: lateBinding<ReturnType<typeof createStacksFeature>>('stacks'),
     metrics: lateBinding<ReturnType<typeof createMetricsFeature>>('metrics'),
     operations: lateBinding<ReturnType<typeof createOperationsFeature>>('operations'),
     automation: lateBinding<ReturnType<typeof createAutomationFeature>>('automation'),
@@ -112,7 +113,20 @@ export async function createApp(deps: AppDeps): Promise<App> {
     all: lateBinding<AllFeatures>('all features'),
   }
   const core = await openCore(deps, {
-    recorder: (id) => (deps.isOneShot ? null : lateBindings.activity.get().activity.recorder(id)),
+    recorder: (id) => {
+      if (deps.isOneShot) return null
+      const recorder = lateBindings.activity.get().activity.recorder(id)
+      return {
+        ...recorder,
+        follow: (feed, engine) => {
+          const stops = [
+            lateBindings.stacks.get().sharedHistory.follow(id, feed),
+            recorder.follow(feed, engine),
+          ]
+          return () => stops.forEach((stop) => stop())
+        },
+      }
+    },
     goneAddress: findStaleAddress,
   })
   const { store, clusters, nodeConnections } = core
@@ -144,6 +158,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     profiles: storage.profiles,
     scaledByLoad: (id) => lateBindings.automation.get().scaledByLoad(id),
   })
+  lateBindings.stacks.set(stacks)
   const backups = createBackupsFeature(core, {
     tools: previewTools,
     rules: (id) => lateBindings.automation.get().active(id),
@@ -389,6 +404,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     const unfinished = operations.stop()
     for (const problem of unfinished)
       deps.log('error', 'Swarmdeck is quitting without reverting a temporary change', { problem })
+    await stacks.sharedHistory.flush()
     finished.abort()
     const closing = features.close().then(() => Promise.all([metrics.stop(), core.close()]))
     await waitAtMost(closing, CLOSE_TIMEOUT_MS)

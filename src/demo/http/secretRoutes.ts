@@ -45,7 +45,8 @@ function list({ simulation, query }: RouteContext, kind: Kind): RouteResponse {
   const found = [...getCollection(simulation.cluster, kind).values()].filter(
     ({ ID, Spec }) =>
       filters.some('id', (id) => ID.startsWith(id)) &&
-      filters.some('name', (name) => Spec.Name.startsWith(name)) &&
+      // Docker's index has each name in lowercase, followed by NUL.
+      filters.some('name', (name) => `${Spec.Name}\0`.toLowerCase().startsWith(name.toLowerCase())) &&
       filters.some('names', (name) => Spec.Name === name) &&
       filters.labels('label', Spec.Labels),
   )

@@ -120,7 +120,10 @@ describe('the read handlers', () => {
     expect(await servicesHandlers(clusters).inspect(webQuery, context())).toHaveProperty('Spec.TaskTemplate')
     const files = stackFileHandlers(
       { env: {} },
-      { revisions: { get: () => null }, variables: { get: () => null } },
+      {
+        revisions: { get: () => null, listNewer: () => [] },
+        variables: { get: () => null, getKnown: () => ({}) },
+      },
       { list: () => [] },
     )
     expect(await stacksHandlers(clusters, files).list({ connectionId }, context())).toMatchObject([

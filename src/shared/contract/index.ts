@@ -103,6 +103,10 @@ export interface Caller {
   readonly access?: Access
   /** Set if an automation rule is the caller. */
   readonly ruleId?: string
+  /** The name in a stack's history. The default is the token's name, or else `user@computer`. */
+  readonly author?: string
+  /** The commit that a pipeline is running for. */
+  readonly commit?: string
 }
 
 /** `signal` aborts when the caller cancels or disconnects. */

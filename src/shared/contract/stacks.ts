@@ -23,7 +23,7 @@ import {
   type StackSource,
 } from '../model/swarm/stack.ts'
 import { onConnection } from './cluster.ts'
-import { command, query } from './defineMethod.ts'
+import { stream, command, query } from './defineMethod.ts'
 import { scopedByField, stackIndependent, filterByStack } from './stackAccessRules.ts'
 import { toStackResources } from '../access/stackScope.ts'
 
@@ -111,6 +111,11 @@ export const stacksContract = {
        * rejects the new credentials, those services keep their old ones.
        */
       renewCredentials: z.boolean().optional(),
+      /**
+       * Set if nobody reviews the plan, as in a pipeline. If another deploy goes first, this deploy then continues
+       * with a new plan instead of failing.
+       */
+      unreviewed: z.boolean().optional(),
     }),
     stackPlan,
     {
@@ -215,6 +220,8 @@ export const stacksContract = {
   ),
   /** Newest first. */
   revisions: query(onStack, z.array(stackRevision), { stacks: scopedByField('stack') }),
+  /** Like `revisions`, and again whenever any installation changes the history. */
+  watchRevisions: stream('latest', onStack, z.array(stackRevision), { stacks: scopedByField('stack') }),
   /** A revision's files and original plan. Secret files and variable values are omitted. */
   revision: query(
     onStack.extend({ revision: z.string().min(1) }),

@@ -179,6 +179,7 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
       newestFiles: [target, ...locations.map((from) => ({ ...target, from }))],
       removed: [target],
       revisions: [target],
+      watchRevisions: [target],
       revision: [{ ...target, revision }],
       export: [
         { connectionId, stack },

@@ -28,19 +28,34 @@ const unexpected = (what: string) => (): never => {
   throw new Error(`the test did not expect ${what}`)
 }
 
+/** Behaves as if no other installation used the swarm. */
+export const localHistory: AllTools['stacks']['history'] = {
+  sync: async () => {},
+  publish: async () => [],
+  createLock: () => ({ tryAcquire: async () => null, assertHeld: async () => {}, release: async () => {} }),
+  isEnabled: async () => false,
+  setEnabled: unexpected('a change of the history setting'),
+}
+
 /** Any dependency that `overrides` does not provide is a stub that throws or does nothing. */
 export function toolsWith(overrides: Partial<AllTools>): AllTools {
   const stacks: AllTools['stacks'] = overrides.stacks ?? {
     plans: new PendingPlans(),
     revisions: {
       list: unexpected('revisions'),
+      listAll: unexpected('revisions'),
+      listNewer: unexpected('revisions'),
+      merge: unexpected('a new revision'),
       newest: unexpected('revisions'),
       get: unexpected('a revision'),
       add: unexpected('a new revision'),
       adopt: unexpected('a new revision'),
       settle: unexpected('a revision'),
     },
+    history: localHistory,
     variables: {
+      saveShared: unexpected('variables to save'),
+      getKnown: unexpected('saved variables'),
       save: unexpected('variables to save'),
       forget: unexpected('variables to delete'),
       get: unexpected('saved variables'),

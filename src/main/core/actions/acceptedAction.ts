@@ -33,6 +33,8 @@ export interface StepStatus {
   readonly log: readonly string[]
   readonly steps: readonly OperationStep[]
   readonly exitCode?: number
+  /** Replaces the undo, for an action that had to wait before it could plan its changes. */
+  readonly undo?: Action | null
 }
 
 /** How to tell when an accepted action is done. */

@@ -40,11 +40,33 @@ export function validateGitAddress(input: string, platform = process.platform): 
     // Accept `C:\src` only on Windows. Elsewhere, Git would treat C as an SSH host.
     (isAbsoluteLocalPath(url, platform) && !/[\0\n]/.test(url))
   if (isSupported && !url.includes('::')) return url
+  if (url.startsWith(FOREIGN_FOLDER_PREFIX))
+    throw new AppError(
+      'git.failed',
+      `${url.slice(FOREIGN_FOLDER_PREFIX.length)} is a folder on the computer that deployed this stack.`,
+      {
+        hint: 'Push the repository to a Git server, and change the stack’s source to that address.',
+        field: 'url',
+      },
+    )
   throw new AppError('git.failed', `${redactUrl(url)} is not an address that Swarmdeck can clone.`, {
     hint: 'Use a URL that starts with https://, http:// or ssh://, an address like git@host:team/stack.git, or an absolute path on this computer.',
     field: 'url',
   })
 }
+
+const FOREIGN_FOLDER_PREFIX = 'folder::'
+
+/**
+ * Returns an address that grants no access in another installation. A URL loses its credentials, and a local path
+ * gets a prefix that `validateGitAddress` refuses.
+ */
+export const toShareableAddress = (url: string): string =>
+  isLocalRepository(url)
+    ? FOREIGN_FOLDER_PREFIX + url
+    : cleanTypedPath(url)
+        .replace(/^(https?:\/\/)[^/]*@/i, '$1')
+        .replace(/^(\w+:\/\/[^/:]*):[^/]*@/, '$1@')
 
 /** Hides any credentials in the URL. */
 export const redactUrl = (url: string): string => url.replace(/\/\/[^/@\s]*@/, '//…@')

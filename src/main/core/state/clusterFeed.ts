@@ -25,6 +25,8 @@ import {
   type InspectorDeps,
 } from './health/healthCheckInspector.ts'
 import { noExits, type Exits } from './health/restarts.ts'
+import { toInternalName } from '../docker/api/internalConfigs.ts'
+import { isInternalEvent } from './read/events.ts'
 
 export interface FeedOptions extends SyncOptions {
   /** Connects to a node, to inspect stopped containers. */
@@ -249,6 +251,19 @@ export class ClusterFeed {
    * have been missed. That happens after each full sync and after an interruption of the event stream.
    */
   onEvent(listener: (event: SwarmEvent | null) => void): () => void {
+    return this.#onAnyEvent((event) => {
+      if (event === null || !isInternalEvent(event)) listener(event)
+    })
+  }
+
+  /** Like `onEvent`, for the configs that Swarmdeck hides. The listener receives the changed config's name. */
+  onInternalConfig(listener: (name: string | null) => void): () => void {
+    return this.#onAnyEvent((event) => {
+      if (event === null || isInternalEvent(event)) listener(event && toInternalName(event.actorName))
+    })
+  }
+
+  #onAnyEvent(listener: (event: SwarmEvent | null) => void): () => void {
     this.#eventListeners.add(listener)
     return () => this.#eventListeners.delete(listener)
   }

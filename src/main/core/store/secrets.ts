@@ -55,7 +55,7 @@ export const owners = {
   share: (profileId: string): string => `share:${profileId}`,
   /**
    * Hop 0 holds the variables that were supplied with a stack revision. Hop 1 holds the digests of the
-   * stack's Docker secrets.
+   * stack's Docker secrets. Hop 2 holds the variables from the revision's record in the swarm.
    */
   revision: (revisionId: string): string => `revision:${revisionId}`,
   /** A swarm's unlock key. */

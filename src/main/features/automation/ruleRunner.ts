@@ -6,6 +6,7 @@ import { commandResults, storedResults, type Operation } from '../../../shared/s
 import { pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { RunOutcome, RunReason } from './ruleStore.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
+import { hostname } from 'node:os'
 
 const MAX_LOG_LINES = 40
 const MAX_WAIT_HOURS = 24
@@ -205,7 +206,7 @@ export class Runner {
 
   /** Runs the rule's actions. Later actions still run if an earlier action fails, times out or is skipped. */
   async #runActions(
-    { id, connectionId, actions }: AutomationRule,
+    { id, name, connectionId, actions }: AutomationRule,
     cancelSignal: AbortSignal,
   ): Promise<RunReport> {
     const { run, isJobRunning, caller } = this.#deps
@@ -220,7 +221,12 @@ export class Runner {
           )
           continue
         }
-        const operation = await run(connectionId, action, { ...caller, ruleId: id }, signal)
+        const operation = await run(
+          connectionId,
+          action,
+          { ...caller, ruleId: id, author: `Rule “${name}” on ${hostname()}` },
+          signal,
+        )
         const { state, title, detail, error, log } = operation
         report.operations.push(operation)
         report.lines.push(title, ...log.map(({ text }) => text), ...(error?.hint ? [error.hint] : []))
@@ -262,12 +268,13 @@ export class Runner {
       failures.length > 1 ? `; ${failures.length} of ${pluralize(actions.length, 'action')} failed` : ''
     const errorCode = first.error?.code
     const exitCode = first.exitCode ?? first.error?.details?.['exitCode']
+    const hasStarted = operations.length > 0 && first.error?.details?.['notStarted'] !== true
     // Count the run as skipped if someone else changed the stack before the deploy started. A later conflict
     // is a failure, because by then the commit is recorded and will not be retried.
-    const lostRace = when.kind === 'commit' && errorCode === 'engine.conflict' && operations.length === 0
+    const lostRace = when.kind === 'commit' && errorCode === 'engine.conflict' && !hasStarted
     // Retry only if the error occurred before Docker accepted the deploy. A deploy that failed after that point
     // would fail the same way again.
-    const isTemporary = errorCode !== undefined && operations.length === 0 && !PERMANENT_ERRORS.has(errorCode)
+    const isTemporary = errorCode !== undefined && !hasStarted && !PERMANENT_ERRORS.has(errorCode)
     return {
       outcome: lostRace ? 'skipped' : 'failed',
       code: lostRace ? 'conflict' : errorCode === 'timeout' ? 'timeout' : 'actionFailed',

@@ -75,7 +75,15 @@ export class OperationList implements Listed {
   /** Applies a status update. Ignored if the operation has finished. */
   update(
     id: string,
-    { state, progress, detail, log, steps, exitCode }: PollStatus & Partial<Pick<StepStatus, 'steps'>>,
+    {
+      state,
+      progress,
+      detail,
+      log,
+      steps,
+      exitCode,
+      undo,
+    }: PollStatus & Partial<Pick<StepStatus, 'steps' | 'undo'>>,
     error: AppError | null = null,
   ): void {
     const entry = this.#entries.get(id)
@@ -101,7 +109,7 @@ export class OperationList implements Listed {
       error: error?.toData() ?? before.error,
       endedAt: ended ? at : null,
       // If Docker has already rolled the change back, there is nothing left to undo.
-      undo: state === 'rolledBack' ? null : before.undo,
+      undo: state === 'rolledBack' ? null : (undo ?? before.undo),
       log: [...before.log, ...log.map((text) => ({ at, text }))].slice(-MAX_LOG_LINES),
     }
     if (ended) entry.onEnd(entry.operation)

@@ -24,6 +24,9 @@ import { toStackResources } from '../../../shared/access/stackScope.ts'
 import { bindTools } from '../../core/actions/defineAction.ts'
 import type { StackActionTools } from './stackActionTools.ts'
 import { stackActions } from './actions.ts'
+import { SwarmHistory } from './sharedHistory/sharedHistory.ts'
+import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
+import type { Lease } from '../../core/store/crossProcessLease.ts'
 
 export type { StackBranchStatus } from './autoDeploy/branchChanges.ts'
 export { exportRevision, importRevisions, type StackStores } from './revisions/revisionImportExport.ts'
@@ -45,8 +48,10 @@ interface StacksFeatureDeps {
   readonly scaledByLoad: StackTools['scaledByLoad']
 }
 
+const MAINTENANCE_INTERVAL_MS = 10 * 60_000
+
 export function createStacksFeature(
-  { deps, store, clusters, nodeConnections }: Core,
+  { deps, store, clusters, nodeConnections, work }: Core,
   { logins, profiles, scaledByLoad }: StacksFeatureDeps,
 ) {
   const git: GitDeps = {
@@ -54,11 +59,16 @@ export function createStacksFeature(
     fetch: deps.fetch,
     gitLogin: (server) => store.secrets.get(owners.gitServer(server)),
   }
-  const stacks: StackTools = {
-    plans: new PendingPlans(),
+  const stores = {
     revisions: revisionTable(store.database),
     variables: createVariableStore(store.secrets),
     marks: createFingerprintStore(store.secrets),
+  }
+  const sharedHistory = new SwarmHistory({ clusters, work, stores, log: deps.log })
+  const stacks: StackTools = {
+    ...stores,
+    plans: new PendingPlans(),
+    history: sharedHistory,
     images: imageUses(store.database),
     scaledByLoad,
     lastLocation: createPinStore(store.database).location,
@@ -75,7 +85,13 @@ export function createStacksFeature(
   }
   const branches = new BranchChanges(git)
   const catalogs = new Catalogs({ dataDir: deps.dataDir, git, log: deps.log })
-  const libraryDeps = { clusters, nodeConnections, catalogs, revisions: stacks.revisions }
+  const libraryDeps = {
+    clusters,
+    nodeConnections,
+    catalogs,
+    revisions: stacks.revisions,
+    history: sharedHistory,
+  }
   const library = createTemplateLibrary(libraryDeps)
   return {
     git,
@@ -91,6 +107,7 @@ export function createStacksFeature(
       const { feed } = clusters.get(connectionId)
       const state = await feed.synced(signal)
       if (!hasStackServices(state, stack)) return null
+      await sharedHistory.sync(connectionId, stack, signal, { ifChanged: true })
       const readHistory = () => stacks.revisions.list(state.info?.swarmId ?? '', stack)
       const history = readHistory()
       const news = await branches.findChanges(history, stack, () => feed.state, signal)
@@ -113,6 +130,16 @@ export function createStacksFeature(
         ? (['everyone'] as const)
         : listStackRepositories(store.database).filter((each) => isSameLocalRepository(each.url, url)),
     stacks,
+    sharedHistory,
+    background: (lease: Lease) =>
+      startPeriodicJob({
+        intervalMs: MAINTENANCE_INTERVAL_MS,
+        holdsLease: () => lease.held,
+        log: deps.log,
+        failureMessage: 'The history of removed stacks could not be cleaned up',
+        failureLevel: 'warn',
+        run: (signal) => sharedHistory.maintain(signal),
+      }),
     actions: bindTools(stackActions, (tools): StackActionTools => ({ ...tools, stacks })),
     tools: ({ id }: ActionTools['connection']): Pick<ActionTools, 'stackFile' | 'findVolumes'> => ({
       stackFile: stackFileTools(stacks),
@@ -124,7 +151,7 @@ export function createStacksFeature(
     handlers: {
       stacks: {
         ...stacksHandlers(clusters, stackFileHandlers(git, stacks, profiles)),
-        ...stackPlanHandlers({ clusters, logins, stacks, branches, library }),
+        ...stackPlanHandlers({ clusters, logins, stacks, sharedHistory, branches, library }),
       },
       templates: templatesHandlers(library, catalogs),
     },

@@ -10,10 +10,12 @@ import type { AutoscaledServices } from './plan/autoscaledReplicas.ts'
 import type { StoredRevision, RevisionTable } from './revisions/revisionTable.ts'
 import type { SecretFingerprints } from './revisions/secretFingerprints.ts'
 import type { Host } from '../../core/hosts/host.ts'
+import type { SharedHistory } from './sharedHistory/sharedHistory.ts'
 
 export interface StackTools {
   readonly plans: PendingPlans
   readonly revisions: RevisionTable
+  readonly history: SharedHistory
   readonly variables: VariableStore
   readonly marks: FingerprintStore
   readonly images: Pick<ImageUses, 'list'>
@@ -34,8 +36,12 @@ export interface StackTools {
 /** Variables may contain passwords, so they are stored encrypted. */
 export interface VariableStore {
   save(revisionId: string, env: Readonly<Record<string, string>>): Promise<void>
+  /** Saves the values from a record in the swarm. They may be incomplete, so they never replace those of `save`. */
+  saveShared(revisionId: string, env: Readonly<Record<string, string>>): Promise<void>
   forget(revisionId: string): void
-  /** Returns null if the revision had variables but their values are lost. */
+  /** Returns the available values, even if some are lost. */
+  getKnown(revisionId: string): Readonly<Record<string, string>>
+  /** Returns null if the value of any variable is lost. */
   get(revisionId: string, names: readonly string[]): Readonly<Record<string, string>> | null
 }
 
@@ -49,19 +55,32 @@ export interface FingerprintStore {
 
 const stringMap = z.record(z.string(), z.string())
 
-export const createVariableStore = (secrets: Pick<Secrets, 'save' | 'get' | 'forgetAll'>): VariableStore => ({
-  save: async (revisionId, env) => {
-    if (Object.keys(env).length > 0) await secrets.save(owners.revision(revisionId), 0, JSON.stringify(env))
-  },
-  forget: (revisionId) => secrets.forgetAll(owners.revision(revisionId)),
-  get: (revisionId, names) => {
-    if (names.length === 0) return {}
-    const text = secrets.get(owners.revision(revisionId))
-    return text === null ? null : stringMap.parse(JSON.parse(text))
-  },
-})
-
 const FINGERPRINTS_SLOT = 1
+const SHARED_VARIABLES_SLOT = 2
+
+export function createVariableStore(secrets: Pick<Secrets, 'save' | 'get' | 'forgetAll'>): VariableStore {
+  const read = (revisionId: string, slot: number): Record<string, string> | null => {
+    const text = secrets.get(owners.revision(revisionId), slot)
+    return text === null ? null : stringMap.parse(JSON.parse(text))
+  }
+  const readShared = (revisionId: string) => read(revisionId, SHARED_VARIABLES_SLOT) ?? {}
+  return {
+    save: async (revisionId, env) => {
+      if (Object.keys(env).length > 0) await secrets.save(owners.revision(revisionId), 0, JSON.stringify(env))
+    },
+    saveShared: async (revisionId, env) => {
+      if (Object.keys(env).length > Object.keys(readShared(revisionId)).length)
+        await secrets.save(owners.revision(revisionId), SHARED_VARIABLES_SLOT, JSON.stringify(env))
+    },
+    forget: (revisionId) => secrets.forgetAll(owners.revision(revisionId)),
+    getKnown: (revisionId) => read(revisionId, 0) ?? readShared(revisionId),
+    get: (revisionId, names) => {
+      if (names.length === 0) return {}
+      const shared = readShared(revisionId)
+      return read(revisionId, 0) ?? (names.every((name) => Object.hasOwn(shared, name)) ? shared : null)
+    },
+  }
+}
 
 export function createFingerprintStore(secrets: Pick<Secrets, 'save' | 'get'>): FingerprintStore {
   const get = (revisionId: string): SecretFingerprints => {

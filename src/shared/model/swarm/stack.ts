@@ -394,6 +394,12 @@ export const stackRevision = z.object({
   number: z.number().int(),
   at: z.iso.datetime(),
   who: z.string(),
+  /** A token's name, `user@computer`, a pipeline or a rule. Only backups of older releases lack it. */
+  author: z.string().optional(),
+  /** The commit of the files, or of the pipeline that deployed them. */
+  commit: z.string().optional(),
+  /** True if only the author has the files, because the record in the swarm is too large or unreadable. */
+  filesUnavailable: z.boolean().optional(),
   via: z.enum(['desktop', 'browser', 'rest']),
   outcome: z.enum(['running', 'converged', 'rolledBack', 'failed', 'stopped', 'detached']),
   detail: z.string(),
@@ -404,6 +410,9 @@ export const stackRevision = z.object({
   git: stackSource.shape.git,
 })
 export type StackRevision = z.infer<typeof stackRevision>
+
+export const describeUnavailableFiles = ({ number, stack, author, who }: StackRevision): string =>
+  `Only ${author ?? who} has the files of revision ${number} of ${stack}.`
 
 /** The differences between a live service and its last deploy by Swarmdeck. */
 export const serviceDrift = z.object({

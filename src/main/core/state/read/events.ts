@@ -7,6 +7,7 @@ import { requestStream } from '../../docker/readRequests.ts'
 import { jsonLines } from './jsonLines.ts'
 import { readManagerTime } from './readManagerClock.ts'
 import { normalizeEvent } from '../records/eventRecord.ts'
+import { isReservedName } from '../../docker/api/internalConfigs.ts'
 
 export type ScopedEvent = SwarmEvent & { readonly scope: string }
 const types = ['service', 'node', 'secret', 'config', 'network'] as const
@@ -35,7 +36,7 @@ export async function readPastEvents(engine: Engine, signal: AbortSignal): Promi
   for await (const raw of jsonLines(stream, signal)) found.push(normalizeEvent(raw))
   const ordered = found.sort((a, b) => a.at.localeCompare(b.at))
   return {
-    events: ordered.filter(({ scope }) => scope === 'swarm').map(withoutScope),
+    events: ordered.filter((event) => event.scope === 'swarm' && !isInternalEvent(event)).map(withoutScope),
     since: ordered[0]?.at ?? null,
   }
 }
@@ -77,6 +78,9 @@ export async function* streamTaskEvents(
   for await (const raw of jsonLines(stream, signal))
     yield normalizeEvent(raw).attributes[SERVICE_ID_LABEL] ?? ''
 }
+
+export const isInternalEvent = ({ type, actorName }: SwarmEvent): boolean =>
+  type === 'config' && isReservedName(actorName)
 
 const toSeconds = (milliseconds: number): string => (milliseconds / 1000).toFixed(3)
 

@@ -6,10 +6,11 @@ import type { MergeConflict, StackPlan } from '../../../../shared/model/swarm/st
 import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
 import { consequence, formatList } from '../../../core/actions/previewText.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { deployPlan } from '../deploy/deployStack.ts'
+import { startDeploy } from '../deploy/deployStack.ts'
 import { getTrackedLocation, getLastGitRevision, planNewest, readNewestFiles } from './planLatestCommit.ts'
 import { checkUnattendedPlan, deployBlockedError } from './autoDeployChecks.ts'
 import type { StackActionTools } from '../stackActionTools.ts'
+import { deployInTurn, type AcceptedDeploy } from '../deploy/deployInTurn.ts'
 
 type DeployNewestAction = ActionOf<'stack.deployNewest'>
 
@@ -19,17 +20,28 @@ const SIDES = { keepEdits: 'ours', useRepository: 'theirs' } as const
  * Throws AppError `stack.blocked` if the deploy would remove a service or needs manual review.
  * Errors from planning and deploying are passed on.
  */
-export async function deployNewest(
+export const deployNewest = (
   engine: Engine,
   action: DeployNewestAction,
   tools: StackActionTools,
   signal: AbortSignal,
-): Promise<AcceptedAction> {
+): Promise<AcceptedAction> =>
+  deployInTurn({ stack: action.stack, action }, { engine, tools, signal }, (current, each) =>
+    startNewest(current, action, tools, each),
+  )
+
+async function startNewest(
+  engine: Engine,
+  action: DeployNewestAction,
+  tools: StackActionTools,
+  signal: AbortSignal,
+): Promise<AcceptedDeploy> {
   const { stack } = action
   const { stacks, logins } = tools
   const request = { connectionId: tools.connection.id, stack }
   const isUnattended = tools.caller.ruleId !== undefined
   const swarmId = (await tools.clusterState(signal)).info?.swarmId ?? ''
+  await stacks.history.sync(tools.connection.id, stack, signal)
   const history = stacks.revisions.list(swarmId, stack)
   const lastRevision = history[0] ?? getLastGitRevision(history, stack)
   const choices = action.onConflict && SIDES[action.onConflict]
@@ -66,7 +78,7 @@ export async function deployNewest(
     stacks.plans.drop(pendingPlan.plan.id)
     throw error
   }
-  const accepted = await deployPlan(engine, pendingPlan, action, tools, signal).catch((error: unknown) => {
+  const accepted = await startDeploy(engine, pendingPlan, action, tools, signal).catch((error: unknown) => {
     stacks.plans.drop(pendingPlan.plan.id)
     if (!(error instanceof AppError) || error.details?.['majorVersion'] === undefined) throw error
     throw deployBlockedError(stack, 'majorVersion', error.message, error.hint)
@@ -132,6 +144,7 @@ export async function deployNewestPreview(
   signal: AbortSignal,
 ): Promise<Omit<ActionPreview, 'asOf'>> {
   const { info } = await tools.clusterState(signal)
+  await tools.stacks.history.sync(tools.connection.id, stack, signal, { ifChanged: true })
   const git = getTrackedLocation(tools.stacks.revisions.list(info?.swarmId ?? '', stack), { stack, from })
   return {
     title: `Deploy the newest commit of ${stack}?`,

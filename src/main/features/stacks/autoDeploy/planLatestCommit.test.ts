@@ -11,6 +11,7 @@ import { revisionTable } from '../revisions/revisionTable.ts'
 import { createFingerprintStore, createVariableStore } from '../stackTools.ts'
 import { openDatabase } from '../../../core/store/database.ts'
 import { readNewestFiles, renameChangedObjects } from './planLatestCommit.ts'
+import { localHistory } from '../../../../testing/actions/actionDepsFixture.ts'
 
 const cleanups: Array<() => unknown> = []
 afterEach(async () => {
@@ -78,6 +79,7 @@ it('a renamed config keeps its name until its content changes', async () => {
     logins: async () => null,
     stacks: {
       plans: new PendingPlans(),
+      history: localHistory,
       revisions,
       variables: createVariableStore(secrets),
       marks: createFingerprintStore(secrets),

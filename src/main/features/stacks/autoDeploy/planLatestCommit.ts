@@ -34,7 +34,7 @@ export function getLastGitRevision(history: readonly StoredRevision[], stack: st
   const git = newest?.document.source.git
   if (newest === undefined || git === undefined)
     throw new AppError('stack.revisionNotFound', `${stack} was not deployed from a repository.`, {
-      hint: 'Deploy the stack from a Git repository first.',
+      hint: `${newest?.isImported ? `${newest.revision.author} deployed it from files. ` : ''}Deploy the stack from a Git repository first.`,
     })
   return { ...newest, git }
 }

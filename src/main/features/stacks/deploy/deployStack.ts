@@ -11,6 +11,7 @@ import { formatList } from '../../../core/actions/previewText.ts'
 import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
 import { withSiteGuard } from '../../../core/actions/siteCheckAfterDeploy.ts'
 import type { StackActionTools } from '../stackActionTools.ts'
+import { deployInTurn, type AcceptedDeploy } from './deployInTurn.ts'
 
 export type DeployAction = ActionOf<'stack.deploy'>
 
@@ -28,13 +29,53 @@ export async function deployStack(
   return deployPlan(engine, pendingPlan, action, tools, signal)
 }
 
-export async function deployPlan(
+/** Deploys a plan when it is this deploy's turn. If another revision came first, the stack is planned again. */
+export function deployPlan(
   engine: Engine,
   pendingPlan: PendingPlan,
   action: Action,
   tools: StackActionTools,
   signal: AbortSignal,
 ): Promise<AcceptedAction> {
+  const { stack, blocked } = pendingPlan.plan
+  if (blocked) return Promise.reject(blockedError(pendingPlan))
+  return deployInTurn({ stack, action }, { engine, tools, signal }, async (current, each) =>
+    startDeploy(current, await refreshPlan(pendingPlan, tools, each), action, tools, each),
+  )
+}
+
+async function refreshPlan(
+  pending: PendingPlan,
+  { stacks }: StackActionTools,
+  signal: AbortSignal,
+): Promise<PendingPlan> {
+  const { id, connectionId, stack } = pending.plan
+  await stacks.history.sync(connectionId, stack, signal)
+  const newest = stacks.revisions.listAll(pending.swarmId, stack)[0]?.revision
+  if (newest === undefined || newest.id === pending.newestRevisionId) return pending
+  const next = await pending.planAgain?.(signal)
+  if (next !== undefined) stacks.plans.drop(next.plan.id)
+  if (next === undefined || (!pending.isUnreviewed && listChanges(next) !== listChanges(pending)))
+    throw new AppError(
+      'engine.conflict',
+      `${newest.author} deployed revision ${newest.number} of ${stack} after the plan was made.`,
+      { hint: 'Create a new plan to see what the deploy would change now.', details: { planChanged: true } },
+    )
+  stacks.plans.drop(id)
+  return next
+}
+
+const listChanges = ({ plan }: PendingPlan): string =>
+  JSON.stringify(plan.items.map(({ kind, name, verb, fields }) => [kind, name, verb, fields]))
+
+/** Call this only within `deployInTurn`. */
+export async function startDeploy(
+  engine: Engine,
+  pendingPlan: PendingPlan,
+  action: Action,
+  tools: StackActionTools,
+  signal: AbortSignal,
+): Promise<AcceptedDeploy> {
   const { plan } = pendingPlan
   if (plan.blocked) throw blockedError(pendingPlan)
   const services = pendingPlan.services.map((each) => each.live?.id ?? each.name)
@@ -50,7 +91,12 @@ export async function deployPlan(
   const byName = (objects: LiveSwarm['secrets']): Record<string, string> =>
     Object.fromEntries(objects.map(({ name, id }) => [name, id]))
   const existingIds = { secrets: byName(live.secrets), configs: byName(live.configs) }
-  const { undo, withFingerprints, onEnd, ...callbacks } = await recordDeploy(pendingPlan, tools, live)
+  const { undo, withFingerprints, onEnd, isStuck, ...callbacks } = await recordDeploy(
+    pendingPlan,
+    tools,
+    live,
+  )
+  const historyWarnings = await tools.stacks.history.publish(tools.connection.id, plan.stack)
   return {
     target: { kind: 'stack', id: null, name: plan.stack },
     follow: {
@@ -64,11 +110,15 @@ export async function deployPlan(
           ),
         ),
     },
-    warnings: plan.findings.flatMap(({ severity, message }) => (severity === 'warning' ? [message] : [])),
+    warnings: [
+      ...plan.findings.flatMap(({ severity, message }) => (severity === 'warning' ? [message] : [])),
+      ...historyWarnings,
+    ],
     undo,
     action,
     commands: plan.commands,
     onEnd,
+    isStuck,
   }
 }
 

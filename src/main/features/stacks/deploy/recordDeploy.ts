@@ -17,6 +17,10 @@ import { createFingerprint } from '../revisions/secretFingerprints.ts'
 import { collectFingerprints, type StackTools } from '../stackTools.ts'
 import { findLiveRevisions } from '../revisions/runningRevisions.ts'
 import type { StackActionTools } from '../stackActionTools.ts'
+import { hostname } from 'node:os'
+import type { Caller } from '../../../../shared/contract/index.ts'
+import { isDeployStuck } from '../autoDeploy/branchChanges.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
 
 export interface DeployRecorder {
   /**
@@ -28,6 +32,7 @@ export interface DeployRecorder {
   readonly withFingerprints: (updates: AsyncIterable<StepStatus>) => AsyncIterable<StepStatus>
   /** Records the operation's outcome, which includes the removal of temporary constraints after the last step. */
   readonly onEnd: Required<AcceptedAction>['onEnd']
+  readonly isStuck: (state: ClusterState) => boolean
   /**
    * Call this for each secret or config that Docker accepts. It records a fingerprint of a secret's value, so
    * that later plans can detect a change.
@@ -83,11 +88,11 @@ export async function recordDeploy(
       runBeforeEnd(() => stacks.marks.save(revisionId, fingerprints), updates)
   // Redeploying the same files without changes does not create a revision.
   const hasChanges = document.created + document.updated + document.removed > 0
-  const newest = history[0]
+  const [newest] = stacks.revisions.listAll(swarmId, stack)
   if (
     !hasChanges &&
     newest !== undefined &&
-    newest === previousRevision &&
+    newest.revision.id === previousRevision?.revision.id &&
     newest.revision.outcome === 'converged' &&
     isSameSource(history, document.source)
   ) {
@@ -98,22 +103,19 @@ export async function recordDeploy(
       undo: null,
       withFingerprints: saveFingerprintsTo(newest.revision.id),
       onEnd: () => {},
+      isStuck: () => false,
       onObject,
       onCredentialsChange,
     }
   }
-  const revision = await addRevision(
-    stacks,
-    swarmId,
-    { stack, who: caller.user, via: caller.via, document },
-    source.env,
-  )
+  const revision = await addRevision(stacks, swarmId, { stack, document }, caller, source.env)
   const isNew =
     !live.services.some((each) => each.stack === stack) && !live.networks.some((each) => each.stack === stack)
   return {
     undo: undoOf(),
     withFingerprints: saveFingerprintsTo(revision.id),
-    onEnd: (state, detail) => stacks.revisions.settle(revision.id, outcomeOf(state), detail),
+    onEnd: (state, detail) => settleRevision(stacks, plan.connectionId, revision, state, detail),
+    isStuck: (state) => isDeployStuck({ revision, document }, state, Date.now()),
     onObject,
     onCredentialsChange,
   }
@@ -152,14 +154,36 @@ function isSameSource(history: readonly StoredRevision[], source: StackSource): 
 export async function addRevision(
   { revisions, variables }: Pick<StackTools, 'revisions' | 'variables'>,
   swarmId: string,
-  newRevision: NewRevision,
+  newRevision: Pick<NewRevision, 'stack' | 'document'>,
+  caller: Caller,
   env: Readonly<Record<string, string>>,
 ): Promise<StackRevision> {
-  const history = revisions.list(swarmId, newRevision.stack)
-  const revision = revisions.add(swarmId, newRevision)
+  const { user: who, via, commit } = caller
+  const history = revisions.listAll(swarmId, newRevision.stack)
+  const revision = revisions.add(swarmId, {
+    ...newRevision,
+    who,
+    via,
+    commit,
+    author: describeAuthor(caller),
+  })
   await variables.save(revision.id, env)
   for (const { revision: old } of history) if (revisions.get(old.id) === null) variables.forget(old.id)
   return revision
+}
+
+export const describeAuthor = ({ author, access, user }: Caller): string =>
+  author ?? (access === undefined ? `${user}@${hostname()}` : user)
+
+export function settleRevision(
+  { revisions, history }: StackTools,
+  connectionId: string,
+  { id, stack }: StackRevision,
+  state: OperationState,
+  detail: string,
+): void {
+  revisions.settle(id, outcomeOf(state), detail)
+  void history.publish(connectionId, stack)
 }
 
 async function* runBeforeEnd(
@@ -179,7 +203,7 @@ async function* runBeforeEnd(
   }
 }
 
-export function outcomeOf(state: OperationState): Outcome {
+function outcomeOf(state: OperationState): Outcome {
   switch (state) {
     case 'converged':
     case 'rolledBack':

@@ -9,8 +9,7 @@ import { readSpecPairs } from '../../../../shared/services/serviceSettings.ts'
 import type { OperationState } from '../../../../shared/state/operation.ts'
 import { passwordVariable } from '../../../../shared/storage/shareOptions.ts'
 import { extractPasswords } from '../../../../shared/storage/volumeOptions.ts'
-import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
-import type { SpecPair } from '../../../core/actions/actionTools.ts'
+import type { SpecPair, StackFileResult } from '../../../core/actions/actionTools.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
 import { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
@@ -43,9 +42,10 @@ import {
 } from '../../services/index.ts'
 import { loadStackRequests } from '../revisions/compareRevisions.ts'
 import { getRevisionSource } from '../revisions/planRollback.ts'
-import { addRevision, outcomeOf } from '../deploy/recordDeploy.ts'
+import { addRevision, settleRevision } from '../deploy/recordDeploy.ts'
 import type { RevisionDocument, StoredRevision } from '../revisions/revisionTable.ts'
 import type { StackActionTools } from '../stackActionTools.ts'
+import { describeUnavailableFiles } from '../../../../shared/model/swarm/stack.ts'
 
 export interface FileChange {
   readonly path: string
@@ -105,19 +105,22 @@ export async function readSavedStack(
 ): Promise<SavedStack> {
   if (stack === null) throw fileUnchangedError('The service is not part of a stack.')
   const swarmId = (await tools.clusterState(signal)).info?.swarmId ?? ''
+  const sync = (ifChanged: boolean) =>
+    tools.stacks.history.sync(tools.connection.id, stack, signal, { ifChanged })
+  await sync(true)
   getNewestRevision(tools.stacks, { swarmId, stack })
-  return { swarmId, stack, live: await readLiveStack(engine, { stack }, signal) }
+  const [live] = await Promise.all([readLiveStack(engine, { stack }, signal), sync(false)])
+  return { swarmId, stack, live }
 }
 
 export function getNewestRevision(
   { revisions }: Stacks,
   { swarmId, stack }: Omit<SavedStack, 'live'>,
 ): StoredRevision {
-  const [newest] = revisions.list(swarmId, stack)
+  const [newest] = revisions.listAll(swarmId, stack)
+  if (newest?.revision.filesUnavailable) throw fileUnchangedError(describeUnavailableFiles(newest.revision))
   if (newest !== undefined) return newest
-  throw fileUnchangedError(
-    `${stack} was not deployed from this Swarmdeck instance, so its file is not available.`,
-  )
+  throw fileUnchangedError(`${stack} has no history in Swarmdeck, so its file is not available.`)
 }
 
 export function getSavedSource(from: StoredRevision, stacks: Stacks): StackSource {
@@ -196,11 +199,15 @@ function getSharePasswordVariables(
  * Saves the changed files as a new revision. The returned `onEnd` callback records the result of the service
  * update as the revision's outcome.
  */
-export function saveChangedFile(
-  change: PreparedChange,
+export async function saveChangedFile(
+  prepared: PreparedChange,
   tools: StackActionTools,
   [before, after]: SpecPair,
-): Promise<Required<Pick<AcceptedAction, 'onEnd'>>> {
+): Promise<Required<StackFileResult>> {
+  // Saving the prepared text would drop a revision that was added in the meantime.
+  const isOutdated =
+    !prepared.isRestore && getNewestRevision(tools.stacks, prepared).revision.id !== prepared.from.revision.id
+  const change = isOutdated ? editNewestRevision(tools.stacks, prepared, [before, after]) : prepared
   const { digests, images } = change.from.document
   const next = digestSpec(after, change.live)
   const fields = findChangedFields(digestSpec(before, change.live), next)
@@ -213,17 +220,15 @@ export function saveChangedFile(
 
 export async function saveRevision(
   { from: { document, revision }, swarmId, live, env, path, after: text }: PreparedChange,
-  { stacks, caller, replicaJournal, onOperationEnd }: StackActionTools,
+  { stacks, caller, connection, replicaJournal, onOperationEnd }: StackActionTools,
   services: Pick<RevisionDocument, 'digests' | 'images' | 'updated'>,
-): Promise<Required<Pick<AcceptedAction, 'onEnd'>>> {
+): Promise<Required<StackFileResult>> {
   const files = document.source.files.map((file) => (file.path === path ? { ...file, text } : file))
   const added = await addRevision(
     stacks,
     swarmId,
     {
       stack: revision.stack,
-      who: caller.user,
-      via: caller.via,
       document: {
         ...document,
         ...services,
@@ -234,12 +239,14 @@ export async function saveRevision(
         removed: 0,
       },
     },
+    caller,
     env,
   )
   await stacks.marks.save(added.id, stacks.marks.get(revision.id))
   const settle = (state: OperationState, detail: string): void =>
-    stacks.revisions.settle(added.id, outcomeOf(state), detail)
+    settleRevision(stacks, connection.id, added, state, detail)
   return {
+    warnings: await stacks.history.publish(connection.id, revision.stack),
     onEnd: (state, detail) => {
       // The operation still fails if it cannot remove a service's temporary constraint.
       const isDeferred =

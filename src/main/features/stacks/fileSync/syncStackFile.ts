@@ -122,9 +122,9 @@ async function prepareSave(
   return async (specs) => {
     try {
       if (file instanceof AppError) throw file
-      const { onEnd } = await saveChangedFile(file, context.tools, specs)
+      const { onEnd, warnings } = await saveChangedFile(file, context.tools, specs)
       return {
-        warnings: [],
+        warnings,
         onEnd: (state, detail) => {
           onEnd(state, detail)
           if (state !== 'rolledBack') return

@@ -82,7 +82,8 @@ export async function mergeStackFiles(
       return chooseSide(choices, id)
     }
     const original = findBase(path)
-    const base = original && path === '.env' ? redactLike(original, ours, variables) : original
+    const isEnvFile = /(?:^|[./])env(?:\.(?!ya?ml$)\w+)?$/.test(path)
+    const base = original?.encoding === 'utf8' && isEnvFile ? redactLike(original, ours, variables) : original
     const isCompose = ours.compose.includes(path) || theirs.compose.includes(path)
     const forced = isCompose && other ? findIgnoredFiles(findBase, mine, other, theirs) : []
     let merged: StackFile | undefined | null = null
@@ -92,7 +93,7 @@ export async function mergeStackFiles(
       let text: string | null = null
       if (isSame(other, base) && forced.length === 0) text = texts[1]
       else if (isCompose || /\.ya?ml$/i.test(path)) text = mergeYaml(texts, resolve, forced)
-      else if (/(?:^|[./])env(?:\.\w+)?$/.test(path)) text = mergeEnvFile(texts, resolve)
+      else if (isEnvFile) text = mergeEnvFile(texts, resolve)
       if (text === null) found.length = 0
       // A line merge could combine two valid Compose files into one that means something else.
       if (text === null && !(isCompose && texts.every((each) => new YamlFile(path, each).root !== null)))
@@ -119,7 +120,7 @@ function withLineEndings(text: string, model: string): string {
 }
 
 /**
- * The stored `.env` has only the names of secrets. This removes the same values from the base, so that their
+ * A stored env file has only the names of some variables. This removes the same values from the base, so that their
  * removal does not count as an edit.
  */
 function redactLike(base: StackFile, ours: StackSource, variables: StackSource['env']): StackFile {

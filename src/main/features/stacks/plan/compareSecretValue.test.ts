@@ -47,7 +47,7 @@ it.each([
     logins: async () => null,
     stacks: {
       ...tools,
-      revisions: { ...tools.revisions, list: () => [] },
+      revisions: { ...tools.revisions, list: () => [], listAll: () => [] },
       nodes: async () => ({ volumes: new Map(), holders: new Map() }),
     },
   }

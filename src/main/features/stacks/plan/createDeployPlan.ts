@@ -33,7 +33,7 @@ import { getAssignedPorts, findPortConflicts, publishedPorts } from '../../servi
 import type { PendingPlan } from './pendingPlans.ts'
 import { findMovedTags, findRevisionImages, withImages } from '../revisions/revisionImages.ts'
 import { getPath, textOf } from '../../../../shared/util/json.ts'
-import { type LiveSwarm, readLiveSwarm } from './readLiveSwarm.ts'
+import type { LiveSwarm } from './readLiveSwarm.ts'
 import type { NodeQuery, NodeInspection } from './inspectNodes.ts'
 import { lookUpImages } from './lookUpImages.ts'
 import { planNetworks } from './planNetworks.ts'
@@ -81,6 +81,7 @@ export interface PlanOptions {
 export interface PlanDeps extends Pick<PreflightContext, 'lastLocation' | 'nodeHost'> {
   readonly engine: Engine
   readonly state: ClusterState
+  readonly live: LiveSwarm
   readonly logins: RegistryAuthProvider
   /** The stack's revisions, newest first. */
   readonly history: readonly StoredRevision[]
@@ -102,7 +103,7 @@ export async function createDeployPlan(
   const { engine, state, logins, history } = deps
   const { stack, file, source, prune, resolveImage, connectionId, rollbackTarget } = options
   const requestsFromFile = stackRequests(file, stack, engine.apiVersion)
-  const live = await withStartingTasks(engine, await readLiveSwarm(engine, signal), stack, signal)
+  const live = await withStartingTasks(engine, deps.live, stack, signal)
   const pinnedImages =
     rollbackTarget === undefined ? new Map() : findRevisionImages(rollbackTarget, live, deps.uses())
   const scaled = withCurrentReplicas(

@@ -61,6 +61,12 @@ export interface PendingPlan {
   readonly digests: FieldDigests
   /** Variables that have neither a value nor a default. An empty string was substituted for each. */
   readonly unsetVariables?: readonly string[]
+  /** The stack's newest revision at planning time. */
+  readonly newestRevisionId?: string | undefined
+  /** Repeats the request that created this plan. */
+  readonly planAgain?: (signal: AbortSignal) => Promise<PendingPlan>
+  /** See `unreviewed` in the contract of `stacks.plan`. */
+  readonly isUnreviewed?: boolean | undefined
 }
 
 const PLAN_TTL_MS = 60 * 60_000

@@ -23,6 +23,9 @@ import type { StoredRevision } from '../revisions/revisionTable.ts'
 import { toStoredSource } from '../revisions/stripSecretsFromFiles.ts'
 import { matchesFingerprint } from '../revisions/secretFingerprints.ts'
 import { collectFingerprints, type StackTools } from '../stackTools.ts'
+import { readLiveSwarm } from './readLiveSwarm.ts'
+import { describeUnavailableFiles, type StackRevision } from '../../../../shared/model/swarm/stack.ts'
+import { formatList } from '../../../core/actions/previewText.ts'
 
 export interface PlanRequest {
   readonly connectionId: string
@@ -30,6 +33,8 @@ export interface PlanRequest {
   readonly source: StackSource
   /** Variables from an earlier revision whose saved values are no longer available. */
   readonly lost?: LostVariables | null
+  /** Variables that got their value from a newer revision. */
+  readonly borrowed?: readonly string[]
   /** IDs of the configs and secrets whose content is known to match the files. */
   readonly matchingIds?: ReadonlySet<string>
   readonly prune: boolean
@@ -73,7 +78,13 @@ export async function planSource(
       secret.file !== undefined && secret.data === undefined ? [engineName(request.stack, key, secret)] : [],
     ),
   )
-  const history = stacks.revisions.list(state.info?.swarmId ?? '', request.stack)
+  const [live] = await Promise.all([
+    readLiveSwarm(engine, signal),
+    stacks.history.sync(request.connectionId, request.stack, signal),
+  ])
+  const allRevisions = stacks.revisions.listAll(state.info?.swarmId ?? '', request.stack)
+  const history = allRevisions.filter(({ revision }) => !revision.filesUnavailable)
+  const newest = allRevisions[0]?.revision
   const fingerprints = collectFingerprints(history, stacks.marks)
   const pending = await createDeployPlan(
     {
@@ -81,6 +92,7 @@ export async function planSource(
       state,
       logins,
       history,
+      live,
       uses: () => stacks.images.list(state.info?.swarmId ?? ''),
       scaledByLoad: stacks.scaledByLoad(request.connectionId),
       lastLocation: (serviceId) => stacks.lastLocation(request.connectionId, serviceId),
@@ -96,6 +108,7 @@ export async function planSource(
       isSameSecret: (id, data) =>
         request.matchingIds?.has(id) === true || matchesFingerprint(fingerprints, id, data),
       findings: [
+        ...findHistoryGaps(newest, request.borrowed),
         ...(request.rollbackTarget !== undefined ? [] : findOutdatedFiles(source, history, stacks)),
         ...problems.flatMap((problem) => (problem.severity === 'warning' ? [toFinding(problem)] : [])),
       ],
@@ -113,10 +126,11 @@ export async function planSource(
   // The plan also shows the services' current specs, so secrets from earlier deploys must be masked too.
   const previousSources = history.map(({ revision, document }) => ({
     ...document.source,
-    env: { ...stacks.variables.get(revision.id, document.variables) },
+    env: { ...stacks.variables.getKnown(revision.id) },
   }))
   const result: PendingPlan = {
     ...pending,
+    newestRevisionId: newest?.id,
     unsetVariables: findUnsetVariables(problems, check),
     plan: {
       ...pending.plan,
@@ -168,6 +182,26 @@ const toFinding = ({ code, message, hint, place }: ComposeProblem): PlanFinding 
   item: null,
   place,
 })
+
+function findHistoryGaps(newest: StackRevision | undefined, borrowed: readonly string[] = []): PlanFinding[] {
+  const warning = { severity: 'warning', item: null, place: null } as const
+  const findings: PlanFinding[] = []
+  if (newest?.filesUnavailable)
+    findings.push({
+      ...warning,
+      code: 'plan.filesUnavailable',
+      message: describeUnavailableFiles(newest),
+      hint: 'This deploy may revert the changes of that revision.',
+    })
+  if (borrowed.length > 0)
+    findings.push({
+      ...warning,
+      code: 'plan.newerValues',
+      message: `This deploy uses the newest ${borrowed.length === 1 ? 'value' : 'values'} of ${formatList(borrowed)}.`,
+      hint: 'The swarm does not keep the values of older revisions. To use another value, edit the files.',
+    })
+  return findings
+}
 
 /** Warns if the files were just rolled back, or if they match an older revision and would undo newer changes. */
 function findOutdatedFiles(

@@ -1,6 +1,6 @@
 // Handlers for stack plans and revision history.
 import type { Handlers } from '../../../../shared/contract/index.ts'
-import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
+import type { StackRevision, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import type { Clusters } from '../../../core/state/clusters.ts'
 import { readLiveStack } from '../../../core/compose/export/readLiveStack.ts'
 import { renderForDiff } from '../../../core/compose/export/renderForDiff.ts'
@@ -32,11 +32,16 @@ import { findLiveRevisions } from '../revisions/runningRevisions.ts'
 import { isNewer, upgradeTemplate } from '../templates/upgradeTemplate.ts'
 import type { TemplateLibrary } from '../templates/templateLibrary.ts'
 import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
+import type { SwarmHistory } from '../sharedHistory/sharedHistory.ts'
+import type { PendingPlan } from './pendingPlans.ts'
+import { WakeableTimer } from '../../../core/jobs/wakeableTimer.ts'
+import { isDeepStrictEqual } from 'node:util'
 
 interface PlanHandlerDeps {
   readonly clusters: Clusters
   readonly logins: RegistryAuthProvider
   readonly stacks: StackTools
+  readonly sharedHistory: SwarmHistory
   readonly branches: BranchChanges
   readonly library: TemplateLibrary
 }
@@ -54,18 +59,43 @@ export type StackPlanHandlers = Pick<
   | 'written'
   | 'removed'
   | 'revisions'
+  | 'watchRevisions'
   | 'revision'
 >
+
+/** Notices a deployer that has died. A poll sends no request unless a deploy is running. */
+const WATCH_POLL_MS = 10_000
 
 export function stackPlanHandlers({
   clusters,
   logins,
   stacks,
+  sharedHistory,
   branches,
   library,
 }: PlanHandlerDeps): StackPlanHandlers {
-  const getSwarmId = async (connectionId: string, signal: AbortSignal): Promise<string> =>
-    (await clusters.get(connectionId).feed.synced(signal)).info?.swarmId ?? ''
+  /** Includes the revisions whose files are unavailable. */
+  const readAllRevisions = async (
+    connectionId: string,
+    stack: string,
+    signal: AbortSignal,
+    ifChanged = false,
+  ) => {
+    const { info } = await clusters.get(connectionId).feed.synced(signal)
+    await sharedHistory.sync(connectionId, stack, signal, { ifChanged })
+    return stacks.revisions.listAll(info?.swarmId ?? '', stack)
+  }
+  const readHistory = async (...args: Parameters<typeof readAllRevisions>) =>
+    (await readAllRevisions(...args)).filter(({ revision }) => !revision.filesUnavailable)
+  const planRepeatably = async (
+    planAgain: Required<PendingPlan>['planAgain'],
+    signal: AbortSignal,
+    isUnreviewed?: boolean,
+  ) => {
+    const pending = await planAgain(signal)
+    stacks.plans.add({ ...pending, planAgain, isUnreviewed })
+    return pending.plan
+  }
   const getPlanContext = async (connectionId: string, signal: AbortSignal): Promise<PlanContext> => ({
     engine: await clusters.engine(connectionId, signal),
     state: await clusters.get(connectionId).feed.synced(signal),
@@ -77,7 +107,7 @@ export function stackPlanHandlers({
     stack: string,
     signal: AbortSignal,
   ): Promise<StackSource | null> => {
-    const [newest] = stacks.revisions.list(await getSwarmId(connectionId, signal), stack)
+    const [newest] = await readHistory(connectionId, stack, signal, true)
     if (newest === undefined) return null
     const { document, revision } = newest
     return { ...document.source, kept: [...document.secretFiles], variablesOf: revision.id }
@@ -88,23 +118,32 @@ export function stackPlanHandlers({
         await checkInWorker(withVisibleVariables(source, stacks, caller), signal),
         source,
       ),
-    plan: async (request, { signal }) => {
-      const resolved = withInheritedVariables(request.source, stacks)
-      const context = await getPlanContext(request.connectionId, signal)
-      const versioned = request.versionObjects
-        ? await versionConfigsAndSecrets(
-            context.engine,
-            clusters.connection(request.connectionId),
-            request.stack,
-            resolved.source,
-            signal,
-          )
-        : {}
-      return (await planSource(context, { ...request, ...resolved, ...versioned }, signal)).plan
-    },
-    planRevision: async (request, { signal }) =>
-      (await planRevision(await getPlanContext(request.connectionId, signal), request, signal)).pendingPlan
-        .plan,
+    plan: (request, call) =>
+      planRepeatably(
+        async (signal) => {
+          const resolved = withInheritedVariables(request.source, stacks)
+          const context = await getPlanContext(request.connectionId, signal)
+          const versioned = request.versionObjects
+            ? await versionConfigsAndSecrets(
+                context.engine,
+                clusters.connection(request.connectionId),
+                request.stack,
+                resolved.source,
+                signal,
+              )
+            : {}
+          return planSource(context, { ...request, ...resolved, ...versioned }, signal)
+        },
+        call.signal,
+        request.unreviewed,
+      ),
+    planRevision: (request, call) =>
+      planRepeatably(
+        async (signal) =>
+          (await planRevision(await getPlanContext(request.connectionId, signal), request, signal))
+            .pendingPlan,
+        call.signal,
+      ),
     compare: async ({ stack, left, right }) => {
       const sides = [left, right].map((id) => {
         const stored = getRevision(stacks, id, stack)
@@ -122,8 +161,9 @@ export function stackPlanHandlers({
       return { items: maskItems(secretValues, items), unread }
     },
     drift: async ({ connectionId, stack }, { signal }) => {
-      const history = stacks.revisions.list(await getSwarmId(connectionId, signal), stack)
-      if (history.length === 0) return { revision: null, services: [] }
+      const history = await readAllRevisions(connectionId, stack, signal, true)
+      if (history.length === 0 || history[0]?.revision.filesUnavailable)
+        return { revision: null, services: [] }
       const live = await readLiveSwarm(await clusters.engine(connectionId, signal), signal)
       const liveRevisions = findLiveRevisions(history, live, stack, stacks.scaledByLoad(connectionId))
       return {
@@ -157,7 +197,7 @@ export function stackPlanHandlers({
       }
     },
     newCommits: async ({ connectionId, stack }, { signal }) => {
-      const history = stacks.revisions.list(await getSwarmId(connectionId, signal), stack)
+      const history = await readHistory(connectionId, stack, signal, true)
       if (history[0]?.document.source.git === undefined) return null
       const place = getTrackedLocation(history, { stack })
       const { commits } = await branches.compare(
@@ -178,6 +218,7 @@ export function stackPlanHandlers({
         ...(await getPlanContext(request.connectionId, signal)),
         isReadOnly: clusters.connection(request.connectionId).readOnly,
       }
+      await sharedHistory.sync(request.connectionId, request.stack, signal)
       const deployedSource = await getLastDeployedSource(request.connectionId, request.stack, signal)
       const finish = async ({ source, conflicts }: MergedSource) => ({
         source: await renameChangedObjects(context, request, source, signal),
@@ -205,13 +246,33 @@ export function stackPlanHandlers({
     removed: async ({ connectionId }, { signal }) => {
       const { info, services, networks } = await clusters.get(connectionId).feed.synced(signal)
       const live = new Set([...services.values(), ...networks.values()].map(({ stack }) => stack))
+      await sharedHistory.syncRemoved(connectionId, live, signal)
       return stacks.revisions
         .newest(info?.swarmId ?? '')
         .filter(({ stack }) => !live.has(stack))
         .toSorted((a, b) => b.at.localeCompare(a.at))
     },
     revisions: async ({ connectionId, stack }, { signal }) =>
-      stacks.revisions.list(await getSwarmId(connectionId, signal), stack).map(({ revision }) => revision),
+      (await readAllRevisions(connectionId, stack, signal)).map(({ revision }) => revision),
+    async *watchRevisions({ connectionId, stack }, { signal }) {
+      const changed = new WakeableTimer()
+      const stopListening = sharedHistory.onChange((id, name) => {
+        if (id === connectionId && (name ?? stack) === stack) changed.wake()
+      })
+      let sent: StackRevision[] | undefined
+      try {
+        while (!signal.aborted) {
+          const all = await readAllRevisions(connectionId, stack, signal, true).catch((error: unknown) => {
+            if (sent === undefined) throw error
+          })
+          const revisions = all?.map(({ revision }) => revision)
+          if (revisions !== undefined && !isDeepStrictEqual(revisions, sent)) yield (sent = revisions)
+          await changed.wait(WATCH_POLL_MS, signal)
+        }
+      } finally {
+        stopListening()
+      }
+    },
     revision: async ({ stack, revision: id }, { caller }) => {
       const { revision, document } = getRevision(stacks, id, stack)
       const files = getVisibleFiles({ revision, document }, stacks, caller)

@@ -15,6 +15,7 @@ import { recordOf, stableStringify, textOf } from '../../../../shared/util/json.
 import { STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import { networkFields } from '../plan/planNetworks.ts'
 import { findDesiredVolumes } from '../plan/desiredVolumes.ts'
+import type { ComposeFile } from '../../../core/compose/composeFile.ts'
 
 /** Convert both revisions with the same API version, so that only changes to the files show up. */
 const apiVersion = '1.51'
@@ -23,8 +24,11 @@ const noNames: ReadonlyMap<string, string> = new Map()
 /** Converts Compose files to Docker API requests. Returns null if the files are invalid. */
 export function loadStackRequests(source: StackSource, stack: string): StackRequests | null {
   const { file } = loadStack(source)
-  return file === null ? null : stackRequests(file, stack, apiVersion)
+  return file === null ? null : toStackRequests(file, stack)
 }
+
+export const toStackRequests = (file: ComposeFile, stack: string): StackRequests =>
+  stackRequests(file, stack, apiVersion)
 
 /**
  * Objects only in `right` are marked `create`, and objects only in `left` are marked `remove`. For each field,

@@ -11,9 +11,10 @@ import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
 
 const createStores = (values: Readonly<Record<string, string>> | null) => ({
   revisions: {
+    listNewer: () => [],
     get: (id: string) => (id === 'r3' ? revisionFixture(3, { variables: ['TAG', 'DB_PASSWORD'] }) : null),
   },
-  variables: { get: () => values },
+  variables: { get: () => values, getKnown: () => values ?? {} },
 })
 const text = "version: '3.8'\nservices: { web: { image: 'web:${TAG:-latest}', command: '${DB_PASSWORD}' } }\n"
 const source = (env: StackSource['env'] = {}): StackSource => ({

@@ -1,11 +1,12 @@
 // Plans a rollback to an earlier revision, with the same checks as any other deploy.
 import { AppError } from '../../../../shared/errors.ts'
 import type { StackPlan, StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { withInheritedVariables } from './inheritedVariables.ts'
+import { hasAllValues, withInheritedVariables } from './inheritedVariables.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
 import { planSource, type PlanContext } from '../plan/planFromFiles.ts'
 import type { StoredRevision } from './revisionTable.ts'
 import type { StackTools } from '../stackTools.ts'
+import { describeUnavailableFiles } from '../../../../shared/model/swarm/stack.ts'
 
 export interface PlanRevisionOptions {
   readonly connectionId: string
@@ -28,8 +29,13 @@ export function getRevision(
   stack: string,
 ): StoredRevision {
   const targetRevision = revisions.get(id)
-  if (targetRevision !== null && targetRevision.revision.stack === stack) return targetRevision
-  throw new AppError('stack.revisionNotFound', `This revision of ${stack} is no longer available.`)
+  if (targetRevision?.revision.stack !== stack)
+    throw new AppError('stack.revisionNotFound', `This revision of ${stack} is no longer available.`)
+  if (targetRevision.revision.filesUnavailable)
+    throw new AppError('stack.revisionNotFound', describeUnavailableFiles(targetRevision.revision), {
+      hint: 'They are too large for the swarm, or their record is damaged or needs a newer Swarmdeck.',
+    })
+  return targetRevision
 }
 
 /**
@@ -40,8 +46,8 @@ export function getRevisionSource(
   { document, revision }: StoredRevision,
   { variables }: Pick<StackTools, 'variables'>,
 ): StackSource | null {
-  const env = variables.get(revision.id, document.variables)
-  return env === null ? null : { ...document.source, env: { ...env }, kept: document.secretFiles }
+  if (!hasAllValues({ document, revision }, variables)) return null
+  return { ...document.source, env: { ...variables.getKnown(revision.id) }, kept: document.secretFiles }
 }
 
 /**
@@ -53,9 +59,10 @@ export async function planRevision(
   { connectionId, stack, revision: id, prune, resolveImage }: PlanRevisionOptions,
   signal: AbortSignal,
 ): Promise<{ readonly targetRevision: StoredRevision; readonly pendingPlan: PendingPlan }> {
+  await context.stacks.history.sync(connectionId, stack, signal)
   const targetRevision = getRevision(context.stacks, id, stack)
   const { document, revision } = targetRevision
-  const { source, lost } = withInheritedVariables(
+  const resolved = withInheritedVariables(
     { ...document.source, kept: document.secretFiles, variablesOf: revision.id },
     context.stacks,
   )
@@ -65,8 +72,7 @@ export async function planRevision(
       {
         connectionId,
         stack,
-        source,
-        lost,
+        ...resolved,
         prune: prunes,
         resolveImage: resolveImage ?? document.plan?.resolveImage ?? 'always',
         rollbackTarget: targetRevision,

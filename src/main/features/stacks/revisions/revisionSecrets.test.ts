@@ -17,6 +17,7 @@ import { recordDeploy } from '../deploy/recordDeploy.ts'
 import { revisionTable } from './revisionTable.ts'
 import { matchesFingerprint } from './secretFingerprints.ts'
 import { createFingerprintStore, createVariableStore } from '../stackTools.ts'
+import { localHistory } from '../../../../testing/actions/actionDepsFixture.ts'
 
 const { signal } = new AbortController()
 const cleanups: Array<() => unknown> = []
@@ -53,6 +54,7 @@ async function setUpStack(live: Live = {}) {
   }
   const stacks = {
     plans: new PendingPlans(),
+    history: localHistory,
     revisions: revisionTable(database),
     variables: createVariableStore(secrets),
     marks: createFingerprintStore(secrets),

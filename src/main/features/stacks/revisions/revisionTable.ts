@@ -9,7 +9,8 @@ import {
   type StackRevision,
 } from '../../../../shared/model/swarm/stack.ts'
 import { hasInstanceExited, createInstanceId } from '../../../core/store/processInstance.ts'
-import { withStoreErrors } from '../../../core/store/database.ts'
+import { writeDurably, withStoreErrors } from '../../../core/store/database.ts'
+import { mergeHistories } from './mergeHistories.ts'
 
 export const revisionDocument = z.object({
   /** The stack's files. Secret files, unreferenced files and variable values are not included. */
@@ -18,6 +19,8 @@ export const revisionDocument = z.object({
   secretFiles: z.array(z.string()),
   /** The names of the variables. Their values are encrypted and stored separately. */
   variables: z.array(z.string()),
+  /** The names whose values were not in the swarm's record, by the path of their `env_file`. */
+  withheld: z.record(z.string(), z.array(z.string())).optional(),
   plan: stackPlan.nullable(),
   digests: z.record(z.string(), z.record(z.string(), z.string())),
   /** Each service's deployed image, with its digest. Empty in revisions from older releases. */
@@ -28,14 +31,30 @@ export const revisionDocument = z.object({
 })
 export type RevisionDocument = z.infer<typeof revisionDocument>
 /** `program` identifies the Swarmdeck process that ran the deploy. Older releases did not record it. */
-const storedDocument = revisionDocument.extend({ program: z.string().default('') })
-export type StoredRevision = { readonly revision: StackRevision; readonly document: RevisionDocument }
+const storedDocument = revisionDocument.extend({
+  program: z.string().default(''),
+  ...stackRevision.pick({ author: true, commit: true, filesUnavailable: true }).shape,
+  isImported: z.boolean().optional(),
+  isShared: z.boolean().optional(),
+})
+export interface StoredRevision {
+  readonly revision: StackRevision
+  readonly document: RevisionDocument
+  /** Another installation created the revision. */
+  readonly isImported?: boolean | undefined
+  /** The revision has or had a record in the swarm. */
+  readonly isShared?: boolean | undefined
+}
 export type Outcome = StackRevision['outcome']
 
 /** Every method throws AppError `store.failed` on a SQLite error. */
 export interface RevisionTable {
-  /** Newest first. */
+  /** The revisions whose files are available, newest first. */
   list(swarmId: string, stack: string): StoredRevision[]
+  /** Also includes revisions with `filesUnavailable`, whose documents are empty. */
+  listAll(swarmId: string, stack: string): StoredRevision[]
+  /** The later revisions of the same stack, newest first. */
+  listNewer(id: string): StoredRevision[]
   /** The newest revision of each stack. */
   newest(swarmId: string): NewestRevision[]
   get(id: string): StoredRevision | null
@@ -50,10 +69,16 @@ export interface RevisionTable {
    * @returns the IDs of old revisions that were deleted to make room, or null if the import was skipped
    */
   adopt(swarmId: string, input: StoredRevision): string[] | null
+  /**
+   * Adds and updates the revisions that the swarm has.
+   * @param shared oldest first
+   * @returns the IDs of old revisions that were deleted to make room, or null if nothing changed
+   */
+  merge(swarmId: string, stack: string, shared: readonly StoredRevision[]): string[] | null
   settle(id: string, outcome: Outcome, detail: string): void
 }
 
-export type NewRevision = Pick<StackRevision, 'stack' | 'who' | 'via'> & {
+export type NewRevision = Pick<StackRevision, 'stack' | 'who' | 'via' | 'author' | 'commit'> & {
   readonly document: RevisionDocument
 }
 
@@ -86,10 +111,12 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
   const currentProcess = createInstanceId()
   const parseRow = (input: unknown): StoredRevision => {
     const { document: text, ...rest } = row.parse(input)
-    const { program, ...stored } = storedDocument.parse(JSON.parse(text))
+    const { program, author, commit, filesUnavailable, isImported, isShared, ...stored } =
+      storedDocument.parse(JSON.parse(text))
     const { created, updated, removed, source } = stored
     const isInterrupted =
       rest.outcome === 'running' &&
+      !isImported &&
       (program === '' || hasInstanceExited({ program, at: rest.at }, currentProcess, isAlive))
     const revision = {
       ...rest,
@@ -98,28 +125,42 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
       updated,
       removed,
       git: source.git,
+      author: author ?? rest.who,
+      commit: source.git?.commit ?? commit,
+      filesUnavailable,
     }
-    return { revision: stackRevision.parse(revision), document: stored }
+    return { revision: stackRevision.parse(revision), document: stored, isImported, isShared }
   }
   /** Returns the IDs of the deleted revisions. */
   const dropOldest = (swarmId: string, stack: string): string[] =>
     database
       .prepare(
         `DELETE FROM stack_revisions WHERE swarm_id = ?1 AND stack = ?2 AND number <=
-         (SELECT MAX(number) FROM stack_revisions WHERE swarm_id = ?1 AND stack = ?2) - ?3 RETURNING id`,
+         (SELECT number FROM stack_revisions WHERE swarm_id = ?1 AND stack = ?2
+          ORDER BY number DESC LIMIT 1 OFFSET ?3) RETURNING id`,
       )
       .all(swarmId, stack, MAX_REVISIONS_PER_STACK)
       .map(({ id }) => String(id))
+  const listAll = (swarmId: string, stack: string): StoredRevision[] =>
+    withStoreErrors('read the revisions', () =>
+      database
+        .prepare(
+          `SELECT ${columns} FROM stack_revisions WHERE swarm_id = ? AND stack = ? ORDER BY number DESC`,
+        )
+        .all(swarmId, stack)
+        .map(parseRow),
+    )
   return {
-    list: (swarmId, stack) =>
-      withStoreErrors('read the revisions', () =>
-        database
-          .prepare(
-            `SELECT ${columns} FROM stack_revisions WHERE swarm_id = ? AND stack = ? ORDER BY number DESC`,
-          )
-          .all(swarmId, stack)
-          .map(parseRow),
-      ),
+    list: (swarmId, stack) => listAll(swarmId, stack).filter(({ revision }) => !revision.filesUnavailable),
+    listAll,
+    listNewer: (id) =>
+      findRevisionOwners(database, id).flatMap(({ swarmId, stack }) => {
+        const all = listAll(swarmId, stack)
+        return all.slice(
+          0,
+          all.findIndex(({ revision }) => revision.id === id),
+        )
+      }),
     newest: (swarmId) =>
       withStoreErrors('read the revisions', () =>
         database
@@ -135,10 +176,10 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
         const found = database.prepare(`SELECT ${columns} FROM stack_revisions WHERE id = ?`).get(id)
         return found === undefined ? null : parseRow(found)
       }),
-    add: (swarmId, { stack, who, via, document: stored }) =>
+    add: (swarmId, { stack, who, via, author, commit, document: stored }) =>
       withStoreErrors('save the revision', () => {
         const id = randomUUID()
-        const text = JSON.stringify({ ...stored, program: currentProcess })
+        const text = JSON.stringify({ ...stored, author, commit, program: currentProcess })
         database
           .prepare(
             `INSERT INTO stack_revisions (id, swarm_id, stack, number, at, who, via, outcome, detail, document)
@@ -150,17 +191,56 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
         return parseRow(database.prepare(`SELECT ${columns} FROM stack_revisions WHERE id = ?`).get(id))
           .revision
       }),
-    adopt: (swarmId, { revision: { id, stack, number, at, who, via, outcome, detail }, document }) =>
+    adopt: (swarmId, { revision, document }) =>
       withStoreErrors('save the revision', () => {
+        const { id, stack, number, at, who, via, outcome, detail, author, commit } = revision
         const { changes } = database
           .prepare(
             `INSERT INTO stack_revisions (id, swarm_id, stack, number, at, who, via, outcome, detail, document)
              SELECT ?1, ?2, ?3, COALESCE(MAX(number) + 1, ?4), ?5, ?6, ?7, ?8, ?9, ?10
              FROM stack_revisions WHERE swarm_id = ?2 AND stack = ?3 HAVING COALESCE(MAX(at), '') <= ?5`,
           )
-          .run(id, swarmId, stack, number, at, who, via, outcome, detail, JSON.stringify(document))
+          .run(
+            id,
+            swarmId,
+            stack,
+            number,
+            at,
+            who,
+            via,
+            outcome,
+            detail,
+            JSON.stringify({ ...document, author, commit }),
+          )
         return changes === 0 ? null : dropOldest(swarmId, stack)
       }),
+    merge: (swarmId, stack, shared) =>
+      withStoreErrors('save the revisions', () =>
+        writeDurably(database, () => {
+          const local = listAll(swarmId, stack).toReversed()
+          const changed = mergeHistories(local, shared).filter((each) => !local.includes(each))
+          // Numbers are unique and only grow, so the newest revision must move first.
+          for (const { revision, document, isImported, isShared } of changed.toReversed()) {
+            const { id, number, at, who, via, outcome, detail, author, commit, filesUnavailable } = revision
+            const text = JSON.stringify({
+              ...document,
+              author,
+              commit,
+              filesUnavailable,
+              isImported,
+              isShared,
+            })
+            database
+              .prepare(
+                `INSERT INTO stack_revisions (swarm_id, ${columns}) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
+                 ON CONFLICT (id) DO UPDATE SET number = excluded.number, outcome = excluded.outcome,
+                 detail = excluded.detail, document = json_set(document, '$.isShared', excluded.document -> '$.isShared')`,
+              )
+              .run(swarmId, id, stack, number, at, who, via, outcome, detail, text)
+          }
+          return changed.length === 0 ? null : dropOldest(swarmId, stack)
+        }),
+      ),
     settle: (id, outcome, detail) =>
       withStoreErrors('save the revision', () => {
         database

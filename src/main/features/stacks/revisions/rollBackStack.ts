@@ -7,8 +7,9 @@ import { planRevision } from './planRollback.ts'
 import type { StoredRevision } from './revisionTable.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
-import { deployPlan } from '../deploy/deployStack.ts'
+import { startDeploy, deployPlan } from '../deploy/deployStack.ts'
 import type { StackActionTools } from '../stackActionTools.ts'
+import { deployInTurn } from '../deploy/deployInTurn.ts'
 
 export type RestoreAction = ActionOf<'stack.restore'>
 
@@ -23,13 +24,24 @@ export async function rollBackStack(
   signal: AbortSignal,
 ): Promise<AcceptedAction> {
   const { plan, ...rest } = action
-  const pending =
-    plan === undefined
-      ? (await planRestore(engine, action, tools, await tools.clusterState(signal), signal)).pendingPlan
-      : tools.stacks.plans.get(plan, tools.connection.id, action.stack)
   // Pass the action without its plan ID (`rest`), so that the recorded action can be run again. A plan can be
   // deployed only once, so a rerun must create a new plan.
-  return deployPlan(engine, pending, rest, tools, signal)
+  if (plan !== undefined)
+    return deployPlan(
+      engine,
+      tools.stacks.plans.get(plan, tools.connection.id, action.stack),
+      rest,
+      tools,
+      signal,
+    )
+  return deployInTurn(
+    { stack: action.stack, action: rest },
+    { engine, tools, signal },
+    async (current, each) => {
+      const { pendingPlan } = await planRestore(current, action, tools, await tools.clusterState(each), each)
+      return startDeploy(current, pendingPlan, rest, tools, each)
+    },
+  )
 }
 
 export const planRestore = (

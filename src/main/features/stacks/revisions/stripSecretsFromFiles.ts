@@ -74,29 +74,41 @@ export function redactDotEnv(
   isSecret: (name: string, value: string) => boolean,
   replacement = '',
 ): StackFile {
-  const text = textOf(file)
-  const statements: string[] = []
-  // Parse statement by statement instead of line by line, because a quoted value can span several lines.
-  for (let offset = 0; offset <= text.length;) {
-    const { end } = parseEnvStatement(
-      text,
-      offset,
-      () => '',
-      () => {},
-    )
-    const statement = text.slice(offset, end)
-    const [, prefix = '', name = '', rawValue = ''] =
-      /^([\s#]*(?:export\s+)?([^\s=:#'"]+))\s*[=:](.*)$/s.exec(statement.trimEnd()) ?? []
+  const statements = splitEnvFile(file).map(({ text, prefix, name, rawValue }) => {
     const unquotedValue = rawValue
       .trim()
       .replace(/^(["'])(.*)\1$/s, '$2')
       .trimEnd()
-    statements.push(
-      isSecret(name, unquotedValue) || isSecret(name, values.get(name)?.trimEnd() ?? '')
-        ? prefix + replacement
-        : statement,
+    return isSecret(name, unquotedValue) || isSecret(name, values.get(name)?.trimEnd() ?? '')
+      ? prefix + replacement
+      : text
+  })
+  return { ...file, encoding: 'utf8', text: statements.join('\n') }
+}
+
+/**
+ * Splits an env file into statements. `prefix` is the text up to the end of the name. `name` is empty unless the
+ * statement is an assignment, which may be commented out.
+ * @param isLiteral true for an `env_file`. In `.env`, a quoted value can span several lines.
+ */
+export function splitEnvFile(file: StackFile, isLiteral = false) {
+  const content = textOf(file).replaceAll(/\r(?!\n)/g, '\n')
+  const statements = isLiteral ? content.split('\n') : []
+  for (let offset = isLiteral ? Infinity : 0; offset <= content.length;) {
+    const { end } = parseEnvStatement(
+      content,
+      offset,
+      () => '',
+      () => {},
     )
+    statements.push(content.slice(offset, end))
     offset = end + 1
   }
-  return { ...file, encoding: 'utf8', text: statements.join('\n') }
+  const pattern = isLiteral
+    ? /^([\s#]*(?:export\s+)?([^\s=#][^\s=]*))\s*=(.*)$/s
+    : /^([\s#]*(?:export\s+)?([^\s=:#'"]+))\s*[=:](.*)$/s
+  return statements.map((text) => {
+    const [, prefix = '', name = '', rawValue = ''] = pattern.exec(text.trimEnd()) ?? []
+    return { text, prefix, name, rawValue, isComment: text.trimStart().startsWith('#') }
+  })
 }

@@ -19,14 +19,14 @@ import { redactDotEnv } from './stripSecretsFromFiles.ts'
 export const HIDDEN_VALUE = 'hidden-from-viewers'
 
 /** Flags, modes, counts, sizes and durations. Docker stores them in another form, and a placeholder would be invalid. */
-const SETTING_PATTERN =
+export const SETTING_PATTERN =
   /^(?:true|false|yes|no|on|off|r[ow]|(?:replicated|global)(?:-job)?|\d{1,5}(?:\.\d{1,3})?(?:[kmg]i?b?|ms|[sh])?)?$/i
 
 const isViewer = ({ access }: Caller): boolean => access?.role === 'viewer'
 
 /** Returns a test for values that look secret, or that a viewer cannot read in the revision's services. */
 function createHiddenTest({ revision, document }: StoredRevision, { variables }: RevisionStores) {
-  const env = { ...variables.get(revision.id, document.variables) }
+  const env = { ...variables.getKnown(revision.id) }
   const source = { ...document.source, env, kept: document.secretFiles }
   const secrets = findSecretValues([source])
   const specs = loadStackRequests(source, revision.stack)?.services.map(({ spec }) => spec)

@@ -228,7 +228,7 @@ it('keeps a generated password in an update, and refuses the update if the passw
   const spy = vi
     .spyOn(inheritedVariables, 'withInheritedVariables')
     .mockImplementation((files, { revisions }) =>
-      withInheritedVariables(files, { revisions, variables: { get: () => null } }),
+      withInheritedVariables(files, { revisions, variables: { get: () => null, getKnown: () => ({}) } }),
     )
   onTestFinished(() => spy.mockRestore())
   await expect(handlers.stacks.newestFiles(target, context)).rejects.toMatchObject({

@@ -10,12 +10,14 @@ import type { Catalogs } from './catalogs.ts'
 import type { TemplateTarget } from './fillTemplate.ts'
 import { describeFirstVisit, findDeployedOrigin } from './accessInstructions.ts'
 import type { Template } from './template.ts'
+import type { SharedHistory } from '../sharedHistory/sharedHistory.ts'
 
 interface TemplateLibraryDeps {
   readonly clusters: Clusters
   readonly nodeConnections: Pick<AllNodeConnections, 'hostUnlessRefused'>
   readonly catalogs: Catalogs
   readonly revisions: Pick<RevisionTable, 'list'>
+  readonly history: Pick<SharedHistory, 'sync'>
 }
 
 export interface TemplateLibrary {
@@ -45,6 +47,7 @@ export const createTemplateLibrary = ({
   nodeConnections,
   catalogs,
   revisions,
+  history,
 }: TemplateLibraryDeps): TemplateLibrary => ({
   find: async ({ catalogue, id }) => {
     const all =
@@ -60,6 +63,7 @@ export const createTemplateLibrary = ({
   },
   firstVisit: async (connectionId, stack, signal) => {
     const state = await clusters.get(connectionId).feed.synced(signal)
+    await history.sync(connectionId, stack, signal, { ifChanged: true })
     const origin = findDeployedOrigin(revisions.list(state.info?.swarmId ?? '', stack))
     if (origin === undefined) return null
     const builtIn = origin.catalogue === '' ? await loadBuiltInTemplates() : []

@@ -1,0 +1,152 @@
+// Decides which parts of a revision go into the swarm. Anyone with access to Docker can read a record, so a value
+// is included only if Docker shows it anyway.
+import type { StackFile, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import type { ComposeFile } from '../../../core/compose/composeFile.ts'
+import { bytesOf } from '../../../core/compose/load/decodeText.ts'
+import { dotEnvOf } from '../../../core/compose/load/loadFiles.ts'
+import { cleanPath } from '../../../core/compose/load/paths.ts'
+import { Files } from '../../../core/compose/load/stackFileLookup.ts'
+import { loadInWorker } from '../../../core/compose/loadInWorker.ts'
+import { toShareableAddress } from '../../../core/git/gitAddress.ts'
+import { toStackRequests } from '../revisions/compareRevisions.ts'
+import type { RevisionDocument, StoredRevision } from '../revisions/revisionTable.ts'
+import { splitEnvFile } from '../revisions/stripSecretsFromFiles.ts'
+import { SETTING_PATTERN } from '../revisions/viewerSource.ts'
+import type { RecordContent, SharedValues } from './recordFormat.ts'
+import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
+
+type ValueTest = (name: string, value: string) => boolean
+
+/**
+ * Returns the record, and the values that are shared only while the revision is the newest. Returns null if the
+ * files cannot be loaded, because their values then cannot be classified.
+ */
+export async function toShareableContent(
+  { revision, document }: StoredRevision,
+  env: StackSource['env'],
+  signal: AbortSignal,
+): Promise<{ readonly record: RecordContent; readonly values: SharedValues } | null> {
+  const source = { ...document.source, env, kept: document.secretFiles }
+  const { file, problems } = await loadInWorker(source, signal)
+  if (file === null || problems.some(({ severity }) => severity === 'error')) return null
+  const { services, networks } = toStackRequests(file, revision.stack)
+  const paths = [...source.files.map(({ path }) => path), ...source.kept]
+  const visibleText = JSON.stringify([services.map(({ spec }) => spec), networks, paths])
+  const isShown = (text: string): boolean => visibleText.includes(JSON.stringify(text).slice(1, -1))
+  // Docker splits commands, ports and mounts into several fields.
+  const isVisible: ValueTest = (name, value) =>
+    isShown(value) ||
+    (!mayBeSecret(name, value) &&
+      value.split(/[\s:/"']+/).every((part) => SETTING_PATTERN.test(part) || isShown(part)))
+  // The record names its images anyway. Without these values, a rollback would get the newest tag.
+  const isInImage: ValueTest = (name, value) =>
+    !mayBeSecret(name, value) &&
+    Object.values(document.images).some(
+      (image) => image.replace(/@.*/, '').includes(value) || image === value,
+    )
+
+  const configs = Object.values(file.configs).flatMap(({ data }) => (data ? [Buffer.from(data)] : []))
+  const compose = source.compose.map(cleanPath)
+  const files = source.files.filter(
+    (each) => compose.includes(cleanPath(each.path)) || configs.some((data) => data.equals(bytesOf(each))),
+  )
+  const { dotEnv } = new Files(source, null)
+  const envFiles = source.files.filter(
+    (each) => !files.includes(each) && (each === dotEnv || file.read.byOthers.has(cleanPath(each.path))),
+  )
+  const select = (isShared: ValueTest) => selectValues(document, source, file, envFiles, isShared)
+  return {
+    record: { document: withoutValues(document, files), values: select(isInImage) },
+    values: select(isVisible),
+  }
+}
+
+/** In env files, a value that is not shared leaves only its name. */
+function selectValues(
+  document: RevisionDocument,
+  source: StackSource,
+  { read, services }: ComposeFile,
+  originals: readonly StackFile[],
+  isShared: ValueTest,
+): SharedValues {
+  const { dotEnv } = new Files(source, null)
+  const dotEnvValues = dotEnvOf(source)
+  const environment = new Set(
+    services.flatMap((each) => Object.entries(each.environment ?? {}).map((entry) => entry.join('='))),
+  )
+  const referencedInDotEnv = new Set(
+    [...(dotEnv?.text ?? '').matchAll(/\$\{?(\w+)/g)].map(([, name]) => name),
+  )
+  const isUsed = (name: string): boolean => read.variables.has(name) || referencedInDotEnv.has(name)
+  const withheld = new Map(Object.entries(document.withheld ?? {}).map(([path, names]) => [path, [...names]]))
+  const envFiles = originals.map((original): StackFile => {
+    const { path } = original
+    const isEnvFile = read.byOthers.has(cleanPath(path))
+    const statements = splitEnvFile(original, isEnvFile)
+    const effective = new Map(
+      statements.flatMap((each) => (each.isComment ? [] : [[each.name, each] as const])),
+    )
+    const lines = statements.map((statement) => {
+      const { name, prefix, rawValue, text } = statement
+      if (name === '' || (statement.isComment && !text.includes('='))) return text
+      if (effective.get(name) !== statement) return prefix
+      if (isEnvFile && environment.has(text.trimStart().replace(/\r$/, ''))) {
+        if (isShared(name, rawValue)) return text
+        if (!withheld.has(path)) withheld.set(path, [])
+        withheld.get(path)?.push(name)
+        return prefix
+      }
+      const value =
+        original === dotEnv && !Object.hasOwn(source.env, name) ? dotEnvValues.get(name) : undefined
+      return value !== undefined && isUsed(name) && isShared(name, value) ? text : prefix
+    })
+    return { path, encoding: 'utf8', text: lines.join('\n') }
+  })
+  const shareable = (entries: Iterable<[string, string]>) =>
+    Object.fromEntries([...entries].filter(([name, value]) => isUsed(name) && isShared(name, value)))
+  const env = shareable(Object.entries(source.env))
+  const remaining = dotEnvOf({ ...source, env, files: [...source.files, ...envFiles] })
+  const removed = [...dotEnvValues].filter(
+    ([name, value]) =>
+      read.variables.has(name) && !Object.hasOwn(source.env, name) && remaining.get(name) !== value,
+  )
+  // An update of a template would generate a new password for any variable that is not listed.
+  const given = document.variables.filter((name) => isUsed(name) || source.template !== undefined)
+  return {
+    env: { ...shareable(removed), ...env },
+    envFiles,
+    variables: [...new Set([...given, ...removed.map(([name]) => name)])],
+    withheld: Object.fromEntries(withheld),
+  }
+}
+
+function withoutValues(document: RevisionDocument, files: StackFile[]): RevisionDocument {
+  const { plan, source } = document
+  const { git, template } = source
+  return {
+    ...document,
+    variables: [],
+    source: {
+      ...source,
+      files,
+      env: {},
+      git: git && { ...git, url: toShareableAddress(git.url) },
+      template: template && {
+        ...template,
+        catalogue: toShareableAddress(template.catalogue),
+        // The digest of a secret file or an env file would confirm a guess of its content.
+        files: Object.fromEntries(
+          Object.entries(template.files).filter(([path]) => files.some((each) => each.path === path)),
+        ),
+      },
+    },
+    // Fields, findings and notes can quote values.
+    plan: plan && {
+      ...plan,
+      items: plan.items.map((item) => ({ ...item, fields: [], note: '', volume: undefined })),
+      findings: [],
+      dataRisks: undefined,
+      outageRisks: undefined,
+    },
+  }
+}
