@@ -142,7 +142,7 @@ export function assertDeployed({ document, revision: { number, stack, outcome } 
 function editNewestRevision(stacks: Stacks, saved: SavedStack, specs: SpecPair): PreparedChange {
   const from = getNewestRevision(stacks, saved)
   assertDeployed(from)
-  return { ...applyChangeToFile(getSavedSource(from, stacks), saved.live, specs), ...saved, from }
+  return { ...saved, ...applyChangeToFile(getSavedSource(from, stacks), saved.live, specs), from }
 }
 
 export const digestSpec = (

@@ -95,6 +95,7 @@ function toLocalDocument(
     const shareable = toShareableAddress(url)
     return knownAddresses.find((each) => toShareableAddress(each) === shareable) ?? shareable
   }
+  const now = new Date().toISOString()
   return revisionDocument.safeParse({
     ...document,
     variables,
@@ -103,7 +104,12 @@ function toLocalDocument(
       ...source,
       env: {},
       files: [...source.files, ...envFiles],
-      git: git && { ...git, url: resolve(git.url) },
+      git: git && {
+        ...git,
+        url: resolve(git.url),
+        // A time in the future would make each later commit look like a rollback, and be deployed again and again.
+        readAt: git.readAt !== undefined && git.readAt > now ? now : git.readAt,
+      },
       template: template && { ...template, catalogue: resolve(template.catalogue) },
     },
   }).data

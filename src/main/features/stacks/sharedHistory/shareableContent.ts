@@ -88,7 +88,8 @@ function selectValues(
     )
     const lines = statements.map((statement) => {
       const { name, prefix, rawValue, text } = statement
-      if (name === '' || (statement.isComment && !text.includes('='))) return text
+      if (statement.isComment) return withoutCommentedValue(text)
+      if (name === '') return text
       if (effective.get(name) !== statement) return prefix
       if (isEnvFile && environment.has(text.trimStart().replace(/\r$/, ''))) {
         if (isShared(name, rawValue)) return text
@@ -118,6 +119,13 @@ function selectValues(
     variables: [...new Set([...given, ...removed.map(([name]) => name)])],
     withheld: Object.fromEntries(withheld),
   }
+}
+
+/** People keep old passwords in the comments of env files. */
+function withoutCommentedValue(comment: string): string {
+  const end = comment.search(mayBeSecret(comment, comment) ? /[=:]/ : /=/)
+  const name = comment.slice(0, end).trimEnd()
+  return end !== -1 && /\w/.test(name) ? name : comment
 }
 
 function withoutValues(document: RevisionDocument, files: StackFile[]): RevisionDocument {

@@ -11,6 +11,7 @@ import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
 import { DIGEST_ALIASES } from './digestAliases.ts'
 import { findDeployedOrigin } from './accessInstructions.ts'
 import { builtInTemplates } from './builtIn/index.ts'
+import { toShareableContent } from '../sharedHistory/shareableContent.ts'
 
 let app: TestApp
 let connectionId = ''
@@ -48,6 +49,9 @@ it.each(builtInTemplates.map(({ entry }) => [entry.name, entry] as const))(
   '%s plans without errors and uses only pinned images',
   async (_, { id }) => {
     const source = await fill(id)
+    const stored = revisionFixture(1, { source, variables: Object.keys(source.env) })
+    const shared = await toShareableContent(stored, source.env, app.context.signal)
+    expect(shared?.values.env, 'the variables that a colleague gets').toEqual(source.env)
     const plan = await app.handlers.stacks.plan(
       { connectionId, stack: 'new', source, prune: false, resolveImage: 'never' },
       app.context,

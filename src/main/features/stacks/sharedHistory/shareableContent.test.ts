@@ -1,0 +1,92 @@
+import { expect, test } from 'vitest'
+import { stackSource, type StackSourceInput } from '../../../../shared/model/swarm/stack.ts'
+import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
+import { loadStackRequests } from '../revisions/compareRevisions.ts'
+import { toShareableContent } from './shareableContent.ts'
+
+async function share(texts: Record<string, string>, rest: Partial<StackSourceInput> = {}) {
+  const files = Object.entries(texts).map(([path, text]) => ({ path, text }))
+  const source = stackSource.parse({ files, compose: ['compose.yml'], ...rest })
+  const stored = revisionFixture(1, { source, variables: Object.keys(source.env) })
+  const content = await toShareableContent(stored, source.env, new AbortController().signal)
+  if (content === null) throw new Error('The files are invalid.')
+  const { record, values } = content
+  const received = {
+    ...source,
+    env: values.env,
+    files: [...record.document.source.files, ...values.envFiles],
+  }
+  expect(loadStackRequests(received, 'shop')).toEqual(loadStackRequests(source, 'shop'))
+  expect(JSON.stringify(content)).not.toContain('hidden')
+  expect(JSON.stringify(record)).not.toContain('shown')
+  return values
+}
+
+test.each([
+  ['LF', (text: string) => text],
+  ['CRLF and a byte order mark', (text: string) => `\uFEFF${text.replaceAll('\n', '\r\n')}`],
+  ['CR', (text: string) => text.replaceAll('\n', '\r')],
+])('shares only the values that Docker shows, in files with %s', async (_, format) => {
+  const { env, variables } = await share(
+    {
+      'compose.yml': `x-note: \${NOTE_TOKEN} \${PIN_SECRET}
+services:
+  web:
+    image: web
+    command: \${ARGS}
+    ports: ["\${PORTS}"]
+    env_file: [a.env]
+    environment: {URL: "\${URL}", MODE: fixed, GIVEN: "\${GIVEN}", FLAG: "\${FLAG}"}
+    configs: [site]
+    deploy: {resources: {limits: {memory: "\${MEMORY}"}}}
+  api: {image: api, env_file: [b.env]}
+configs: {site: {file: site.conf}}`,
+      '.env': format(
+        'PASSWORD=hidden1\n# PASSWORD=hidden2\nexport PASSWORD="shown1"\nURL=db://${PASSWORD}@db\nUNUSED="hidden3\nhidden4"\nGIVEN=hidden5\nX=hidden6\nFLAG=${X:+shown5}\n# old password = hidden9\n',
+      ),
+      'a.env': format('MODE=hidden7\nKEY=shown2\n'),
+      'b.env': format('KEY="shown3\nOTHER=shown6"\n'),
+      'site.conf': 'listen=80',
+    },
+    {
+      env: {
+        GIVEN: 'shown4',
+        SPARE: 'web',
+        NOTE_TOKEN: 'hidden8',
+        PIN_SECRET: '4711',
+        ARGS: 'serve --fast',
+        PORTS: '8080:80',
+        MEMORY: '512M',
+      },
+    },
+  )
+  expect(variables.filter((name) => !(name in env))).toEqual(['NOTE_TOKEN', 'PIN_SECRET'])
+  expect(env).not.toHaveProperty('SPARE')
+})
+
+test('shares a .env file that is also an env_file', async () => {
+  const text = '# Mode: see the wiki\nA=shown1\nB="shown2"\n'
+  const compose = 'services: {web: {image: web, env_file: .env, hostname: "${B}"}}'
+  expect((await share({ 'compose.yml': compose, '.env': text })).envFiles).toMatchObject([{ text }])
+})
+
+test.each(['https://ada:hidden@git.test/a', 'https://hidden@git.test/a', 'ssh://git:hidden@git.test/a'])(
+  'omits the credentials of %s, and the digests of secret files',
+  async (url) => {
+    const answers = { node: '', domain: '', port: 80, values: {} }
+    const template = {
+      catalogue: url,
+      id: '',
+      name: '',
+      version: '',
+      digest: '',
+      answers,
+      compose: '',
+      files: { 'password.txt': 'hidden' },
+    }
+    const git = { url, ref: '', path: '', commit: '' }
+    expect((await share({ 'compose.yml': 'services: {web: {image: web}}' }, { git, template })).env).toEqual(
+      {},
+    )
+  },
+)
