@@ -24,7 +24,7 @@ it.each([
 })
 
 it.each([
-  [['stack', 'rm', 'shop'], 'The stack commands are plan, deploy and status.'],
+  [['stack', 'rm', 'shop'], 'The stack commands are plan, deploy, history, rollback and status.'],
   [['--dmeo'], 'Unknown option --dmeo. Did you mean --demo?'],
   [['server'], 'Unknown command server. Did you mean serve?'],
   [['up'], 'Unknown command up.'],

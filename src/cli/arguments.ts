@@ -5,6 +5,8 @@ import { findClosest } from '../main/core/compose/validate/typoSuggestions.ts'
 export const usage = `Usage: swarmdeck [options]         open Swarmdeck in a window, or in the browser without Electron
        swarmdeck plan STACK        show what a deploy would change (swarmdeck plan --help)
        swarmdeck deploy STACK      deploy a stack and wait for the result
+       swarmdeck history STACK     list a stack's revisions
+       swarmdeck rollback STACK    deploy an earlier revision
        swarmdeck status [STACK]    show the health of a swarm or stack
        swarmdeck serve [options]   run the browser host with its REST API (swarmdeck serve --help)
        swarmdeck service install   install it as a systemd service (swarmdeck service --help)
@@ -28,7 +30,8 @@ const options = {
   help: { type: 'boolean', short: 'h' },
 } as const
 
-export type StackVerb = 'plan' | 'deploy' | 'status'
+const STACK_VERBS = ['plan', 'deploy', 'history', 'rollback', 'status'] as const
+export type StackVerb = (typeof STACK_VERBS)[number]
 
 export type Command =
   | { readonly kind: 'stack'; readonly verb: StackVerb; readonly args: readonly string[] }
@@ -51,14 +54,15 @@ export function parseCommand(args: readonly string[]): Command {
       : 0
   // `swarmdeck stack deploy` is accepted too, so that a script only needs to replace the word `docker`.
   const hasStackWord = args[verbIndex] === 'stack'
-  const stackVerb = args[hasStackWord ? verbIndex + 1 : verbIndex]
-  if (stackVerb === 'plan' || stackVerb === 'deploy' || stackVerb === 'status')
+  const stackVerb = STACK_VERBS.find((each) => each === args[hasStackWord ? verbIndex + 1 : verbIndex])
+  if (stackVerb !== undefined)
     return {
       kind: 'stack',
       verb: stackVerb,
       args: [...args.slice(0, verbIndex), ...args.slice(verbIndex + (hasStackWord ? 2 : 1))],
     }
-  if (hasStackWord) return { kind: 'refused', reason: 'The stack commands are plan, deploy and status.' }
+  if (hasStackWord)
+    return { kind: 'refused', reason: 'The stack commands are plan, deploy, history, rollback and status.' }
   const { values, tokens } = parseArgs({
     args: [...args],
     options,
@@ -71,7 +75,7 @@ export function parseCommand(args: readonly string[]): Command {
     if (token.kind === 'positional') {
       return {
         kind: 'refused',
-        reason: describeUnknown('command', token.value, ['serve', 'service', 'plan', 'deploy', 'status']),
+        reason: describeUnknown('command', token.value, ['serve', 'service', ...STACK_VERBS]),
       }
     }
     if (token.kind !== 'option') continue

@@ -1,26 +1,54 @@
 // Confirms a plan, applies it, and reports the result.
 import { AppError } from '../../shared/errors.ts'
+import { isBeforeTurn, isPlanChanged } from '../../shared/state/deployTurn.ts'
 import type { Operation, OperationStep } from '../../shared/state/operation.ts'
-import type { StackPlan } from '../../shared/model/swarm/stack.ts'
+import type { StackPlan, StackRevision } from '../../shared/model/swarm/stack.ts'
 import { readFailedTasks } from './failedTasks.ts'
 import { hasChanges } from './formatPlan.ts'
+import { canConfirm, showPlan } from './plan.ts'
 import type { Report } from './report.ts'
 import type { Session } from './session.ts'
 
 type Result = NonNullable<Report['deploy']>
 
 /** Returns the exit code. */
-export async function deploy(session: Session, plan: StackPlan, report: Report): Promise<number> {
+export async function deploy(
+  session: Session,
+  createPlan: () => Promise<StackPlan>,
+  report: Report,
+  rollbackTarget?: StackRevision,
+): Promise<number> {
+  for (;;) {
+    const plan = await createPlan()
+    showPlan(session, plan, report)
+    try {
+      return await applyPlan(session, plan, report, rollbackTarget)
+    } catch (error) {
+      if (!(error instanceof AppError && isPlanChanged(error.toData()) && canConfirm(session))) throw error
+      session.terminal.err({ text: `${error.message} Review the new plan.`, color: 'yellow' })
+    }
+  }
+}
+
+async function applyPlan(
+  session: Session,
+  plan: StackPlan,
+  report: Report,
+  rollbackTarget?: StackRevision,
+): Promise<number> {
   const { client, connectionId, options, terminal } = session
   const { stack } = plan
-  if (!(await confirmPlan(session, plan)) || terminal.interrupt.aborted)
+  const question = rollbackTarget
+    ? `Roll back ${stack} to revision ${rollbackTarget.number}?`
+    : `Deploy ${stack}?`
+  if (!(await confirmPlan(session, plan, question)) || terminal.interrupt.aborted)
     throw new AppError('cancelled', 'The deploy was canceled.', { hint: 'Nothing was changed.' })
   const deadline = session.startDeadline()
   // Do not pass an abort signal. After an aborted call, there is no way to know whether the deploy started.
   const started = await client.actions.run({
     connectionId,
     action: {
-      kind: 'stack.deploy',
+      ...(rollbackTarget ? { kind: 'stack.restore', revision: rollbackTarget.id } : { kind: 'stack.deploy' }),
       stack,
       plan: plan.id,
       acceptDataLoss: options.yes,
@@ -36,6 +64,8 @@ export async function deploy(session: Session, plan: StackPlan, report: Report):
   const outcome =
     result.state === 'timedOut' ? 'timed out' : result.state === 'stopped' ? 'was interrupted' : 'failed'
   terminal.err({ text: `Error: The deploy of ${stack} ${outcome}. ${result.detail}`, color: 'red' })
+  // A deploy that was still waiting for its turn has changed nothing, and any failed tasks are not its own.
+  if (isBeforeTurn(result)) return 1
   if (outcome !== 'failed')
     terminal.err(
       'Docker will continue to roll out the changes it has already accepted. Check progress with swarmdeck status.',
@@ -51,7 +81,8 @@ export async function deploy(session: Session, plan: StackPlan, report: Report):
   return 1
 }
 
-async function confirmPlan({ options, terminal }: Session, plan: StackPlan): Promise<boolean> {
+async function confirmPlan(session: Session, plan: StackPlan, question: string): Promise<boolean> {
+  const { options, terminal } = session
   if (options.yes) return true
   if (plan.dataRisks?.length)
     throw new AppError('data.atRisk', 'This deploy would put data at risk, so nothing was changed.', {
@@ -61,8 +92,8 @@ async function confirmPlan({ options, terminal }: Session, plan: StackPlan): Pro
     throw new AppError('stack.blocked', 'This deploy would cause an outage, so nothing was changed.', {
       hint: 'Fix the problem, or pass --yes to deploy anyway.',
     })
-  if (terminal.confirm === null || options.files.includes('-') || !hasChanges(plan)) return true
-  return terminal.confirm(`Deploy ${plan.stack}?`)
+  if (!canConfirm(session) || !hasChanges(plan)) return true
+  return (await terminal.confirm?.(question)) === true
 }
 
 async function waitForDeploy(
@@ -104,6 +135,7 @@ async function waitForDeploy(
     await watchUntil(() => false, {})
   }
   const { state, steps, error } = operation
+  if (error?.details?.['notStarted']) throw AppError.fromData(error)
   const detail = error === null ? operation.detail : `${error.message} ${error.hint}`
   if (state !== 'stopped') return { state, steps, detail }
   if (wasAccepted && canDetach())

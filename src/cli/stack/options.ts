@@ -1,4 +1,4 @@
-// Parses the options of `plan`, `deploy` and `status`, in the syntax of the Docker CLI.
+// Parses the options of the stack commands, in the syntax of the Docker CLI.
 import { parseArgs } from 'node:util'
 import type { z } from 'zod'
 import { AppError } from '../../shared/errors.ts'
@@ -26,6 +26,7 @@ const commonFlags: readonly Flag[] = [
   { name: 'json', help: 'write one JSON object to standard output' },
   { name: 'help', short: 'h', help: 'show this help' },
 ]
+const registryAuthFlag: Flag = { name: 'with-registry-auth', help: 'send registry credentials to the swarm' }
 const fileFlags: readonly Flag[] = [
   {
     name: 'compose-file',
@@ -36,25 +37,33 @@ const fileFlags: readonly Flag[] = [
   { name: 'env-file', value: 'FILE', help: 'file with variables; repeatable' },
   { name: 'prune', help: 'remove services that are not in the files' },
   { name: 'resolve-image', value: 'WHEN', help: 'always (default), changed or never' },
-  { name: 'with-registry-auth', help: 'send registry credentials to the swarm' },
+  registryAuthFlag,
+]
+const deployFlags: readonly Flag[] = [
+  { name: 'yes', short: 'y', help: 'skip confirmation, even if data is at risk' },
+  { name: 'detach', short: 'd', help: 'exit once Docker has accepted the changes' },
+  { name: 'quiet', short: 'q', help: 'print only warnings and errors' },
 ]
 const flagsByVerb: Record<StackVerb, readonly Flag[]> = {
   plan: [...fileFlags, { name: 'exit-code', help: 'exit with code 2 if there are changes' }, ...commonFlags],
-  deploy: [
-    ...fileFlags,
-    { name: 'yes', short: 'y', help: 'skip confirmation, even if data is at risk' },
-    { name: 'detach', short: 'd', help: 'exit once Docker has accepted the changes' },
-    { name: 'quiet', short: 'q', help: 'print only warnings and errors' },
-    ...commonFlags,
-  ],
+  deploy: [...fileFlags, ...deployFlags, ...commonFlags],
+  history: commonFlags,
+  rollback: [registryAuthFlag, ...deployFlags, ...commonFlags],
   status: commonFlags,
+}
+const operandsByVerb: Record<StackVerb, string> = {
+  plan: '-c FILE STACK',
+  deploy: '-c FILE STACK',
+  history: 'STACK',
+  rollback: 'STACK [REVISION]',
+  status: '[STACK]',
 }
 const MAX_TIMEOUT_MS = 24 * 60 * 60_000
 const TRUE_PATTERN = /^(1|t|true)$/i
 
 export const formatUsage = (verb: StackVerb): string =>
   [
-    `Usage: swarmdeck ${verb} [options] ${verb === 'status' ? '[STACK]' : '-c FILE STACK'}`,
+    `Usage: swarmdeck ${verb} [options] ${operandsByVerb[verb]}`,
     ...flagsByVerb[verb].map(
       ({ name, short, value = '', help }) =>
         `  ${short ? `-${short},` : '   '} --${name} ${value}`.padEnd(30) + help,
@@ -126,9 +135,10 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
   }
   const files = allValues('compose-file').flatMap((each) => each.split(','))
   const timeoutMs = Math.ceil((parseDuration(lastValue('timeout') ?? '5m') ?? 0) / 1e6)
-  if (positionals.length > 1 || (verb !== 'status' && positionals.length === 0))
-    throw invalid('Specify one stack name.')
-  if (verb !== 'status' && files.length === 0) throw invalid('Specify a stack file with -c.')
+  if (positionals.length > (verb === 'rollback' ? 2 : 1) || (verb !== 'status' && positionals.length === 0))
+    throw invalid(`Specify one stack name${verb === 'rollback' ? ' and at most one revision' : ''}.`)
+  if ((verb === 'plan' || verb === 'deploy') && files.length === 0)
+    throw invalid('Specify a stack file with -c.')
   if (files.indexOf('-') !== files.lastIndexOf('-')) throw invalid('Standard input can be read only once.')
   if (['host', 'context', 'cluster'].flatMap(allValues).length > 1)
     throw invalid('Specify only one of -H, --context and --cluster.')
@@ -141,6 +151,8 @@ export function parseOptions(verb: StackVerb, args: readonly string[]) {
   return {
     /** Empty if `status` was run without a stack name, to report on the whole swarm. */
     stack: parse('STACK', stackName.optional(), positionals[0]) ?? '',
+    /** A revision's number or ID. */
+    revision: positionals[1],
     files,
     envFiles: allValues('env-file'),
     host: lastValue('host'),

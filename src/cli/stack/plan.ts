@@ -1,21 +1,47 @@
 import { parseImage } from '../../main/core/docker/imageReference.ts'
 import { AppError } from '../../shared/errors.ts'
 import { normalizeRegistry } from '../../shared/model/containers/registry.ts'
-import type { StackPlan, StackSource } from '../../shared/model/swarm/stack.ts'
+import type { StackPlan, StackRevision, StackSource } from '../../shared/model/swarm/stack.ts'
 import { formatPlan, formatWarnings, hasChanges } from './formatPlan.ts'
 import type { Report } from './report.ts'
 import type { Session } from './session.ts'
 
-/** Prints the plan. Then throws AppError `stack.blocked` if the plan has errors that prevent the deploy. */
-export async function showPlan(session: Session, source: StackSource, report: Report): Promise<StackPlan> {
-  const { client, connectionId, options, terminal } = session
+/** A stack file on standard input leaves no way to answer a question. */
+export const canConfirm = ({ options, terminal }: Session): boolean =>
+  terminal.confirm !== null && !options.yes && !options.files.includes('-')
+
+export async function planFiles(session: Session, source: StackSource): Promise<StackPlan> {
+  const { client, connectionId, options } = session
   const { stack, prune, resolveImage, renewCredentials } = options
-  if (options.withRegistryAuth && options.cluster !== undefined)
-    await assertRegistryCredentials(session, source)
-  const plan = await client.stacks.plan(
-    { connectionId, stack, source, prune, resolveImage, renewCredentials, versionObjects: true },
+  await assertRegistryCredentials(session, source)
+  return client.stacks.plan(
+    {
+      connectionId,
+      stack,
+      source,
+      prune,
+      resolveImage,
+      renewCredentials,
+      versionObjects: true,
+      unreviewed: !canConfirm(session),
+    },
     { signal: session.startDeadline() },
   )
+}
+
+export async function planRollback(session: Session, { id, stack }: StackRevision): Promise<StackPlan> {
+  const { client, connectionId } = session
+  const target = { connectionId, stack, revision: id }
+  await assertRegistryCredentials(session, (await client.stacks.revision(target)).source)
+  return client.stacks.planRevision(
+    { ...target, unreviewed: !canConfirm(session) },
+    { signal: session.startDeadline() },
+  )
+}
+
+/** Prints the plan. Then throws AppError `stack.blocked` if the plan has errors that prevent the deploy. */
+export function showPlan(session: Session, plan: StackPlan, report: Report): void {
+  const { options, terminal } = session
   report.changes = hasChanges(plan)
   report.plan = {
     items: plan.items,
@@ -23,17 +49,16 @@ export async function showPlan(session: Session, source: StackSource, report: Re
     dataRisks: plan.dataRisks ?? [],
     outageRisks: plan.outageRisks ?? [],
   }
-  const willAsk = terminal.confirm !== null && !options.yes
-  if (!options.quiet || willAsk) terminal.out(...formatPlan(plan, session.address))
+  if (!options.quiet || canConfirm(session)) terminal.out(...formatPlan(plan, session.address))
   terminal.err(...formatWarnings(plan))
   if (plan.blocked)
-    throw new AppError('stack.blocked', `${stack} cannot be deployed, because its plan has errors.`, {
+    throw new AppError('stack.blocked', `${plan.stack} cannot be deployed, because its plan has errors.`, {
       hint: 'Nothing was changed.',
     })
-  return plan
 }
 
-async function assertRegistryCredentials({ client }: Session, source: StackSource): Promise<void> {
+async function assertRegistryCredentials({ client, options }: Session, source: StackSource): Promise<void> {
+  if (!options.withRegistryAuth || options.cluster === undefined) return
   const credentials = await client.registries.list()
   for (const { image } of (await client.stacks.check({ source })).services) {
     const server = normalizeRegistry(parseImage(image).registry)

@@ -2,7 +2,7 @@ import type { AppErrorData } from '../../shared/errors.ts'
 import type { ClusterHealth } from '../../shared/state/cluster.ts'
 import type { Operation } from '../../shared/state/operation.ts'
 import type { Service } from '../../shared/model/swarm/service.ts'
-import type { StackPlan } from '../../shared/model/swarm/stack.ts'
+import type { StackPlan, StackRevision } from '../../shared/model/swarm/stack.ts'
 
 export interface FailedTask {
   readonly service: string
@@ -15,6 +15,9 @@ export interface FailedTask {
 
 /** The output of `--json`. It is filled in as the command runs, so results from before an error are included. */
 export interface Report {
+  revisions?: StackRevision[]
+  /** The target of a rollback. */
+  revision?: StackRevision
   changes?: boolean
   plan?: Pick<StackPlan, 'items' | 'findings' | 'dataRisks' | 'outageRisks'>
   deploy?: Pick<Operation, 'detail' | 'steps'> & { readonly state: Operation['state'] | 'timedOut' }

@@ -2,8 +2,9 @@ import { asAppError } from '../../shared/rpc/dispatch.ts'
 import type { StackVerb } from '../arguments.ts'
 import { deploy } from './deploy.ts'
 import { formatFinding, hasChanges } from './formatPlan.ts'
+import { findRollbackTarget, showHistory } from './history.ts'
 import { formatUsage, parseOptions, wantsJson } from './options.ts'
-import { showPlan } from './plan.ts'
+import { planFiles, planRollback, showPlan } from './plan.ts'
 import { readSource } from './readStackFiles.ts'
 import type { Report } from './report.ts'
 import { withSession } from './session.ts'
@@ -47,10 +48,20 @@ async function dispatch(
     return 0
   }
   if (verb === 'status') return withSession(options, terminal, (session) => showStatus(session, report))
+  if (verb === 'history') return withSession(options, terminal, (session) => showHistory(session, report))
+  if (verb === 'rollback')
+    return withSession(options, terminal, async (session) => {
+      const target = await findRollbackTarget(session)
+      report.revision = target
+      if (!options.quiet)
+        terminal.out(`Rollback to revision ${target.number} by ${target.author ?? target.who}`)
+      return deploy(session, () => planRollback(session, target), report, target)
+    })
   const source = await readSource(options, terminal)
   return withSession(options, terminal, async (session) => {
-    const plan = await showPlan(session, source, report)
-    if (verb === 'deploy') return deploy(session, plan, report)
+    if (verb === 'deploy') return deploy(session, () => planFiles(session, source), report)
+    const plan = await planFiles(session, source)
+    showPlan(session, plan, report)
     return options.exitCode && hasChanges(plan) ? 2 : 0
   })
 }

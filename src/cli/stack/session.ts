@@ -14,6 +14,7 @@ import type { Connection } from '../../shared/model/connection.ts'
 import { localClient } from '../../shared/rpc/localClient.ts'
 import { errorMessage } from '../../shared/util/errorMessage.ts'
 import { findEndpoint } from './findEndpoint.ts'
+import { identifyCaller } from './identifyCaller.ts'
 import type { Options } from './options.ts'
 import { readInputFile } from './readStackFiles.ts'
 import type { Terminal } from './terminal.ts'
@@ -64,12 +65,9 @@ export async function withSession<T>(
       sendsRegistryAuth: options.withRegistryAuth,
       ...(!options.detach && { siteChecks: {} }),
     })
-    const client = localClient(
-      contract,
-      app.handlers,
-      { via: 'rest', user: `${user} (command line)` },
-      { mapOutput: withTerminalHints },
-    )
+    const client = localClient(contract, app.handlers, identifyCaller(user, env), {
+      mapOutput: withTerminalHints,
+    })
     const { id, address } = endpoint
       ? await client.connections.add({ name: 'the cluster', endpoint })
       : findCluster(options, await client.connections.list())

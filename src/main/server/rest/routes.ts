@@ -118,6 +118,7 @@ export const routes: readonly Route[] = [
 
   route('GET', '/api/swarm/stacks', 'List stacks', call('stacks', 'list')),
   route('GET', '/api/swarm/stacks/:stack', 'Get a stack', call('stacks', 'get')),
+  route('GET', '/api/swarm/stacks/:stack/revisions', 'List a stack’s revisions', call('stacks', 'revisions')),
   route('DELETE', '/api/swarm/stacks/:stack', 'Remove a stack', act('stack.remove', longWaitOptions)),
   route('POST', '/api/swarm/deploy-stack', 'Deploy a stack file', stacks.deploy),
 

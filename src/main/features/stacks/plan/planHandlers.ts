@@ -143,6 +143,7 @@ export function stackPlanHandlers({
           (await planRevision(await getPlanContext(request.connectionId, signal), request, signal))
             .pendingPlan,
         call.signal,
+        request.unreviewed,
       ),
     compare: async ({ stack, left, right }) => {
       const sides = [left, right].map((id) => {

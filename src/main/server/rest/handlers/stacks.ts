@@ -82,7 +82,14 @@ export const deploy: Handler = {
     const { name: stack, prune, resolveImage: resolve } = input
     const connectionId = await resolveConnection(request)
     const plan = await client.stacks.plan(
-      { connectionId, stack, source: toStackSource(input), prune, resolveImage: resolve },
+      {
+        connectionId,
+        stack,
+        source: toStackSource(input),
+        prune,
+        resolveImage: resolve,
+        unreviewed: !input.dryRun,
+      },
       { signal },
     )
     if (input.dryRun) return data(plan)

@@ -1,0 +1,65 @@
+// Lists a stack's revisions, and selects the target of a rollback.
+import { AppError } from '../../shared/errors.ts'
+import type { StackRevision } from '../../shared/model/swarm/stack.ts'
+import type { Report } from './report.ts'
+import type { Session } from './session.ts'
+
+const OUTCOMES: Record<StackRevision['outcome'], string> = {
+  running: 'deploying',
+  converged: 'succeeded',
+  rolledBack: 'rolled back',
+  failed: 'failed',
+  stopped: 'stopped',
+  detached: 'unknown',
+}
+
+/** Returns the exit code. */
+export async function showHistory(session: Session, report: Report): Promise<number> {
+  report.revisions = await readRevisions(session)
+  const header = ['REVISION', 'TIME', 'OUTCOME', 'COMMIT', 'AUTHOR']
+  const rows = [
+    header,
+    ...report.revisions.map(({ number, at, outcome, commit, author, who }) => [
+      String(number),
+      at.replace(/\.\d+Z$/, 'Z'),
+      OUTCOMES[outcome],
+      commit?.slice(0, 7) ?? '-',
+      author ?? who,
+    ]),
+  ]
+  const widths = header.map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)))
+  const pad = (cell: string, column: number): string => cell.padEnd(widths[column] ?? 0)
+  session.terminal.out(...rows.map((row) => row.map(pad).join('   ').trimEnd()))
+  return 0
+}
+
+/** The default is the last successful revision before the running revision. */
+export async function findRollbackTarget(session: Session): Promise<StackRevision> {
+  const { client, connectionId, options } = session
+  const { stack, revision } = options
+  const revisions = await readRevisions(session)
+  const fail = (message: string): never => {
+    throw new AppError('stack.revisionNotFound', message, {
+      hint: `Specify a revision from swarmdeck history ${stack}.`,
+    })
+  }
+  if (revision !== undefined)
+    return (
+      revisions.find(({ id, number }) => id === revision || String(number) === revision) ??
+      fail(`${stack} has no revision ${revision}.`)
+    )
+  const drift = await client.stacks.drift({ connectionId, stack }, { signal: session.startDeadline() })
+  const running = drift.revision ?? fail(`Swarmdeck cannot tell which revision of ${stack} is running.`)
+  return (
+    revisions.find(({ number, outcome }) => number < running && outcome === 'converged') ??
+    fail(`${stack} has no successful revision before revision ${running}.`)
+  )
+}
+
+async function readRevisions({ client, connectionId, options: { stack }, startDeadline }: Session) {
+  const revisions = await client.stacks.revisions({ connectionId, stack }, { signal: startDeadline() })
+  if (revisions.length > 0) return revisions
+  throw new AppError('stack.revisionNotFound', `${stack} has no revisions.`, {
+    hint: 'Check the name. The swarm has a stack’s history only if Swarmdeck deployed the stack and the shared history is turned on.',
+  })
+}
