@@ -150,7 +150,7 @@ for (const { colorScheme, ...size } of windows) {
     await expect(screen.main.getByRole('grid').getByRole('row').nth(1)).toBeVisible()
     await scan('stack')
     await screen.goTo('stacks/shop/history')
-    await expect(screen.main.getByRole('heading', { name: 'Not deployed with Swarmdeck yet' })).toBeVisible()
+    await expect(screen.main.getByRole('heading', { name: 'No revisions yet' })).toBeVisible()
     await scan('history of a stack')
     await screen.goTo('stacks/+new')
     await expect(screen.button('Write or paste')).toBeVisible()

@@ -145,6 +145,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
 
   const activity = createActivityFeature(core, {
     recordOomKill: (...args) => lateBindings.metrics.get().metrics.recordOomKill(...args),
+    revisionsOf: (id) => lateBindings.stacks.get().revisionsOf(id),
   })
   lateBindings.activity.set(activity)
   const metrics = createMetricsFeature(core, { activity: activity.activity })

@@ -71,6 +71,7 @@ const createClusterHandlers = () =>
     new Activity({
       getStore: () => createActivityStore(openMemoryDatabase()),
       swarmOf: () => null,
+      revisionsOf: () => ({ list: () => [], sync: async () => {}, onChange: () => () => {} }),
       containerEnd: () => Promise.reject(new Error('unused')),
       log: () => {},
     }),
@@ -126,9 +127,12 @@ describe('the read handlers', () => {
       },
       { list: () => [] },
     )
-    expect(await stacksHandlers(clusters, files).list({ connectionId }, context())).toMatchObject([
-      { name: 'readst', services: 1, networks: ['read_net'] },
-    ])
+    expect(
+      await stacksHandlers(clusters, files, { isEnabled: async () => true }).list(
+        { connectionId },
+        context(),
+      ),
+    ).toMatchObject([{ name: 'readst', services: 1, networks: ['read_net'] }])
     expect(await createClusterHandlers().networks({ connectionId }, context())).toHaveLength(networks.length)
   })
 

@@ -171,6 +171,7 @@ describe('an operator', () => {
         "swarm.leave",
         "swarm.settings",
         "swarm.autolock",
+        "swarm.shareHistory",
         "swarm.rotateToken",
         "swarm.rotateUnlockKey",
         "swarm.rotateCa",

@@ -12,10 +12,7 @@ export function syncCache(
   const affected = findAffectedObjects(changes)
   const invalidate = (queryKey: readonly unknown[]) => void queryClient.invalidateQueries({ queryKey })
   if (affected.everything) return invalidate(keys.connection(connectionId))
-  if (affected.services.size > 0) {
-    invalidate(keys.stacks(connectionId))
-    for (const id of affected.services) invalidate(keys.service(connectionId, id))
-  }
+  for (const id of affected.services) invalidate(keys.service(connectionId, id))
   for (const id of affected.nodes) invalidate(keys.node(connectionId, id))
 }
 

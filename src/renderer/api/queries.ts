@@ -10,7 +10,8 @@ export const keys = {
   app: ['app'] as const,
   found: ['found'] as const,
   connection: (connectionId: string) => ['c', connectionId] as const,
-  stacks: (connectionId: string) => ['c', connectionId, 'stacks'] as const,
+  /** Data that depends on a stack's revisions. `useFollowRevisions` invalidates it. */
+  stack: (connectionId: string, stack: string) => ['c', connectionId, 'stack', stack] as const,
   /** `id` must be the service's ID, not its name, so that cacheSync can invalidate the query. */
   service: (connectionId: string, id: string) => ['c', connectionId, 'service', id] as const,
   node: (connectionId: string, id: string) => ['c', connectionId, 'node', id] as const,

@@ -324,6 +324,20 @@ export const setAutolock = describeAction(
   },
 )
 
+/** Applies to every installation. Turning it off deletes the stack revisions that the swarm stores. */
+export const shareHistory = describeAction(
+  z.object({ kind: z.literal('swarm.shareHistory'), on: z.boolean() }),
+  {
+    role: 'admin',
+    verb: () => 'Change the stack history setting of',
+    labels: ({ on }) => {
+      const change = `shared stack history ${on ? 'on' : 'off'}`
+      return describeSwarmAction(`Turning ${change}`, `turn ${change}`)
+    },
+    commands: () => [],
+  },
+)
+
 export const rotateToken = describeAction(
   z.object({ kind: z.literal('swarm.rotateToken'), role: z.enum(['worker', 'manager']) }),
   {

@@ -109,6 +109,7 @@ const descriptions = [
   cluster.unlockSwarm,
   cluster.changeSettings,
   cluster.setAutolock,
+  cluster.shareHistory,
   cluster.rotateToken,
   cluster.rotateUnlockKey,
   cluster.rotateCa,

@@ -114,13 +114,14 @@ it('gives each method these rules', () => {
     viewer:
       cluster.singlePoints exposure.review nodes.get nodes.inspect nodes.tasks nodes.failure
       nodes.machine nodes.disk nodes.network nodes.watchNetwork nodes.ufwCommand nodes.watchLinks
-      nodeUpdates.list nodeUpdates.get apps.list apps.commits apps.offers apps.builds apps.buildLog
-      apps.errors apps.ask apps.dns sites.settings previews.offers previews.report previews.shares
-      webhooks.get standalone.compose standalone.projects standalone.ps standalone.unset
-      networks.local alerts.news alerts.preview automation.cronjobProposals backups.read
-      backups.newest backups.definitions backups.previewData backups.previewRetention swarm.standing
-      swarm.addresses swarm.details swarm.hasKeptUnlockKey swarm.certificates swarm.recovery
-      swarm.knownManagers swarm.backups volumes.mounted volumes.image images.read images.newer"
+      nodeUpdates.list nodeUpdates.get stacks.historySettings apps.list apps.commits apps.offers
+      apps.builds apps.buildLog apps.errors apps.ask apps.dns sites.settings previews.offers
+      previews.report previews.shares webhooks.get standalone.compose standalone.projects
+      standalone.ps standalone.unset networks.local alerts.news alerts.preview automation.cronjobProposals
+      backups.read backups.newest backups.definitions backups.previewData backups.previewRetention
+      swarm.standing swarm.addresses swarm.details swarm.hasKeptUnlockKey swarm.certificates
+      swarm.recovery swarm.knownManagers swarm.backups volumes.mounted volumes.image images.read
+      images.newer"
   `)
 })
 

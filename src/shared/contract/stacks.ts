@@ -222,6 +222,8 @@ export const stacksContract = {
   revisions: query(onStack, z.array(stackRevision), { stacks: scopedByField('stack') }),
   /** Like `revisions`, and again whenever any installation changes the history. */
   watchRevisions: stream('latest', onStack, z.array(stackRevision), { stacks: scopedByField('stack') }),
+  /** Whether the swarm stores revisions. The action `swarm.shareHistory` changes this. */
+  historySettings: query(onConnection, z.object({ shared: z.boolean() })),
   /** A revision's files and original plan. Secret files and variable values are omitted. */
   revision: query(
     onStack.extend({ revision: z.string().min(1) }),

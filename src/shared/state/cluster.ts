@@ -202,6 +202,8 @@ export type ConnectionSummary = z.infer<typeof connectionSummary>
  * - An unexpected task exit (type `task`, action `exit`).
  * - A period in which no events were recorded (type `record`, action `gap`). The period lasts from
  *   `attributes.since` to `at`. The first gap has no start time.
+ * - A revision of the stack `actorName` (type `other`, action `revision`). Its attributes are `number`, `author`,
+ *   `via`, `outcome`, `commit`, and `imported`, which is `true` if another installation made the revision.
  */
 export const swarmEvent = z.object({
   /**

@@ -135,6 +135,7 @@ export async function getActionInputs(marked: MarkedApp, target: Target): Promis
     'swarm.addMachines': { setup: first(await admin.setup.list(undefined)).id },
     'swarm.removeMachines': { setup: first(await admin.setup.list(undefined)).id },
     'swarm.settings': { settings: (await admin.swarm.details(target)).settings },
+    'swarm.shareHistory': { on: true },
     'swarm.autolock': { on: false },
     'swarm.rotateToken': { role: 'manager' },
     'swarm.startEngine': { node, name: 'demo-node1' },

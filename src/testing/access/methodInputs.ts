@@ -180,6 +180,7 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
       removed: [target],
       revisions: [target],
       watchRevisions: [target],
+      historySettings: [target],
       revision: [{ ...target, revision }],
       export: [
         { connectionId, stack },

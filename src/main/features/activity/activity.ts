@@ -10,6 +10,7 @@ import type { ClusterFeed } from '../../core/state/clusterFeed.ts'
 import type { Recorder } from '../../core/state/clusterHandle.ts'
 import type { ActivityStore, ActivityFilter } from './activityStore.ts'
 import { recordClusterActivity, type ContainerExit } from './recordClusterActivity.ts'
+import { recordRevisions, type RevisionSource } from './recordRevisions.ts'
 
 export interface ActivityDeps {
   /** A demo cluster gets an in-memory store. */
@@ -17,6 +18,7 @@ export interface ActivityDeps {
   /** The id of the swarm that the connection last reached. */
   readonly swarmOf: (connectionId: string) => string | null
   readonly containerEnd: (connectionId: string, taskId: string, signal: AbortSignal) => Promise<ContainerExit>
+  readonly revisionsOf: (connectionId: string) => RevisionSource
   readonly log: Log
 }
 
@@ -34,7 +36,7 @@ export class Activity {
   }
 
   recorder(connectionId: string): Recorder {
-    const { getStore, containerEnd, log } = this.#deps
+    const { getStore, containerEnd, revisionsOf, log } = this.#deps
     const store = getStore(connectionId)
     return {
       exitsOf: (swarmId) => {
@@ -50,6 +52,7 @@ export class Activity {
           if (events.length === 0) this.#caughtUp.add(connectionId)
           for (const listener of this.#listeners.get(connectionId) ?? []) listener(events)
         }
+        const stopRevisions = recordRevisions(revisionsOf(connectionId), { store, feed, log, notify })
         const stop = recordClusterActivity({
           store,
           feed,
@@ -60,6 +63,7 @@ export class Activity {
         })
         return () => {
           this.#caughtUp.delete(connectionId)
+          stopRevisions()
           stop()
         }
       },

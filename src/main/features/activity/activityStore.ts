@@ -33,6 +33,8 @@ export interface ActivityStore {
    * already stored.
    */
   add(swarmId: string, events: readonly SwarmEvent[]): SwarmEvent[]
+  /** Stores the events, and overwrites those with the same IDs. */
+  replace(swarmId: string, events: readonly SwarmEvent[]): void
   /** Merges consecutive task exits of a service into one event, and returns the new or updated events. */
   addExits(swarmId: string, exits: readonly NewExits[]): SwarmEvent[]
   /** Returns the events, oldest first. Each period in which nothing was recorded appears as a "gap" event. */
@@ -214,6 +216,8 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
               insertEvent(swarmId, event, 'IGNORE') ? event : readStoredEvent(swarmId, event),
             ),
           ),
+    replace: (swarmId, events) =>
+      write(swarmId, events.length, () => events.forEach((event) => insertEvent(swarmId, event, 'REPLACE'))),
     addExits: (swarmId, batches) => {
       const size = batches.reduce((sum, { exits }) => sum + exits.length, 0)
       if (size === 0) return []

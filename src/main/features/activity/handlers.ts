@@ -101,7 +101,12 @@ export function clusterHandlers(
 const MAX_SCANNED_EVENTS = 5000
 
 /** Events of type `record` mark gaps in the history. Every caller may see them. */
-function isInScope(scope: TokenStackScope, connectionId: string, { type, actorName }: SwarmEvent): boolean {
+function isInScope(
+  scope: TokenStackScope,
+  connectionId: string,
+  { type, action, actorName }: SwarmEvent,
+): boolean {
+  if (action === 'revision') return scope.has(connectionId, toStackResources('stack', actorName))
   if (type === 'node' || type === 'other') return false
   return (
     type === 'record' ||

@@ -3,19 +3,19 @@ import type { Core } from '../../core/core.ts'
 import { clusterTime } from '../../core/state/clusterState.ts'
 import { openMemoryDatabase } from '../../core/store/database.ts'
 import { readContainerExit } from '../tasks/index.ts'
-import { Activity } from './activity.ts'
+import { Activity, type ActivityDeps } from './activity.ts'
 import { createActivityStore, type ActivityStore } from './activityStore.ts'
 import { clusterHandlers } from './handlers.ts'
 
 export type { Activity } from './activity.ts'
 
-interface ActivityFeatureDeps {
+interface ActivityFeatureDeps extends Pick<ActivityDeps, 'revisionsOf'> {
   readonly recordOomKill: (connectionId: string, serviceId: string, at: number) => void
 }
 
 export function createActivityFeature(
   { store, clusters, nodeConnections, deps }: Core,
-  { recordOomKill }: ActivityFeatureDeps,
+  { recordOomKill, revisionsOf }: ActivityFeatureDeps,
 ) {
   const activityStore = createActivityStore(store.database)
   let demoStore: ActivityStore | null = null
@@ -37,6 +37,7 @@ export function createActivityFeature(
       }
       return exit
     },
+    revisionsOf,
     log: deps.log,
   })
   return { activity, handlers: { cluster: clusterHandlers(clusters, activity) } }

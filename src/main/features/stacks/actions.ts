@@ -12,6 +12,7 @@ import { removeStack } from './removal/removeStack.ts'
 import { stackRemovalPreview } from './removal/stackRemovalPreview.ts'
 import { planRestore, rollBackStack } from './revisions/rollBackStack.ts'
 import type { StackActionTools } from './stackActionTools.ts'
+import { shareHistory } from './shareHistory.ts'
 import { startStack } from './startStack.ts'
 import { stopStack } from './stopStack.ts'
 
@@ -45,6 +46,7 @@ export const stackActions = {
   'stack.stop': stopStack,
   'stack.start': startStack,
   'stack.remove': remove,
+  'swarm.shareHistory': shareHistory,
 }
 
 /**

@@ -9,10 +9,12 @@ import { getStack, listStacks } from '../../core/state/stacks.ts'
 import type { ClusterReader } from '../../core/state/clusterReader.ts'
 import type { StackFileHandlers } from './fileHandlers.ts'
 import type { StackPlanHandlers } from './plan/planHandlers.ts'
+import type { SharedHistory } from './sharedHistory/sharedHistory.ts'
 
 export function stacksHandlers(
   clusters: ClusterReader,
   files: StackFileHandlers,
+  history: Pick<SharedHistory, 'isEnabled'>,
 ): Omit<Handlers['stacks'], keyof StackPlanHandlers> {
   const readServicesAndNetworks = async (
     connectionId: string,
@@ -24,6 +26,9 @@ export function stacksHandlers(
     return [servicesByName(state), networks]
   }
   return {
+    historySettings: async ({ connectionId }, { signal }) => ({
+      shared: await history.isEnabled(connectionId, signal),
+    }),
     list: async ({ connectionId }, { signal }) =>
       listStacks(...(await readServicesAndNetworks(connectionId, signal))),
     get: async ({ connectionId, stack }, { signal }) =>

@@ -120,6 +120,15 @@ export function createStacksFeature(
       const url = lastReadFromGit(history.map(({ revision }) => revision))?.url
       return url === undefined ? undefined : { connectionId, url, follower: `stack ${stack}` }
     },
+    revisionsOf: (connectionId: string) => ({
+      list: (swarmId: string, stack: string) => stacks.revisions.listAll(swarmId, stack),
+      sync: (stack: string, signal: AbortSignal) =>
+        sharedHistory.sync(connectionId, stack, signal, { ifChanged: true }),
+      onChange: (listener: (stack: string) => void) =>
+        sharedHistory.onChange((id, stack) => {
+          if (id === connectionId && stack !== null) listener(stack)
+        }),
+    }),
     findRevision: (id: string) => {
       const found = stacks.revisions.get(id)
       return found && { parts: toStackResources('stack', found.revision.stack) }
@@ -150,7 +159,7 @@ export function createStacksFeature(
     }),
     handlers: {
       stacks: {
-        ...stacksHandlers(clusters, stackFileHandlers(git, stacks, profiles)),
+        ...stacksHandlers(clusters, stackFileHandlers(git, stacks, profiles), sharedHistory),
         ...stackPlanHandlers({ clusters, logins, stacks, sharedHistory, branches, library }),
       },
       templates: templatesHandlers(library, catalogs),

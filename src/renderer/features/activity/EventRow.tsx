@@ -27,7 +27,8 @@ export interface EventRowProps {
 export function EventRow({ event, connectionId, isCurrent = false, children }: EventRowProps) {
   const { type, actorId, actorName, changes = [] } = event
   const [isExpanded, setExpanded] = useState(false)
-  const isStack = event.action === 'deploy'
+  const isRevision = event.action === 'revision'
+  const isStack = event.action === 'deploy' || isRevision
   const exists = useClusterSelect((state) =>
     isStack
       ? state.services.some(({ stack }) => stack === actorName)
@@ -75,6 +76,11 @@ export function EventRow({ event, connectionId, isCurrent = false, children }: E
         </button>
       )}
       {children}
+      {isRevision && (
+        <span className={classes.who}>
+          {event.attributes['author']} · {event.attributes['via']}
+        </span>
+      )}
     </li>
   )
 }

@@ -88,7 +88,13 @@ export function groupByDay<Row extends { readonly at: string }>(
 function textOf(item: TimelineEntry): string {
   const fields =
     item.kind === 'event'
-      ? [item.event.actorName, item.event.text, item.event.type, ...(item.event.changes ?? [])]
+      ? [
+          item.event.actorName,
+          item.event.text,
+          item.event.type,
+          item.event.attributes['author'] ?? '',
+          ...(item.event.changes ?? []),
+        ]
       : [item.entry.target, item.entry.text, item.entry.who, item.entry.command ?? '', item.entry.detail]
   return fields.join(' ').toLowerCase()
 }

@@ -83,3 +83,14 @@ test('a service that is removed right after its creation is shown as removed', (
   ]
   expect(rowsFor(events)).toEqual([['web removed', 2]])
 })
+
+test('a revision heads the events of its deploy or edit, unless the audit log has the action', () => {
+  const revision = (second: number, imported: string) =>
+    event(second, 'shop', { type: 'other', action: 'revision', text: 'revision 2', attributes: { imported } })
+  const update = started(2, 'shop_web')
+  expect(rowsFor([revision(-1, 'false'), update], [deploy])).toEqual([['deployed', 2]])
+  expect(rowsFor([revision(-1, 'true')], [deploy])).toHaveLength(2)
+  expect(rowsFor([revision(1, 'true'), update], [deploy])[0]).toEqual(['shop revision 2', 1])
+  expect(rowsFor([update, revision(3, 'true')])).toEqual([['shop revision 2', 1]])
+  expect(rowsFor([update, revision(30, 'true')])).toHaveLength(2)
+})

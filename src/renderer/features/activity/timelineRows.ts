@@ -15,6 +15,8 @@ type EntryGroup = [TimelineEntry, ...TimelineEntry[]]
 
 /** The maximum gap between two events of the same deploy. */
 const GROUP_WINDOW_MS = 60_000
+/** A saved edit updates its service, then adds its revision, then its audit entry, all within this time. */
+const SAVE_WINDOW_MS = 5_000
 
 /**
  * @param all the timeline entries, newest first
@@ -48,6 +50,7 @@ function subjectOf(item: TimelineEntry, stacks: ReadonlySet<string>): string | n
     return actionKind.startsWith('service.') ? (stackOf(target, stacks) ?? target) : null
   }
   const { type, actorName } = item.event
+  if (isRevision(item)) return actorName
   if (type === 'service') return stackOf(actorName, stacks) ?? actorName
   return type === 'secret' || type === 'config' || type === 'network' ? stackOf(actorName, stacks) : null
 }
@@ -58,11 +61,20 @@ function stackOf(name: string, stacks: ReadonlySet<string>): string | null {
   return null
 }
 
+const isRevision = (item: TimelineEntry): boolean => item.kind === 'event' && item.event.action === 'revision'
+
 const updateState = ({ attributes }: SwarmEvent): string | undefined => attributes['updatestate.new']
 
-/** A Swarmdeck action always starts a new row, and so does a second update of the same service. */
+/** A row has at most one action and one revision. A second update of the same service also starts a new row. */
 function belongsToGroup(item: TimelineEntry, group: EntryGroup): boolean {
-  if (item.kind === 'deed') return false
+  if (item.kind === 'deed' || isRevision(item)) {
+    const isRecent = Date.parse(item.at) - Date.parse(group[0].at) < SAVE_WINDOW_MS
+    if (!isRecent || group.some(({ kind }) => kind === 'deed')) return false
+    // The audit log has only the actions of this installation.
+    return item.kind === 'deed'
+      ? group.some((each) => each.kind === 'event' && each.event.attributes['imported'] === 'false')
+      : !group.some(isRevision)
+  }
   const objectEvents = group.flatMap((each) =>
     each.kind === 'event' && each.event.actorId === item.event.actorId ? [each.event] : [],
   )
@@ -77,6 +89,9 @@ function rowOf(group: EntryGroup, stacks: ReadonlySet<string>): TimelineRow {
   const [first, ...others] = group
   if (others.length === 0) return { at: first.at, head: first, details: [] }
   if (first.kind === 'deed') return { at: first.at, head: first, details: others.toReversed() }
+  const head = group.find(({ kind }) => kind === 'deed') ?? group.find(isRevision)
+  if (head !== undefined)
+    return { at: head.at, head, details: group.filter((each) => each !== head).toReversed() }
   const events = group.flatMap((each) => (each.kind === 'event' ? [each.event] : []))
   const event = summarizeEvents(first.event, events, stacks)
   return { at: event.at, head: { kind: 'event', at: event.at, event }, details: group.toReversed() }

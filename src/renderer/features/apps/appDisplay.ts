@@ -15,6 +15,7 @@ import type { Status, LabeledStatus } from '../../ui/status/status.ts'
 export const formatSource = ({ url, ref, path }: AppSource): string =>
   [
     url
+      .replace(/^folder::(.*)/, '$1 (on another computer)')
       .replace(/^[a-z]+:\/\/(?:[^@/]*@)?/, '')
       .replace(/^[^@/]+@/, '')
       .replace(/\.git$/, ''),

@@ -11,7 +11,7 @@ import { DialogForm } from '../../ui/form/DialogForm.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { searchableSelectProps } from '../../theme/searchableSelectProps.ts'
 import { revisionsQuery } from '../stackDrafts/initialStackSource.ts'
-import { isBranch } from '../stacks/GitAutoDeployControls.tsx'
+import { isWatchable } from '../stacks/GitAutoDeployControls.tsx'
 import { ruleChoices, type RuleChoice } from './ruleActionOptions.ts'
 
 interface ActionPickerProps {
@@ -58,7 +58,7 @@ export function ActionPicker(props: ActionPickerProps) {
     if (revisions.data === undefined) return null
     const gitSource = revisions.data[0]?.git
     if (!gitSource) return `${target} was not deployed from Git with this Swarmdeck instance.`
-    if (!isBranch(gitSource))
+    if (!isWatchable(gitSource))
       return `${target} was deployed from a specific commit, so there is no branch to watch for new commits.`
     return autoDeployedStacks?.includes(target) ? `${target} already has a rule for new commits.` : null
   }

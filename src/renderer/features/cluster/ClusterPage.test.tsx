@@ -29,6 +29,7 @@ it('shows every panel under its heading', async () => {
     'Site checks',
     'Autolock',
     'Raft and scheduling',
+    'Shared stack history',
     'Engines',
   ])
   expect(await screen.findByText('kx2m9v7q1t4w')).toBeVisible()

@@ -30,6 +30,7 @@ import { CertificatesPanel } from './CertificatesPanel.tsx'
 import classes from './Cluster.module.css'
 import { ManagersPanel } from './ManagersPanel.tsx'
 import { RaftPanel } from './RaftPanel.tsx'
+import { SharedHistoryPanel } from './SharedHistoryPanel.tsx'
 import { StaleAddressNotice } from './recovery/StaleAddressNotice.tsx'
 import { useSwarmDetails } from '../../api/useSwarmDetails.ts'
 
@@ -97,6 +98,7 @@ export function ClusterPage() {
         <div className={classes.column}>
           {!failedToLoad && <AutolockPanel {...panels} />}
           {!failedToLoad && <RaftPanel {...panels} />}
+          {!failedToLoad && <SharedHistoryPanel connectionId={id} />}
           <EnginesPanel />
         </div>
       </div>

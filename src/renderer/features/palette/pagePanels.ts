@@ -29,6 +29,7 @@ export const clusterPanels: readonly (PagePanel & { readonly page: (connectionId
     keywords: 'uptime website monitor url https ssl certificate',
   },
   { page: address.cluster, label: 'Autolock', keywords: 'lock unlock key encryption' },
+  { page: address.cluster, label: 'Shared stack history', keywords: 'revisions team records' },
   {
     page: address.cluster,
     label: 'Raft and scheduling',

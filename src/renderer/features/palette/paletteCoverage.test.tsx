@@ -136,6 +136,7 @@ const entriesByKind: Partial<Record<ActionKind, readonly [query: string, label: 
   'stack.remove': ['remove shop', 'Remove shop…'],
   'stack.restore': ['rollback shop', 'History of shop'],
   'swarm.addMachines': ['add server', 'Add a node…'],
+  'swarm.shareHistory': ['shared stack history', 'Shared stack history'],
   'swarm.autolock': ['autolock', 'Autolock'],
   'swarm.backup': ['raft backup', 'Back up Raft state…'],
   'swarm.forceNew': ['force new cluster', 'Recovery'],

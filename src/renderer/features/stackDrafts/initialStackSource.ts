@@ -2,11 +2,14 @@
 import { queryOptions } from '@tanstack/react-query'
 import type { Client } from '../../../shared/contract/index.ts'
 import type { StackRevision, StackSource } from '../../../shared/model/swarm/stack.ts'
+import { keys } from '../../api/queries.ts'
 
 export interface StartingSource {
   readonly source: StackSource
   /** The revision that the files come from. Null if they were generated from the running services. */
   readonly revision: StackRevision | null
+  /** The newest revision, if the files were generated because only its author has them. */
+  readonly unavailable?: StackRevision | undefined
   /** Changes when the stack's files change: the revision's ID, or a hash of the generated files. */
   readonly version: string
   /** Notes about service settings that could not be expressed in the generated files. */
@@ -15,7 +18,7 @@ export interface StartingSource {
 
 export const revisionsQuery = (client: Client, connectionId: string, stack: string) =>
   queryOptions({
-    queryKey: ['c', connectionId, 'stacks', stack, 'revisions'],
+    queryKey: ['c', connectionId, 'revisions', stack],
     queryFn: ({ signal }) => client.stacks.revisions({ connectionId, stack }, { signal }),
     staleTime: 0,
     retry: false,
@@ -23,7 +26,7 @@ export const revisionsQuery = (client: Client, connectionId: string, stack: stri
 
 export const revisionQuery = (client: Client, connectionId: string, stack: string, revision: string) =>
   queryOptions({
-    queryKey: ['c', connectionId, 'revision', stack, revision],
+    queryKey: [...keys.stack(connectionId, stack), 'revision', revision],
     queryFn: ({ signal }) => client.stacks.revision({ connectionId, stack, revision }, { signal }),
     staleTime: Infinity,
     retry: false,
@@ -37,7 +40,7 @@ export const startingSourceQuery = (
   triggers: readonly unknown[] = [],
 ) =>
   queryOptions({
-    queryKey: ['c', connectionId, 'startingSource', stack, ...triggers],
+    queryKey: [...keys.stack(connectionId, stack), 'startingSource', ...triggers],
     queryFn: ({ signal }) => loadStartingSource(client, connectionId, stack, signal),
     staleTime: 0,
     gcTime: 0,
@@ -52,7 +55,7 @@ async function loadStartingSource(
   signal: AbortSignal,
 ): Promise<StartingSource> {
   const [newest] = await client.stacks.revisions({ connectionId, stack }, { signal })
-  if (newest !== undefined) {
+  if (newest !== undefined && !newest.filesUnavailable) {
     const { source, revision } = await client.stacks.revision(
       { connectionId, stack, revision: newest.id },
       { signal },
@@ -60,7 +63,7 @@ async function loadStartingSource(
     return { source, revision, version: revision.id, notes: [] }
   }
   const { source, notes } = await client.stacks.export({ connectionId, stack }, { signal })
-  return { source, revision: null, version: hashFiles(source), notes }
+  return { source, revision: null, unavailable: newest, version: hashFiles(source), notes }
 }
 
 function hashFiles({ files }: StackSource): string {

@@ -13,6 +13,8 @@ export interface StackDraft {
    * current version.
    */
   readonly base?: string | undefined
+  /** Becomes `base` again if the draft's deploy ends while it waits for another deploy. */
+  readonly baseBeforeDeploy?: string | undefined
   /** True if the files are still as they came from their source, so replacing them loses nothing. */
   readonly isUnedited?: boolean | undefined
 }

@@ -5,6 +5,7 @@ import { Link } from 'react-router'
 import { address } from '../../api/pageUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterSelect } from '../../api/clusterHooks.ts'
+import { keys } from '../../api/queries.ts'
 import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import { nameInFile } from './plan/planLabels.ts'
 import classes from './StackPage.module.css'
@@ -24,7 +25,7 @@ export function DriftNotice({ connectionId, stack }: DriftNoticeProps) {
     each.stack === stack ? [`${each.name} ${each.updatedAt}`] : [],
   )
   const { data } = useQuery({
-    queryKey: ['c', connectionId, 'stackDrift', stack, serviceVersions.toSorted().join()],
+    queryKey: [...keys.stack(connectionId, stack), 'drift', serviceVersions.toSorted().join()],
     queryFn: ({ signal }) => client.stacks.drift({ connectionId, stack }, { signal }),
     staleTime: Infinity,
     retry: false,

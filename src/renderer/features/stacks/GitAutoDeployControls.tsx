@@ -60,8 +60,9 @@ export function useGitOrigin(connectionId: string, stack: string): GitOrigin | n
   return lastReadFromGit(data ?? []) ?? null
 }
 
-/** Returns false if the ref is a commit hash, because auto-deploy needs a branch to watch. */
-export const isBranch = ({ ref }: Pick<GitOrigin, 'ref'>): boolean => !/^[0-9a-f]{7,40}$/.test(ref)
+/** Auto-deploy cannot watch a commit hash, or a folder on another computer. */
+export const isWatchable = ({ url, ref }: GitOrigin): boolean =>
+  !/^[0-9a-f]{7,40}$/.test(ref) && !url.startsWith('folder::')
 
 export function GitAutoDeployControls({
   connectionId,
@@ -87,7 +88,7 @@ export function GitAutoDeployControls({
           Change…
         </Button>
       )}
-      {isBranch(origin) && rule !== undefined && (
+      {isWatchable(origin) && rule !== undefined && (
         <Switch
           size="xs"
           label="Auto-deploy this branch"

@@ -4,7 +4,7 @@ import { Link } from 'react-router'
 import { MAX_COMMITS } from '../../../shared/model/apps/app.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useClusterSelect, useOperations } from '../../api/clusterHooks.ts'
+import { keys } from '../../api/queries.ts'
 import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import { formatSource } from '../apps/appDisplay.ts'
 import { useDraft } from '../drafts/useDraft.ts'
@@ -20,20 +20,8 @@ const MAX_COMMITS_SHOWN = 2
 /** Renders nothing if there are no new commits or the stack was not deployed from Git. */
 export function NewCommitsNotice({ connectionId, stack }: NewCommitsNoticeProps) {
   const client = useClient()
-  // `changedAt` and `finishedDeploys` are part of the query key. They trigger a refetch after any service
-  // update and after every deploy, even a deploy that changed no service.
-  const changedAt = useClusterSelect(({ services }) =>
-    services.reduce(
-      (last, each) => (each.stack === stack && each.updatedAt > last ? each.updatedAt : last),
-      '',
-    ),
-  )
-  const operations = useOperations()
-  const finishedDeploys = operations.filter(
-    ({ target, state }) => target.name === stack && state !== 'running',
-  ).length
   const { data } = useQuery({
-    queryKey: ['c', connectionId, 'newCommits', stack, changedAt, finishedDeploys],
+    queryKey: [...keys.stack(connectionId, stack), 'newCommits'],
     queryFn: ({ signal }) => client.stacks.newCommits({ connectionId, stack }, { signal }),
     staleTime: 5 * 60_000,
     refetchInterval: 10 * 60_000,

@@ -1,10 +1,13 @@
 // The stack detail page: services, logs, metrics, history and actions.
 import { Button } from '@mantine/core'
+import { useQuery } from '@tanstack/react-query'
 import { useCallback, useMemo } from 'react'
 import { Link, useParams } from 'react-router'
 import { isRollout } from '../../../shared/actions/index.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
+import { isBeforeTurn } from '../../../shared/state/deployTurn.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
 import { address } from '../../api/pageUrls.ts'
 import { useCluster, useOperations } from '../../api/clusterHooks.ts'
 import { useThrottledMetrics } from '../../api/useMetrics.ts'
@@ -39,6 +42,8 @@ import { siteFacts } from '../siteChecks/SiteList.tsx'
 import { useSites } from '../siteChecks/useSites.ts'
 import { HeaderActions } from '../../ui/page/ObjectActions.tsx'
 import { serviceMenu } from '../services/serviceMenu.tsx'
+import { revisionsQuery } from '../stackDrafts/initialStackSource.ts'
+import { useFollowRevisions } from './useFollowRevisions.ts'
 import { useStackActions } from './useStackActions.ts'
 
 const idOf = (service: Service): string => service.id
@@ -49,6 +54,7 @@ const bulkActions = (services: readonly Service[]) => <ServiceBulkActions servic
 export function StackPage() {
   const { stack: name = '', tab } = useParams()
   const { connection, services, networks } = useCluster()
+  useFollowRevisions(connection.id, name)
   const stack = useMemo(
     () => stackRows(services, networks).find((each) => each.name === name),
     [services, networks, name],
@@ -157,12 +163,23 @@ function DeployInProgressNotice({
       each.target.kind === 'stack' &&
       each.target.name === stack,
   )
-  if (deploy === undefined) return null
+  const newest = useQuery(revisionsQuery(useClient(), connectionId, stack)).data?.[0]
+  if (deploy === undefined)
+    return (
+      newest?.outcome === 'running' && (
+        <div className={classes.underWay} role="status">
+          <StatusGlyph status="busy" size={14} />
+          <span>
+            {newest.author ?? newest.who} is deploying revision {newest.number}.
+          </span>
+        </div>
+      )
+    )
   const query = new URLSearchParams({ step: 'deploy', operation: deploy.id })
   return (
     <div className={classes.underWay} role="status">
       <StatusGlyph status="busy" size={14} />
-      <span>{deploy.title}.</span>
+      <span>{(isBeforeTurn(deploy) && deploy.detail) || deploy.title}.</span>
       <Link to={`${address.editStack(connectionId, stack)}?${query.toString()}`}>View progress</Link>
     </div>
   )

@@ -18,6 +18,7 @@ import { type StackRow, stackRows } from './stackRows.ts'
 import classes from './StacksPage.module.css'
 import { stackStatus } from './stackStatus.ts'
 import { ActionMenuItems } from '../../ui/page/ObjectActions.tsx'
+import { useFollowRevisions } from './useFollowRevisions.ts'
 import { useStackActions } from './useStackActions.ts'
 
 const nameOf = (stack: StackRow): string => stack.name
@@ -66,6 +67,7 @@ export function StacksPage() {
 function StackPane({ row: stack, isBeside, onClose }: PaneProps<StackRow>) {
   const connectionId = useConnectionId()
   const { name, services } = stack
+  useFollowRevisions(connectionId, name)
   return (
     <DetailsPaneLayout
       label={`Details of ${name}`}

@@ -3,7 +3,7 @@ import { useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
 import { address } from '../../api/pageUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useOperations } from '../../api/clusterHooks.ts'
+import { keys } from '../../api/queries.ts'
 import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import classes from './StackPage.module.css'
 
@@ -14,12 +14,8 @@ export interface NewTemplateNoticeProps {
 
 export function TemplateUpdateNotice({ connectionId, stack }: NewTemplateNoticeProps) {
   const client = useClient()
-  // This count is part of the query key, so the template version is checked again after every deploy.
-  const finishedDeploys = useOperations().filter(
-    ({ target, state }) => target.name === stack && state !== 'running',
-  ).length
   const { data } = useQuery({
-    queryKey: ['c', connectionId, 'newTemplate', stack, finishedDeploys],
+    queryKey: [...keys.stack(connectionId, stack), 'newTemplate'],
     queryFn: ({ signal }) => client.stacks.newTemplate({ connectionId, stack }, { signal }),
     retry: false,
   })

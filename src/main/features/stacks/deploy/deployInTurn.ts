@@ -1,6 +1,7 @@
 // Runs a deploy while it holds the stack's lock. If another deploy holds the lock, the operation waits first.
 import type { Action } from '../../../../shared/actions/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
+import { PLAN_AGAIN_STEP } from '../../../../shared/state/deployTurn.ts'
 import type { AcceptedAction, StepStatus, StepTools } from '../../../core/actions/acceptedAction.ts'
 import { retryRequest, runSteps, type Step } from '../../../core/actions/steps.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
@@ -39,7 +40,7 @@ export async function deployInTurn(
     let waited: StepStatus['steps'] = []
     if (holder !== null) {
       const planStep: Step = {
-        title: 'Plan again',
+        title: PLAN_AGAIN_STEP,
         async *run(stepTools, each) {
           deploy = await start(await stepTools.engine(each), each)
           yield { detail: '', log: deploy.warnings }

@@ -168,7 +168,10 @@ export function EditStep(props: EditStepProps) {
       )}
       {starting !== null && starting.notes.length > 0 && !isChanged && (
         <div className={classes.banner} role="status">
-          <span>Generated from the running stack. {starting.notes.join(' ')}</span>
+          <span>
+            {starting.unavailable === undefined && 'Generated from the running stack. '}
+            {starting.notes.join(' ')}
+          </span>
         </div>
       )}
       {stack !== null && <DriftNotice connectionId={connectionId} stack={stack} />}

@@ -269,6 +269,36 @@ describe('an existing stack', () => {
     expect(screen.queryByText(/changed after you started/)).toBeNull()
   })
 
+  it('opens a generated file if only the author has the newest files', async () => {
+    renderEditor('/c/c1/stacks/shop/edit', {
+      'stacks.revisions': () => [revision({ author: 'bob@laptop', filesUnavailable: true })],
+      'stacks.export': () => ({ source: source('# generated'), notes: [] }),
+    })
+    expect(await findEditor()).toHaveTextContent('# generated')
+    expect(screen.getByText(/^Only bob@laptop has the files of revision 3/)).toBeVisible()
+  })
+
+  it('does not redeploy a revision while a newer one is loading', async () => {
+    const next = Promise.withResolvers<void>()
+    let isNewer = false
+    const view = renderEditor('/c/c1/stacks/shop/edit?step=plan', {
+      ...deployed,
+      'stacks.revisions': () => (isNewer ? new Promise(() => {}) : [revision()]),
+      'stacks.plan': () => plan({ revision: isNewer ? 4 : 3 }),
+      async *'stacks.watchRevisions'() {
+        yield [revision()]
+        await next.promise
+        isNewer = true
+        yield [revision({ id: 'r4', number: 4 })]
+      },
+    })
+    await screen.findByRole('status', { name: 'Plan summary' })
+    next.resolve()
+    await screen.findByText('Review the new plan')
+    await userEvent.click(screen.getByRole('button', { name: 'Deploy shop' }))
+    expect(view.inputsOf('actions.run')).toEqual([])
+  })
+
   it('does not deploy a draft over a newer revision until the user keeps it', async () => {
     drafts.set(key, { name: 'shop', source: source('services: {}'), base: 'an older revision' })
     const view = renderEditor('/c/c1/stacks/shop/edit?step=plan', {

@@ -3,7 +3,14 @@ import { Button } from '@mantine/core'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useEffect, useMemo, useState } from 'react'
 import { useNavigate, useParams, useSearchParams } from 'react-router'
-import type { GitLocation, StackRevision, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import {
+  describeUnavailableFiles,
+  type GitLocation,
+  type StackRevision,
+  type StackSource,
+} from '../../../../shared/model/swarm/stack.ts'
+import { isBeforeTurn } from '../../../../shared/state/deployTurn.ts'
+import type { Operation } from '../../../../shared/state/operation.ts'
 import { address } from '../../../api/pageUrls.ts'
 import { useApi, useClient } from '../../../api/ApiProvider.tsx'
 import { useConnectionId, useOperations } from '../../../api/clusterHooks.ts'
@@ -13,6 +20,7 @@ import { DetailBody, DetailPage } from '../../../ui/page/DetailPage.tsx'
 import { LoadingRows } from '../../../ui/page/LoadingRows.tsx'
 import { describeDraftStorage, DraftNotice } from '../../drafts/DraftNotice.tsx'
 import { useGitOrigin } from '../GitAutoDeployControls.tsx'
+import { useFollowRevisions } from '../useFollowRevisions.ts'
 import { MergeConflictsForm, type ConflictChoices } from './MergeConflictsForm.tsx'
 import { NewStackPage, RepositoryForm } from './NewStackPage.tsx'
 import { useDraft } from '../../drafts/useDraft.ts'
@@ -73,7 +81,7 @@ function NewStack({ connectionId }: { readonly connectionId: string }) {
       draft={value}
       starting={null}
       isChanged
-      isOutdated={false}
+      blockedReason={null}
       status={describeDraftStorage(state)}
       notice={<DraftNotice state={state} draft={draft} isRestored={state.isRestored} onDiscard={discard} />}
       onDraft={(next) => draft.save({ ...next, isUnedited: false })}
@@ -94,24 +102,21 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
   const [state, draft] = useDraft(stackDraftKey(connectionId, stack))
   const { value } = state
   const [search, setSearch] = useSearchParams()
-  const finishedDeploys = useOperations().filter(
-    (each) => each.target.name === stack && each.state !== 'running',
-  ).length
-  // Read the files again before a plan, because someone else may have deployed the stack in the meantime.
+  useFollowRevisions(connectionId, stack)
+  const phase = getDeployPhase(useOperations().find(({ id }) => id === state.operation))
+  // Read the files again before a plan, because generated files change without a new revision.
   const sourceQuery = useQuery({
-    ...startingSourceQuery(client, connectionId, stack, [
-      search.get('step'),
-      state.operation,
-      finishedDeploys,
-    ]),
+    ...startingSourceQuery(client, connectionId, stack, [search.get('step'), state.operation, phase]),
     placeholderData: keepPreviousData,
   })
   const starting = sourceQuery.data ?? null
   const version = sourceQuery.isPlaceholderData ? undefined : starting?.version
   useEffect(() => {
-    if (value !== null && value.base === undefined && version !== undefined)
-      draft.save({ ...value, base: version }, state.operation)
-  }, [draft, value, version, state.operation])
+    if (value === null || value.base !== undefined || version === undefined || phase === 'waiting') return
+    // The newest revision comes from this draft only if its deploy started.
+    const base = phase === 'notStarted' ? (value.baseBeforeDeploy ?? version) : version
+    draft.save({ ...value, base }, state.operation)
+  }, [draft, value, version, phase, state.operation])
   // Files that were only fetched for a plan are not worth keeping.
   useEffect(
     () => () => {
@@ -210,18 +215,36 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
       draft={currentDraft}
       starting={starting}
       isChanged={value !== null}
-      isOutdated={isOutdated}
+      blockedReason={
+        isOutdated
+          ? 'Keep or discard your draft first'
+          : sourceQuery.isFetching
+            ? 'Checking for a newer revision'
+            : sourceQuery.isRefetchError
+              ? 'The newest revision could not be read. Open the plan again'
+              : null
+      }
       status={describeDraftStorage(state)}
       notice={
         isOutdated ? (
           <OutdatedDraftNotice
             stack={stack}
-            revision={starting.revision}
+            revision={starting.unavailable ?? starting.revision}
             onKeep={() => draft.save({ ...value, base: starting.version })}
             onDiscard={() => replaceDraft(draft, null, showDraft)}
           />
         ) : (
-          <DraftNotice state={state} draft={draft} isRestored={state.isRestored} />
+          <>
+            {starting?.unavailable !== undefined && (
+              <div className={classes.banner} role="status">
+                <span>
+                  {describeUnavailableFiles(starting.unavailable)}
+                  {value === null && ' This file was generated from the running stack.'}
+                </span>
+              </div>
+            )}
+            <DraftNotice state={state} draft={draft} isRestored={state.isRestored} />
+          </>
         )
       }
       onDraft={(next) =>
@@ -238,10 +261,16 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
       onDeploy={(operation) => {
         // Edits that the user made after clicking Deploy must outlive the deploy.
         if (value !== null && draft.get().value?.source === value.source)
-          draft.replace({ name: stack, source: value.source }, operation)
+          draft.replace({ name: stack, source: value.source, baseBeforeDeploy: value.base }, operation)
       }}
     />
   )
+}
+
+function getDeployPhase(deploy: Operation | undefined): 'waiting' | 'notStarted' | 'started' {
+  if (deploy?.state === 'running')
+    return deploy.steps.length === 0 || isBeforeTurn(deploy) ? 'waiting' : 'started'
+  return deploy !== undefined && isBeforeTurn(deploy) ? 'notStarted' : 'started'
 }
 
 interface OutdatedDraftNoticeProps {
@@ -271,7 +300,7 @@ function OutdatedDraftNotice({ stack, revision, onKeep, onDiscard }: OutdatedDra
         Deploying the draft would undo{' '}
         {revision === null
           ? 'those changes'
-          : `the changes up to revision ${revision.number} by ${revision.who}`}
+          : `the changes up to revision ${revision.number} by ${revision.author ?? revision.who}`}
         . To see the differences, choose Compare in the editor.
       </AttentionNotice>
     </div>

@@ -16,13 +16,13 @@ import { EditStep, type EditStepProps } from './EditStep.tsx'
 import classes from './Editor.module.css'
 
 export interface StackEditorStepsProps extends Omit<EditStepProps, 'jump' | 'onJump' | 'onPlan'> {
-  /** True if the stack changed after the draft was started. The draft then cannot be deployed. */
-  readonly isOutdated: boolean
+  /** Why the draft cannot be deployed. */
+  readonly blockedReason: string | null
   /** Called with the ID of the operation that deploys the draft. */
   readonly onDeploy: (operation: string) => void
 }
 
-export function StackEditorSteps({ isOutdated, onDeploy, ...props }: StackEditorStepsProps) {
+export function StackEditorSteps({ blockedReason, onDeploy, ...props }: StackEditorStepsProps) {
   const { connectionId, stack, draft, notice, onDraft } = props
   const [search, setSearch] = useSearchParams()
   const navigate = useNavigate()
@@ -77,7 +77,7 @@ export function StackEditorSteps({ isOutdated, onDeploy, ...props }: StackEditor
             </StepHead>
           )}
           notice={notice}
-          blockedReason={isOutdated ? 'Keep or discard your draft first' : null}
+          blockedReason={blockedReason}
           onShow={showLocation}
           onSource={updateSource}
           onCancel={() => goTo({})}
@@ -104,7 +104,11 @@ export function StackEditorSteps({ isOutdated, onDeploy, ...props }: StackEditor
               },
             }}
             onEdit={() => goTo({})}
-            onPlanAgain={() => goTo({ step: 'plan' })}
+            onPlanAgain={() =>
+              operation?.action.kind === 'stack.restore'
+                ? void navigate(address.restoreStack(connectionId, name, operation.action.revision))
+                : goTo({ step: 'plan' })
+            }
           />
         </DetailPage>
       )}

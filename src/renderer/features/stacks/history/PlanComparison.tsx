@@ -68,7 +68,7 @@ function Outcome({ revision }: { readonly revision: StackRevision }) {
         Revision {revision.number} <StatusLabel status={status}>{word}</StatusLabel>
       </span>
       <span className={typography.note}>
-        {revision.who}, <RelativeTime at={revision.at} suffix="ago" />
+        {revision.author ?? revision.who}, <RelativeTime at={revision.at} suffix="ago" />
         {revision.detail !== '' && ` · ${revision.detail}`}
       </span>
     </>

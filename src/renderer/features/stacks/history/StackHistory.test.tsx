@@ -68,9 +68,22 @@ it('compares two revisions by configuration, files and changes made', async () =
   expect(changes.getByRole('columnheader', { name: /^Revision 2/ })).toHaveTextContent('Rolled back')
 })
 
+it('names the author and commit, and neither compares nor restores unavailable files', async () => {
+  const view = renderHistory([
+    revision({ author: 'GitHub Actions', via: 'rest', commit: 'abcdef0123456' }),
+    revision({ id: 'r2', number: 2, author: 'bob@laptop', filesUnavailable: true }),
+    revision({ id: 'r1', number: 1 }),
+  ])
+  expect(await screen.findByRole('table')).toHaveTextContent('GitHub Actions API or CLI · commit abcdef0')
+  for (const name of ['Compare revision 2', 'Roll back to 2…'])
+    expect(screen.getByRole('button', { name })).toHaveAccessibleDescription(/^Only bob@laptop has the files/)
+  await userEvent.click(screen.getByRole('button', { name: 'Compare revision 3' }))
+  expect(view.inputsOf('stacks.revision')).toMatchObject([{ revision: 'r1' }, { revision: 'r3' }])
+})
+
 it('shows an empty state for a stack that was deployed outside Swarmdeck', async () => {
   renderHistory([])
-  expect(await screen.findByRole('heading', { name: 'Not deployed with Swarmdeck yet' })).toBeVisible()
+  expect(await screen.findByRole('heading', { name: 'No revisions yet' })).toBeVisible()
   expect(screen.getByRole('link', { name: 'Edit shop' })).toBeVisible()
 })
 

@@ -1,12 +1,11 @@
 // Lists a stack's revisions, newest first, with buttons to compare them and roll back.
 import { useQuery } from '@tanstack/react-query'
-import { useEffect, useState } from 'react'
+import { useState } from 'react'
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
-import type { StackRevision } from '../../../../shared/model/swarm/stack.ts'
+import { describeUnavailableFiles, type StackRevision } from '../../../../shared/model/swarm/stack.ts'
 import { address } from '../../../api/pageUrls.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
-import { useOperations } from '../../../api/clusterHooks.ts'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../../ui/page/EmptyState.tsx'
 import { LoadingRows } from '../../../ui/page/LoadingRows.tsx'
@@ -17,8 +16,7 @@ import { StatusLabel } from '../../../ui/status/StatusLabel.tsx'
 import typography from '../../../ui/typography.module.css'
 import { revisionsQuery } from '../../stackDrafts/initialStackSource.ts'
 import { CompareRevisions } from './CompareRevisions.tsx'
-import type { Operation } from '../../../../shared/state/operation.ts'
-import { formatRevisionCounts, revisionStatus } from './revisionLabels.ts'
+import { formatRevisionCounts, revisionStatus, viaLabels } from './revisionLabels.ts'
 import classes from './History.module.css'
 
 export interface StackHistoryProps {
@@ -26,26 +24,9 @@ export interface StackHistoryProps {
   readonly stack: string
 }
 
-/** A secret, config or volume can be used by any stack. */
-function mayAddRevision({ target }: Operation, stack: string): boolean {
-  if (target.kind === 'service') return target.stack === stack
-  return target.kind === 'stack'
-    ? target.name === stack
-    : ['secret', 'config', 'volume'].includes(target.kind)
-}
-
 export function StackHistory({ connectionId, stack }: StackHistoryProps) {
   const client = useClient()
   const query = useQuery(revisionsQuery(client, connectionId, stack))
-  const refetch = query.refetch
-  // Refetch when a deploy or service update starts or finishes, because either can add or change a revision.
-  const deploys = useOperations()
-    .filter((each) => each.connectionId === connectionId && mayAddRevision(each, stack))
-    .map((each) => `${each.id} ${each.state}`)
-    .join()
-  useEffect(() => {
-    if (deploys !== '') void refetch()
-  }, [deploys, refetch])
   if (query.error !== null) {
     return (
       <LoadError
@@ -59,20 +40,22 @@ export function StackHistory({ connectionId, stack }: StackHistoryProps) {
   if (query.data.length === 0) {
     return (
       <EmptyState
-        title="Not deployed with Swarmdeck yet"
+        title="No revisions yet"
         action={
           <Button component={Link} to={address.editStack(connectionId, stack)}>
             Edit {stack}
           </Button>
         }
       >
-        Swarmdeck saves the files, plan and outcome of each deploy. This stack was created elsewhere. Edit the
-        stack to generate files from its running services.
+        Each deploy with Swarmdeck adds a revision with its files, author and outcome. Edit the stack to
+        generate files from its running services.
       </EmptyState>
     )
   }
   return <Revisions connectionId={connectionId} stack={stack} revisions={query.data} />
 }
+
+const CURRENT_REASON = 'This is the current revision. To revert manual changes, redeploy the stack'
 
 interface RevisionsProps extends StackHistoryProps {
   readonly revisions: readonly StackRevision[]
@@ -80,6 +63,7 @@ interface RevisionsProps extends StackHistoryProps {
 
 function Revisions({ connectionId, stack, revisions }: RevisionsProps) {
   const newest = revisions[0]
+  const comparable = revisions.filter(({ filesUnavailable }) => !filesUnavailable)
   const [pair, setPair] = useState<{ readonly left: string; readonly right: string } | null>(null)
   return (
     <div className={classes.history}>
@@ -108,38 +92,57 @@ function Revisions({ connectionId, stack, revisions }: RevisionsProps) {
               ),
             },
             {
-              label: 'Who',
+              label: 'Author',
               render: (revision) => (
                 <>
-                  {revision.who} <span className={typography.note}>{revision.via}</span>
+                  {revision.author ?? revision.who}{' '}
+                  <span className={typography.note}>
+                    {viaLabels[revision.via]}
+                    {revision.commit !== undefined && (
+                      <>
+                        {' '}
+                        · commit <code title={revision.commit}>{revision.commit.slice(0, 7)}</code>
+                      </>
+                    )}
+                  </span>
                 </>
               ),
             },
-            { label: 'When', render: (revision) => <RelativeTime at={revision.at} suffix="ago" /> },
+            {
+              label: 'When',
+              width: 100,
+              render: (revision) => <RelativeTime at={revision.at} suffix="ago" />,
+            },
             {
               label: 'Actions',
               hideLabel: true,
               className: classes.actions,
               align: 'right',
-              render: (revision, index) => (
-                <>
-                  <Button
-                    variant="default"
-                    size="xs"
-                    aria-label={`Compare revision ${revision.number}`}
-                    onClick={() =>
-                      setPair({ left: (revisions[index + 1] ?? revision).id, right: revision.id })
-                    }
-                  >
-                    Compare
-                  </Button>
-                  <RollBackButton
-                    to={address.restoreStack(connectionId, stack, revision.id)}
-                    number={revision.number}
-                    isLive={revision === newest && revision.outcome === 'converged'}
-                  />
-                </>
-              ),
+              render: (revision) => {
+                const { id, number } = revision
+                const unavailable = revision.filesUnavailable ? describeUnavailableFiles(revision) : null
+                const previous = comparable.find((each) => each.number < number) ?? revision
+                const isCurrent = revision === newest && revision.outcome === 'converged'
+                return (
+                  <>
+                    <DisabledReason reason={unavailable}>
+                      <Button
+                        variant="default"
+                        size="xs"
+                        aria-label={`Compare revision ${number}`}
+                        onClick={() => setPair({ left: previous.id, right: id })}
+                      >
+                        Compare
+                      </Button>
+                    </DisabledReason>
+                    <RollBackButton
+                      to={address.restoreStack(connectionId, stack, id)}
+                      number={number}
+                      disabledReason={unavailable ?? (isCurrent ? CURRENT_REASON : null)}
+                    />
+                  </>
+                )
+              },
             },
           ]}
         />
@@ -148,7 +151,7 @@ function Revisions({ connectionId, stack, revisions }: RevisionsProps) {
         <CompareRevisions
           connectionId={connectionId}
           stack={stack}
-          revisions={revisions}
+          revisions={comparable}
           pair={pair}
           onPair={setPair}
         />
@@ -160,17 +163,13 @@ function Revisions({ connectionId, stack, revisions }: RevisionsProps) {
 interface RollBackButtonProps {
   readonly to: string
   readonly number: number
-  /**
-   * True for the latest revision if its deploy succeeded. Later manual changes to services are not
-   * considered.
-   */
-  readonly isLive: boolean
+  readonly disabledReason: string | null
 }
 
 /** Opens the rollback plan. Nothing changes until the user confirms it. */
-function RollBackButton({ to, number, isLive: isCurrent }: RollBackButtonProps) {
-  return isCurrent ? (
-    <DisabledReason reason="This is the current revision. To revert manual changes, redeploy the stack">
+function RollBackButton({ to, number, disabledReason }: RollBackButtonProps) {
+  return disabledReason !== null ? (
+    <DisabledReason reason={disabledReason}>
       <Button variant="default" size="xs">
         Roll back to {number}…
       </Button>

@@ -14,12 +14,14 @@ import { useDraft } from '../../drafts/useDraft.ts'
 import { stackDraftKey } from '../../stackDrafts/stackDraft.ts'
 import { revisionQuery } from '../../stackDrafts/initialStackSource.ts'
 import { PlanStep } from '../plan/PlanStep.tsx'
+import { useFollowRevisions } from '../useFollowRevisions.ts'
 
 export function StackRollbackPage() {
   const { stack = '', revision: id = '' } = useParams()
   const connectionId = useConnectionId()
   const client = useClient()
   const navigate = useNavigate()
+  useFollowRevisions(connectionId, stack)
   const { data, error, refetch } = useQuery(revisionQuery(client, connectionId, stack, id))
   const planned = useMemo(() => ({ revision: id }), [id])
   const [{ value: edits, isLoaded }, draft] = useDraft(stackDraftKey(connectionId, stack))

@@ -12,8 +12,15 @@ const outcomes: Readonly<Record<StackRevision['outcome'], LabeledStatus>> = {
 export const revisionStatus = ({ outcome }: Pick<StackRevision, 'outcome'>): LabeledStatus =>
   outcomes[outcome]
 
+export const viaLabels: Readonly<Record<StackRevision['via'], string>> = {
+  desktop: 'desktop',
+  browser: 'browser',
+  rest: 'API or CLI',
+}
+
 /** For example, `1 created, 3 updated`. */
-export function formatRevisionCounts({ created, updated, removed }: StackRevision): string {
+export function formatRevisionCounts({ created, updated, removed, filesUnavailable }: StackRevision): string {
+  if (filesUnavailable) return 'files unavailable'
   const counts = [
     [created, 'created'],
     [updated, 'updated'],

@@ -4,6 +4,7 @@ import { useState } from 'react'
 import { Link } from 'react-router'
 import { z } from 'zod'
 import type { AppErrorData } from '../../../../shared/errors.ts'
+import { isBeforeTurn, isPlanChanged } from '../../../../shared/state/deployTurn.ts'
 import type { Operation } from '../../../../shared/state/operation.ts'
 import { newObjectName } from '../../../../shared/model/swarm/stack.ts'
 import { address } from '../../../api/pageUrls.ts'
@@ -100,7 +101,7 @@ export function DeployProgress(props: DeployProgressProps) {
           </Button>
           {operation.state !== 'running' && operation.state !== 'converged' && (
             <Button variant="default" size="md" onClick={onPlanAgain}>
-              Plan again
+              {isPlanChanged(operation.error) ? 'Review the new plan' : 'Plan again'}
             </Button>
           )}
           <Button size="md" component={Link} to={address.stack(connectionId, stack)}>
@@ -144,7 +145,11 @@ const outcomes: Readonly<Record<Operation['state'], (stack: string) => string>> 
     `Swarmdeck stopped monitoring the deploy of ${stack}. The deploy continues in the cluster.`,
   stopped: (stack) => `The deploy of ${stack} was stopped. The remaining steps were skipped.`,
 }
-const describeOutcome = (stack: string, { state }: Operation): string => outcomes[state](stack)
+
+function describeOutcome(stack: string, operation: Operation): string {
+  if (!isBeforeTurn(operation)) return outcomes[operation.state](stack)
+  return operation.state === 'running' ? 'This deploy is queued.' : 'This deploy did not start.'
+}
 
 function StopButton({ operation }: { readonly operation: Operation }) {
   const client = useClient()

@@ -34,6 +34,19 @@ function renderPlan(handlers: FakeHandlers, state = {}) {
 const stubPlan = (overrides: Partial<StackPlan>): FakeHandlers => ({ 'stacks.plan': () => plan(overrides) })
 
 describe('a plan', () => {
+  it('is made again if another deploy changed it', async () => {
+    const view = renderPlan({
+      ...stubPlan({}),
+      'actions.run': () => {
+        throw new AppError('engine.conflict', 'bob deployed revision 4.', { details: { planChanged: true } })
+      },
+    })
+    await screen.findByRole('status', { name: 'Plan summary' })
+    await userEvent.click(screen.getByRole('button', { name: 'Deploy shop' }))
+    expect(await screen.findByText('bob deployed revision 4. Your deploy did not start.')).toBeVisible()
+    await waitFor(() => expect(view.inputsOf('stacks.plan')).toHaveLength(2))
+  })
+
   it('shows a summary and highlights only the changed part of each field', async () => {
     renderPlan(
       stubPlan({

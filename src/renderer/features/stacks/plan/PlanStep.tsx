@@ -1,10 +1,11 @@
 // Shows a deploy's problems, then its changes, and lets the user start it.
 import { Button, Checkbox, Select } from '@mantine/core'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
-import { useState, type ReactNode } from 'react'
+import { useEffect, useState, type ReactNode } from 'react'
 import { z } from 'zod'
 import { preventsStart, summarizePlan } from '../../../../shared/compose/planSummary.ts'
 import type { AppErrorData } from '../../../../shared/errors.ts'
+import { isPlanChanged } from '../../../../shared/state/deployTurn.ts'
 import type { Operation } from '../../../../shared/state/operation.ts'
 import {
   type StackPlan,
@@ -16,6 +17,8 @@ import {
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useOperations } from '../../../api/clusterHooks.ts'
 import { errorData } from '../../../api/keepStreamOpen.ts'
+import { keys } from '../../../api/queries.ts'
+import { AttentionNotice } from '../../../ui/notice/AttentionNotice.tsx'
 import { CommandLine } from '../../../ui/CommandLine.tsx'
 import { Details } from '../../../ui/dialog/Details.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
@@ -27,7 +30,7 @@ import { formatPlural } from '../../../ui/format.ts'
 import { useDisabledReason } from '../../actions/useDisabledReason.ts'
 import { useRunActions } from '../../actions/ActionForm.tsx'
 import { RiskNotice, omitRiskError, useRiskConsent } from '../../actions/RiskNotice.tsx'
-import { AutoDeployCheckbox, isBranch, useGitAutoDeploy } from '../GitAutoDeployControls.tsx'
+import { AutoDeployCheckbox, isWatchable, useGitAutoDeploy } from '../GitAutoDeployControls.tsx'
 import { sourceKey } from '../sourceCacheKey.ts'
 import classes from './Plan.module.css'
 import { PlanFindings } from './PlanFindings.tsx'
@@ -70,7 +73,7 @@ export function PlanStep(props: PlanStepProps) {
   const autoDeploy = useGitAutoDeploy(connectionId, stack)
   const [shouldAutoDeploy, setShouldAutoDeploy] = useState(false)
   const git = 'source' in planned ? planned.source.git : undefined
-  const canAutoDeploy = git !== undefined && isBranch(git) && autoDeploy.rule?.on !== true
+  const canAutoDeploy = git !== undefined && isWatchable(git) && autoDeploy.rule?.on !== true
   const run = useRunActions(connectionId, ([operation]) => {
     if (operation === undefined) return
     if (canAutoDeploy && shouldAutoDeploy) autoDeploy.set(true)
@@ -79,7 +82,15 @@ export function PlanStep(props: PlanStepProps) {
   const files =
     onSource !== undefined && 'source' in planned ? { source: planned.source, onChange: onSource } : undefined
   const consent = useRiskConsent(plan, run.error)
-  const deployError = omitRiskError(run.error)
+  const conflict = isPlanChanged(run.error) ? run.error : null
+  const deployError = conflict === null ? omitRiskError(run.error) : null
+  useEffect(() => {
+    if (conflict !== null) refetch()
+  }, [conflict, refetch])
+  // A plan must not change unnoticed while the user is reading it.
+  const [firstPlan, setFirstPlan] = useState(plan)
+  if (firstPlan === null && plan !== null) setFirstPlan(plan)
+  const hasNewRevision = firstPlan !== null && plan !== null && plan.revision !== firstPlan.revision
   const blocked = useDisabledReason()
   const planAgain = () => {
     run.reset()
@@ -160,6 +171,13 @@ export function PlanStep(props: PlanStepProps) {
             consent={consent}
             explained={findings.map(({ message }) => message)}
           />
+          {(conflict !== null || hasNewRevision) && (
+            <AttentionNotice tone="warn" title="Review the new plan">
+              {conflict === null
+                ? `${stack} was deployed after you opened this page.`
+                : `${conflict.message} Your deploy did not start.`}
+            </AttentionNotice>
+          )}
           {deployError !== null && (
             <ErrorNotice
               title={`${stack} was not deployed.`}
@@ -270,7 +288,7 @@ interface PlanState {
   readonly plan: StackPlan | null
   readonly isCurrent: boolean
   readonly error: AppErrorData | null
-  readonly refetch: () => void
+  readonly refetch: () => unknown
 }
 
 /**
@@ -295,10 +313,8 @@ function usePlan(connectionId: string, stack: string, planned: PlanInput, choice
     .at(-1)
   const query = useQuery({
     queryKey: [
-      'c',
-      connectionId,
-      'stackPlan',
-      stack,
+      ...keys.stack(connectionId, stack),
+      'plan',
       'source' in planned ? sourceKey(planned.source) : planned.revision,
       prune,
       resolveImage,
@@ -320,6 +336,6 @@ function usePlan(connectionId: string, stack: string, planned: PlanInput, choice
     plan: query.data ?? null,
     isCurrent: !query.isFetching && !query.isPlaceholderData,
     error: query.error === null ? null : errorData(query.error),
-    refetch: () => void query.refetch(),
+    refetch: query.refetch,
   }
 }
