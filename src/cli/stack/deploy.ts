@@ -55,6 +55,10 @@ async function applyPlan(
       acceptOutage: options.yes,
     },
   })
+  // The log starts with the status, followed by warnings, such as a revision that could not be shared.
+  for (const { text } of started.log.slice(1))
+    if (!plan.findings.some(({ message }) => text.includes(message)))
+      terminal.err({ text: `Warning: ${text}`, color: 'yellow' })
   const result = await waitForDeploy(session, started, deadline)
   report.deploy = result
   if (result.state === 'converged' || result.state === 'detached') {

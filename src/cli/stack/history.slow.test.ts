@@ -11,7 +11,7 @@ const tag = (TAG: string) => ({ env: { TAG, CI_COMMIT_SHA: TAG.repeat(40) } })
 
 async function setUp() {
   const { socketPath } = await startSharedSwarm()
-  const pipeline = testPipeline(socketPath)
+  const pipeline = testPipeline(`unix://${socketPath}`)
   pipeline.write('stack.yml', compose())
   await pipeline.run(0, DEPLOY, tag('1'))
   return pipeline

@@ -23,6 +23,7 @@ export async function planFiles(session: Session, source: StackSource): Promise<
       resolveImage,
       renewCredentials,
       versionObjects: true,
+      keepRotatedSecrets: true,
       unreviewed: !canConfirm(session),
     },
     { signal: session.startDeadline() },

@@ -106,6 +106,8 @@ export const stacksContract = {
        * reports a conflict.
        */
       versionObjects: z.boolean().optional(),
+      /** If true, a rotated secret stays in use unless the files have changed that secret. */
+      keepRotatedSecrets: z.boolean().optional(),
       /**
        * If true, the deploy also updates the registry credentials of unchanged services. If the registry
        * rejects the new credentials, those services keep their old ones.
@@ -139,6 +141,8 @@ export const stacksContract = {
       revision: z.string().min(1),
       prune: z.boolean().optional(),
       resolveImage: resolveImage.optional(),
+      /** As in `plan`. */
+      unreviewed: z.boolean().optional(),
     }),
     stackPlan,
     {

@@ -31,3 +31,8 @@ export function nextVersionName(name: string, names: readonly string[]): string 
 /** Sorts newest first. */
 export const byVersion = (a: { readonly name: string }, b: { readonly name: string }): number =>
   versionOf(b.name).version - versionOf(a.name).version || a.name.localeCompare(b.name, 'en')
+
+export function isLaterVersion(name: string, other: string): boolean {
+  const [candidate, first] = [versionOf(name), versionOf(other)]
+  return candidate.base === first.base && candidate.version > first.version
+}

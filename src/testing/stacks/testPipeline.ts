@@ -7,7 +7,7 @@ import { parseCommand } from '../../cli/arguments.ts'
 import { runCommand } from '../../cli/stack/runCommand.ts'
 import { createPrinter, type Terminal } from '../../cli/stack/terminal.ts'
 
-export function testPipeline(socketPath: string) {
+export function testPipeline(address: string) {
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-pipeline-'))
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
   const write = (path: string, text: string) => writeFileSync(join(folder, path), text)
@@ -33,11 +33,11 @@ export function testPipeline(socketPath: string) {
       readStdin: async () => Buffer.alloc(0),
       confirm: null,
       interrupt: new AbortController().signal,
-      env: { CI: 'true', DOCKER_HOST: `unix://${socketPath}`, ...env },
+      env: { CI: 'true', DOCKER_HOST: address, ...env },
       ...terminal,
     })
     if (actual !== code) throw new Error(`${line} exited with ${actual}:\n${output}`)
     return output
   }
-  return { write, run }
+  return { folder, write, run }
 }

@@ -4,6 +4,7 @@ import { configsHandlers, secretsHandlers } from './handlers.ts'
 import { secretActions } from './actions.ts'
 
 export { labelSecretOrConfig } from './labelSecretOrConfig.ts'
+export { versionOfLabel } from './rotationPlan.ts'
 export { MAX_OBJECT_BYTES } from './secretOrConfigValue.ts'
 export { deleteObject, postObject, nameTakenError, readObject } from './secretAndConfigRequests.ts'
 

@@ -87,6 +87,7 @@ describe('POST /api/swarm/deploy-stack', () => {
     expect(calls[1]?.input).toEqual({
       connectionId: 'only',
       stack: 'shop',
+      keepRotatedSecrets: true,
       unreviewed: true,
       prune: false,
       resolveImage: 'always',

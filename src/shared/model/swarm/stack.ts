@@ -99,6 +99,11 @@ export const stackSource = z.object({
   origin: z.object({ folder: z.string().max(4096), home: z.string().max(4096) }).optional(),
   /** The repository and commit that the files came from. */
   git: gitOrigin.optional(),
+  /**
+   * The secret versions that a script's files asked for, before rotated versions replaced them. The author's next
+   * deploy compares its files with these names.
+   */
+  requestedSecrets: z.object({ author: z.string(), names: z.array(z.string()) }).optional(),
   /** The template that generated the files, and the user's answers without passwords. */
   template: z
     .object({

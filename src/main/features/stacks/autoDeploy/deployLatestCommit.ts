@@ -45,9 +45,9 @@ async function startNewest(
   const history = stacks.revisions.list(swarmId, stack)
   const lastRevision = history[0] ?? getLastGitRevision(history, stack)
   const choices = action.onConflict && SIDES[action.onConflict]
-  const { source, conflicts, isBaseMissing } = await readNewestFiles(
+  const { source, conflicts, isBaseMissing, changedSecrets } = await readNewestFiles(
     history,
-    { ...request, from: action.from, choices },
+    { ...request, from: action.from, choices, replacesRotated: choices === undefined },
     { engine, stacks, isReadOnly: false },
     signal,
   )
@@ -56,7 +56,7 @@ async function startNewest(
   const state = await tools.clusterState(signal)
   const pendingPlan = await planNewest(
     { engine, state, logins, stacks, isReadOnly: false },
-    { ...request, source, isUnattended },
+    { ...request, source, isUnattended, secretBaseline: { changedKeys: changedSecrets } },
     signal,
   )
   try {

@@ -44,6 +44,8 @@ interface NewestRequest {
   readonly stack: string
   /** Overrides the stack's repository URL, branch or path. */
   readonly from?: { readonly [Key in keyof GitLocation]?: string | undefined } | undefined
+  /** If true, a commit that changes a rotated secret replaces it without a conflict. */
+  readonly replacesRotated?: boolean
   readonly choices?: MergeChoices | undefined
 }
 
@@ -93,6 +95,7 @@ export async function readNewestFiles(
     stack: request.stack,
     mayDiffer,
     choices: request.choices,
+    replacesRotated: request.replacesRotated === true,
     variables,
     git: stacks.git,
     signal,
@@ -136,7 +139,7 @@ export async function renameChangedObjects(
  */
 export async function planNewest(
   context: PlanContext & SecretAccess,
-  request: Pick<PlanRequest, 'connectionId' | 'stack' | 'source' | 'isUnattended'>,
+  request: Pick<PlanRequest, 'connectionId' | 'stack' | 'source' | 'isUnattended' | 'secretBaseline'>,
   signal: AbortSignal,
 ): Promise<PendingPlan> {
   const { stacks, state } = context

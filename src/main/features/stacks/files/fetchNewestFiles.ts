@@ -1,13 +1,15 @@
 // Fetches the newest files from a stack's repository, and merges in the edits that were made in Swarmdeck.
 import type { GitLocation, GitOrigin, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import type { GitDeps } from '../../../core/git/runGit.ts'
-import { mergeSecretFiles, type SecretMergeOptions } from './mergeSecretFiles.ts'
+import { findChangedSecrets, mergeSecretFiles, type SecretMergeOptions } from './mergeSecretFiles.ts'
 import { mergeStackFiles, type FindBase, type MergedSource, type MergeOptions } from './mergeStackFiles.ts'
 import { digestComposeFiles, readEarlierCommit, readRepository, type GitSource } from './readRepository.ts'
 
 export interface NewestFiles extends MergedSource {
   /** True if the deployed commit no longer exists, so that edits cannot be told from the repository's changes. */
   readonly isBaseMissing: boolean
+  /** The keys of the secrets whose name or value the new commits changed. Undefined if that is unknown. */
+  readonly changedSecrets?: readonly string[] | undefined
 }
 
 /**
@@ -17,7 +19,7 @@ export interface NewestFiles extends MergedSource {
 export async function fetchNewestFiles(
   deployed: GitSource,
   location: GitLocation,
-  options: MergeOptions & SecretMergeOptions,
+  options: MergeOptions & SecretMergeOptions & { readonly replacesRotated?: boolean },
 ): Promise<NewestFiles> {
   const { git, signal } = options
   const { source: fetched } = await readRepository(location, git, signal)
@@ -43,7 +45,15 @@ export async function fetchNewestFiles(
       ? ours.files.find((file) => file.path === path)
       : undefined
   }
-  const { source, conflicts } = await mergeStackFiles(findBase, ours, fetched, options)
+  const withSettings = ({ files }: StackSource): StackSource => ({ ...ours, files })
+  const changedSecrets = base
+    ? await findChangedSecrets(withSettings(base), withSettings(fetched), options)
+    : undefined
+  const replacedSecrets = options.replacesRotated ? changedSecrets : undefined
+  const { source, conflicts } = await mergeStackFiles(findBase, ours, fetched, {
+    ...options,
+    replacedSecrets,
+  })
   const keepsFileList =
     (ours.compose.join() !== base?.compose.join() || ours.compose.some((path) => !paths.has(path))) &&
     ours.compose.every((path) => source.files.some((file) => file.path === path))
@@ -58,6 +68,7 @@ export async function fetchNewestFiles(
     source: withSecrets.source,
     conflicts: [...conflicts, ...withSecrets.conflicts],
     isBaseMissing: base === null,
+    changedSecrets,
   }
 }
 

@@ -57,6 +57,27 @@ export async function mergeSecretFiles(
   }
 }
 
+/** Returns the keys of the secrets with a new name or value, or undefined if the files have errors. */
+export async function findChangedSecrets(
+  base: StackSource,
+  next: StackSource,
+  { stack, variables, signal }: SecretMergeOptions,
+): Promise<string[] | undefined> {
+  const identifySecrets = async (source: StackSource) => {
+    const { file } = await loadInWorker({ ...source, env: variables }, signal)
+    return (
+      file &&
+      Object.entries(file.secrets).map(([key, secret]) => ({
+        key,
+        identity: `${engineName(stack, key, secret)} ${Buffer.from(secret.data ?? []).toString('base64')}`,
+      }))
+    )
+  }
+  const [before, after] = [await identifySecrets(base), await identifySecrets(next)]
+  if (before === null || after === null) return undefined
+  return after.flatMap(({ key, identity }) => (before.some((each) => each.identity === identity) ? [] : key))
+}
+
 /** Empty if the files have errors, which planning reports. */
 async function listSecretFiles(source: StackSource, { stack, variables, signal }: SecretMergeOptions) {
   const { file } = await loadInWorker({ ...source, env: variables }, signal)

@@ -23,6 +23,8 @@ import { parseComposeRoot } from './referencedFiles.ts'
 export interface MergeOptions {
   /** Unresolved conflicts keep the edit that was made in Swarmdeck. */
   readonly choices?: MergeChoices | undefined
+  /** The keys of the secrets for which the newer files replace a rotation. */
+  readonly replacedSecrets?: readonly string[] | undefined
   /** The variables of the last deploy. */
   readonly variables: StackSource['env']
   readonly git: GitDeps
@@ -68,9 +70,13 @@ export async function mergeStackFiles(
       if (other !== undefined) files.push(other)
       continue
     }
+    const isCompose = ours.compose.includes(path) || theirs.compose.includes(path)
+    const replaced = (options.replacedSecrets ?? []).flatMap((key) =>
+      isCompose && isRotatedSecret(key, mine) ? `secrets.${key}` : [],
+    )
     const found: MergeConflict[] = []
     const resolve: ResolveConflict = (key, ...values) => {
-      if (isGeneratedEdit(key, mine, values[1])) return 'theirs'
+      if (replaced.includes(key) || isGeneratedEdit(key, mine, values[1])) return 'theirs'
       const id = createHash('sha256')
         .update(JSON.stringify([path, key, values]))
         .digest('hex')
@@ -84,8 +90,7 @@ export async function mergeStackFiles(
     const original = findBase(path)
     const isEnvFile = /(?:^|[./])env(?:\.(?!ya?ml$)\w+)?$/.test(path)
     const base = original?.encoding === 'utf8' && isEnvFile ? redactLike(original, ours, variables) : original
-    const isCompose = ours.compose.includes(path) || theirs.compose.includes(path)
-    const forced = isCompose && other ? findIgnoredFiles(findBase, mine, other, theirs) : []
+    const forced = isCompose && other ? [...replaced, ...findIgnoredFiles(findBase, mine, other, theirs)] : []
     let merged: StackFile | undefined | null = null
     if (isSame(mine, base) || isSame(mine, other)) merged = other
     else if (other && base !== null && [base, mine, other].every((each) => each?.encoding !== 'base64')) {
@@ -138,6 +143,11 @@ function isGeneratedEdit(key: string, ours: StackFile, theirs: string | null): b
   if (section === undefined || (isName === undefined && theirs !== null)) return false
   const declaration = recordOf(getPath(parseComposeRoot(ours.text), section, name))
   return 'file' in declaration && /v\d+$/.test(textOf(declaration['name']))
+}
+
+function isRotatedSecret(secret: string, ours: StackFile): boolean {
+  const declaration = recordOf(getPath(parseComposeRoot(ours.text), 'secrets', secret))
+  return 'external' in declaration && /v\d+$/.test(textOf(declaration['name']))
 }
 
 /**

@@ -26,6 +26,10 @@ import { collectFingerprints, type StackTools } from '../stackTools.ts'
 import { readLiveSwarm } from './readLiveSwarm.ts'
 import { describeUnavailableFiles, type StackRevision } from '../../../../shared/model/swarm/stack.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
+import type { Connection } from '../../../../shared/model/connection.ts'
+import { isSecretValue } from './compareSecretValue.ts'
+import { keepRotatedSecrets, listUsedSecrets, type SecretBaseline } from './keepRotatedSecrets.ts'
+import { versionConfigsAndSecrets } from './versionConfigsAndSecrets.ts'
 
 export interface PlanRequest {
   readonly connectionId: string
@@ -35,8 +39,11 @@ export interface PlanRequest {
   readonly lost?: LostVariables | null
   /** Variables that got their value from a newer revision. */
   readonly borrowed?: readonly string[]
-  /** IDs of the configs and secrets whose content is known to match the files. */
-  readonly matchingIds?: ReadonlySet<string>
+  /** If set, rotated secrets stay in use unless the files have changed them. */
+  readonly secretBaseline?: SecretBaseline | undefined
+  /** See the contract of `stacks.plan`. Requires `connection`. */
+  readonly versionObjects?: boolean | undefined
+  readonly connection?: Pick<Connection, 'name' | 'readOnly'>
   readonly prune: boolean
   readonly resolveImage: StackPlan['resolveImage']
   /**
@@ -66,18 +73,7 @@ export async function planSource(
   request: PlanRequest,
   signal: AbortSignal,
 ): Promise<PendingPlan> {
-  const { file, problems, check } = await loadInWorker(request.source, signal)
-  const usedNames = file?.read.variables ?? new Set(check.variables.map(({ name }) => name))
-  if (request.lost) assertNoLostVariables(request.lost, usedNames, check)
-  const errors = problems.filter(({ severity }) => severity === 'error')
-  if (file === null || errors.length > 0) throw invalidFilesError(problems, request.stack)
-  // Strip secret values from the source files. They remain only in the plan's Docker requests.
-  const source = toStoredSource(request.source, file)
-  const secretsWithoutValue = new Set(
-    Object.entries(file.secrets).flatMap(([key, secret]) =>
-      secret.file !== undefined && secret.data === undefined ? [engineName(request.stack, key, secret)] : [],
-    ),
-  )
+  const original = await loadValidFiles(request, signal)
   const [live] = await Promise.all([
     readLiveSwarm(engine, signal),
     stacks.history.sync(request.connectionId, request.stack, signal),
@@ -86,6 +82,44 @@ export async function planSource(
   const history = allRevisions.filter(({ revision }) => !revision.filesUnavailable)
   const newest = allRevisions[0]?.revision
   const fingerprints = collectFingerprints(history, stacks.marks)
+  const { stack, connection, secretBaseline } = request
+  const access = { engine, isReadOnly: connection?.readOnly === true }
+  const kept =
+    secretBaseline &&
+    (await keepRotatedSecrets(request.source, {
+      ...secretBaseline,
+      stack,
+      file: original.file,
+      live,
+      history,
+      hasValue: (secret, data) => isSecretValue(access, fingerprints, secret, data, signal),
+    }))
+  const versioned =
+    request.versionObjects && connection
+      ? await versionConfigsAndSecrets(
+          engine,
+          connection,
+          stack,
+          kept?.source ?? request.source,
+          live,
+          signal,
+        )
+      : undefined
+  const edited = versioned?.source ?? kept?.source ?? request.source
+  const { file, problems, check } =
+    edited === request.source ? original : await loadValidFiles({ ...request, source: edited }, signal)
+  const names = [...listUsedSecrets(file, stack)].map(([key, name]) => kept?.requested.get(key) ?? name)
+  const author = secretBaseline?.author
+  // Strip secret values from the source files. They remain only in the plan's Docker requests.
+  const source = toStoredSource(
+    { ...edited, ...(author !== undefined && names.length > 0 && { requestedSecrets: { author, names } }) },
+    file,
+  )
+  const secretsWithoutValue = new Set(
+    Object.entries(file.secrets).flatMap(([key, secret]) =>
+      secret.file !== undefined && secret.data === undefined ? [engineName(request.stack, key, secret)] : [],
+    ),
+  )
   const pending = await createDeployPlan(
     {
       engine,
@@ -102,12 +136,13 @@ export async function planSource(
     {
       ...request,
       source,
-      files: request.source.files,
+      files: edited.files,
       file,
       hasSecretValue: (name) => !secretsWithoutValue.has(name),
       isSameSecret: (id, data) =>
-        request.matchingIds?.has(id) === true || matchesFingerprint(fingerprints, id, data),
+        versioned?.matchingIds.has(id) === true || matchesFingerprint(fingerprints, id, data),
       findings: [
+        ...(kept?.findings ?? []),
         ...findHistoryGaps(newest, request.borrowed),
         ...(request.rollbackTarget !== undefined ? [] : findOutdatedFiles(source, history, stacks)),
         ...problems.flatMap((problem) => (problem.severity === 'warning' ? [toFinding(problem)] : [])),
@@ -136,12 +171,21 @@ export async function planSource(
       ...pending.plan,
       items: maskItems(findSecretValues([source, ...previousSources]), pending.plan.items),
       findings: pending.plan.findings
-        .map(createFindingLocator(request.source, request.stack))
+        .map(createFindingLocator(edited, request.stack))
         .map((each) => ({ ...each, place: locate(each) })),
     },
   }
   stacks.plans.add(result)
   return result
+}
+
+async function loadValidFiles(request: PlanRequest, signal: AbortSignal) {
+  const { file, problems, check } = await loadInWorker(request.source, signal)
+  const usedNames = file?.read.variables ?? new Set(check.variables.map(({ name }) => name))
+  if (request.lost) assertNoLostVariables(request.lost, usedNames, check)
+  const errors = problems.filter(({ severity }) => severity === 'error')
+  if (file === null || errors.length > 0) throw invalidFilesError(problems, request.stack)
+  return { file, problems, check }
 }
 
 /**

@@ -25,7 +25,7 @@ import {
   readNewestFiles,
   renameChangedObjects,
 } from '../autoDeploy/planLatestCommit.ts'
-import { versionConfigsAndSecrets } from './versionConfigsAndSecrets.ts'
+import { describeAuthor } from '../deploy/recordDeploy.ts'
 import { getVisibleFiles, HIDDEN_VALUE, withVisibleVariables } from '../revisions/viewerSource.ts'
 import type { StackTools } from '../stackTools.ts'
 import { findLiveRevisions } from '../revisions/runningRevisions.ts'
@@ -123,16 +123,11 @@ export function stackPlanHandlers({
         async (signal) => {
           const resolved = withInheritedVariables(request.source, stacks)
           const context = await getPlanContext(request.connectionId, signal)
-          const versioned = request.versionObjects
-            ? await versionConfigsAndSecrets(
-                context.engine,
-                clusters.connection(request.connectionId),
-                request.stack,
-                resolved.source,
-                signal,
-              )
-            : {}
-          return planSource(context, { ...request, ...resolved, ...versioned }, signal)
+          const connection = clusters.connection(request.connectionId)
+          const secretBaseline = request.keepRotatedSecrets
+            ? { author: describeAuthor(call.caller) }
+            : undefined
+          return planSource(context, { ...request, ...resolved, connection, secretBaseline }, signal)
         },
         call.signal,
         request.unreviewed,

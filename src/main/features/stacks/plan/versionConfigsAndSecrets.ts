@@ -6,13 +6,17 @@ import { renameSecretOrConfig } from '../../../../shared/compose/renameSecretOrC
 import { AppError } from '../../../../shared/errors.ts'
 import type { Connection } from '../../../../shared/model/connection.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
-import { byVersion, nextVersionName, versionOf } from '../../../../shared/swarm/secretAndConfigVersions.ts'
+import {
+  byVersion,
+  isLaterVersion,
+  nextVersionName,
+} from '../../../../shared/swarm/secretAndConfigVersions.ts'
 import { engineName } from '../../../core/compose/convert/conversionContext.ts'
 import { usedObjects } from '../../../core/compose/convert/secretsAndConfigs.ts'
 import { loadInWorker } from '../../../core/compose/loadInWorker.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { hasSecretValue } from './compareSecretValue.ts'
-import { readLiveSwarm, type LiveObject, type LiveSwarm } from './readLiveSwarm.ts'
+import type { LiveObject, LiveSwarm } from './readLiveSwarm.ts'
 
 /**
  * Throws AppError `connection.readOnly` if a secret must be compared over a read-only connection, because the
@@ -23,18 +27,17 @@ export async function versionConfigsAndSecrets(
   connection: Pick<Connection, 'name' | 'readOnly'>,
   stack: string,
   original: StackSource,
+  live: LiveSwarm,
   signal: AbortSignal,
 ) {
   const { file } = await loadInWorker(original, signal)
   const matchingIds = new Set<string>()
   let source = original
-  let live: LiveSwarm | undefined
   for (const kind of ['secret', 'config'] as const) {
     const objects = Object.entries(file?.[`${kind}s`] ?? {})
     const claimedNames = new Set(objects.map(([key, object]) => engineName(stack, key, object)))
     for (const [key, object] of objects) {
       if (object.data === undefined || object.data.length === 0 || object.driver) continue
-      live ??= await readLiveSwarm(engine, signal)
       const declaredName = engineName(stack, key, object)
       const all = live[`${kind}s`]
       const usedNames = new Set(
@@ -69,11 +72,6 @@ export async function versionConfigsAndSecrets(
   return { source, matchingIds }
 }
 
-function isLaterVersion(name: string, declaredName: string): boolean {
-  const [candidate, first] = [versionOf(name), versionOf(declaredName)]
-  return candidate.base === first.base && candidate.version > first.version
-}
-
 async function findByContent(
   engine: Engine,
   versions: readonly LiveObject[],
@@ -94,7 +92,7 @@ export const withNameSupport = (source: StackSource): StackSource => ({
   ...source,
   files: source.files.map((file) =>
     source.compose.includes(file.path)
-      ? { ...file, text: file.text.replace(/^version:\s*(["'])3\.[0-4]\1/m, 'version: "3.5"') }
+      ? { ...file, text: file.text.replace(/^(version|\{\s*"version"):\s*(["'])3\.[0-4]\2/m, '$1: "3.5"') }
       : file,
   ),
 })

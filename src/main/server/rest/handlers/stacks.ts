@@ -88,6 +88,7 @@ export const deploy: Handler = {
         source: toStackSource(input),
         prune,
         resolveImage: resolve,
+        keepRotatedSecrets: true,
         unreviewed: !input.dryRun,
       },
       { signal },

@@ -1,0 +1,169 @@
+// Prevents outdated files from undoing the rotation of a secret.
+import { AppError } from '../../../../shared/errors.ts'
+import type { PlanFinding, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import {
+  byVersion,
+  isLaterVersion,
+  nextVersionName,
+  versionOf,
+} from '../../../../shared/swarm/secretAndConfigVersions.ts'
+import { getPath, listOf } from '../../../../shared/util/json.ts'
+import type { ComposeFile } from '../../../core/compose/composeFile.ts'
+import { engineName, scopedName } from '../../../core/compose/convert/conversionContext.ts'
+import { versionOfLabel } from '../../secrets/index.ts'
+import { declareExternalSecret } from '../files/declareExternalSecret.ts'
+import type { StoredRevision } from '../revisions/revisionTable.ts'
+import type { LiveObject, LiveSwarm } from './readLiveSwarm.ts'
+import { withNameSupport } from './versionConfigsAndSecrets.ts'
+
+/** Determines whether the files themselves have changed a secret. */
+export interface SecretBaseline {
+  /** The files are compared with this author's previous deploy. */
+  readonly author?: string
+  /** The keys of the secrets that changed since the deployed commit, if Git can tell. */
+  readonly changedKeys?: readonly string[] | undefined
+}
+
+interface RotationContext extends SecretBaseline {
+  readonly stack: string
+  readonly file: ComposeFile
+  readonly live: LiveSwarm
+  /** Newest first. */
+  readonly history: readonly StoredRevision[]
+  /** Returns null if the value cannot be compared. */
+  readonly hasValue: (secret: LiveObject, data: string) => Promise<boolean | null>
+}
+
+/** Declares each kept version in the files. `requested` has the versions that the files asked for, by key. */
+export async function keepRotatedSecrets(original: StackSource, context: RotationContext) {
+  const findings: PlanFinding[] = []
+  const requested = new Map<string, string>()
+  let source = original
+  for (const [key, declared] of listUsedSecrets(context.file, context.stack)) {
+    const current = findNewerInUse(key, declared, context)
+    if (current === undefined || context.changedKeys?.includes(key)) continue
+    const version = context.changedKeys
+      ? { name: declared }
+      : await findRequestedVersion(key, declared, current, context)
+    if (version === null) continue
+    const isOlder = isLaterVersion(current.name, version.name)
+    // A file that has caught up with a rotation needs no further version.
+    const isCaughtUp = version.name === current.name && isRotated(current)
+    if (isOlder ? isDeliberate(version.name, current, context) : !isCaughtUp) continue
+    const edited = declareExternalSecret(withNameSupport(source), key, current.name)
+    const hint = `Set “external: true” and “name: ${current.name}” for the secret ${key} in the stack file.`
+    if (edited === null)
+      throw new AppError('stack.blocked', `This deploy would replace ${current.name} with an older secret.`, {
+        hint,
+      })
+    source = edited
+    requested.set(key, version.name)
+    if (!isOlder) continue
+    const nextName = nextVersionName(
+      current.name,
+      context.live.secrets.map(({ name }) => name),
+    )
+    findings.push({
+      severity: 'warning',
+      code: 'plan.secretKept',
+      message: `This deploy keeps the rotated secret ${current.name} instead of going back to ${version.name}.`,
+      hint: version.isAssumed
+        ? `Swarmdeck cannot compare the file with ${version.name}. If the file has a new value, set “name: ${nextName}” for this secret.`
+        : `${hint} To go back instead, rotate the secret to the older version.`,
+      item: null,
+      place: null,
+    })
+  }
+  return { source, findings, requested }
+}
+
+/** Returns the Docker names of the secrets that the services use, by key. */
+export const listUsedSecrets = ({ secrets, services }: ComposeFile, stack: string): Map<string, string> =>
+  new Map(
+    Object.entries(secrets)
+      .filter(([key]) => services.some((service) => service.secrets?.some(({ source }) => source === key)))
+      .map(([key, secret]) => [key, engineName(stack, key, secret)]),
+  )
+
+const isRotated = ({ labels }: LiveObject): boolean => versionOfLabel in labels
+
+function findNewerInUse(
+  key: string,
+  declared: string,
+  { file, live, stack }: RotationContext,
+): LiveObject | undefined {
+  const mounts = live.services
+    .filter((service) => service.stack === stack)
+    .flatMap(({ name, spec }) => {
+      const uses = file.services.find((each) => scopedName(stack, each.name) === name)?.secrets ?? []
+      return listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Secrets')).map((mount) => ({
+        id: getPath(mount, 'SecretID'),
+        isReplaced: uses.some(
+          ({ source, target }) => source === key && (target || key) === getPath(mount, 'File', 'Name'),
+        ),
+      }))
+    })
+  const namesInFile = new Set(listUsedSecrets(file, stack).values())
+  // A similar name is not enough, because api_v1 and api_v2 may be unrelated.
+  const isSuccessor = (secret: LiveObject, isReplaced: boolean): boolean =>
+    namesInFile.has(secret.name) ? isReplaced && isRotated(secret) : isReplaced || isRotated(secret)
+  return live.secrets
+    .filter(({ name }) => isLaterVersion(name, declared))
+    .toSorted(byVersion)
+    .find((secret) =>
+      mounts.some(({ id, isReplaced }) => id === secret.id && isSuccessor(secret, isReplaced)),
+    )
+}
+
+/** Returns the version that the files refer to by name or by value, or null if they have a new value. */
+async function findRequestedVersion(
+  key: string,
+  declared: string,
+  current: LiveObject,
+  context: RotationContext,
+): Promise<{ readonly name: string; readonly isAssumed?: true } | null> {
+  const { file, live, stack, author, hasValue } = context
+  const data = file.secrets[key]?.data
+  if (data === undefined) return { name: declared }
+  const isVersion = (name: string): boolean => name === declared || isLaterVersion(name, declared)
+  const origin = current.labels[versionOfLabel]
+  const others = live.secrets.filter(
+    (each) => each !== current && isVersion(each.name) && (each.stack === stack || isRotated(each)),
+  )
+  const differing = new Set<string>()
+  for (const secret of [current, ...others.toSorted(byVersion)]) {
+    const isSame = await hasValue(secret, Buffer.from(data).toString('base64'))
+    if (isSame) return { name: secret.name }
+    if (isSame === false) differing.add(secret.name)
+  }
+  // The value of a deleted version looks like a new value. It may have leaked, so assume that the file is unchanged.
+  const previous =
+    listRequests(context)
+      .find((each) => each.author === author)
+      ?.names.find(isVersion) ?? origin
+  return previous !== undefined && isVersion(previous) && !differing.has(previous)
+    ? { name: previous, isAssumed: true }
+    : null
+}
+
+/** Whether the files have changed to the older version, rather than never left it. */
+function isDeliberate(name: string, current: LiveObject, context: RotationContext): boolean {
+  if (context.changedKeys) return false
+  const requests = listRequests(context).filter(({ names }) =>
+    names.some((each) => versionOf(each).base === versionOf(name).base),
+  )
+  const ownIndex = requests.findIndex(({ author }) => author === context.author)
+  // If another author has deployed that version since, these files have only caught up with it.
+  if (ownIndex !== -1) return requests.slice(0, ownIndex + 1).every(({ names }) => !names.includes(name))
+  // Without a previous deploy to compare with, a version that came from files can be reverted by files.
+  return (
+    !isRotated(current) &&
+    (context.history.length === 0 || requests.some(({ names }) => names.includes(current.name)))
+  )
+}
+
+/** Omits failed deploys, so that a retry makes the same decision. */
+const listRequests = ({ history }: RotationContext) =>
+  history.flatMap(({ revision, document }) =>
+    ['failed', 'rolledBack'].includes(revision.outcome) ? [] : (document.source.requestedSecrets ?? []),
+  )
