@@ -13,5 +13,5 @@ export interface BackupTools extends ActionTools {
   readonly definitions: DefinitionStore
   /** Tells health that the plan's services now have their data on the plan's node. */
   readonly recordRestore: (plan: RestorePlan) => void
-  readonly readSettings: (request: SettingsRequest) => Settings
+  readonly readSettings: (request: SettingsRequest, signal: AbortSignal) => Promise<Settings>
 }

@@ -81,7 +81,8 @@ export function openCatalog(
     ...common,
     definitions,
     recordRestore: (plan) => history.recordRestore(common.connection.id, plan),
-    readSettings: (request) => readSettings(request, { ...common, stacks, allRules, secrets: store.secrets }),
+    readSettings: (request, signal) =>
+      readSettings(request, { ...common, stacks, allRules, secrets: store.secrets }, signal),
     copies: createScopedBackups(
       {
         store: backupStore,

@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
@@ -106,6 +106,15 @@ test('refuses to restore a node that is running', async () => {
   const scenario = { services: [service('web', ['uploads'], [PINNED])], backups: [backup('uploads')] }
   const nodes = [...live, { ...lost, state: 'ready' as const }]
   await expect(plan({ ...scenario, nodes })).rejects.toThrow('lost is still running')
+})
+
+test('reads the shared history of the affected stacks', async () => {
+  const sync = vi.spyOn(toolsWith({}).stacks.history, 'sync')
+  await plan({
+    services: [{ ...service('web', ['uploads'], [PINNED]), stack: 'shop' }],
+    backups: [backup('uploads')],
+  })
+  expect(sync.mock.calls.map(([, stack]) => stack)).toEqual(['shop'])
 })
 
 test('restores the newest usable backup from the lost node', () => {

@@ -13,7 +13,7 @@ import { getServiceData } from '../../core/state/records/mountsRecord.ts'
 import { labelsOf } from '../apps/index.ts'
 import { isTemporary, planDefinitionData, type DefinitionData } from '../backups/index.ts'
 import { mountsOf } from '../services/index.ts'
-import { readLiveSwarm, type LiveSwarm } from '../stacks/index.ts'
+import { readLiveSwarm, syncStacks, type LiveSwarm } from '../stacks/index.ts'
 import { checkServiceStep } from './verifyRestoredServices.ts'
 import { createServiceSteps } from './createServices.ts'
 import { describePlan } from './describePlan.ts'
@@ -179,6 +179,12 @@ async function planDefinition(
     context,
   )
   const swarmId = state.info?.swarmId ?? ''
+  await syncStacks(
+    tools.stacks.history,
+    tools.connection.id,
+    definition.stacks.map(({ name }) => name),
+    signal,
+  )
   // Files are normally not restored for a running stack. The exception is a stack on its original swarm for
   // which Swarmdeck has no files, for example on a new computer.
   const lacksFiles = (stack: string): boolean =>
@@ -232,8 +238,10 @@ function createSteps(
     title: 'Restore stack files and rules',
     async *run() {
       yield { detail: '' }
-      for (const stack of plan.stacks)
+      for (const stack of plan.stacks) {
         await restoreRevisions(stack, { ...plan, specs: plan.pending }, tools.stacks)
+        yield { detail: stack.name, log: await tools.stacks.history.publish(tools.connection.id, stack.name) }
+      }
       for (const { app, values } of plan.buildSecrets) await tools.buildSecrets.save(app, values)
       for (const rule of plan.rules) tools.rules.import({ rule, nextAt: null, runs: [] })
       return {

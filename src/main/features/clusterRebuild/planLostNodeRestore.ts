@@ -15,6 +15,7 @@ import type { ClusterState } from '../../core/state/clusterState.ts'
 import { imageOf, readService, replicasOf } from '../../core/state/read/rawService.ts'
 import { labelsOf } from '../apps/index.ts'
 import { constraintsOf, movedSpec, restartServicesStep, stopServiceStep, usesPath } from '../storage/index.ts'
+import { syncStacks } from '../stacks/index.ts'
 import { findLostData, type LostNodeImpact } from './findLostData.ts'
 import { findUnplaced } from './fitServices.ts'
 import { checkDigests } from './missingDigests.ts'
@@ -75,6 +76,12 @@ export async function readLostNodeSource(
       if (pair === undefined) throw new AppError('internal', 'The lost node has no replacement.')
       const replacement = { impact, state, node: pair.to, options, unreachableDestinations }
       const plan = { ...replacement, ...(await planMoves(replacement, context)) }
+      await syncStacks(
+        tools.stacks.history,
+        tools.connection.id,
+        services.map(({ stack }) => stack),
+        signal,
+      )
       const failed = new Set<string>()
       return { ...describeMoves(plan, tools), failed, steps: createSteps(plan, failed, tools) }
     },

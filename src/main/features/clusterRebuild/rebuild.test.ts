@@ -279,7 +279,9 @@ describe('the restore of a cluster', () => {
     expect((await rebuildActions['cluster.rebuild'].preview(...prepare({ scope }))).dataRisks).toHaveLength(1)
   })
 
-  it('does not replace the stack files of a running stack', async () => {
+  it('reads the shared history, then restores and publishes only the files of stacks that do not run', async () => {
+    const { history } = swarm.context().tools.stacks
+    const [sync, publish] = [vi.spyOn(history, 'sync'), vi.spyOn(history, 'publish')]
     const restoreRevisions = vi.spyOn(stackFiles, 'restoreRevisions').mockResolvedValue()
     swarm.add('other', { spec: { Labels: { 'com.docker.stack.namespace': 'running' } } })
     Object.assign(definition, {
@@ -287,6 +289,9 @@ describe('the restore of a cluster', () => {
     })
     await run()
     expect(restoreRevisions.mock.calls.map(([{ name }]) => name)).toEqual(['lost'])
+    expect(sync.mock.calls.map(([, stack]) => stack)).toEqual(['running', 'lost'])
+    expect(publish.mock.calls.map(([, stack]) => stack)).toEqual(['lost'])
+    expect(publish).toHaveBeenCalledAfter(restoreRevisions)
   })
 
   it('is refused while another restore runs', async () => {

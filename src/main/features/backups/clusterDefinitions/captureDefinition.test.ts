@@ -50,7 +50,7 @@ describe('a backup with a definition', () => {
     ;(add as MockInstance).mockResolvedValue({})
     const context = swarm.context({
       copies: { ...defaults.copies, listOwn: async () => [] },
-      readSettings: () => definitionWith({}),
+      readSettings: async () => definitionWith({}),
       definitions: {
         ...defaults.definitions,
         isEncrypted: () => true,

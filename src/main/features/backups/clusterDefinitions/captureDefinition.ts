@@ -120,7 +120,7 @@ async function buildDefinition(
   const services = swarm.services.flatMap(({ id }) => state.services.get(id) ?? [])
   const backups = await tools.copies.listOwn(destination, signal)
   const data = findDataBackupsForDefinition({ plan, services, nodes: swarm.nodes, written, backups })
-  const settings = tools.readSettings({ swarmId, stack, swarm, state, secretValues })
+  const settings = await tools.readSettings({ swarmId, stack, swarm, state, secretValues }, signal)
   const secrets = await captureSecrets(swarm, secretValues, warn, context)
   const storeImage: StoreImage = (imageId, read) =>
     tools.definitions.addImage(destination, series, { imageId, read: () => progress.count(read()) }, signal)

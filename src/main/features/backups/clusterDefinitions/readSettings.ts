@@ -14,12 +14,18 @@ import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { owners, type Secrets } from '../../../core/store/secrets.ts'
 import { createBuildSecretStore } from '../../apps/index.ts'
 import { mountsOf } from '../../services/index.ts'
-import { exportRevision, type StackStores } from '../../stacks/index.ts'
+import {
+  exportRevision,
+  hasAllValues,
+  syncStacks,
+  type SharedHistory,
+  type StackStores,
+} from '../../stacks/index.ts'
 import { noteGap } from './missingDataWarnings.ts'
 import { containerField, type SwarmSnapshot } from './readSwarm.ts'
 
 export interface SettingsDeps extends Pick<ActionTools, 'connection' | 'savedCredentials'> {
-  readonly stacks: StackStores
+  readonly stacks: StackStores & { readonly history: SharedHistory }
   readonly secrets: Secrets
   /** Includes disabled rules. */
   readonly allRules: (connectionId: string) => readonly AutomationRule[]
@@ -38,8 +44,12 @@ export type Settings = Pick<
 
 const MAX_REVISIONS = 10
 
-export function readSettings(request: SettingsRequest, deps: SettingsDeps): Settings {
-  const { stacks, gaps } = readStacks(request, deps.stacks)
+export async function readSettings(
+  request: SettingsRequest,
+  deps: SettingsDeps,
+  signal: AbortSignal,
+): Promise<Settings> {
+  const { stacks, gaps } = await readStacks(request, deps, signal)
   const rules = deps
     .allRules(deps.connection.id)
     .filter(({ fromLabels, actions }) => !fromLabels && actions.every((each) => isInScope(each, request)))
@@ -61,16 +71,31 @@ export function readSettings(request: SettingsRequest, deps: SettingsDeps): Sett
   return { stacks, rules, gaps: [...gaps, ...omitted], registries: [], gitServers: [], buildSecrets: [] }
 }
 
-function readStacks({ swarmId, swarm }: SettingsRequest, stores: StackStores) {
+async function readStacks(
+  { swarmId, swarm }: SettingsRequest,
+  { stacks: stores, connection }: SettingsDeps,
+  signal: AbortSignal,
+) {
   const gaps: DefinitionGap[] = []
   const names = [...new Set(swarm.services.flatMap(({ stack }) => stack ?? []))].sort()
+  const unread = await syncStacks(stores.history, connection.id, names, signal)
   const stacks = names.map((name) => {
-    const history = stores.revisions
-      .list(swarmId, name)
+    const finished = stores.revisions
+      .listAll(swarmId, name)
       .filter(({ revision }) => revision.outcome !== 'running')
+    const history = finished.filter(({ revision }) => !revision.filesUnavailable)
+    if (unread.includes(name) || history[0] !== finished[0])
+      gaps.push(
+        noteGap(
+          'files',
+          name,
+          `The newest files of ${name} could not be read from the swarm.`,
+          'The services will be restored from their saved settings. Check the files before the next deploy.',
+        ),
+      )
     const converged = history.find(({ revision }) => revision.outcome === 'converged')
     const [newest] = history
-    if (newest !== undefined && stores.variables.get(newest.revision.id, newest.document.variables) === null)
+    if (newest !== undefined && !hasAllValues(newest, stores.variables))
       gaps.push(
         noteGap(
           'files',
