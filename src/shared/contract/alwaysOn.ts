@@ -87,7 +87,7 @@ export const alwaysOnContract = {
    * with error code `connection.readOnly` or `engine.conflict`.
    */
   takeRule: command(movedRule, z.void(), admin),
-  /** Called on the always-on host. Returns the start time of each stack's latest revision. */
+  /** Called on the always-on host. Returns the start time of each stack's latest revision that is not from a record. */
   newestRevisions: query(
     z.object({ swarmId: z.string() }),
     z.array(z.object({ stack: z.string(), at: z.string() })),
@@ -95,7 +95,7 @@ export const alwaysOnContract = {
   ),
   /**
    * Called on the always-on host. Imports revisions, oldest first. Skips a revision if the stack already has that
-   * revision or a newer one.
+   * revision or a newer one, but completes a revision that came from a record in the swarm.
    */
   takeRevisions: command(
     z.object({

@@ -40,8 +40,8 @@ export const alwaysOnMove = z.object({
   /** Rules that cannot move because they depend on this computer. `why` gives the reason and a fix. */
   staying: z.array(z.object({ name: z.string(), why: z.string() })),
   /**
-   * Stacks that have newer revisions on this computer than on the host. Those revisions are copied with their
-   * files and variables.
+   * Stacks whose original revisions are copied, because a rule needs their private values. The host reads other stacks
+   * from the swarm.
    */
   stacks: z.array(z.string()),
   /** Git servers and registries whose saved credentials are copied. */

@@ -44,7 +44,7 @@ export class Moves {
           : `${name}’s rules${heartbeat ? ' and the heartbeat' : ''} will move to ${host}.`
         const detail = resume
           ? ''
-          : 'Credentials, stacks and webhooks will be copied if the host does not already have them.'
+          : 'The host reads stacks from the swarm. Missing credentials, webhooks and the stack variables that rules need will be copied.'
         return {
           title: `Move ${name} to ${host}?`,
           intro: 'To see which items would move, open Settings ▸ Always-on host.',

@@ -137,6 +137,7 @@ describe.skipIf(!canStartLab)('an always-on host', () => {
     const file = (tag: string): string => `services:
   web: { image: "${registry}/web:${tag}", environment: { KEY: "\${KEY}" }, secrets: [key], stop_grace_period: 1s }
 secrets: { key: { file: key.txt } }
+x-private: "\${PRIVATE_TOKEN:?}"
 `
     server.commit({ 'compose.yml': file('1.0'), 'key.txt': 'secret-file-4711' })
     await client.apps.saveLogin({ url: server.url, username: 'mia', token: 'git-token-4711' })
@@ -147,7 +148,11 @@ secrets: { key: { file: key.txt } }
     const bySsh = `ops@${servers.address('node1')}:wiki.git`
     for (const [stack, url] of Object.entries({ shop: server.url, blog: server.folder, wiki: bySsh })) {
       const { git, ...read } = await client.stacks.readGit({ url: server.url, ref: '', path: '' })
-      const source = { ...read, git: git && { ...git, url }, env: { KEY: 'variable-4711' } }
+      const source = {
+        ...read,
+        git: git && { ...git, url },
+        env: { KEY: 'variable-4711', PRIVATE_TOKEN: 'not-in-the-swarm' },
+      }
       const request = { connectionId, stack, source, prune: true, resolveImage: 'always' } as const
       const deployed = await desktop.runToEnd({
         kind: 'stack.deploy',

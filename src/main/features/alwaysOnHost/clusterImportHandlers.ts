@@ -66,7 +66,10 @@ export function clusterImportHandlers({
       recordAudit(caller, connection, moved.rule.name, 'rule moved here')
     },
     newestRevisions: async ({ swarmId }) =>
-      stacks.revisions.newest(swarmId).map(({ stack, at }) => ({ stack, at })),
+      stacks.revisions.newest(swarmId).flatMap(({ stack }) => {
+        const original = stacks.revisions.list(swarmId, stack).find(({ isImported }) => !isImported)
+        return original === undefined ? [] : { stack, at: original.revision.at }
+      }),
     takeRevisions: async ({ connectionId, swarmId, revisions }, { caller }) => {
       const connection = clusters.connection(connectionId)
       const count = await importRevisions(stacks, swarmId, revisions)

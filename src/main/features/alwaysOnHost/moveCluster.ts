@@ -11,7 +11,7 @@ import { forEachConcurrent as several } from '../../core/jobs/forEachConcurrent.
 import { isInterruption, withDeadline, type RemoteHost } from './remoteHost.ts'
 import type { Handovers } from './ruleHandover.ts'
 import { moveAlerts } from './moveAlerts.ts'
-import { moveStacks, checkRepositoryAccess } from './moveStacks.ts'
+import { moveStacks, publishStacks, checkRepositoryAccess } from './moveStacks.ts'
 import { addDestination, toRemoteEndpoint, withHostKeyTrust, trustNodes } from './grantHostAccess.ts'
 import {
   stacksDeployedBy,
@@ -136,8 +136,9 @@ export async function prepareMove(
     return problems
   }
 
-  async function copyStacks(remote: RemoteHost): Promise<string[]> {
+  async function copyStacks(remote: RemoteHost, signal: AbortSignal): Promise<string[]> {
     const failedStacks = await moveStacks(movePlan.stacks, remoteId, remote, deps)
+    await publishStacks(movePlan.stacks, connection.id, deps, signal)
     const unreadable = new Map<string, string>()
     const trackedStacks = [...new Set(rulesToMove.flatMap(stacksDeployedBy))].filter(
       (stack) => !failedStacks.has(stack),
@@ -151,7 +152,7 @@ export async function prepareMove(
     )
     return [
       ...[...failedStacks].map(
-        ([stack, reason]) => `${stack} and its rules stay on this computer. ${reason}`,
+        ([stack, reason]) => `The rules that deploy ${stack} stay on this computer. ${reason}`,
       ),
       ...[...unreadable].map(
         ([stack, reason]) => `The rule that deploys ${stack} stays on this computer. ${reason}`,
@@ -195,7 +196,7 @@ export async function prepareMove(
         'done',
       ),
       ...(movePlan.plan.destinations.length > 0 ? [step('Copy backup destinations', copyDestinations)] : []),
-      step('Copy stacks and credentials', copyStacks),
+      step('Share stacks and copy credentials', copyStacks),
       step('Copy alert channels and alert rules', copyAlerts),
       step('Transfer the rules', handOver),
     ],

@@ -88,6 +88,7 @@ it('keeps the rules whose destination, stack or repository does not work on the 
   vi.spyOn(grantHostAccess, 'trustNodes').mockResolvedValue()
   vi.spyOn(grantHostAccess, 'addDestination').mockRejectedValue(new AppError('ssh.authFailed', 'Refused.'))
   vi.spyOn(moveStacks, 'moveStacks').mockResolvedValue(new Map([['notCopied', 'Too large.']]))
+  const publishStacks = vi.spyOn(moveStacks, 'publishStacks').mockResolvedValue()
   vi.spyOn(moveAlerts, 'moveAlerts').mockResolvedValue(new Set())
   const test = vi.spyOn(client.connections, 'test').mockResolvedValue(stub({ swarmId: 'swarm' }))
   const add = vi.spyOn(client.connections, 'add').mockResolvedValue(stub({ id: 'remote' }))
@@ -115,6 +116,7 @@ it('keeps the rules whose destination, stack or repository does not work on the 
   expect(add).not.toHaveBeenCalled()
 
   expect(await move()).toMatchObject({ state: 'failed', detail: expect.stringContaining('3 problems') })
+  expect(publishStacks).toHaveBeenCalledOnce()
   expect(add.mock.lastCall?.[0]).toMatchObject({ readOnly: true })
   expect(start.mock.lastCall?.[2]).toMatchObject({ remoteId: 'remote', ruleIds: ['works'] })
 })

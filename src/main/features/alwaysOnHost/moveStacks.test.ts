@@ -3,7 +3,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { stub } from '../../../testing/stub.ts'
 import { owners } from '../../core/store/secrets.ts'
 import * as stacksFeature from '../stacks/index.ts'
-import { findBranchTrackingProblem, moveStacks, planStacks } from './moveStacks.ts'
+import { findBranchTrackingProblem, moveStacks, planStacks, publishStacks } from './moveStacks.ts'
 
 const revisionAt = (at: string, outcome = 'converged') => ({
   revision: { at, outcome },
@@ -16,6 +16,52 @@ const deps = {
   savedCredentials: () => ({ username: 'ops', password: 'secret' }),
 }
 
+const deploy = { kind: 'stack.deployNewest', stack: 'shop' }
+const scale = { kind: 'service.scale', service: 'shop_web' }
+const services = ['shop', 'manual'].map((stack) => ({ name: `${stack}_web`, stack, labels: {} }))
+const clusters = { snapshot: () => ({ services, nodes: [] }) }
+
+it.each([
+  ['no rule needs its files', scale, {}, []],
+  ['a rule edits its files', { ...scale, stackFile: true }, {}, ['shop']],
+  ['the source is uninstalled', scale, { copiesAllStacks: true }, ['shop']],
+  [
+    'its newer revisions came from the swarm',
+    deploy,
+    {
+      stacks: {
+        revisions: { ...deps.stacks.revisions, list: () => [{ ...revisionAt('2'), isImported: true }] },
+      },
+    },
+    [],
+  ],
+])('decides whether to copy a stack if %s', async (_, action, overrides, copied) => {
+  const client = {
+    alwaysOn: { newestRevisions: async () => [{ stack: 'shop', at: '1' }] },
+    apps: { logins: async () => [] },
+    registries: { list: async () => [] },
+  }
+  const plan = await planStacks(
+    stub({ id: 'a' }),
+    stub([{ actions: [action] }]),
+    stub({ client }),
+    stub({ ...deps, clusters, ...overrides }),
+  )
+  expect([...plan.outdatedOnHost.keys()]).toEqual(copied)
+})
+
+it('publishes the local history of running stacks', async () => {
+  const publish = vi.fn<() => Promise<void>>()
+  const plan = { newest: new Set(['shop', 'removed']) }
+  await publishStacks(
+    stub(plan),
+    'a',
+    stub({ clusters, stacks: { history: { publish } } }),
+    new AbortController().signal,
+  )
+  expect(publish.mock.calls).toEqual([['a', 'shop']])
+})
+
 it('copies only the finished revisions and the credentials that the host lacks, and reports a rejection', async () => {
   vi.spyOn(stacksFeature, 'exportRevision').mockImplementation(({ revision }) => stub(revision.at))
   const takeRevisions = vi
@@ -27,7 +73,12 @@ it('copies only the finished revisions and the credentials that the host lacks, 
     apps: { logins: async () => [] },
     registries: { list: async () => [{ server: 'known.invalid' }] },
   }
-  const plan = await planStacks(stub({ id: 'a' }), [], stub({ client }), stub(deps))
+  const plan = await planStacks(
+    stub({ id: 'a' }),
+    stub([{ actions: [deploy] }]),
+    stub({ client }),
+    stub(deps),
+  )
   expect((await moveStacks(plan, 'b', stub({ client }), stub(deps))).get('shop')).toContain('Disk full.')
   expect(takeRevisions.mock.calls).toMatchObject([[{ revisions: ['2', '3'] }]])
   expect(takeRegistryLogin.mock.calls).toMatchObject([[{ server: 'new.invalid' }]])

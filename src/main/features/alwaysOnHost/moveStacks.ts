@@ -1,5 +1,5 @@
-// Copies stack revisions, Git credentials and registry credentials to the always-on host. The host needs
-// them to deploy stacks and apps, and to run rules that update images.
+// The always-on host reads stacks from the swarm. This copies what its rules need and the swarm's records lack: Git and
+// registry credentials, and the original revisions with their private values.
 import { appsOf } from '../../../shared/apps/appStateLabels.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { TransferredRevision } from '../../../shared/state/alwaysOn.ts'
@@ -12,13 +12,16 @@ import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import type { Core } from '../../core/core.ts'
-import { exportRevision, type StoredRevision, type StackStores } from '../stacks/index.ts'
+import { exportRevision, type SharedHistory, type StoredRevision, type StackStores } from '../stacks/index.ts'
 import { gitServerOf, isLocalRepository, redactUrl } from '../../core/git/gitAddress.ts'
+import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
 import { owners } from '../../core/store/secrets.ts'
 import { isInterruption, type RemoteHost } from './remoteHost.ts'
 
 export interface StackDeps extends Pick<Core, 'store' | 'clusters'>, Pick<ActionTools, 'savedCredentials'> {
-  readonly stacks: StackStores
+  readonly stacks: StackStores & { readonly history: SharedHistory }
+  /** Set for an uninstall: the source cannot publish its history, and nobody else has its private values. */
+  readonly copiesAllStacks?: boolean
 }
 
 export interface PlannedStacks {
@@ -30,7 +33,7 @@ export interface PlannedStacks {
    * a different repository, so the URL cannot be read from that revision.
    */
   readonly repositories: ReadonlyMap<string, string>
-  /** For each stack that is outdated on the always-on host, the start time of the host's newest revision. */
+  /** For each stack to copy, the start time of the host's newest original revision. */
   readonly outdatedOnHost: ReadonlyMap<string, string>
   /** Git servers whose credentials are stored locally but not on the always-on host. */
   readonly gitLogins: readonly string[]
@@ -45,13 +48,24 @@ export async function planStacks(
   { id, swarmId = '' }: Connection,
   rules: readonly AutomationState[],
   { client }: RemoteHost,
-  { store, clusters, stacks, savedCredentials }: StackDeps,
+  { store, clusters, stacks, savedCredentials, copiesAllStacks = false }: StackDeps,
 ): Promise<PlannedStacks> {
   const [remoteRevisions, remoteGitCredentials, remoteRegistries] = await Promise.all([
     client.alwaysOn.newestRevisions({ swarmId }),
     client.apps.logins(),
     client.registries.list(),
   ])
+  const state = clusters.snapshot(id)
+  const services = [...(state?.services.values() ?? [])]
+  const usedByRules = new Set(
+    rules
+      .flatMap(({ actions }) => actions)
+      .map((action) => {
+        if (action.kind === 'stack.deployNewest' || action.kind === 'stack.restore') return action.stack
+        if (!('stackFile' in action && action.stackFile && 'service' in action)) return null
+        return services.find((each) => each.id === action.service || each.name === action.service)?.stack
+      }),
+  )
   const newest = new Map<string, StoredRevision>()
   const repositories = new Map<string, string>()
   const outdatedOnHost = new Map<string, string>()
@@ -61,11 +75,10 @@ export async function planStacks(
     if (history[0] !== undefined) newest.set(stack, history[0])
     const origin = lastReadFromGit(history.map(({ document }) => document.source))
     if (origin !== undefined) repositories.set(stack, origin.url)
-    if (finishedSince(history, since).length > 0) outdatedOnHost.set(stack, since)
+    const isOutdated = finishedSince(history, since).some(({ isImported }) => !isImported || since === '')
+    if (isOutdated && (copiesAllStacks || usedByRules.has(stack))) outdatedOnHost.set(stack, since)
   }
   const documents = [...newest.values()].map(({ document }) => document)
-  const state = clusters.snapshot(id)
-  const services = [...(state?.services.values() ?? [])]
   const apps = appsOf(services, state?.nodes.values() ?? [])
   const urls = [...repositories.values(), ...apps.map(({ source }) => source.url)]
   const images = [
@@ -149,6 +162,23 @@ export async function moveStacks(
     }
   }
   return failed
+}
+
+const MAX_PARALLEL_STACKS = 4
+
+/** Writes the local history of the running stacks to the swarm. The history repeats a failed write later. */
+export async function publishStacks(
+  { newest }: PlannedStacks,
+  connectionId: string,
+  { clusters, stacks }: StackDeps,
+  signal: AbortSignal,
+): Promise<void> {
+  const services = [...(clusters.snapshot(connectionId)?.services.values() ?? [])]
+  const running = new Set(services.flatMap(({ stack }) => stack ?? []))
+  await forEachConcurrent([...running], MAX_PARALLEL_STACKS, async (stack) => {
+    signal.throwIfAborted()
+    if (newest.has(stack)) await stacks.history.publish(connectionId, stack)
+  })
 }
 
 /** Each batch must fit in one RPC message, with 4 KB left for the message's other fields. */

@@ -112,7 +112,7 @@ function MoveSummary({ plan, host }: { readonly plan: AlwaysOnMove; readonly hos
   const effects = [
     isThere && `${host} already has this cluster.`,
     rules.length > 0 && `Rules to move: ${rules.join(', ')}.`,
-    stacks.length > 0 && `Stacks to copy, with their files, variables and history: ${stacks.join(', ')}.`,
+    stacks.length > 0 && `Stack files and variables to copy for rules: ${stacks.join(', ')}.`,
     gitLogins.length > 0 && `Git credentials to copy: ${gitLogins.join(', ')}.`,
     registryLogins.length > 0 && `Registry credentials to copy: ${registryLogins.join(', ')}.`,
     destinations.length > 0 &&

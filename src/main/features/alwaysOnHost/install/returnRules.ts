@@ -57,7 +57,7 @@ export async function returnRules(
 ): Promise<{ readonly moved: number; readonly notes: readonly string[] }> {
   if (local.readOnly) return { moved: 0, notes: [] }
   const connection = source.clusters.connection(sourceId)
-  const plan = await planMove(connection, target, [local], source)
+  const plan = await planMove(connection, target, [local], { ...source, copiesAllStacks: true })
   const rules = (await readRules(source.localClient, sourceId)).rules.filter(({ fromLabels }) => !fromLabels)
 
   const failedDestinations = new Map<string, string>()

@@ -54,3 +54,18 @@ test('imports only revisions that are newer than the host’s last deploy', asyn
   ])
   expect(stacks.variables.get('r7', ['KEY'])).toBeNull()
 })
+
+test('completes a revision that came from a record in the swarm', async () => {
+  const stacks = createStores()
+  const original = exportedRevision(7, 2001)
+  const partial = { ...original, document: { ...original.document, withheld: { 'a.env': ['TOKEN'] } } }
+  stacks.revisions.merge('swarm', 'shop', [partial, exportedRevision(8, 2002)])
+  expect(await importRevisions(stacks, 'swarm', [partial])).toBe(0)
+  expect(await importRevisions(stacks, 'swarm', [original])).toBe(1)
+  stacks.revisions.merge('swarm', 'shop', [partial])
+  expect(stacks.revisions.get('r7')?.document).toEqual(original.document)
+  expect([stacks.variables.get('r7', ['KEY']), stacks.marks.get('r7')]).toEqual([
+    original.variables,
+    original.marks,
+  ])
+})

@@ -19,8 +19,9 @@ export const exportRevision = (
 })
 
 /**
- * Imports each revision that is newer than the latest local revision of its stack. Existing revisions
- * never change. Returns the number of revisions added. Throws AppError `input.invalid` if a revision cannot be parsed,
+ * Imports each revision that is newer than the latest local revision of its stack. An existing revision
+ * changes only if it came from a record in the swarm, which lacks private values.
+ * Returns the number of revisions added. Throws AppError `input.invalid` if a revision cannot be parsed,
  * and `store.failed` on a database error.
  * @param incoming the revisions to import, oldest first
  */
@@ -40,7 +41,9 @@ export async function importRevisions(
           hint: 'The source and the destination must run the same version of Swarmdeck.',
         },
       )
-    if (revisions.get(revision.id) !== null) continue
+    const known = revisions.get(revision.id)
+    const isComplete = Object.keys(document.withheld ?? {}).length === 0
+    if (known !== null && !(known.isImported && isComplete)) continue
     // Store the variables first, because an automation rule may deploy the revision as soon as it exists.
     await variables.save(revision.id, rest.variables)
     await marks.save(revision.id, rest.marks)

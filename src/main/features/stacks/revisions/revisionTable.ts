@@ -65,7 +65,8 @@ export interface RevisionTable {
   add(swarmId: string, input: NewRevision): StackRevision
   /**
    * Imports a revision from another Swarmdeck instance and keeps its ID. If the stack already has revisions,
-   * the imported revision gets a new number. If one of them is newer, the import is skipped.
+   * the imported revision gets a new number. If one of them is newer, the import is skipped. If the
+   * revision exists, only its document is replaced.
    * @returns the IDs of old revisions that were deleted to make room, or null if the import was skipped
    */
   adopt(swarmId: string, input: StoredRevision): string[] | null
@@ -194,24 +195,18 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
     adopt: (swarmId, { revision, document }) =>
       withStoreErrors('save the revision', () => {
         const { id, stack, number, at, who, via, outcome, detail, author, commit } = revision
+        const text = JSON.stringify({ ...document, author, commit })
+        if (
+          database.prepare('UPDATE stack_revisions SET document = ? WHERE id = ?').run(text, id).changes > 0
+        )
+          return []
         const { changes } = database
           .prepare(
             `INSERT INTO stack_revisions (id, swarm_id, stack, number, at, who, via, outcome, detail, document)
              SELECT ?1, ?2, ?3, COALESCE(MAX(number) + 1, ?4), ?5, ?6, ?7, ?8, ?9, ?10
              FROM stack_revisions WHERE swarm_id = ?2 AND stack = ?3 HAVING COALESCE(MAX(at), '') <= ?5`,
           )
-          .run(
-            id,
-            swarmId,
-            stack,
-            number,
-            at,
-            who,
-            via,
-            outcome,
-            detail,
-            JSON.stringify({ ...document, author, commit }),
-          )
+          .run(id, swarmId, stack, number, at, who, via, outcome, detail, text)
         return changes === 0 ? null : dropOldest(swarmId, stack)
       }),
     merge: (swarmId, stack, shared) =>
