@@ -1,26 +1,38 @@
-// Data folders from released versions (database formats 5 and 10) must open intact, including encrypted secrets.
+// Data folders from released versions must open intact, including encrypted secrets. Formats 21 to 24 are the folder of
+// format 10 after a version with that format opened it and redeployed its stack.
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { action } from '../shared/actions/index.ts'
 import type { HandlerContext } from '../shared/contract/index.ts'
-import type { App } from './app.ts'
-import { keychain, testApp } from '../testing/appFixture.ts'
+import { startDemoEngine } from '../demo/engine.ts'
+import { testStack } from '../testing/stacks/testStack.ts'
+import { keychain, testApp, type TestApp } from '../testing/appFixture.ts'
 import { needs } from '../testing/platform/needs.ts'
 
 const context: HandlerContext = {
   signal: new AbortController().signal,
   caller: { via: 'desktop', user: 'ana' },
 }
-describe.each(['format5', 'format10'])('a database in %s', (format) => {
+describe.each([5, 10, 21, 23, 24])('a database in format %i', (format) => {
   const folder = mkdtempSync(join(tmpdir(), 'released-'))
-  let app: App
+  let app: TestApp
+  let socketPath = ''
   beforeAll(async () => {
-    const database = readFileSync(new URL(`../testing/data/store/${format}.db.gz`, import.meta.url))
+    const database = readFileSync(new URL(`../testing/data/store/format${format}.db.gz`, import.meta.url))
     mkdirSync(join(folder, 'data'))
     writeFileSync(join(folder, 'data', 'swarmdeck.db'), gunzipSync(database))
-    app = await testApp({ homeDir: folder, secrets: keychain })
+    app = await testApp({
+      homeDir: folder,
+      secrets: keychain,
+      startDemo: async (size) => {
+        const demo = await startDemoEngine({ ...size, speed: 100, randomEvents: false })
+        socketPath = demo.socketPath
+        return demo
+      },
+    })
   })
   afterAll(async () => {
     await app.close()
@@ -50,12 +62,32 @@ describe.each(['format5', 'format10'])('a database in %s', (format) => {
     )
     const connectionId = (await connections.list(undefined, context))[0]?.id ?? ''
     const [revision] = await stacks.revisions({ connectionId, stack: 'hello' }, context)
-    expect(revision).toMatchObject({ number: 1, outcome: 'converged' })
+    expect(revision).toMatchObject({ number: format > 10 ? 2 : 1, outcome: 'converged' })
     const plan = await stacks.planRevision(
       { connectionId, stack: 'hello', revision: revision?.id ?? '' },
       context,
     )
     expect(JSON.stringify(plan)).toContain('nginx:1.27')
+  })
+
+  test('writes its history to the swarm at the next deploy', async () => {
+    const [connection] = await app.handlers.connections.list(undefined, context)
+    const connectionId = connection?.id ?? ''
+    const local = testStack(app, connectionId, 'hello')
+    const before = await local.revisions()
+    const { id: plan } = await local.plan((await local.saved()).source)
+    await app.handlers.actions.run(
+      { connectionId, action: action.parse({ kind: 'stack.deploy', stack: 'hello', plan }) },
+      context,
+    )
+
+    const colleague = await testApp()
+    onTestFinished(async () => void (await colleague.close()))
+    const endpoint = { kind: 'local', socket: socketPath } as const
+    const { id } = await colleague.handlers.connections.add({ name: 'a', readOnly: false, endpoint }, context)
+    const shared = testStack(colleague, id, 'hello')
+    expect((await shared.revisions()).slice(1)).toEqual(before)
+    expect(await shared.savedText()).toContain('nginx:${TAG}')
   })
 
   test('gives clusters the default network test interval', async () => {
@@ -66,7 +98,7 @@ describe.each(['format5', 'format10'])('a database in %s', (format) => {
 
   test(
     'keeps alerts, notification channels and app builds',
-    needs('a newer data format', format === 'format10'),
+    needs('a newer data format', format >= 10),
     async () => {
       const { alerts, apps, connections } = app.handlers
       const { rules, channels } = await alerts.rules(undefined, context)

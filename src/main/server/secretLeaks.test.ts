@@ -1,6 +1,9 @@
 // Calls every method and previews every action with each kind of token, and searches the results, events and
 // errors for planted secrets. The inputs are in `src/testing/access`.
 import { setMaxListeners } from 'node:events'
+import { get, type IncomingMessage } from 'node:http'
+import { json } from 'node:stream/consumers'
+import { gunzipSync } from 'node:zlib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { z } from 'zod'
 import { action } from '../../shared/actions/index.ts'
@@ -11,7 +14,9 @@ import { getActionInputs } from '../../testing/access/actionInputs.ts'
 import {
   blockOtherServers,
   findTarget,
+  IMAGE,
   runToEnd,
+  toSource,
   startMarkedApp,
   type MarkedApp,
   type Target,
@@ -216,6 +221,38 @@ async function runActions(caller: string, client: Client, target: Target): Promi
     })
 }
 
+const INTERNAL_PREFIX = 'z-.swarmdeck-'
+const rawConfigs = z.array(
+  z.object({ ID: z.string(), Spec: z.looseObject({ Name: z.string(), Data: z.string() }) }),
+)
+
+/** Reads the stacks' records as anyone with access to Docker can. */
+async function readRecords() {
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    get({ socketPath: app.socketPath, path: '/configs' }, resolve).on('error', reject)
+  })
+  return rawConfigs
+    .parse(await json(response))
+    .filter(({ Spec }) => ['rev', 'env'].some((kind) => Spec.Name.startsWith(INTERNAL_PREFIX + kind)))
+}
+
+/** Returns the markers in the labels and unpacked contents of one kind of record. */
+async function findMarkersInRecords(kind: 'rev' | 'env'): Promise<string[]> {
+  const text = (await readRecords())
+    .filter(({ Spec }) => Spec.Name.startsWith(INTERNAL_PREFIX + kind))
+    .map(({ Spec }) => JSON.stringify(Spec) + gunzipSync(Buffer.from(Spec.Data, 'base64')).toString())
+    .join()
+  return [...app.markers].flatMap(([marker, value]) =>
+    getEncodings(value).some((each) => text.includes(each)) ? marker : [],
+  )
+}
+
+test('the records in the swarm hold only stack files and the values that Docker shows', async () => {
+  expect(await findMarkersInRecords('rev')).toEqual(['stack file', 'password in stack file'])
+  // These are mount options, which `docker service inspect` shows.
+  expect(await findMarkersInRecords('env')).toEqual(['.env', 'revision', 'variable with a plain name'])
+})
+
 test('every kind of saved secret has a marker', () => {
   expect(Object.keys(owners).filter((kind) => !app.markers.has(kind))).toEqual([])
 })
@@ -242,6 +279,11 @@ test('no marker reaches a caller who may not see it', { timeout: TIMEOUT_MS }, a
     streams.abort()
   }
 
+  const hidden = [INTERNAL_PREFIX, ...(await readRecords()).map(({ ID }) => ID)]
+  expect
+    .soft(seen.filter(({ text }) => hidden.some((each) => text.includes(each))).map(({ name }) => name))
+    .toEqual([])
+
   const found = [...app.markers].flatMap(([marker, value]) => {
     const encodings = getEncodings(value)
     return seen
@@ -263,3 +305,54 @@ test('no marker reaches a caller who may not see it', { timeout: TIMEOUT_MS }, a
   )
   expect(unreached.map(([name, codes]) => `${name}: ${[...codes].join(', ')}`)).toEqual([])
 })
+
+// This runs last, because the audit log repeats the names in its requests.
+test.each(['viewer', 'operator', 'admin'] as const)(
+  'records are not configs to the %s role',
+  { timeout: TIMEOUT_MS },
+  async (role) => {
+    const { connectionId } = app
+    const client = await app.signIn({ name: `records-${role}`, role })
+    const before = await readRecords()
+    expect(before).not.toEqual([])
+    expect(JSON.stringify(await client.configs.list({ connectionId }))).not.toContain(INTERNAL_PREFIX)
+    const run = (input: unknown) => runToEnd(client, connectionId, action.parse(input))
+    for (const config of before
+      .slice(0, 2)
+      .flatMap(({ ID, Spec }) => [Spec.Name, Spec.Name.toUpperCase(), ID, ID.slice(0, 12)])) {
+      const source = toSource(`services: { web: { image: "${IMAGE}", configs: [a] } }
+configs: { a: { external: true, name: "${config}" } }`)
+      const requests = {
+        get: () => client.configs.get({ connectionId, config }),
+        read: () => client.configs.read({ connectionId, config }),
+        relabel: () => run({ kind: 'config.labels', config, labels: { a: 'b' } }),
+        rotate: () => run({ kind: 'config.rotate', config, data: { from: 'generated' } }),
+        remove: () => run({ kind: 'config.remove', configs: [config] }),
+        mount: () =>
+          run({
+            kind: 'service.edit',
+            service: 'blog_web',
+            changes: [{ field: 'configs', to: [{ name: config, target: '/a' }] }],
+          }),
+        deploy: async () =>
+          run({
+            kind: 'stack.deploy',
+            stack: 'reader',
+            plan: (await client.stacks.plan({ connectionId, stack: 'reader', source })).id,
+          }),
+      }
+      for (const [name, request] of Object.entries(requests))
+        expect
+          .soft(
+            await request().then(
+              () => 'accepted',
+              (error: unknown) =>
+                error instanceof AppError ? `${error.code} ${error.message}` : String(error),
+            ),
+            `${name} ${config}`,
+          )
+          .toMatch(/^(?:access.denied|engine.notFound)|no config|does not exist/)
+    }
+    expect(await readRecords()).toEqual(before)
+  },
+)

@@ -251,6 +251,7 @@ configs: { page: { file: page.txt } }
     admin,
     run,
     markers,
+    socketPath: first(sockets),
     origin,
     port,
     connectionId,
