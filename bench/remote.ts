@@ -1,6 +1,6 @@
 // Measures bytes and time over a home connection (`lab.sh link`), beside the equivalent shell commands.
 // A trial run, which does not overwrite results/remote.md, sets any of these variables:
-//   BENCH_REMOTE_ONLY     a comma-separated list of move, image, backup, echo and idle
+//   BENCH_REMOTE_ONLY     a comma-separated list of move, image, backup, echo, idle and history
 //   BENCH_REMOTE_MB       the size of the volumes (1000). The image has a tenth, and the echo's transfers a twentieth.
 //   BENCH_REMOTE_SECONDS  the length of each sample of idle traffic (120)
 // BENCH_STEPS=1 prints the duration of each step of an operation.
@@ -13,6 +13,7 @@ import { findLab } from './helpers/findLab.ts'
 import { describeMachine } from './helpers/largeSwarm.ts'
 import { measureBackup } from './helpers/remote/backup.ts'
 import { measureEcho } from './helpers/remote/echo.ts'
+import { measureHistory } from './helpers/remote/history.ts'
 import { measureIdle } from './helpers/remote/idle.ts'
 import { measureImage } from './helpers/remote/image.ts'
 import { measureMove } from './helpers/remote/move.ts'
@@ -33,6 +34,7 @@ const parts: Readonly<Record<string, (lab: RemoteLab, report: (row: Row) => void
   backup: (lab, report) => measureBackup(lab, bytes, report),
   echo: (lab, report) => measureEcho(lab, Math.max(bytes / 20, MIN_ECHO_BYTES), report),
   idle: (lab, report) => measureIdle(lab, seconds, report),
+  history: (lab, report) => measureHistory(lab, seconds, report),
 }
 
 export async function bench(): Promise<void> {
@@ -99,6 +101,7 @@ ${formatTable(['', 'Swarmdeck', 'compared with', 'aim', 'result'], rows.map(toCe
 - Memory is the peak resident set of a new browser host. The first backup includes 268 MB for scrypt.
 - The echo is the median in a node's terminal, at five keys per second. The ping is measured at the same time.
 - Idle traffic is sampled for ${seconds} s in Electron, on the Overview page, so it can miss work that runs less often. Changes are timed on the Services page. The alert rule has no delay.
+- The history rows compare the same 200 stacks with five revisions each in the swarm, and with the shared history turned off. Their services have no replicas, times are medians, and no window is open. Their idle traffic is sampled soon after the start, so it includes the first background checks.
 
 ${describeMachine(`, TCP ${congestionControl}`)}
 `

@@ -56,6 +56,25 @@ export class RemoteLab {
     return this.#run(['exec', `node${node}`, 'bash', '-eo', 'pipefail', '-c', command])
   }
 
+  /** Creates objects through one connection on the manager, which is much faster than a command for each. */
+  async createObjects(kind: 'services' | 'configs', specs: readonly object[]): Promise<void> {
+    const requests = specs.map((spec, index) => {
+      const body = JSON.stringify(spec)
+      return [
+        `POST /${kind}/create HTTP/1.1`,
+        'Host: docker',
+        'Content-Type: application/json',
+        `Content-Length: ${Buffer.byteLength(body)}`,
+        `Connection: ${index === specs.length - 1 ? 'close' : 'keep-alive'}`,
+        '',
+        body,
+      ].join('\r\n')
+    })
+    const output = await this.#run(['exec', 'node1', 'docker', 'system', 'dial-stdio'], requests.join(''))
+    if (output.match(/HTTP\/1\.1 201/g)?.length !== specs.length)
+      throw new Error(`Docker did not create all ${kind}.\n${output.slice(-500)}`)
+  }
+
   /** Returns the command with which a node reaches another node. */
   sshFromNode(target: number): string {
     return shellLine(['ssh', '-i', NODE_KEY, ...SSH_OPTIONS, `root@${this.address(target)}`])
@@ -125,8 +144,10 @@ export class RemoteLab {
     await Promise.all(NODES.map((node) => this.shell(node, remove)))
   }
 
-  async #run(args: readonly string[]): Promise<string> {
+  async #run(args: readonly string[], input?: string): Promise<string> {
     const options = { env: { ...process.env, LAB: this.folder }, timeout: TIMEOUT_MS }
-    return (await execute(script, args, options)).stdout.trim()
+    const running = execute(script, args, options)
+    if (input !== undefined) running.child.stdin?.write(input)
+    return (await running).stdout.trim()
   }
 }
