@@ -33,10 +33,9 @@ export async function showHistory(session: Session, report: Report): Promise<num
   return 0
 }
 
-/** The default is the last successful revision before the running revision. */
+/** The default is the last successful revision before the newest, which also undoes a failed deploy. */
 export async function findRollbackTarget(session: Session): Promise<StackRevision> {
-  const { client, connectionId, options } = session
-  const { stack, revision } = options
+  const { stack, revision } = session.options
   const revisions = await readRevisions(session)
   const fail = (message: string): never => {
     throw new AppError('stack.revisionNotFound', message, {
@@ -48,11 +47,9 @@ export async function findRollbackTarget(session: Session): Promise<StackRevisio
       revisions.find(({ id, number }) => id === revision || String(number) === revision) ??
       fail(`${stack} has no revision ${revision}.`)
     )
-  const drift = await client.stacks.drift({ connectionId, stack }, { signal: session.startDeadline() })
-  const running = drift.revision ?? fail(`Swarmdeck cannot tell which revision of ${stack} is running.`)
   return (
-    revisions.find(({ number, outcome }) => number < running && outcome === 'converged') ??
-    fail(`${stack} has no successful revision before revision ${running}.`)
+    revisions.slice(1).find(({ outcome }) => outcome === 'converged') ??
+    fail(`${stack} has no successful revision before revision ${revisions[0]?.number}.`)
   )
 }
 

@@ -24,13 +24,13 @@ export type AcceptedDeploy = AcceptedAction & {
 export async function deployInTurn(
   { stack, action }: { readonly stack: string; readonly action: Action },
   { engine, tools, signal }: ActionContext<StackActionTools>,
-  start: (engine: Engine, signal: AbortSignal) => Promise<AcceptedDeploy>,
+  start: (engine: Engine, signal: AbortSignal, hasWaited: boolean) => Promise<AcceptedDeploy>,
 ): Promise<AcceptedAction> {
   const lock = tools.stacks.history.createLock(tools.connection.id, stack, describeAuthor(tools.caller))
   const holder = await lock.tryAcquire(signal)
   let deploy: AcceptedDeploy | undefined
   try {
-    if (holder === null) deploy = await start(engine, signal)
+    if (holder === null) deploy = await start(engine, signal, false)
   } catch (error) {
     await lock.release()
     throw error
@@ -42,9 +42,9 @@ export async function deployInTurn(
       const planStep: Step = {
         title: PLAN_AGAIN_STEP,
         async *run(stepTools, each) {
-          deploy = await start(await stepTools.engine(each), each)
-          yield { detail: '', log: deploy.warnings }
-          return { state: 'done', detail: '' }
+          deploy = await start(await stepTools.engine(each), each, true)
+          yield { detail: '' }
+          return { state: 'done', detail: deploy.warnings.join(' ') }
         },
       }
       const summary = { done: () => 'Started', describeState: () => 'Nothing was applied' }

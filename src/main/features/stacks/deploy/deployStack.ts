@@ -39,26 +39,30 @@ export function deployPlan(
 ): Promise<AcceptedAction> {
   const { stack, blocked } = pendingPlan.plan
   if (blocked) return Promise.reject(blockedError(pendingPlan))
-  return deployInTurn({ stack, action }, { engine, tools, signal }, async (current, each) =>
-    startDeploy(current, await refreshPlan(pendingPlan, tools, each), action, tools, each),
+  return deployInTurn({ stack, action }, { engine, tools, signal }, async (current, each, hasWaited) =>
+    startDeploy(current, await refreshPlan(pendingPlan, hasWaited, tools, each), action, tools, each),
   )
 }
 
 async function refreshPlan(
   pending: PendingPlan,
+  hasWaited: boolean,
   { stacks }: StackActionTools,
   signal: AbortSignal,
 ): Promise<PendingPlan> {
   const { id, connectionId, stack } = pending.plan
   await stacks.history.sync(connectionId, stack, signal)
   const newest = stacks.revisions.listAll(pending.swarmId, stack)[0]?.revision
-  if (newest === undefined || newest.id === pending.newestRevisionId) return pending
+  const planned = pending.newestRevision
+  if (!hasWaited && newest?.id === planned?.id && planned?.outcome !== 'running') return pending
   const next = await pending.planAgain?.(signal)
   if (next !== undefined) stacks.plans.drop(next.plan.id)
   if (next === undefined || (!pending.isUnreviewed && listChanges(next) !== listChanges(pending)))
     throw new AppError(
       'engine.conflict',
-      `${newest.author} deployed revision ${newest.number} of ${stack} after the plan was made.`,
+      newest === undefined || newest.id === planned?.id
+        ? `Another deploy changed ${stack} after the plan was made.`
+        : `${newest.author} deployed revision ${newest.number} of ${stack} after the plan was made.`,
       { hint: 'Create a new plan to see what the deploy would change now.', details: { planChanged: true } },
     )
   stacks.plans.drop(id)

@@ -136,15 +136,16 @@ export async function recordDeploy(
 function isSameSource(history: readonly StoredRevision[], source: StackSource): boolean {
   const sources = history.map(({ document }) => document.source)
   const [newest] = sources
-  if (newest?.git === undefined || source.git === undefined || lastReadFromGit(sources) !== newest.git)
-    return stableStringify(newest) === stableStringify(source)
-  return (
-    stableStringify(newest) ===
+  const ignoresReadAt = lastReadFromGit(sources) === newest?.git
+  // A pipeline's folder differs between runs, and a record lists the env files last.
+  const describe = ({ git, files, ...rest }: StackSource): string =>
     stableStringify({
-      ...source,
-      git: { ...source.git, ...(newest.git.readAt !== undefined && { readAt: newest.git.readAt }) },
+      ...rest,
+      origin: null,
+      files: Object.fromEntries(files.map(({ path, text }) => [path, text])),
+      git: git && ignoresReadAt ? { ...git, readAt: null } : git,
     })
-  )
+  return newest !== undefined && describe(newest) === describe(source)
 }
 
 /**

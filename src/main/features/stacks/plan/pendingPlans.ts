@@ -1,7 +1,12 @@
 // Holds deploy plans while the user reviews them. Plans contain secrets, so they are kept only in memory.
 import type { FieldDigests } from '../../services/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
-import type { NewObjectName, StackPlan, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import type {
+  NewObjectName,
+  StackPlan,
+  StackRevision,
+  StackSource,
+} from '../../../../shared/model/swarm/stack.ts'
 import type { Json, StackRequests } from '../../../core/compose/buildDeployRequests.ts'
 import type { LiveObject, LiveService } from './readLiveSwarm.ts'
 import type { VolumeFill } from './planVolumeFiles.ts'
@@ -62,7 +67,7 @@ export interface PendingPlan {
   /** Variables that have neither a value nor a default. An empty string was substituted for each. */
   readonly unsetVariables?: readonly string[]
   /** The stack's newest revision at planning time. */
-  readonly newestRevisionId?: string | undefined
+  readonly newestRevision?: StackRevision | undefined
   /** Repeats the request that created this plan. */
   readonly planAgain?: (signal: AbortSignal) => Promise<PendingPlan>
   /** See `unreviewed` in the contract of `stacks.plan`. */

@@ -165,7 +165,7 @@ export async function planSource(
   }))
   const result: PendingPlan = {
     ...pending,
-    newestRevisionId: newest?.id,
+    newestRevision: newest,
     unsetVariables: findUnsetVariables(problems, check),
     plan: {
       ...pending.plan,

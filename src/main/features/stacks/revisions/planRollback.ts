@@ -20,6 +20,8 @@ export interface PlanRevisionOptions {
   readonly prune?: boolean | undefined
   /** Defaults to the setting that the target revision was deployed with. */
   readonly resolveImage?: StackPlan['resolveImage'] | undefined
+  /** If nobody reviews the plan, rotated secrets stay in use. */
+  readonly unreviewed?: boolean | undefined
 }
 
 /** Throws AppError `stack.revisionNotFound` if the revision does not exist or belongs to another stack. */
@@ -56,7 +58,7 @@ export function getRevisionSource(
  */
 export async function planRevision(
   context: PlanContext,
-  { connectionId, stack, revision: id, prune, resolveImage }: PlanRevisionOptions,
+  { connectionId, stack, revision: id, prune, resolveImage, unreviewed }: PlanRevisionOptions,
   signal: AbortSignal,
 ): Promise<{ readonly targetRevision: StoredRevision; readonly pendingPlan: PendingPlan }> {
   await context.stacks.history.sync(connectionId, stack, signal)
@@ -75,6 +77,7 @@ export async function planRevision(
         ...resolved,
         prune: prunes,
         resolveImage: resolveImage ?? document.plan?.resolveImage ?? 'always',
+        secretBaseline: unreviewed ? {} : undefined,
         rollbackTarget: targetRevision,
       },
       signal,

@@ -53,6 +53,6 @@ export const planRestore = (
 ): Promise<{ readonly targetRevision: StoredRevision; readonly pendingPlan: PendingPlan }> =>
   planRevision(
     { engine, state, logins: tools.logins, stacks: tools.stacks },
-    { connectionId: tools.connection.id, stack, revision },
+    { connectionId: tools.connection.id, stack, revision, unreviewed: tools.caller.ruleId !== undefined },
     signal,
   )

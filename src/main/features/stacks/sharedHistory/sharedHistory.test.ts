@@ -220,7 +220,9 @@ test('a removed stack can be restored by others for 30 days', async () => {
 test.each([true, false])(
   'a second deploy waits, and continues with a changed plan if unreviewed: %s',
   async (unreviewed) => {
-    const { ada, connect, list, readWeb } = await start()
+    const { ada, connect, list, readWeb, engine } = await start()
+    // The lock also works without records.
+    if (!unreviewed) await createInternalConfig(engine, { name: DISABLED_NAME, labels: {} }, signal)
     const bob = await connect('bob')
     const request = {
       connectionId: bob.connectionId,
@@ -257,4 +259,15 @@ test('a deploy whose tasks cannot start does not hold back its fix', async () =>
   await sleep(2000)
   expect((await (await connect('bob')).deploy(version(2))).state).toBe('converged')
   expect((await stuck).state).toBe('superseded')
+})
+
+test('a rule that rolls back keeps a rotated secret', async () => {
+  const { ada } = await start()
+  const source = version(1, `${compose}    secrets: [token]\nsecrets:\n  token: {file: token.txt}\n`)
+  source.files.push({ path: 'token.txt', text: 'leaked' })
+  await ada.deploy(source)
+  const [first] = await ada.revisions()
+  await ada.run({ kind: 'secret.rotate', secret: 'shop_token', data: { from: 'text', text: 'new' } })
+  const { log } = await ada.run({ kind: 'stack.restore', stack: 'shop', revision: first?.id ?? '' }, 'rule')
+  expect(JSON.stringify(log)).toContain('keeps the rotated secret shop_token_v2')
 })
