@@ -102,8 +102,6 @@ export async function checkAlwaysOnHost(app: HostTestApp): Promise<void> {
   await expect.poll(() => messages.join()).toContain('broken')
 
   await app.withWindow(env, async (page) => {
-    await page.getByRole('button', { name: 'Switch to node1' }).click()
-    await expect(page.getByRole('region', { name: 'Swarmdeck instance' })).toContainText('Swarmdeck on node1')
     await page.getByRole('navigation', { name: 'Clusters' }).getByRole('link', { name: /^lab/ }).click()
     await page.getByRole('link', { name: 'Automation' }).click()
     await expect(page.getByRole('row', { name: /Nightly backup/ }).first()).toContainText('Backed up pages')

@@ -7,7 +7,7 @@ import { DesktopContext } from './api/desktop.ts'
 import { App } from './App.tsx'
 import { createLiveApi, type LiveApi } from './api/liveApi.ts'
 import { protectSharedSettings } from './api/protectSharedSettings.ts'
-import { connectToActiveHost, ActiveHostContext } from './api/activeHost.ts'
+import { connectApi } from './api/client.ts'
 import { createRouter, preloadPages } from './routes.tsx'
 import { returnFocusAfterBusy } from './ui/dialog/restoreButtonFocus.ts'
 import { handleNewWindowClicks } from './ui/navigation/newWindowClicks.ts'
@@ -19,7 +19,11 @@ window.addEventListener('hashchange', (event) => {
   event.stopImmediatePropagation()
   window.location.reload()
 })
-const { backend, host, desktop } = connectToActiveHost()
+const backend = connectApi()
+const desktop =
+  window.swarmdeckWire === undefined
+    ? null
+    : { client: backend.desktop, transportStatus: backend.transportStatus }
 const client = protectSharedSettings(backend.client, () => api.connections.get().list ?? [])
 const api: LiveApi = createLiveApi(client, backend.transportStatus, () => backend.retryNow())
 returnFocusAfterBusy(document)
@@ -29,11 +33,9 @@ const root = document.querySelector('#root')
 if (root) {
   createRoot(root).render(
     <StrictMode>
-      <ActiveHostContext value={host}>
-        <DesktopContext value={desktop}>
-          <App api={api} router={createRouter()} />
-        </DesktopContext>
-      </ActiveHostContext>
+      <DesktopContext value={desktop}>
+        <App api={api} router={createRouter()} />
+      </DesktopContext>
     </StrictMode>,
   )
   // Ignore preload errors. If a page cannot be loaded, the error is shown when the user opens that page.

@@ -67,7 +67,7 @@ test(
     await button('Install on node2').click()
     await expect(button('Done')).toBeVisible({ timeout })
     await button('Done').click()
-    await expect(page.getByRole('region', { name: 'Swarmdeck instance' })).toBeVisible()
+    await expect(button('Open in browser')).toBeEnabled()
     await expect(button('Update host…')).toBeHidden()
 
     const pretendOtherBuild = 'printf other >$(echo /usr/local/lib/swarmdeck/build-*/out/main/build-id)'

@@ -120,7 +120,6 @@ describe('a viewer', () => {
         "alwaysOn.servers",
         "alwaysOn.planInstall",
         "alwaysOn.progress",
-        "alwaysOn.wire",
         "alwaysOn.plan",
         "alwaysOn.urlDigests",
         "alwaysOn.newestRevisions",

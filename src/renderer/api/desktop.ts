@@ -1,5 +1,4 @@
-// The client for desktop-only features. Its calls always go to the Electron app on this computer, even while
-// the window shows a Swarmdeck instance on a server.
+// The client for desktop-only features.
 import { createContext, useContext } from 'react'
 import type { DesktopContract } from '../../shared/contract/desktop.ts'
 import type { Client } from '../../shared/contract/index.ts'

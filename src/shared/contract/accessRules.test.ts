@@ -39,9 +39,9 @@ it('gives each method these rules', () => {
       setup.watch setup.check setup.stopChecking setup.provideSecret setup.run setup.undo
       setup.unlockKey alwaysOn.get alwaysOn.attach alwaysOn.detach alwaysOn.servers alwaysOn.planInstall
       alwaysOn.install alwaysOn.update alwaysOn.uninstall alwaysOn.progress alwaysOn.stop
-      alwaysOn.wire alwaysOn.send alwaysOn.open alwaysOn.plan alwaysOn.urlDigests alwaysOn.takeRule
-      alwaysOn.newestRevisions alwaysOn.takeRevisions alwaysOn.takeRegistryLogin heartbeat.get
-      heartbeat.set heartbeat.remove heartbeat.test
+      alwaysOn.open alwaysOn.plan alwaysOn.urlDigests alwaysOn.takeRule alwaysOn.newestRevisions
+      alwaysOn.takeRevisions alwaysOn.takeRegistryLogin heartbeat.get heartbeat.set heartbeat.remove
+      heartbeat.test
     admin:
       nodeUpdates.check stacks.readFolder templates.addCatalogue templates.refreshCatalogue
       templates.removeCatalogue sites.configure alerts.addChannel alerts.changeChannel
@@ -96,6 +96,7 @@ it('gives each method these rules', () => {
       alerts.watch automation.watch
     viewer, none of the clusters, any stack:
       app.info app.background stacks.editService templates.list automation.readSchedule
+      alwaysOn.status
     viewer, none of the clusters, depends on the input, own stacks:
       stacks.check stacks.adapt
     viewer, none of the clusters, filtered, any stack:

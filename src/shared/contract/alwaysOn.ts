@@ -10,16 +10,22 @@ import {
   installPlan,
   installTarget,
   movedRule,
-  relayMessage,
 } from '../state/alwaysOn.ts'
 import { endpoint } from '../model/connection.ts'
 import { registrySecret, registryServer } from '../model/containers/registry.ts'
 import { command, query, stream } from './defineMethod.ts'
 import { operationStep } from '../state/operation.ts'
+import { clusterHost } from '../state/clusterHost.ts'
+import { stackIndependent } from './stackAccessRules.ts'
 
 const admin = { role: 'admin', clusters: 'all' } as const
 
 export const alwaysOnContract = {
+  /** The host's status for a cluster, or its own status. It is always `none` outside the desktop window. */
+  status: stream('latest', z.object({ connectionId: z.string().optional() }), clusterHost, {
+    clusters: 'none',
+    stacks: stackIndependent,
+  }),
   /**
    * Returns the always-on host after checking whether it is running. Returns null if no host is configured.
    */
@@ -55,18 +61,6 @@ export const alwaysOnContract = {
   progress: stream('latest', z.void(), z.array(operationStep), admin),
   /** Stops the running install, update or uninstall at the next safe point. */
   stop: command(z.void(), z.void(), admin),
-  /**
-   * Opens an RPC transport through which the UI calls the always-on host. The stream ends when the connection
-   * closes.
-   * Throws AppError `host.otherVersion` if the host runs a different Swarmdeck version, and
-   * `engine.notFound` if `name` is not the configured host. Can also fail with the same errors as `attach`.
-   */
-  wire: stream('lossless', z.object({ name: z.string() }), relayMessage, admin),
-  /**
-   * Sends one RPC frame over the transport that `alwaysOn.wire` opened. Throws AppError
-   * `rpc.disconnected` if the transport is closed.
-   */
-  send: command(z.object({ id: z.string(), frame: z.string() }), z.void(), admin),
   /** Opens the always-on host's web UI in the local browser. Throws the same errors as `attach`. */
   open: command(z.void(), z.void(), admin),
   /**

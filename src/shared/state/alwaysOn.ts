@@ -22,13 +22,6 @@ export const alwaysOnHost = z.object({
 })
 export type AlwaysOnHost = z.infer<typeof alwaysOnHost>
 
-/**
- * A message relayed from the always-on host. The first message has the transport's ID, and later messages
- * carry RPC frames.
- */
-export const relayMessage = z.union([z.object({ id: z.string() }), z.object({ frames: z.array(z.string()) })])
-export type RelayMessage = z.infer<typeof relayMessage>
-
 /** The plan for moving a cluster and its automation rules to the always-on host. */
 export const alwaysOnMove = z.object({
   connectionId: z.string(),
@@ -38,7 +31,9 @@ export const alwaysOnMove = z.object({
   /** Names of the rules that will run on the host instead of this computer. */
   rules: z.array(z.string()),
   /** Rules that cannot move because they depend on this computer. `why` gives the reason and a fix. */
-  staying: z.array(z.object({ name: z.string(), why: z.string() })),
+  staying: z.array(z.object({ name: z.string(), why: z.string(),
+/** Set if the rule is on, and backs up to a destination on this computer. */
+backup: z.object({ ruleId: z.string(), destination: z.string() }).optional() })),
   /**
    * Stacks whose original revisions are copied, because a rule needs their private values. The host reads other stacks
    * from the swarm.

@@ -415,6 +415,7 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
     },
     people: { list: [undefined], add: 'adminOnly', revoke: 'adminOnly' },
     alwaysOn: {
+      status: [{}],
       get: 'adminOnly',
       attach: 'adminOnly',
       detach: 'adminOnly',
@@ -425,8 +426,6 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
       uninstall: 'adminOnly',
       progress: 'adminOnly',
       stop: 'adminOnly',
-      wire: 'adminOnly',
-      send: 'adminOnly',
       open: 'adminOnly',
       plan: 'adminOnly',
       urlDigests: 'adminOnly',

@@ -22,7 +22,6 @@ export const fakeHost = (client: Client): RemoteHost => ({
   key: null,
   uiUrl: '',
   client,
-  openTransport: () => Promise.reject(new Error('unused')),
   close: () => {},
 })
 

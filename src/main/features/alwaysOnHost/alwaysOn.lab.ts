@@ -203,16 +203,6 @@ x-private: "\${PRIVATE_TOKEN:?}"
     expect(await printAndReset()).toBe('shop\nnodes: 1\n')
   }, 600_000)
 
-  it('cannot be opened from a different Swarmdeck version', async () => {
-    const other = await startApp({ version: '9.9.9' })
-    onTestFinished(async () => void (await other.close()))
-    const client = localClient(contract, other.app.handlers, other.context.caller)
-    const { name } = await client.alwaysOn.attach({ endpoint: endpoint.parse(sshTo('node2')) })
-    await expect(client.alwaysOn.wire({ name })[Symbol.asyncIterator]().next()).rejects.toMatchObject({
-      code: 'host.otherVersion',
-    })
-  })
-
   it('installs on a manager, starts after a reboot, and uninstalls without deleting its data', async () => {
     const run = (script: string) => runAsAdmin(servers, 'node1', script)
     const readBootId = () => run('cat /proc/sys/kernel/random/boot_id')

@@ -2,7 +2,6 @@
 import { join } from 'node:path'
 import { describe, expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import { firstOf } from '../../../shared/util/streams.ts'
 import { attach, fakeHost, openInstance } from '../../../testing/alwaysOnHost/hostFixture.ts'
 import { createInstalledServer } from '../../../testing/alwaysOnHost/installedServer.ts'
 import { stub } from '../../../testing/stub.ts'
@@ -29,17 +28,13 @@ it('sends saved passwords only to the server that they were entered for', async 
   expect(connect.mock.calls.map(([, secrets]) => secrets)).toEqual([saved, saved, none, none])
 })
 
-it('refuses another host, another version and a read-only cluster', async () => {
+it('refuses another version and a read-only cluster', async () => {
   const [desktop, host] = await Promise.all([openInstance(), openInstance({ version: '9.0.0' })])
   const { app, client } = desktop
   await attach(desktop, host)
   const local = { kind: 'local', socket: join(app.home, 'none') } as const
   const { id: connectionId } = await client.connections.add({ name: 'prod', endpoint: local })
-  await expect(firstOf(client.alwaysOn.wire({ name: 'former' }))).rejects.toThrow(
-    'no longer the always-on host',
-  )
   for (const request of [
-    () => firstOf(client.alwaysOn.wire({ name: 'server' })),
     () => client.alwaysOn.plan(),
     () => client.actions.run({ connectionId, action: { kind: 'alwaysOn.move' } }),
   ])

@@ -19,7 +19,6 @@ import { Heartbeats } from './heartbeat.ts'
 import { HostConnection, readStatus } from './hostConnection.ts'
 import type { MoveDeps } from './moveCluster.ts'
 import { planMoves } from './movePlan.ts'
-import { RpcRelay } from './rpcRelay.ts'
 import { clusterImportHandlers } from './clusterImportHandlers.ts'
 import { DowntimeWatch, HostWatch } from './outageWatchers.ts'
 import type { AlwaysOnTools } from './tools.ts'
@@ -30,6 +29,10 @@ import { HostTasks } from './install/hostTasks.ts'
 import { installHandlers } from './install/installHandlers.ts'
 import type { TransferSource } from './install/returnRules.ts'
 import type { CreateApp } from './install/scratchApp.ts'
+import { NO_HOST } from '../../../shared/state/clusterHost.ts'
+import { watchChanges } from '../../core/jobs/watchChanges.ts'
+import { HostLink } from './routing/hostLink.ts'
+import { routeHandlers } from './routing/index.ts'
 
 export type { TransferSource }
 export type { RuleTransfer } from './ruleHandover.ts'
@@ -64,7 +67,6 @@ export function createAlwaysOnFeature(
   const { deps, store, openHost, wake, work } = core
   // systemd sets SYSTEMD_EXEC_PID to the id of a service's main process.
   const isService = deps.host === 'browser' && deps.env['SYSTEMD_EXEC_PID'] === String(process.pid)
-  const relay = new RpcRelay()
   const hostConnection = new HostConnection(core)
   const heartbeat = new Heartbeats(core)
   const hostWatch = new HostWatch(hostConnection)
@@ -81,6 +83,7 @@ export function createAlwaysOnFeature(
   const tasks = new HostTasks(core)
   const moves = new Moves(hostConnection, getMoveDeps, assertIdle)
   const isBusy = (): boolean => moves.isRunning || tasks.isRunning
+  const link = new HostLink(core, hostConnection, isBusy)
   const resumedAt = new Map<string, number>()
 
   function assertIdle(): void {
@@ -106,21 +109,14 @@ export function createAlwaysOnFeature(
     }
   }
 
-  const openTransportTo = async (name: string) => {
-    // The UI requires the always-on host to run the same Swarmdeck version.
-    if (hostConnection.chosen()?.name === name)
-      return hostConnection.use(async (remote) =>
-        (await hostConnection.requireSameVersion(remote)).openTransport(),
-      )
-    throw new AppError('engine.notFound', `${name} is no longer the always-on host.`, {
-      hint: 'Switch to this computer, then check Settings ▸ Always-on host.',
-    })
-  }
-
   const handlers: Handlers['alwaysOn'] = {
     ...clusterImportHandlers({ ...core, stacks, adoptCredentials, rules, heartbeat, localClient }),
     ...installHandlers(core, { hostConnection, tasks, getMoveDeps, createApp, assertIdle }),
     get: async () => (hostConnection.chosen() === null ? null : describeHost()),
+    // Only the window's handlers use the host. The stream stays open, because a client would reopen it.
+    async *status(_, { signal }) {
+      for await (const _start of watchChanges(() => () => {}, signal)) yield NO_HOST
+    },
     attach: async (input) => {
       const { endpoint, ...secrets } = splitEndpoint(input.endpoint)
       await hostConnection.attach(endpoint, secrets)
@@ -131,8 +127,6 @@ export function createAlwaysOnFeature(
       await hostConnection.detach()
       hostWatch.reset()
     },
-    wire: ({ name }, { signal }) => relay.forward(() => openTransportTo(name), signal),
-    send: async ({ id, frame }) => relay.send(id, frame),
     open: () => hostConnection.use(async ({ uiUrl }) => openInBrowser(uiUrl)),
     plan: (_, { signal }) =>
       hostConnection.use(async (host) => {
@@ -193,6 +187,7 @@ export function createAlwaysOnFeature(
       alwaysOn: moves.tools(tools.connection),
     })),
     background,
+    route: (local: Handlers) => routeHandlers({ core, link, local, getMoveDeps }),
     transferSource: (): TransferSource => ({ ...getMoveDeps(), heartbeat, rules }),
     failures: (connectionId: string) => handovers.failures(connectionId),
     selfChecks: (): SelfChecks => ({
@@ -213,6 +208,9 @@ export function createAlwaysOnFeature(
         }
       )
     },
-    close: () => void hostConnection.dispose(),
+    close: () => {
+      link.close()
+      void hostConnection.dispose()
+    },
   }
 }

@@ -223,7 +223,7 @@ export async function checkRepositoryAccess(
       return `Git is not installed on ${name}. Install it, then try the move again.`
     const reason = `${name} cannot read the repository: ${error.message}`
     if (error.code === 'git.loginNeeded')
-      return `${reason} Switch to ${name}, enter the repository’s credentials on the “New stack” page, then try the move again.`
+      return `${reason} Open ${name} from Settings ▸ Always-on host, enter the repository’s credentials on its “New stack” page, then try the move again.`
     const test = `sudo -Hu ${shellQuote(account)} git ls-remote ${shellQuote(redactUrl(url))}`
     return /^(?:https?|git):/i.test(url.trim())
       ? `${reason} Try the move again once this command works on ${name}:\n${test}`

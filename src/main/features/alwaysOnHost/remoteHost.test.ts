@@ -17,7 +17,7 @@ it('times out calls and streams to an unresponsive host, and names the host', as
     },
   })
   const { client } = withDeadline(
-    { name: 'node1', account: 'root', key: null, uiUrl: '', client: silent, openTransport: hang, close() {} },
+    { name: 'node1', account: 'root', key: null, uiUrl: '', client: silent, close() {} },
     20,
   )
   const error = { code: 'rpc.disconnected', message: 'node1 did not respond within 0.02 s.' }

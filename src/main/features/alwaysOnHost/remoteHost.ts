@@ -8,7 +8,6 @@ import { contract, type CallOptions, type Client } from '../../../shared/contrac
 import { AppError } from '../../../shared/errors.ts'
 import { createClient } from '../../../shared/rpc/client.ts'
 import { buildTypedClient } from '../../../shared/rpc/dispatch.ts'
-import type { RpcTransport } from '../../../shared/rpc/transport.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { ScriptLines } from '../../core/hosts/scriptOutputLines.ts'
 import { listenOnPreferredPort } from '../portForwarding/index.ts'
@@ -30,8 +29,6 @@ export interface RemoteHost {
   /** The URL that opens the host's web UI through the SSH tunnel. It includes the access token. */
   readonly uiUrl: string
   readonly client: Client
-  /** Opens another RPC connection to the host. Throws AppError `rpc.disconnected` if the host is not responding. */
-  openTransport(): Promise<RpcTransport>
   close(): void
 }
 
@@ -153,23 +150,16 @@ export async function connectRemoteHost(host: Host, signal: AbortSignal): Promis
     for (const socket of sockets) socket.destroy()
   }
   const address = `127.0.0.1:${localPort}`
-  const connectTransport = async (connectSignal: AbortSignal): Promise<RpcTransport> => {
+  try {
     const webSocket = new WebSocket(`ws://${address}/wire`, ['swarmdeck', `swarmdeck.token.${token}`])
     const transport = createSocketTransport(webSocket, PING_INTERVAL_MS)
-    await once(webSocket, 'open', { signal: connectSignal })
-    return transport
-  }
-  try {
+    await once(webSocket, 'open', { signal })
     return {
       name: lines.first('name') || host.address,
       account: lines.first('account') || 'root',
       key: lines.first('key') || null,
       uiUrl: `http://${address}/#token=${token}`,
-      client: createClient(contract, await connectTransport(signal)),
-      openTransport: () =>
-        connectTransport(AbortSignal.timeout(CONNECT_TIMEOUT_MS)).catch((cause: unknown) => {
-          throw new AppError('rpc.disconnected', `Swarmdeck on ${host.address} is not responding.`, { cause })
-        }),
+      client: createClient(contract, transport),
       close,
     }
   } catch (cause) {

@@ -1,5 +1,5 @@
 // Shows the status of the always-on host, a Swarmdeck instance that runs on a server. The user can install,
-// update and uninstall that instance, switch to it, and move clusters to it.
+// update and uninstall that instance, open its pages, and move clusters to it.
 import { Button } from '@mantine/core'
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
@@ -19,7 +19,6 @@ import { AttachHostDialog } from './AttachHostDialog.tsx'
 import { openUninstallDialog, openUpdateDialog } from './HostTaskDialogs.tsx'
 import { openInstallDialog } from './InstallHostDialog.tsx'
 import { MoveClustersDialog } from './MoveClustersDialog.tsx'
-import { useSwitchHost } from './useSwitchHost.ts'
 import classes from './AlwaysOn.module.css'
 
 export function AlwaysOnPanel() {
@@ -65,7 +64,7 @@ function HostDetails({
 }) {
   const client = useClient()
   const cache = useQueryClient()
-  const switchHost = useSwitchHost()
+  const open = useMutation({ mutationFn: () => client.alwaysOn.open(), onError: notifyError })
   const detach = useMutation({
     mutationFn: () => client.alwaysOn.detach(),
     onError: notifyError,
@@ -104,7 +103,13 @@ function HostDetails({
               ]),
         ]}
       />
-      {error !== null && <ErrorNotice error={error} />}
+      {error === null ? (
+        <p>
+          To manage the tokens, heartbeat, credentials and other clusters of {name}, open it in your browser.
+        </p>
+      ) : (
+        <ErrorNotice error={error} />
+      )}
       <div className={classes.buttons}>
         {isOutdated && <Button onClick={() => openUpdateDialog(name, 'Update')}>Update host…</Button>}
         {error?.code === 'port.closed' && (
@@ -113,11 +118,12 @@ function HostDetails({
           </Button>
         )}
         <Button
-          variant={isOutdated ? 'default' : 'filled'}
+          variant="default"
           disabled={running === null}
-          onClick={() => switchHost(name)}
+          loading={open.isPending}
+          onClick={() => open.mutate()}
         >
-          Switch to {name}
+          Open in browser
         </Button>
         <Button variant="default" disabled={running === null} onClick={move}>
           Move clusters and rules to host…

@@ -3,11 +3,10 @@
 import { useQuery } from '@tanstack/react-query'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { appInfoQuery, backgroundQuery } from '../../api/queries.ts'
-import { useActiveHost } from '../../api/activeHost.ts'
 
 export function useCanAttachHost(): boolean {
   const client = useClient()
   const role = useQuery(appInfoQuery(client)).data?.role
   const { data } = useQuery(backgroundQuery(client))
-  return useActiveHost() === null && role === 'admin' && data !== undefined && data.alwaysOn?.here !== true
+  return role === 'admin' && data !== undefined && data.alwaysOn?.here !== true
 }

@@ -3,12 +3,10 @@ import { memo, useEffect, useRef } from 'react'
 import { NavigationType, Outlet, useLocation, useMatch, useNavigationType } from 'react-router'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { ClusterContext, useLiveCluster, useTransportStatus } from '../../api/clusterHooks.ts'
-import { useActiveHost } from '../../api/activeHost.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
 import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
 import typography from '../../ui/typography.module.css'
-import { HostSwitcherBar } from '../alwaysOnHost/HostSwitcherBar.tsx'
-import { HostUnreachable } from './HostUnreachable.tsx'
+import { HostOfferBar } from '../alwaysOnHost/HostOfferBar.tsx'
 import { ConnectionDialogs } from '../connections/ConnectionDialogs.tsx'
 import { DesktopEvents } from '../desktop/DesktopEvents.tsx'
 import { OperationsTray } from '../operations/OperationsTray.tsx'
@@ -42,9 +40,6 @@ interface FrameLayoutProps {
 /** Memoized, so that it does not rerender on every URL change, such as each keystroke in a filter. */
 const FrameLayout = memo(function FrameLayout({ connectionId, isSetup }: FrameLayoutProps) {
   const transport = useTransportStatus()
-  const host = useActiveHost()
-  if (host !== null && (transport.state === 'connecting' || transport.state === 'refused'))
-    return <HostUnreachable host={host} />
   if (transport.state === 'refused') return <TokenRefused error={transport.error} />
   return (
     <DialogProvider>
@@ -53,7 +48,7 @@ const FrameLayout = memo(function FrameLayout({ connectionId, isSetup }: FrameLa
           <a href="#content" className={classes.skip} onClick={focusContent}>
             Skip to the content
           </a>
-          <HostSwitcherBar />
+          <HostOfferBar />
           <ClusterRail current={connectionId} />
           {isSetup ? (
             // The setup wizard has its own header and footer.

@@ -1,32 +1,25 @@
 // Warns that the page has lost its connection to the Swarmdeck backend.
 import { Button } from '@mantine/core'
 import { useApi } from '../../api/ApiProvider.tsx'
-import { useLiveValue, useTransportStatus } from '../../api/clusterHooks.ts'
-import { liveValue } from '../../api/liveValue.ts'
-import { useActiveHost } from '../../api/activeHost.ts'
+import { useTransportStatus } from '../../api/clusterHooks.ts'
 import { Countdown } from './Countdown.tsx'
 import { Banner } from '../../ui/notice/Banner.tsx'
-
-const noError = liveValue(null)
 
 export function BackendLostBanner() {
   const api = useApi()
   const transport = useTransportStatus()
-  const host = useActiveHost()
-  const hostError = useLiveValue(host?.error ?? noError)
   if (transport.state !== 'lost') return null
   return (
     <Banner
       status="bad"
-      {...(hostError !== null && { detail: `${hostError.message} ${hostError.hint}` })}
       actions={
         <Button size="xs" onClick={api.reconnect}>
           Try now
         </Button>
       }
     >
-      <b>This page lost its connection to {host?.name ?? 'Swarmdeck'}.</b> The data may be outdated, and you
-      cannot make changes until the page reconnects.
+      <b>This page lost its connection to Swarmdeck.</b> The data may be outdated, and you cannot make changes
+      until the page reconnects.
       {transport.nextTryAt !== null && (
         <span aria-live="off">
           {' '}

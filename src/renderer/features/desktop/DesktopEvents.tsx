@@ -2,15 +2,13 @@
 import { Button, useMantineColorScheme } from '@mantine/core'
 import { notifications } from '@mantine/notifications'
 import { spotlight } from '@mantine/spotlight'
-import { useContext, useEffect, useEffectEvent } from 'react'
+import { useEffect, useEffectEvent } from 'react'
 import { useNavigate } from 'react-router'
 import type { DesktopEvent } from '../../../shared/contract/desktop.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useDesktop, type DesktopClient } from '../../api/desktop.ts'
 import { keepStreamOpen } from '../../api/keepStreamOpen.ts'
-import { useActiveHost } from '../../api/activeHost.ts'
-import { useSwitchHost } from '../alwaysOnHost/useSwitchHost.ts'
-import { ConnectionDialogsContext } from '../connections/connectionDialogsContext.ts'
+import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
 import { notifyError } from '../../ui/notice/notifyError.ts'
 import { openPalette } from '../../ui/navigation/openPalette.ts'
 import { useStartSetup } from '../setup/useStartSetup.ts'
@@ -22,8 +20,6 @@ const SAVED_NOTICE_MS = 10_000
 
 export function DesktopEvents() {
   const desktop = useDesktop()
-  const host = useActiveHost()
-  const switchHost = useSwitchHost()
   const navigate = useNavigate()
   const runCommand = useMenuCommands()
 
@@ -31,10 +27,8 @@ export function DesktopEvents() {
     switch (event.kind) {
       case 'menu':
         return runCommand(event.command)
-      case 'showCluster': {
-        const page = address.overview(event.connectionId)
-        return host === null ? void navigate(page) : switchHost(null, page)
-      }
+      case 'showCluster':
+        return void navigate(address.overview(event.connectionId))
       case 'download':
         return notifyDownload(event, client)
       case 'notificationRefused':
@@ -80,20 +74,9 @@ function keepFocusAfterAltShortcuts(): () => void {
 function useMenuCommands(): (command: EventOf<'menu'>['command']) => void {
   const navigate = useNavigate()
   const setup = useStartSetup()
-  const host = useActiveHost()
-  // Null while the window is connecting to an always-on host (Swarmdeck running on a server), because the
-  // pages and dialogs are not mounted yet.
-  const dialogs = useContext(ConnectionDialogsContext)
+  const dialogs = useConnectionDialogs()
   return (command) => {
     if (command === 'manual') return openManual()
-    if (dialogs === null) {
-      notifications.show({
-        id: 'host-not-connected',
-        title: `Not connected to ${host?.name ?? 'the always-on host'}`,
-        message: 'Wait for the connection, or switch to the clusters on this computer.',
-      })
-      return
-    }
     const commands: Record<typeof command, () => unknown> = {
       settings: () => navigate(address.settings),
       addCluster: () => dialogs.add(),

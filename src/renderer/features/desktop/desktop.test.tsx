@@ -6,9 +6,6 @@ import { describe, expect, it, vi } from 'vitest'
 import type { DesktopEvent } from '../../../shared/contract/desktop.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { useDesktop } from '../../api/desktop.ts'
-import { liveValue } from '../../api/liveValue.ts'
-import { ActiveHostContext } from '../../api/activeHost.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
 import { renderCluster, type FakeHandlers } from '../../../testing/renderer/renderCluster.tsx'
 import { PathInput } from '../../ui/form/PathInput.tsx'
 import { DesktopEvents } from './DesktopEvents.tsx'
@@ -75,13 +72,6 @@ describe('PathInput', () => {
       <PathInput kind="file" label="Key" placeholder="~/.ssh/id_ed25519" value={path} onChange={setPath} />
     )
   }
-  function OnAlwaysOnHost() {
-    return (
-      <ActiveHostContext value={{ name: 'ops', localClient: useClient(), error: liveValue(null) }}>
-        <KeyField />
-      </ActiveHostContext>
-    )
-  }
   const browse = () => userEvent.click(screen.getByRole('button', { name: 'Browse…' }))
 
   it('uses the path from the file picker, and keeps the current path if the picker is canceled', async () => {
@@ -108,11 +98,8 @@ describe('PathInput', () => {
     expect(await screen.findByDisplayValue('/keys/prod')).toBeInTheDocument()
   })
 
-  it.each([
-    ['in a browser', <KeyField key="field" />, false],
-    ['while an always-on host is shown', <OnAlwaysOnHost key="field" />, true],
-  ])('has no button %s', (_case, field, isDesktop) => {
-    renderCluster(field, { isDesktop })
+  it('has no button in a browser', () => {
+    renderCluster(<KeyField />)
     expect(screen.getByLabelText('Key')).toBeInTheDocument()
     expect(screen.queryByRole('button')).toBeNull()
   })

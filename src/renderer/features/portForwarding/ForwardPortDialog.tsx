@@ -7,13 +7,11 @@ import type { PortForward } from '../../../shared/model/containers/portForward.t
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useActiveHost } from '../../api/activeHost.ts'
 import { ConfirmForm } from '../../ui/dialog/ConfirmForm.tsx'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { mapErrorToFields } from '../../ui/form/validation.ts'
 import { openDialog } from '../../ui/dialog/openDialog.tsx'
-import { useSwitchHost } from '../alwaysOnHost/useSwitchHost.ts'
 import { localAddress } from './localAddress.ts'
 import classes from './Forwards.module.css'
 
@@ -28,27 +26,8 @@ interface OpenPortOptions {
 
 export function openForwardPortDialog(options: OpenPortOptions): void {
   openDialog(`Forward a port to ${options.service.name}`, ({ close }) => (
-    <LocalOnlyPortForm {...options} onClose={close} />
+    <OpenPortForm {...options} onClose={close} />
   ))
-}
-
-/**
- * If the window is connected to Swarmdeck on a server, asks the user to switch to this computer before
- * showing the form. A port opened by the server would listen on its loopback interface, which the user cannot
- * reach.
- */
-function LocalOnlyPortForm(props: OpenPortOptions & { readonly onClose: () => void }) {
-  const host = useActiveHost()
-  const switchHost = useSwitchHost()
-  if (host === null) return <OpenPortForm {...props} />
-  return (
-    <ConfirmForm
-      intro={`This window is connected to ${host.name}, so the port would open on that host. To open the port locally, switch to this computer.`}
-      confirm="Switch to this computer"
-      onClose={props.onClose}
-      onConfirm={() => switchHost(null)}
-    />
-  )
 }
 
 const invalidPortMessage = 'Enter a number from 1 to 65535.'

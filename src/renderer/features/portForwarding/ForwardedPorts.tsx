@@ -5,7 +5,6 @@ import { useEffect, useState } from 'react'
 import type { PortForward } from '../../../shared/model/containers/portForward.ts'
 import { useApi } from '../../api/ApiProvider.tsx'
 import { keepStreamOpen } from '../../api/keepStreamOpen.ts'
-import { useActiveHost } from '../../api/activeHost.ts'
 import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import { notifyError } from '../../ui/notice/notifyError.ts'
 import { localAddress } from './localAddress.ts'
@@ -13,7 +12,6 @@ import classes from './Forwards.module.css'
 
 export function ForwardedPorts() {
   const { client, transportStatus } = useApi()
-  const host = useActiveHost()
   const [forwards, setForwards] = useState<readonly PortForward[]>([])
   useEffect(
     () =>
@@ -42,15 +40,9 @@ export function ForwardedPorts() {
             <span title={forward.error?.message}>
               {forward.name}, port {forward.port}
             </span>
-            {host === null ? (
-              <a href={localAddress(forward)} target="_blank" rel="noreferrer">
-                127.0.0.1:{forward.localPort}
-              </a>
-            ) : (
-              <span>
-                127.0.0.1:{forward.localPort} on {host.name}
-              </span>
-            )}
+            <a href={localAddress(forward)} target="_blank" rel="noreferrer">
+              127.0.0.1:{forward.localPort}
+            </a>
             <ActionIcon
               size="xs"
               aria-label={`Close port ${forward.port} of ${forward.name}`}

@@ -3,7 +3,6 @@ import { Autocomplete, Button, TextInput, type TextInputProps } from '@mantine/c
 import { useMutation } from '@tanstack/react-query'
 import { useDesktop, type DesktopClient } from '../../api/desktop.ts'
 import { errorData } from '../../api/keepStreamOpen.ts'
-import { useActiveHost } from '../../api/activeHost.ts'
 
 export interface PathInputProps extends Pick<TextInputProps, 'description' | 'error' | 'placeholder'> {
   readonly kind: 'file' | 'folder'
@@ -16,10 +15,9 @@ export interface PathInputProps extends Pick<TextInputProps, 'description' | 'er
   readonly 'data-autofocus'?: boolean | undefined
 }
 
-/** Returns the native file picker, or null in a browser or while connected to a remote Swarmdeck host. */
+/** Returns the native file picker, or null in a browser. */
 export function usePathChooser(): DesktopClient['choosePath'] | null {
-  const desktop = useDesktop()
-  return useActiveHost() === null && desktop !== null ? desktop.client.choosePath : null
+  return useDesktop()?.client.choosePath ?? null
 }
 
 const BUTTON_WIDTH_PX = 76

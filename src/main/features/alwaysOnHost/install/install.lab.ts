@@ -3,22 +3,20 @@
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
 import { startNodeRegistry } from '../../../../../e2e/lab/nodeRegistry.ts'
 import { ensureBuilt } from '../../../../../scripts/ensureBuilt.ts'
 import { root } from '../../../../../scripts/nodeVersion.mjs'
-// oxlint-disable-next-line no-restricted-imports -- the test reaches the host in the same way as the window
-import { createRelayedTransport } from '../../../../renderer/api/relayedTransport.ts'
 import { contract, type Client } from '../../../../shared/contract/index.ts'
 import { endpoint } from '../../../../shared/model/connection.ts'
-import { createClient } from '../../../../shared/rpc/client.ts'
 import { localClient } from '../../../../shared/rpc/localClient.ts'
 import type { OperationStep } from '../../../../shared/state/operation.ts'
 import { waitForEnd } from '../../../../testing/alwaysOnHost/hostFixture.ts'
 import { keychain } from '../../../../testing/appFixture.ts'
 import { connectTestApp, type LabApp } from '../../../../testing/lab/labApp.ts'
 import { version } from '../../../core/version.ts'
+import { HostConnection } from '../hostConnection.ts'
 import { readRules } from '../ruleHandover.ts'
 
 const WAIT = { timeout: 120_000, interval: 500 }
@@ -81,9 +79,11 @@ describe.skipIf(!canStartLab)('installing the always-on host', { timeout: TIMEOU
   }
 
   async function openHost() {
-    const transport = await createRelayedTransport(client, 'node2', () => {})(lab.context.signal)
-    onTestFinished(() => transport.close())
-    const host = createClient(contract, transport)
+    const use = vi.spyOn(HostConnection.prototype, 'use')
+    await client.alwaysOn.get()
+    const connection = use.mock.contexts.find((each) => each instanceof HostConnection)!
+    use.mockRestore()
+    const host = await connection.use(async (remote) => remote.client)
     return { host, remoteId: (await host.connections.list())[0]!.id }
   }
 

@@ -71,6 +71,5 @@ export const asRemoteHost = (client: Client, name: string, deps: AccessDeps): Re
         })),
     },
   },
-  openTransport: () => Promise.reject(new Error('An app in this process has no transport.')),
   close: () => {},
 })
