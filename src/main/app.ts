@@ -57,6 +57,8 @@ import { waitAtMost } from '../shared/util/withTimeout.ts'
 
 export interface App {
   readonly handlers: Handlers
+  /** Like `handlers`, but they include the always-on host's rules, alerts, backups and operations. */
+  readonly windowHandlers: Handlers
   /** Authenticates personal access tokens. */
   readonly people: Pick<TokenStore, 'authenticate'>
   readonly receiveWebhook: ReceiveWebhook
@@ -339,11 +341,10 @@ export async function createApp(deps: AppDeps): Promise<App> {
   )
   let closed: Promise<CloseResult> | null = null
   const finished = new AbortController()
+  const shutdown = { started: core.work.signal, finished: finished.signal }
   return {
-    handlers: guardHandlers(contract, demoRules.handlers, {
-      started: core.work.signal,
-      finished: finished.signal,
-    }),
+    handlers: guardHandlers(contract, demoRules.handlers, shutdown),
+    windowHandlers: guardHandlers(contract, alwaysOn.route(demoRules.handlers), shutdown),
     people: people.people,
     receiveWebhook: apps.receiveWebhook,
     countUnsavedDrafts: drafts.countUnsaved,

@@ -60,9 +60,9 @@ export async function openApplication(
   const windowContract = { ...contract, ...desktopContract }
   return {
     ...application,
-    client: localClient(contract, application.handlers, caller),
+    client: localClient(contract, application.windowHandlers, caller),
     serve: (transport, desktopHandlers) =>
-      void serve(windowContract, { ...application.handlers, ...desktopHandlers }, transport, caller, {
+      void serve(windowContract, { ...application.windowHandlers, ...desktopHandlers }, transport, caller, {
         onInternalError,
       }),
   }

@@ -34,9 +34,15 @@ export class HostConnection {
   readonly #core: Pick<Core, 'deps' | 'store' | 'openHost'>
   #connected: Promise<OpenConnection> | null = null
   #isDisposed = false
+  readonly #listeners: Array<() => void> = []
 
   constructor(core: Pick<Core, 'deps' | 'store' | 'openHost'>) {
     this.#core = core
+  }
+
+  /** Fires after a host is attached or detached. */
+  onChange(listener: () => void): void {
+    this.#listeners.push(listener)
   }
 
   chosen(): ConfiguredHost | null {
@@ -132,12 +138,14 @@ export class HostConnection {
     )
     secrets.forgetAll(owners.alwaysOn)
     await secrets.saveAll(owners.alwaysOn, credentials)
+    for (const listener of this.#listeners) listener()
   }
 
   async detach(): Promise<void> {
     const { database, secrets } = this.#core.store
     withStoreErrors('forget the always-on host', () => database.prepare('DELETE FROM always_on_host').run())
     secrets.forgetAll(owners.alwaysOn)
+    for (const listener of this.#listeners) listener()
     await this.close()
   }
 
