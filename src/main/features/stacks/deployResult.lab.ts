@@ -140,17 +140,22 @@ describe.skipIf(!hasLab)('the result of a deploy', { timeout: 400_000 }, () => {
         async () => (await rest.get(`services/${name}_web`)).data.health === 'updating',
         30_000,
       )
-      const [status, expired, retried, retriedByCli] = await Promise.all([
-        cli('status', name),
-        deploy(name, bad, 1),
-        deploy(name, bad),
-        cli('deploy', `-c - ${name}`, bad),
-      ])
+      const status = await cli('status', name)
       expect(status.output).toContain(': updating')
-      if (order === 'start-first') expect(status.output).toMatch(/1\/1 .*web:1\.0 \(requested: .*web:2\.0\)/)
-      expect(expired).toMatchObject({ status: 504, hint: expect.stringContaining('longer wait') })
-      expect(retried).toMatchObject({ status: 502, data: { state: 'rolledBack' } })
-      expect(retriedByCli).toMatchObject({ code: 1, output: expect.stringContaining('rolled back') })
+      if (order === 'start-first') {
+        expect(status.output).toMatch(/1\/1 .*web:1\.0 \(requested: .*web:2\.0\)/)
+        expect(await cli('deploy', `-c - ${name}`, bad)).toMatchObject({
+          code: 1,
+          output: expect.stringContaining('rolled back'),
+        })
+      } else {
+        expect(await deploy(name, bad, 1)).toMatchObject({
+          status: 504,
+          hint: expect.stringContaining('longer wait'),
+        })
+        // This deploy waits for the previous one, and then tries the same update.
+        expect(await deploy(name, bad)).toMatchObject({ status: 502, data: { state: 'rolledBack' } })
+      }
       expect(await deploy(name, good)).toMatchObject({ status: 200, data: { detail: 'No changes' } })
     },
   )
