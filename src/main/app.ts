@@ -123,6 +123,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
         follow: (feed, engine) => {
           const stops = [
             lateBindings.stacks.get().sharedHistory.follow(id, feed),
+            lateBindings.alwaysOn.get().markers.follow(id, feed),
             recorder.follow(feed, engine),
           ]
           return () => stops.forEach((stop) => stop())
@@ -154,7 +155,10 @@ export async function createApp(deps: AppDeps): Promise<App> {
   lateBindings.metrics.set(metrics)
   const registries = createRegistriesFeature(core)
   const cluster = createClusterFeature(core)
-  const setup = createSetupFeature(core, { run })
+  const setup = createSetupFeature(core, {
+    run,
+    hostAccess: (id) => lateBindings.alwaysOn.get().hostAccess(id),
+  })
   const storage = createStorageFeature(core, { tools })
   const stacks = createStacksFeature(core, {
     logins: registries.logins,
@@ -176,6 +180,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
   const siteChecks = createSiteChecksFeature(core, repeatingTools)
   const apps = createAppsFeature(core, {
     checkApp: siteChecks.checkApp,
+    appsOnHost: (id) => lateBindings.alwaysOn.get().appsOnHost(id),
     git: stacks.git,
     logins: registries.logins,
     stacks: stacks.stacks,
@@ -210,6 +215,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
       ...backups.failures(id),
       ...lateBindings.alwaysOn.get().failures(id),
     ],
+    isSentByHost: (...args) => lateBindings.alwaysOn.get().hostAlerts.isSentByHost(...args),
     selfChecks: () => lateBindings.alwaysOn.get().selfChecks(),
   })
   const automation = createAutomationFeature(core, {
@@ -217,6 +223,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     alerts: alerts.store,
     metrics: metrics.metrics,
     commits: stacks.findBranchChanges,
+    rulesOnHost: (id) => lateBindings.alwaysOn.get().rulesOnHost(id),
   })
   lateBindings.automation.set(automation)
   const drafts = createDraftsFeature(core, { operations: operations.operations })
@@ -255,12 +262,15 @@ export async function createApp(deps: AppDeps): Promise<App> {
         : [...stacks.findRepositoryOwners(id), ...apps.findRepositoryOwners(id)],
   })
   const alwaysOn = createAlwaysOnFeature(core, {
+    hostSummaries: backups.hostSummaries,
     localClient: () => localClient(contract, lateBindings.all.get().handlers, core.self),
     stacks: stacks.stacks,
     savedCredentials: registries.savedCredentials,
     adoptCredentials: registries.adoptLogin,
     journal: operations.journal,
     rules: ruleTransfer(store.database),
+    listOperations: () => operations.operations.list(),
+    alertStore: alerts.store,
     run,
     createApp,
   })
@@ -369,7 +379,9 @@ export async function createApp(deps: AppDeps): Promise<App> {
         ? 0
         : sum(connected, (id) => automation.countEnabled(id) + apps.countUnattended(id)),
       monitoredClusters: alerts.store.settings().rules.some(({ on }) => on) ? connected.length : 0,
-      openAlerts: sum([...saved, NO_CLUSTER], (id) => alerts.store.countOpen(id, Date.now())),
+      openAlerts:
+        sum([...saved, NO_CLUSTER], (id) => alerts.store.countOpen(id, Date.now())) +
+        alwaysOn.hostAlerts.countOpen(Date.now()),
     }
   }
 

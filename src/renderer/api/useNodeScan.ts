@@ -24,6 +24,8 @@ export interface NodeScanOptions<T> {
   readonly read: (client: Client, signal: AbortSignal) => AsyncIterable<T>
   /** A prefix such as `volume.`. Any action whose `kind` starts with it invalidates the data. */
   readonly changedBy: string
+  /** A new value starts a new scan. */
+  readonly refreshKey?: string
   /** Null disables polling. */
   readonly intervalMs: number | null
 }
@@ -32,6 +34,7 @@ export function useNodeScan<T extends { readonly ended: boolean }>({
   connectionId,
   read,
   changedBy,
+  refreshKey = '',
   intervalMs,
 }: NodeScanOptions<T>): NodeScan<T> {
   const client = useClient()
@@ -51,7 +54,7 @@ export function useNodeScan<T extends { readonly ended: boolean }>({
     .join()
   // This value changes after a manual refresh or a finished action. The effect then reruns and starts a new
   // scan.
-  const trigger = `${refreshCount} ${finishedActionIds}`
+  const trigger = `${refreshCount} ${refreshKey} ${finishedActionIds}`
   useEffect(() => {
     const stop = new AbortController()
     const onStart = (): void => setState((previous) => ({ ...previous, isReading: true }))

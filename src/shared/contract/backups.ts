@@ -98,7 +98,15 @@ export const backupsContract = {
    * Throws AppError `input.invalid` if a setting is wrong or the passphrase cannot decrypt any existing
    * backup, and `object.name` if the name is taken. `ssh.*` errors are rethrown.
    */
-  saveDestination: command(destinationDraft.extend({ isNew: z.boolean() }), backupDestination, admin),
+  saveDestination: command(
+    destinationDraft.extend({
+      isNew: z.boolean(),
+      /** Adds a new destination to the always-on host of the cluster with this connection ID. Only the window can. */
+      hostOf: reference.optional(),
+    }),
+    backupDestination,
+    admin,
+  ),
   /** The backups at the destination are not deleted. Throws AppError `object.inUse` if a rule uses the destination. */
   removeDestination: command(z.object({ name: destinationName }), z.void(), admin),
 }

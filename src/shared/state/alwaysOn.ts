@@ -31,9 +31,14 @@ export const alwaysOnMove = z.object({
   /** Names of the rules that will run on the host instead of this computer. */
   rules: z.array(z.string()),
   /** Rules that cannot move because they depend on this computer. `why` gives the reason and a fix. */
-  staying: z.array(z.object({ name: z.string(), why: z.string(),
-/** Set if the rule is on, and backs up to a destination on this computer. */
-backup: z.object({ ruleId: z.string(), destination: z.string() }).optional() })),
+  staying: z.array(
+    z.object({
+      name: z.string(),
+      why: z.string(),
+      /** Set if the rule is on, and backs up to a destination on this computer. */
+      backup: z.object({ ruleId: z.string(), destination: z.string() }).optional(),
+    }),
+  ),
   /**
    * Stacks whose original revisions are copied, because a rule needs their private values. The host reads other stacks
    * from the swarm.

@@ -58,6 +58,7 @@ export const dataWithBackups = clusterData.extend({
    * - `unreached`: the node that has the data is unreachable.
    * - `unused`: old backups exist, but the data is gone, not in use, included in a database dump, or in
    *   another swarm.
+   * - `unknown`: the always-on host has not reported its backups. The REST API never returns this state.
    */
   state: z.enum([
     'none',
@@ -66,6 +67,7 @@ export const dataWithBackups = clusterData.extend({
     'undersized',
     'unreached',
     'outOfDate',
+    'unknown',
     'backedUp',
     'excluded',
     'unused',
@@ -90,6 +92,10 @@ export type DataWithBackups = z.infer<typeof dataWithBackups>
 
 /** A destination's last known state. If it is unreachable, the counts come from the last successful listing. */
 export const destinationState = backupDestination.extend({
+  /** The name of the always-on host, if it has the destination. The REST API never sets it. */
+  host: z.string().optional(),
+  /** True if this computer does not have the destination. */
+  isHostOnly: z.boolean().optional(),
   seenAt: z.iso.datetime().nullable(),
   problem: appErrorData.nullable(),
   /** The number of backups, across all clusters. */
@@ -119,5 +125,7 @@ export const backupOverview = z.object({
   unsupported: z.array(unsupportedMount),
   destinations: z.array(destinationState),
   ended: z.boolean(),
+  /** The name of the always-on host, if its backups are missing or listed as last seen. The REST API never sets it. */
+  missingHost: z.string().optional(),
 })
 export type BackupOverview = z.infer<typeof backupOverview>

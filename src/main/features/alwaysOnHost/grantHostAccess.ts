@@ -10,7 +10,6 @@ import type { Client } from '../../../shared/contract/index.ts'
 import { authorizeOnDestination, usesKeyAuth, type AccessDeps } from './authorizeHost.ts'
 import type { EndpointSecrets } from '../../core/store/endpointSecrets.ts'
 import { owners } from '../../core/store/secrets.ts'
-import { waitUntil } from '../../core/jobs/waitUntil.ts'
 import type { RemoteHost } from './remoteHost.ts'
 import type { DestinationMatch } from './matchDestinations.ts'
 
@@ -38,7 +37,7 @@ export const resolveDestinations = async (client: Client, deps: AccessDeps) =>
 
 /** Saves a backup destination on the always-on host, which tests it first. */
 export async function addDestination(
-  { destination: { name, place: location, encrypted, incremental }, remoteName }: DestinationMatch,
+  { destination: { name, place: location, encrypted, incremental }, remoteName, state }: DestinationMatch,
   remote: RemoteHost,
   deps: AccessDeps,
   signal: AbortSignal,
@@ -49,7 +48,7 @@ export async function addDestination(
   if (encrypted && passphrase === undefined)
     throw new AppError('input.invalid', 'The backup destination’s passphrase is not stored on this computer.')
   await authorizeOnDestination({ name, place: location }, remote, deps, signal)
-  const draft = { name: remoteName, place: location, passphrase, incremental, isNew: true }
+  const draft = { name: remoteName, place: location, passphrase, incremental, isNew: state !== 'found' }
   const overrides =
     location.kind === 'ssh'
       ? { place: await toRemoteLocation(location, secrets.forEndpoint(owner, location.endpoint), deps) }
@@ -98,14 +97,19 @@ async function trustIfKnownLocally(
   error: unknown,
   remote: RemoteHost,
   { transportDeps }: AccessDeps,
+  server: RouteHop | undefined,
 ): Promise<boolean> {
   if (!(error instanceof AppError) || error.code !== 'ssh.hostKeyUnknown') return false
   const { data: at } = unknownKey.safeParse(error.details)
   if (at === undefined) return false
-  const pinned = transportDeps.pinnedElsewhere?.(at.host, at.port) ?? []
-  const record = await readHostKeyRecord(at, transportDeps, pinned)
   const key = parseHostKey(Buffer.from(at.key.split(' ')[1] ?? '', 'base64'))
-  if (record.verdict(key).kind !== 'known') return false
+  const isKnownAs = async (target: Parameters<typeof readHostKeyRecord>[0], saved?: RouteHop) => {
+    const pins = [...(transportDeps.pinnedElsewhere?.(target.host, target.port) ?? [])]
+    if (saved?.hop.hostKey) pins.push(saved.hop.hostKey)
+    const record = await readHostKeyRecord(target, transportDeps, pins, saved?.settings.knownHostsFiles)
+    return record.verdict(key).kind === 'known'
+  }
+  if (!(await isKnownAs(at)) && !(server && (await isKnownAs(server.knownAs, server)))) return false
   await remote.client.connections.trustHostKey({ ...at, remember: 'app' })
   return true
 }
@@ -113,49 +117,19 @@ async function trustIfKnownLocally(
 /**
  * Runs `attempt`. If it fails on an unknown SSH host key that this computer trusts, copies the key to the
  * always-on host and retries.
+ * @param server this computer's route to the same server, which the host may reach at another address
  */
 export async function withHostKeyTrust<T>(
   attempt: () => Promise<T>,
   remote: RemoteHost,
   deps: AccessDeps,
+  server?: RouteHop,
 ): Promise<T> {
   for (;;) {
     try {
       return await attempt()
     } catch (error) {
-      if (!(await trustIfKnownLocally(error, remote, deps))) throw error
+      if (!(await trustIfKnownLocally(error, remote, deps, server))) throw error
     }
-  }
-}
-
-/**
- * Copies the SSH host keys of the nodes to the always-on host, if this computer already trusts them. The
- * user must confirm any other keys on the Nodes page.
- */
-export async function trustNodes(
-  connectionId: string,
-  remote: RemoteHost,
-  deps: AccessDeps,
-  signal: AbortSignal,
-): Promise<void> {
-  const test = () => remote.client.nodes.testLink({ connectionId }, { signal })
-  try {
-    // The always-on host has only just connected, so it may not know the nodes yet.
-    const links = await waitUntil({
-      read: test,
-      isDone: ({ length }) => length > 0,
-      intervalMs: 500,
-      signal,
-      attemptAfterAbort: true,
-    })
-    const failed = links.flatMap(({ state }) => (state.state === 'failed' ? [state.error] : []))
-    const trusted = await Promise.all(
-      failed.map((error) => trustIfKnownLocally(AppError.fromData(error), remote, deps)),
-    )
-    if (trusted.includes(true)) await test()
-  } catch (error) {
-    deps.transportDeps.log('info', 'The always-on host’s connections to the nodes could not be tested', {
-      error: String(error),
-    })
   }
 }

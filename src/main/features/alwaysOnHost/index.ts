@@ -5,7 +5,8 @@ import type { Client, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { asAppError } from '../../../shared/rpc/dispatch.ts'
 import type { RunAction } from '../../core/actions/acceptedAction.ts'
-import type { SelfChecks } from '../alerts/index.ts'
+import type { AlertStore, SelfChecks } from '../alerts/index.ts'
+import type { HostSummaries } from '../backups/index.ts'
 import type { Core } from '../../core/core.ts'
 import { openInBrowser } from '../../core/platform/openInBrowser.ts'
 import type { Registries } from '../registries/index.ts'
@@ -31,8 +32,16 @@ import type { TransferSource } from './install/returnRules.ts'
 import type { CreateApp } from './install/scratchApp.ts'
 import { NO_HOST } from '../../../shared/state/clusterHost.ts'
 import { watchChanges } from '../../core/jobs/watchChanges.ts'
+import type { Operation } from '../../../shared/state/operation.ts'
+import { HostMarkers } from './hostMarkers.ts'
+import { createAccessSteps } from './nodeAccess/accessSteps.ts'
+import { WatchedClusters } from './watchedClusters.ts'
+import { HostAlerts } from './routing/alerts/hostAlerts.ts'
 import { HostLink } from './routing/hostLink.ts'
 import { routeHandlers } from './routing/index.ts'
+import type { DataMove } from '../../core/actions/actionTools.ts'
+import { createHostDeploys } from './routing/hostDeploys.ts'
+import { HostRules } from './routing/hostRules.ts'
 
 export type { TransferSource }
 export type { RuleTransfer } from './ruleHandover.ts'
@@ -41,14 +50,18 @@ const POLL_INTERVAL_MS = 5_000
 const PLAN_TIMEOUT_MS = 60_000
 /** The delay between attempts to resume a move. It is long because each attempt adds an audit log entry. */
 const RESUME_RETRY_DELAY_MS = 5 * 60_000
+const NODE_CHANGES = new Set(['swarm.addMachines', 'swarm.removeMachines', 'node.remove', 'node.update'])
 
 interface AlwaysOnFeatureDeps
   extends Pick<MoveDeps, 'stacks' | 'savedCredentials'>, Pick<HandoverDeps, 'journal' | 'rules'> {
   /** An API client for this Swarmdeck process. */
   readonly localClient: () => Client
   readonly adoptCredentials: Registries['adopt']
+  readonly alertStore: AlertStore
   readonly run: RunAction
+  readonly listOperations: () => readonly Operation[]
   readonly createApp: CreateApp
+  readonly hostSummaries: HostSummaries
 }
 
 export function createAlwaysOnFeature(
@@ -60,8 +73,11 @@ export function createAlwaysOnFeature(
     adoptCredentials,
     journal,
     rules,
+    alertStore,
     run,
+    listOperations,
     createApp,
+    hostSummaries,
   }: AlwaysOnFeatureDeps,
 ) {
   const { deps, store, openHost, wake, work } = core
@@ -81,9 +97,29 @@ export function createAlwaysOnFeature(
     handovers,
   })
   const tasks = new HostTasks(core)
-  const moves = new Moves(hostConnection, getMoveDeps, assertIdle)
+  const moves = new Moves(hostConnection, getMoveDeps, assertIdle, (id) => void watched.onMoved(id))
   const isBusy = (): boolean => moves.isRunning || tasks.isRunning
   const link = new HostLink(core, hostConnection, isBusy)
+  const markers = new HostMarkers(core.clusters, () => link.notify())
+  link.findMarker = (id) => markers.get(id)
+  const watched: WatchedClusters = new WatchedClusters(core, {
+    link,
+    hostConnection,
+    markers,
+    isChanging: (id) =>
+      isBusy() ||
+      listOperations().some(
+        ({ connectionId, state, action }) =>
+          connectionId === id && state === 'running' && NODE_CHANGES.has(action.kind),
+      ),
+  })
+  const hostAccess = (connectionId: string) => {
+    const access = watched.access(connectionId)
+    return access && createAccessSteps(access)
+  }
+  const hostAlerts = new HostAlerts(core, link, alertStore)
+  const hostRules = new HostRules(core, link)
+  const hostDeploys = createHostDeploys(core, link, hostRules, getMoveDeps)
   const resumedAt = new Map<string, number>()
 
   function assertIdle(): void {
@@ -111,12 +147,13 @@ export function createAlwaysOnFeature(
 
   const handlers: Handlers['alwaysOn'] = {
     ...clusterImportHandlers({ ...core, stacks, adoptCredentials, rules, heartbeat, localClient }),
-    ...installHandlers(core, { hostConnection, tasks, getMoveDeps, createApp, assertIdle }),
+    ...installHandlers(core, { hostConnection, markers, tasks, getMoveDeps, createApp, assertIdle }),
     get: async () => (hostConnection.chosen() === null ? null : describeHost()),
     // Only the window's handlers use the host. The stream stays open, because a client would reopen it.
     async *status(_, { signal }) {
       for await (const _start of watchChanges(() => () => {}, signal)) yield NO_HOST
     },
+    appLocalReason: async () => null,
     attach: async (input) => {
       const { endpoint, ...secrets } = splitEndpoint(input.endpoint)
       await hostConnection.attach(endpoint, secrets)
@@ -163,7 +200,9 @@ export function createAlwaysOnFeature(
         const now = Date.now()
         if (lease.held) downtime.recordIfDue(now)
         // Not awaited, so that an unresponsive host does not delay the next heartbeat.
-        Promise.all([watchHost(now), lease.held && heartbeat.sendIfDue(now)]).catch(logFailure)
+        Promise.all([watchHost(now), watched.checkIfDue(now), lease.held && heartbeat.sendIfDue(now)]).catch(
+          logFailure,
+        )
       },
     })
     const unsubscribe = wake.onResume(() => hostWatch.wake())
@@ -184,10 +223,22 @@ export function createAlwaysOnFeature(
     handlers: { alwaysOn: handlers, heartbeat: heartbeat.handlers() },
     actions: bindTools(alwaysOnActions, (tools): AlwaysOnTools => ({
       ...tools,
+      markers,
+      clusterAccess: watched.access(tools.connection.id),
       alwaysOn: moves.tools(tools.connection),
     })),
     background,
-    route: (local: Handlers) => routeHandlers({ core, link, local, getMoveDeps }),
+    hostAlerts,
+    markers,
+    hostAccess,
+    tools: ({ id }: { readonly id: string }) => ({
+      hostAccess: () => hostAccess(id),
+      followMoveOnHost: (move: DataMove) => hostRules.followMove(id, move),
+    }),
+    route: (local: Handlers) =>
+      routeHandlers({ core, link, hostRules, hostDeploys, hostAlerts, local, getMoveDeps, hostSummaries }),
+    rulesOnHost: (connectionId: string) => hostRules.get(connectionId).rules,
+    appsOnHost: hostDeploys.listApps,
     transferSource: (): TransferSource => ({ ...getMoveDeps(), heartbeat, rules }),
     failures: (connectionId: string) => handovers.failures(connectionId),
     selfChecks: (): SelfChecks => ({

@@ -15,7 +15,7 @@ import { resolveDestinations } from './grantHostAccess.ts'
 export type PlanDeps = StackDeps & AlertDeps & AccessDeps
 
 export const destinationsUsedBy = (
-  { actions }: AutomationState,
+  { actions }: Pick<AutomationState, 'actions'>,
   all: readonly DestinationMatch[],
 ): DestinationMatch[] =>
   all.filter(({ destination: { name } }) =>
@@ -31,7 +31,7 @@ export const findMissingDestinations = (
   )
 
 /** Returns the stacks that the rule redeploys from their newest commit. */
-export const stacksDeployedBy = ({ actions }: AutomationState): string[] =>
+export const stacksDeployedBy = ({ actions }: Pick<AutomationState, 'actions'>): string[] =>
   actions.flatMap((each) => (each.kind === 'stack.deployNewest' ? each.stack : []))
 
 interface MovePlan {
@@ -125,7 +125,10 @@ export async function planMove(
     rules: [...(followsLabels ? ['autoscaler labels'] : []), ...rules.map((rule) => rule.name)],
     staying: all.flatMap((rule) => {
       const why = getStayReason(rule)
-      return why === null ? [] : [{ name: rule.name, why }]
+      const local = destinationsUsedBy(rule, destinations).find(({ state }) => state === 'local')
+      const backsUp = rule.on && rule.actions.some(({ kind }) => kind === 'backup.create')
+      const backup = backsUp && local && { backup: { ruleId: rule.id, destination: local.destination.name } }
+      return why === null ? [] : [{ name: rule.name, why, ...backup }]
     }),
     stacks: [...stacks.outdatedOnHost.keys()],
     gitLogins: [...stacks.gitLogins],

@@ -12,6 +12,7 @@ import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import type { Failure } from '../alerts/index.ts'
 import { findBackupProblems, isInUse, type BackupProblem } from './inventory/backupStatus.ts'
 import type { StoredBackup } from './backupTypes.ts'
+import { createHostSummaries } from './inventory/hostSummaries.ts'
 import { createMoveHistory } from './inventory/moveHistory.ts'
 import { publishCoverage } from './inventory/coverage.ts'
 import { cleanUpInterrupted } from './maintenance/cleanUpInterrupted.ts'
@@ -76,6 +77,7 @@ export function openCatalog(
       destinationStore.list().some(({ name, encrypted }) => name === destination && encrypted),
     log: deps.log,
   })
+  const hostSummaries = createHostSummaries(database)
   const history = createMoveHistory(clusters, destinationStore, usesStore)
   const extendTools = (common: ActionTools): BackupTools => ({
     ...common,
@@ -158,7 +160,10 @@ export function openCatalog(
   }
   const failures = (connectionId: string): Failure[] => {
     const swarm = clusters.connection(connectionId)
-    const stored = backupStore.listCached().filter((backup) => belongsTo(backup, swarm))
+    const reportedByHost = hostSummaries.get(connectionId)?.shared ?? []
+    const stored = backupStore
+      .listCached()
+      .filter((backup) => belongsTo(backup, swarm) && !reportedByHost.includes(backup.destination))
     const problems = [...Map.groupBy(stored, dataIdOfBackup)].flatMap(([dataId, series]) => {
       const name = series[0]?.name ?? ''
       const isReported = ({ state }: BackupProblem): boolean =>
@@ -211,12 +216,13 @@ export function openCatalog(
     history.stop,
     clusters.onChange(claimLegacy),
     destinationStore.onChange(claimLegacy),
-    publishCoverage({ clusters, destinationStore, store: backupStore, usesStore, rules }),
+    publishCoverage({ clusters, destinationStore, store: backupStore, usesStore, rules, hostSummaries }),
   ]
   return {
     extendTools,
     handlers: { ...handlers, ...browseHandlers },
     store: destinationStore,
+    hostSummaries,
     recordMove: history.recordMove,
     listCached: () => backupStore.listCached(),
     failures,

@@ -19,6 +19,7 @@ export { dumpDatabase } from './databases/dumpDatabase.ts'
 export { loadDatabase, type NewServer } from './databases/loadDatabase.ts'
 export { checkDiskSpace, getFreeDiskBytes } from './diskSpace.ts'
 export type { BackupTools } from './backupTools.ts'
+export type { HostSummaries } from './inventory/hostSummaries.ts'
 export type { StoredBackup } from './backupTypes.ts'
 export { acceptsPassword, type DatabaseCredentials } from './databases/databasePasswords.ts'
 export { restoreIntoNewVolume } from './restore/restoreNewVolume.ts'
@@ -100,6 +101,7 @@ export function createBackupsFeature(core: Core, featureDeps: BackupsFeatureDeps
     moveHistory: (connectionId: string, relocation: VolumeRelocation): void =>
       catalogOf(connectionId).recordMove(connectionId, relocation),
     catalogOf,
+    hostSummaries: realCatalog.hostSummaries,
     background: realCatalog.background,
     cutOff: realCatalog.cutOff,
     close: () => void Promise.all([realCatalog.close(), demo?.close()]),

@@ -18,7 +18,10 @@ interface MoveProps {
 export function ClusterMoveList({ moves: { plans, selected, outcomes, phase, select }, host }: MoveProps) {
   return (
     <ul className={classes.moves} aria-label="Clusters">
-      {(phase === 'choosing' ? plans : selected).map((plan) => (
+      {(phase === 'choosing'
+        ? plans
+        : plans.filter((plan) => selected.includes(plan) || outcomes.has(plan.connectionId))
+      ).map((plan) => (
         <li key={plan.connectionId}>
           <Checkbox
             label={plan.name}
@@ -41,14 +44,8 @@ const joinNames = (
 
 /** Notification channels and the heartbeat apply to all clusters, so they are listed only once. */
 export function MoveNotifications({ moves: { selected, withHeartbeat, setWithHeartbeat }, host }: MoveProps) {
-  const channels = joinNames(selected, 'channels')
   return (
     <>
-      {channels !== '' && (
-        <p className={classes.effects}>
-          Webhooks to copy: {channels}. While this computer is on, you will receive each alert twice.
-        </p>
-      )}
       {selected[0]?.heartbeat === 'moves' && (
         <Checkbox
           label="Move the heartbeat"
@@ -60,10 +57,7 @@ export function MoveNotifications({ moves: { selected, withHeartbeat, setWithHea
       {selected.some(({ notifies }) => !notifies) && (
         <div className={classes.notice} role="alert">
           <StatusGlyph status="warn" size={14} />
-          <span>
-            Nobody will be notified when a rule fails on {host}. Add a webhook for “Automation failed” on the
-            Alerts page, here before the move or on {host} afterward.
-          </span>
+          <span>Without a webhook, alerts reach you only while this app runs.</span>
         </div>
       )}
     </>
@@ -75,7 +69,14 @@ export function MoveNotes({ moves: { selected }, host }: MoveProps) {
   const [first] = selected
   const alertRules = joinNames(selected, 'alertRules')
   const keptAlertRules = joinNames(selected, 'keptAlertRules')
+  const channels = joinNames(selected, 'channels')
   const lines = [
+    ...selected.flatMap((plan) =>
+      describeCopies(plan, host).map((line) => (selected.length > 1 ? `${plan.name}: ${line}` : line)),
+    ),
+    channels && `Webhooks to copy: ${channels}.`,
+    selected.some(({ notifies }) => !notifies) &&
+      'To hear of failed rules at any time, add a webhook for “Automation failed” on the Alerts page.',
     `The clusters stay available on this computer. Passwords and variables are sent over SSH, and stored encrypted on ${host}.`,
     alertRules && `Alert rules to copy: ${alertRules}.`,
     keptAlertRules && `${host} will keep its own settings for these alert rules: ${keptAlertRules}.`,
@@ -92,26 +93,23 @@ export function MoveNotes({ moves: { selected }, host }: MoveProps) {
 }
 
 function MoveSummary({ plan, host }: { readonly plan: AlwaysOnMove; readonly host: string }) {
-  const {
-    obstacle,
-    isThere,
-    rules,
-    staying,
-    stacks,
-    gitLogins,
-    registryLogins,
-    destinations,
-    passwords,
-    logins,
-  } = plan
+  const { obstacle, isThere, rules, staying } = plan
   if (obstacle !== null) return <>{obstacle}.</>
+  const effects = [
+    isThere && `${host} already has this cluster.`,
+    rules.length > 0 && `Rules to move: ${rules.join(', ')}.`,
+    ...staying.map(({ name, why, backup }) => !backup && `“${name}” will stay on this computer: ${why}`),
+  ]
+  return <span className={classes.effects}>{effects.filter(Boolean).join('\n')}</span>
+}
+
+function describeCopies(plan: AlwaysOnMove, host: string): string[] {
+  const { isThere, stacks, gitLogins, registryLogins, destinations, passwords, logins } = plan
   const keyTargets = [
     ...plan.destinationLogins,
     ...(isThere || logins.length === 0 ? [] : [...logins, 'all nodes']),
   ]
-  const effects = [
-    isThere && `${host} already has this cluster.`,
-    rules.length > 0 && `Rules to move: ${rules.join(', ')}.`,
+  return [
     stacks.length > 0 && `Stack files and variables to copy for rules: ${stacks.join(', ')}.`,
     gitLogins.length > 0 && `Git credentials to copy: ${gitLogins.join(', ')}.`,
     registryLogins.length > 0 && `Registry credentials to copy: ${registryLogins.join(', ')}.`,
@@ -120,9 +118,7 @@ function MoveSummary({ plan, host }: { readonly plan: AlwaysOnMove; readonly hos
     !isThere && passwords && 'The cluster’s passwords will be copied.',
     keyTargets.length > 0 &&
       `${host}’s SSH key will be added to ${new Intl.ListFormat('en').format(keyTargets)}.`,
-    ...staying.map(({ name, why }) => `“${name}” will stay on this computer: ${why}`),
-  ]
-  return <span className={classes.effects}>{effects.filter(Boolean).join('\n')}</span>
+  ].filter((line) => line !== false)
 }
 
 function MoveResult({ outcome }: { readonly outcome: MoveOutcome | undefined }) {

@@ -10,6 +10,7 @@ import { formatPlural } from '../../ui/format.ts'
 import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
 import type { DialogControl } from '../../ui/dialog/openDialog.tsx'
 import { ClusterMoveList, MoveNotes, MoveNotifications } from './ClusterMoveList.tsx'
+import { ChangeDestination, LocalBackupNotices } from './LocalBackups.tsx'
 import { ProgressFooter } from './ProgressFooter.tsx'
 import { useClusterMoves } from './useClusterMoves.ts'
 import classes from './AlwaysOn.module.css'
@@ -29,10 +30,14 @@ export function MoveClustersDialog({ host, control }: MoveClustersDialogProps) {
     gcTime: 0,
     retry: false,
   })
-  const moves = useClusterMoves(plans.data ?? [], control)
+  const moves = useClusterMoves(plans.data ?? [], control, () => void plans.refetch())
   const { phase, selected } = moves
+  if (moves.destinationChange !== null) return <ChangeDestination {...moves.destinationChange} />
   return (
     <div className={classes.content}>
+      {(phase === 'choosing' || phase === 'done') && !plans.isFetching && (
+        <LocalBackupNotices backups={moves.localBackups} onChange={moves.changeDestination} />
+      )}
       <p>{host} will run the rules of these clusters, even while this computer is off.</p>
       {plans.isPending && <LoadingRows label={`Checking ${host}`} rows={3} />}
       {plans.isError && <ErrorNotice error={errorData(plans.error)} onRetry={() => void plans.refetch()} />}

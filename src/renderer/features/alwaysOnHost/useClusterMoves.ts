@@ -11,11 +11,13 @@ import { useFormState } from '../../ui/form/useFormState.ts'
 import { notifyError } from '../../ui/notice/notifyError.ts'
 import type { DialogControl } from '../../ui/dialog/openDialog.tsx'
 import { HEARTBEAT_KEY } from './HeartbeatPanel.tsx'
+import { findLocalBackups, type LocalBackup } from './LocalBackups.tsx'
 
 export type MoveOutcome = { readonly operationId: string } | { readonly error: AppErrorData }
 export type ClusterMoves = ReturnType<typeof useClusterMoves>
 
-export function useClusterMoves(plans: readonly AlwaysOnMove[], control: DialogControl) {
+/** @param replan reloads `plans` */
+export function useClusterMoves(plans: readonly AlwaysOnMove[], control: DialogControl, replan: () => void) {
   const client = useClient()
   const queryClient = useQueryClient()
   const form = useFormState<{ deselected: ReadonlySet<string>; withHeartbeat: boolean }>({
@@ -26,13 +28,18 @@ export function useClusterMoves(plans: readonly AlwaysOnMove[], control: DialogC
   const [phase, setPhase] = useState<'choosing' | 'running' | 'stopping' | 'done'>('choosing')
   const stop = useRef(new AbortController())
   const selected = plans.filter((each) => canMove(each) && !deselected.has(each.connectionId))
-
-  const start = async (prepare?: () => Promise<unknown>) => {
+  const [changing, changeDestination] = useState<LocalBackup | null>(null)
+  const [changed, setChanged] = useState<readonly LocalBackup[]>([])
+  const start = async (
+    prepare?: () => Promise<unknown>,
+    clusters: ReadonlyArray<{ connectionId: string }> = selected,
+  ) => {
+    stop.current = new AbortController()
     const { signal } = stop.current
     control.setLocked(true)
     setPhase('running')
     await prepare?.()
-    for (const { connectionId } of selected) {
+    for (const { connectionId } of clusters) {
       if (signal.aborted) break
       const setOutcome = (outcome: MoveOutcome) =>
         setOutcomes((before) => new Map(before).set(connectionId, outcome))
@@ -55,6 +62,21 @@ export function useClusterMoves(plans: readonly AlwaysOnMove[], control: DialogC
     plans,
     selected,
     outcomes,
+    localBackups: findLocalBackups(plans.filter(({ connectionId }) => !deselected.has(connectionId))).filter(
+      ({ ruleId }) => !changed.some((each) => each.ruleId === ruleId),
+    ),
+    changeDestination,
+    /** The props of the form that replaces the dialog's content, or null. */
+    destinationChange: changing && {
+      backup: changing,
+      onCancel: () => changeDestination(null),
+      onChanged: () => {
+        changeDestination(null)
+        if (phase === 'choosing') return replan()
+        setChanged([...changed, changing])
+        void start(undefined, [changing])
+      },
+    },
     phase,
     withHeartbeat,
     setWithHeartbeat: form.field('withHeartbeat').onChange,

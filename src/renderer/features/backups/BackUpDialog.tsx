@@ -207,6 +207,7 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
       <div className={classes.form}>
         <p className={classes.intro}>First, choose where to store backups.</p>
         <DestinationForm
+          connectionId={connectionId}
           destination={null}
           onSaved={(name) => {
             form.set({ chosen: name })

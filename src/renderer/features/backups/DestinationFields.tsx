@@ -10,7 +10,9 @@ import { hostKeyOf } from '../connections/sshErrorDetails.ts'
 import { SshHostFields } from '../connections/SshHostFields.tsx'
 import { VerifyHostKeyDialog } from '../connections/VerifyHostKeyDialog.tsx'
 import dialog from '../connections/Dialog.module.css'
-import type { DestinationValues } from './destinationValues.ts'
+import { findTargetHost, type DestinationValues } from './destinationValues.ts'
+import { SameNodeWarning } from './SameNodeWarning.tsx'
+import { useOwnName } from './useMachineNames.ts'
 import classes from './Backups.module.css'
 
 interface FieldsProps {
@@ -25,36 +27,64 @@ const KINDS = [
 
 type TextField = 'path' | 'url' | 'region' | 'bucket' | 'folder' | 'accessKey'
 
-export const KindField = ({ form }: FieldsProps) => (
+export const KindField = ({ form, hasFolder = true }: FieldsProps & { readonly hasFolder?: boolean }) => (
   <SegmentedControl
     aria-label="Destination type"
     {...form.field('kind')}
-    data={KINDS.map((each) => ({ ...each }))}
+    data={KINDS.filter(({ value }) => hasFolder || value !== 'folder').map((each) => ({ ...each }))}
   />
 )
 
-export function LocationFields({
-  form,
-  isNew,
-  autoFocus = false,
-}: FieldsProps & { readonly isNew: boolean; readonly autoFocus?: boolean }) {
+interface LocationFieldsProps extends FieldsProps {
+  readonly connectionId: string
+  /** The always-on host that has the destination, or that can receive a new one. */
+  readonly host: string | undefined
+  readonly isNew: boolean
+  readonly autoFocus?: boolean
+}
+
+export function LocationFields({ form, connectionId, host, isNew, autoFocus = false }: LocationFieldsProps) {
   const { values, errors, set } = form
   const { kind } = values
+  const ownName = useOwnName()
+  const targetHost = findTargetHost(values, host)
+  const machine = { folder: targetHost ?? ownName, ssh: values.ssh.target.host, s3: undefined }[kind]
+  const folderProps = {
+    label: 'Folder',
+    placeholder: '/mnt/backups',
+    description: `On ${machine}.`,
+    autoFocus,
+  }
   const renderTextField = (field: TextField, label: string, placeholder: string) => (
     <TextInput label={label} placeholder={placeholder} {...form.text(field)} {...plainText} />
   )
   return (
     <>
-      {kind === 'folder' && (
-        <PathInput
-          kind="folder"
-          label="Folder"
-          placeholder="/mnt/backups"
-          description="On the computer that runs Swarmdeck."
-          autoFocus={autoFocus}
-          {...form.field('path')}
-        />
+      {isNew && host !== undefined && (
+        <div className={classes.side}>
+          <span aria-hidden>Run on</span>
+          <SegmentedControl
+            aria-label="Run on"
+            size="xs"
+            {...form.field('side')}
+            value={targetHost === undefined ? 'local' : 'host'}
+            data={[
+              {
+                value: 'host',
+                label: host,
+                disabled: findTargetHost({ ...values, side: 'host' }, host) === undefined,
+              },
+              { value: 'local', label: 'This computer' },
+            ]}
+          />
+        </div>
       )}
+      {kind === 'folder' &&
+        (targetHost === undefined ? (
+          <PathInput kind="folder" {...folderProps} {...form.field('path')} />
+        ) : (
+          <TextInput {...folderProps} {...form.text('path')} {...plainText} />
+        ))}
       {kind === 'ssh' && (
         <>
           <fieldset className={dialog.group}>
@@ -100,6 +130,7 @@ export function LocationFields({
           </div>
         </>
       )}
+      <SameNodeWarning connectionId={connectionId} machine={machine} />
     </>
   )
 }
@@ -130,11 +161,11 @@ export function IncrementalField({ form, incremental }: IncrementalProps) {
   )
 }
 
-/** The fields for a destination that has no passphrase yet. Incremental backups are always encrypted. */
-export const NewPassphraseFields = ({ form, incremental }: IncrementalProps) => (
+/** The fields for a destination that has no passphrase yet. */
+export const NewPassphraseFields = ({ form, isRequired }: FieldsProps & { readonly isRequired: boolean }) => (
   <>
-    {!incremental && <Switch label="Encrypt backups with a passphrase" {...form.checkbox('encrypts')} />}
-    {(incremental || form.values.encrypts) && (
+    {!isRequired && <Switch label="Encrypt backups with a passphrase" {...form.checkbox('encrypts')} />}
+    {(isRequired || form.values.encrypts) && (
       <div className={classes.passphrase}>
         <div className={classes.pair}>
           <PasswordInput

@@ -15,14 +15,19 @@ import {
 } from './DestinationFields.tsx'
 import {
   destinationFormOptions,
+  findTargetHost,
   isIncremental,
   toFormValues,
   validateValues,
   type Draft,
 } from './destinationValues.ts'
+import { useHostName } from './useMachineNames.ts'
 import classes from './Backups.module.css'
 
 export interface DestinationFormProps {
+  readonly connectionId: string
+  /** Set if the destination is for a rule that will move to the always-on host. The move copies it there. */
+  readonly forMove?: { readonly needsPassphrase: boolean }
   /** Null when adding a destination. */
   readonly destination: DestinationState | null
   /**
@@ -35,6 +40,8 @@ export interface DestinationFormProps {
 }
 
 export function DestinationForm({
+  connectionId,
+  forMove,
   destination,
   isForRestore = false,
   onSaved,
@@ -44,17 +51,28 @@ export function DestinationForm({
   const secretStorageNote = useSecretStorageNote()
   const isNew = destination === null
   const isEncrypted = destination?.encrypted === true
+  const clusterHost = useHostName(connectionId)
+  const host = isNew ? (forMove ? undefined : clusterHost) : destination.host
   const form = useFormState({
-    initial: { ...toFormValues(destination), encrypts: isForRestore && !isEncrypted },
+    initial: {
+      ...toFormValues(destination),
+      encrypts: (isForRestore && !isEncrypted) || forMove?.needsPassphrase === true,
+      ...(forMove && { kind: 's3' as const }),
+      // A recovery must not depend on the host.
+      ...(isForRestore && isNew && { side: 'local' as const }),
+    },
     validate: (values) => validateValues(values, { destination, isForRestore }),
     ...destinationFormOptions,
   })
   const { kind, encrypts } = form.values
   const incremental = isIncremental(form.values)
+  const targetHost = findTargetHost(form.values, host)
+  const secretsLabel = kind === 'folder' ? 'Passphrase' : 'Credentials'
   const save = async (draft: Draft) => {
     const saved = await client.backups.saveDestination({
       ...draft,
       isNew,
+      ...(isNew && targetHost !== undefined && { hostOf: connectionId }),
       ...(isForRestore && { requireBackups: true }),
     })
     onSaved(saved.name)
@@ -62,7 +80,7 @@ export function DestinationForm({
   return (
     <form className={dialog.form} onSubmit={form.onSubmit(save)} noValidate>
       {isForRestore && <p className={classes.intro}>Enter the destination that holds the backups.</p>}
-      {isNew && <KindField form={form} />}
+      {isNew && <KindField form={form} hasFolder={!forMove} />}
       {isNew && (
         <TextInput
           label="Name"
@@ -72,7 +90,7 @@ export function DestinationForm({
           autoFocus
         />
       )}
-      <LocationFields form={form} isNew={isNew} />
+      <LocationFields connectionId={connectionId} host={host} form={form} isNew={isNew} />
       {!isForRestore && <IncrementalField form={form} incremental={incremental} />}
       {isEncrypted || isForRestore ? (
         <PasswordInput
@@ -84,7 +102,7 @@ export function DestinationForm({
           visibilityToggleButtonProps={{ 'aria-label': 'Show the passphrase' }}
         />
       ) : (
-        <NewPassphraseFields form={form} incremental={incremental} />
+        <NewPassphraseFields form={form} isRequired={incremental || forMove?.needsPassphrase === true} />
       )}
       <DestinationFailure
         form={form}
@@ -93,12 +111,16 @@ export function DestinationForm({
       />
       <DialogFooter
         onCancel={onCancel}
-        submitLabel={isForRestore ? 'Find backups' : isNew ? 'Add destination' : 'Save'}
+        submitLabel={
+          isForRestore ? 'Find backups' : forMove ? 'Change destination' : isNew ? 'Add destination' : 'Save'
+        }
         isPending={form.isPending}
         note={
           (kind !== 'folder' || encrypts) &&
-          secretStorageNote &&
-          `${kind === 'folder' ? 'Passphrase' : 'Credentials'}: ${secretStorageNote.charAt(0).toLowerCase()}${secretStorageNote.slice(1)}`
+          (targetHost === undefined
+            ? secretStorageNote &&
+              `${secretsLabel}: ${secretStorageNote.charAt(0).toLowerCase()}${secretStorageNote.slice(1)}`
+            : `${secretsLabel}: stored on ${targetHost}${kind === 'folder' || destination?.isHostOnly ? '' : ' and this computer'}`)
         }
       />
     </form>

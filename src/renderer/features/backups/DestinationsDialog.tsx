@@ -2,9 +2,11 @@
 import { Button } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
+import { isHostMissing } from '../../../shared/state/clusterHost.ts'
 import type { DestinationState } from '../../../shared/storage/backupOverview.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/keepStreamOpen.ts'
+import { useClusterHost } from '../../api/useClusterHost.ts'
 import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
 import { formatBytes, formatPlural } from '../../ui/format.ts'
 import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
@@ -19,6 +21,8 @@ import { useGlobalRoleBlock } from '../actions/useDisabledReason.ts'
 import { formatLocation } from './backupLabels.ts'
 import { DestinationForm } from './DestinationForm.tsx'
 import { destinationsQuery, useDemoDisabledReason } from './useBackups.ts'
+import { useOwnName } from './useMachineNames.ts'
+import { MissingHostNote } from './MissingHostNote.tsx'
 import classes from './Backups.module.css'
 
 export const openDestinations = (connectionId: string, onChanged: () => void): void =>
@@ -38,6 +42,7 @@ function Destinations({ connectionId, onChanged, onClose }: DestinationsProps) {
   const client = useClient()
   const queryClient = useQueryClient()
   const list = useQuery(destinationsQuery(client, connectionId))
+  const isPartial = isHostMissing(useClusterHost(connectionId))
   const demoBlock = useDemoDisabledReason(connectionId)
   const blocked = useGlobalRoleBlock() ?? demoBlock
   const [editedDestination, setEditedDestination] = useState<DestinationState | 'new' | null>(null)
@@ -48,6 +53,7 @@ function Destinations({ connectionId, onChanged, onClose }: DestinationsProps) {
   if (editedDestination !== null)
     return (
       <DestinationForm
+        connectionId={connectionId}
         destination={editedDestination === 'new' ? null : editedDestination}
         onSaved={() => {
           handleChange()
@@ -58,9 +64,10 @@ function Destinations({ connectionId, onChanged, onClose }: DestinationsProps) {
     )
   return (
     <div className={classes.form}>
+      <MissingHostNote connectionId={connectionId} />
       {list.error !== null && <ErrorNotice error={errorData(list.error)} />}
       {list.isPending && <LoadingRows label="Loading destinations" rows={2} />}
-      {list.data?.length === 0 && <p className={classes.intro}>No destinations yet.</p>}
+      {list.data?.length === 0 && !isPartial && <p className={classes.intro}>No destinations yet.</p>}
       {list.data !== undefined && list.data.length > 0 && (
         <DisabledFieldset reason={blocked}>
           <ul className={classes.destinations} aria-label="Destinations">
@@ -101,6 +108,7 @@ interface DestinationProps {
 function Destination({ destination, onEdit, onRemove }: DestinationProps) {
   const { name, encrypted, incremental, problem, seenAt, copies, incrementalCopies, storedBytes } =
     destination
+  const ownName = useOwnName()
   const [isConfirming, setConfirming] = useState(false)
   if (isConfirming)
     return (
@@ -125,12 +133,13 @@ function Destination({ destination, onEdit, onRemove }: DestinationProps) {
     <li>
       <div className={classes.destination}>
         <strong>{name}</strong>
-        <span>{formatLocation(destination)}</span>
+        <span>{formatLocation(destination, ownName)}</span>
         <span className={typography.faint}>
           {copies === 0 ? 'No backups' : formatPlural(copies, 'backup')}
           {copies > 0 && incrementalCopies === undefined && `, ${formatBytes(storedBytes)}`}
           {incremental === true && ', incremental'}
           {encrypted && ', encrypted'}
+          {destination.host !== undefined && `, used by ${destination.host}`}
           {seenAt !== null && (
             <>
               , last seen <RelativeTime at={seenAt} suffix="ago" />

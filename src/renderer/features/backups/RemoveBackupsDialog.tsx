@@ -30,10 +30,13 @@ function RemoveBackups({ connectionId, data: { name, copies }, onClose }: Remove
   const [selected, setSelected] = useState<readonly BackupSummary[]>([])
   const remove = (): void => {
     onClose()
-    act({
-      kind: 'backup.remove',
-      copies: selected.map(({ destination, path }) => ({ destination, copy: path, name })),
-    })
+    // The destinations may belong to different machines, so each gets its own action.
+    act(
+      [...Map.groupBy(selected, ({ destination }) => destination).values()].map((group) => ({
+        kind: 'backup.remove' as const,
+        copies: group.map(({ destination, path }) => ({ destination, copy: path, name })),
+      })),
+    )
   }
   return (
     <div className={classes.form}>

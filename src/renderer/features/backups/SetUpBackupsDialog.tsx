@@ -33,6 +33,8 @@ import {
 } from './DestinationFields.tsx'
 import {
   destinationFormOptions,
+  findTargetHost,
+  isOnOneMachine,
   isIncremental,
   nameDestination,
   toFormValues,
@@ -43,6 +45,9 @@ import { HostFolderList } from './HostFolderList.tsx'
 import { findIncludedFolders } from './hostFolders.ts'
 import { destinationsQuery, useBackups, useDemoDisabledReason, useIsAdmin, useRules } from './useBackups.ts'
 import { useBackupSize } from './useBackupSize.ts'
+import { findMachine, SameNodeWarning } from './SameNodeWarning.tsx'
+import { useHostName, useOwnName } from './useMachineNames.ts'
+import { MissingHostNote } from './MissingHostNote.tsx'
 import classes from './Backups.module.css'
 import { useHostOffer } from '../../api/hostOffer.ts'
 
@@ -82,8 +87,10 @@ export function SetUpBackupsDialog(props: SetUpBackupsProps) {
 /** Cannot clash with a destination's name, which contains no slashes. */
 const NEW_DESTINATION = '/new'
 
+type Rule = AutomationRule & { readonly host?: string | undefined }
+
 /** Finds the scheduled rule that does nothing but back up all data to the destination. */
-const findRule = (rules: readonly AutomationRule[], destination: string): AutomationRule | undefined =>
+const findRule = (rules: readonly Rule[], destination: string): Rule | undefined =>
   rules
     .toSorted((a, b) => Number(b.on) - Number(a.on))
     .find(
@@ -128,6 +135,14 @@ function SetUpBackupsForm({ connectionId, destinations, rules, onClose }: FormPr
       isNew ? validateValues({ ...values, name: 'new' }, { saved: destinations }) : { data: null },
     ...destinationFormOptions,
   })
+  const ownName = useOwnName()
+  const host = useHostName(connectionId)
+  const needsThisComputer =
+    destination !== undefined && (form.values.side === 'local' || isOnOneMachine(destination.place))
+  const targetHost =
+    destination === undefined
+      ? findTargetHost(form.values, host)
+      : (destination.host ?? (needsThisComputer ? undefined : host))
   const options = useFormState({ initial: { ...initialOptions(undefined), secretValues: isAdmin } })
   const optionProps = { values: options.values, onChange: options.set }
   const trigger = useTrigger()
@@ -152,10 +167,14 @@ function SetUpBackupsForm({ connectionId, destinations, rules, onClose }: FormPr
   const action = buildAction(chosen, isEncrypted)
   const knownRules = [...rules, ...createdRules]
   const existingRule = findRule(knownRules, chosen)
+  const runsOn = existingRule === undefined ? targetHost : existingRule.host
   const bytes = useBackupSize(connectionId, exclude)
   const storage = useQuery(appInfoQuery(client)).data?.secrets
   const forgetsSecrets =
-    isNew && storage?.persistent === false && (isEncrypted || form.values.kind !== 'folder')
+    isNew &&
+    targetHost === undefined &&
+    storage?.persistent === false &&
+    (isEncrypted || form.values.kind !== 'folder')
   const warnings = [
     ...useDataWarnings(connectionId, action),
     ...(isEncrypted
@@ -188,7 +207,11 @@ function SetUpBackupsForm({ connectionId, destinations, rules, onClose }: FormPr
     let target = { name: chosen, encrypted: isEncrypted }
     if (draft !== null) {
       const saved = await client.backups.destinations({ connectionId })
-      target = await client.backups.saveDestination({ ...draft, ...nameDestination(draft.place, saved) })
+      target = await client.backups.saveDestination({
+        ...draft,
+        ...nameDestination(draft.place, saved, targetHost),
+        ...(targetHost !== undefined && { hostOf: connectionId }),
+      })
       await queryClient.invalidateQueries(destinationsQuery(client, connectionId))
       setChosen(target.name)
     }
@@ -196,7 +219,14 @@ function SetUpBackupsForm({ connectionId, destinations, rules, onClose }: FormPr
     if (rule === undefined) {
       if (when === null) return
       const actions = [buildAction(target.name, target.encrypted)]
-      rule = await client.automation.add({ connectionId, name: 'Back up all data', on: true, when, actions })
+      rule = await client.automation.add({
+        connectionId,
+        name: 'Back up all data',
+        on: true,
+        when,
+        actions,
+        ...(host !== undefined && targetHost === undefined && { runOn: 'local' }),
+      })
       setCreatedRules([...createdRules, rule])
       hostOffer.make(connectionId)
     } else if (!rule.on) await client.automation.change({ id: rule.id, to: { on: true } })
@@ -208,10 +238,11 @@ function SetUpBackupsForm({ connectionId, destinations, rules, onClose }: FormPr
     : ['all data']
   return (
     <form className={classes.form} onSubmit={form.onSubmit(start)} noValidate>
+      <MissingHostNote connectionId={connectionId} />
       {destinations.length > 0 && (
         <Select
           label="Save to"
-          description={destination && formatLocation(destination)}
+          description={destination && formatLocation(destination, ownName)}
           inputWrapperOrder={['label', 'input', 'description']}
           data={[
             ...destinations.map(({ name }) => ({ value: name, label: name })),
@@ -225,10 +256,19 @@ function SetUpBackupsForm({ connectionId, destinations, rules, onClose }: FormPr
       {isNew && (
         <>
           <KindField form={form} />
-          <LocationFields form={form} isNew autoFocus={!form.isDirty} />
+          <LocationFields
+            connectionId={connectionId}
+            host={host}
+            form={form}
+            isNew
+            autoFocus={!form.isDirty}
+          />
           <IncrementalField form={form} incremental={incremental} />
-          <NewPassphraseFields form={form} incremental={incremental} />
+          <NewPassphraseFields form={form} isRequired={incremental} />
         </>
+      )}
+      {destination && (
+        <SameNodeWarning connectionId={connectionId} machine={findMachine(destination, ownName)} />
       )}
       <ConsequenceList label="Warnings" items={warnings} />
       {existingRule === undefined ? (
@@ -275,7 +315,10 @@ function SetUpBackupsForm({ connectionId, destinations, rules, onClose }: FormPr
         onCancel={onClose}
         disabled={blocked !== null || !isValid}
         isPending={form.isPending}
-        note={blocked ?? 'Backups run while Swarmdeck is running.'}
+        note={
+          blocked ??
+          (runsOn === undefined ? 'Backups run while Swarmdeck is running.' : `Backups run on ${runsOn}.`)
+        }
       />
     </form>
   )

@@ -84,7 +84,7 @@ export const backupColumns = ({
     cell: (data) => {
       const lastGoodBackup = findLastGoodBackup(data)
       return lastGoodBackup === undefined ? (
-        <Dash label="never" />
+        <Dash label={data.state === 'unknown' ? 'unknown' : 'never'} />
       ) : (
         <RelativeTime at={lastGoodBackup.createdAt} suffix="ago" />
       )
@@ -163,7 +163,7 @@ export const backupColumns = ({
             Size is OK…
           </Button>
         )}
-        {['none', 'outOfDate', 'untrusted', 'damaged'].includes(data.state) && (
+        {['none', 'unknown', 'outOfDate', 'untrusted', 'damaged'].includes(data.state) && (
           <Button
             size="xs"
             variant="default"

@@ -16,6 +16,7 @@ const states: Readonly<Record<DataWithBackups['state'], LabeledStatus>> = {
   undersized: { status: 'warn', word: 'Size dropped' },
   unreached: { status: 'warn', word: 'Unreachable' },
   outOfDate: { status: 'warn', word: 'Out of date' },
+  unknown: { status: 'idle', word: 'Unknown' },
   backedUp: { status: 'ok', word: 'Backed up' },
   excluded: { status: 'idle', word: 'Excluded' },
   unused: { status: 'idle', word: 'Not in use' },
@@ -79,8 +80,12 @@ export const backupKey = ({ destination, path }: BackupSummary): string => `${de
 export const formatDestinations = ({ copies }: DataWithBackups): string =>
   [...new Set(copies.map(({ destination }) => destination))].sort().join(', ')
 
-export function formatLocation({ place }: Pick<DestinationState, 'place'>): string {
-  if (place.kind === 'folder') return `${place.path} on the computer that runs Swarmdeck`
+/** @param ownName the name of the machine that runs this Swarmdeck */
+export function formatLocation(
+  { place, host }: Pick<DestinationState, 'place' | 'host'>,
+  ownName: string,
+): string {
+  if (place.kind === 'folder') return `${place.path} on ${host ?? ownName}`
   if (place.kind === 's3')
     return `${[place.bucket, place.folder].filter(Boolean).join('/')} at ${place.url.replace(/^https?:\/\//, '')}`
   return place.endpoint.kind === 'ssh' ? `${place.path} on ${place.endpoint.user}@${place.endpoint.host}` : ''

@@ -7,7 +7,7 @@ import {
   type BackupLocation,
 } from '../../../shared/model/data/backupDestination.ts'
 import type { DestinationState } from '../../../shared/storage/backupOverview.ts'
-import { isLoopbackUrl } from '../../../shared/util/loopback.ts'
+import { isLoopbackHost, isLoopbackUrl } from '../../../shared/util/loopback.ts'
 import type { FieldErrors, Validated } from '../../ui/form/validation.ts'
 import {
   emptyForm,
@@ -22,6 +22,8 @@ export type Draft = ReturnType<typeof destinationDraft.parse>
 
 export interface DestinationValues {
   readonly kind: BackupLocation['kind']
+  /** The user's choice. It applies only if the cluster has an always-on host. */
+  readonly side: 'host' | 'local'
   readonly name: string
   readonly path: string
   readonly ssh: ConnectionForm
@@ -53,6 +55,7 @@ export function toFormValues(destination: DestinationState | null): DestinationV
   const s3 = location?.kind === 's3' ? location : null
   return {
     kind: location?.kind ?? 'folder',
+    side: destination !== null && destination.host === undefined ? 'local' : 'host',
     name: destination?.name ?? '',
     path: location === undefined || location.kind === 's3' ? '' : location.path,
     ssh:
@@ -135,6 +138,23 @@ function toFormField(field: string): string {
   return path.length === 1 ? 'ssh' : fieldOf('ssh', path)
 }
 
+/** Whether the location means something else on each machine. */
+export const isOnOneMachine = (place: BackupLocation): boolean =>
+  place.kind === 's3'
+    ? isLoopbackUrl(place.url)
+    : place.kind === 'folder' ||
+      (place.endpoint.kind === 'ssh' && isLoopbackHost((place.endpoint.jump[0] ?? place.endpoint).host))
+
+/** Returns the name of the always-on host if the destination is for the host. A localhost address means this computer. */
+export function findTargetHost(
+  { side, kind, url, ssh }: DestinationValues,
+  host: string | undefined,
+): string | undefined {
+  const isLoopback =
+    kind === 's3' ? isLoopbackUrl(url) : kind === 'ssh' && isLoopbackHost((ssh.jump[0] ?? ssh.target).host)
+  return side === 'host' && !isLoopback ? host : undefined
+}
+
 /** Equal for two locations that hold the same files. */
 const locationKey = (place: BackupLocation): string =>
   JSON.stringify(
@@ -162,9 +182,13 @@ const MAX_BASE_NAME_LENGTH = 50
 /** Returns the name of the saved destination at this location, or a new name after its bucket, host or folder. */
 export function nameDestination(
   place: BackupLocation,
-  saved: ReadonlyArray<Pick<DestinationState, 'name' | 'place'>>,
+  saved: ReadonlyArray<Pick<DestinationState, 'name' | 'place' | 'host' | 'isHostOnly'>>,
+  host?: string,
 ): { readonly name: string; readonly isNew: boolean } {
-  const same = findAtLocation(place, saved)
+  const same = findAtLocation(
+    place,
+    saved.filter((each) => !isOnOneMachine(place) || each.host === host),
+  )
   if (same !== undefined) return { name: same.name, isNew: false }
   const label =
     place.kind === 's3'
@@ -177,7 +201,9 @@ export function nameDestination(
       ?.replaceAll(/\p{Cc}/gu, '')
       .trim()
       .slice(0, MAX_BASE_NAME_LENGTH) ?? 'backups'
-  const taken = new Set(saved.map(({ name }) => name.toLowerCase()))
+  const taken = new Set(
+    saved.map(({ name, isHostOnly }) => (isHostOnly ? name.replace(/ \([^(]*\)$/, '') : name).toLowerCase()),
+  )
   let name = base
   for (let number = 2; taken.has(name.toLowerCase()); number += 1) name = `${base}-${number}`
   return { name, isNew: true }

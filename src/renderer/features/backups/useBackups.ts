@@ -8,13 +8,15 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnections } from '../../api/clusterHooks.ts'
 import { useLatestStreamItem } from '../../api/useLatestStreamItem.ts'
 import { useNodeScan, type NodeScan } from '../../api/useNodeScan.ts'
+import { useClusterHost } from '../../api/useClusterHost.ts'
 
 export function useBackups(connectionId: string): NodeScan<BackupOverview> {
   const read = useCallback(
     (client: Client, signal: AbortSignal) => client.backups.read({ connectionId }, { signal }),
     [connectionId],
   )
-  return useNodeScan({ connectionId, read, changedBy: 'backup.', intervalMs: 60_000 })
+  const { state } = useClusterHost(connectionId)
+  return useNodeScan({ connectionId, read, refreshKey: state, changedBy: 'backup.', intervalMs: 60_000 })
 }
 
 export const destinationsQuery = (client: Client, connectionId: string) =>

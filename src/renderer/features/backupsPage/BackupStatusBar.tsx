@@ -19,7 +19,7 @@ interface StatusProps {
   readonly status: ClusterBackupStatus | null
 }
 
-const GLYPHS = { none: 'idle', running: 'busy', backedUp: 'ok' } as const
+const GLYPHS = { none: 'idle', unknown: 'idle', running: 'busy', backedUp: 'ok' } as const
 
 export function BackupStatusBar({ status, children }: StatusProps & { readonly children: ReactNode }) {
   return (
@@ -36,6 +36,9 @@ export function BackupStatusBar({ status, children }: StatusProps & { readonly c
 }
 
 function Summary({ status }: StatusProps) {
+  const machine = useQuery(backgroundQuery(useClient())).data?.alwaysOn
+  // The always-on host cannot see the rules and destinations of a desktop app.
+  const scope = machine?.here === true ? ` on ${machine.name}` : ''
   if (status === null) return null
   if (status.kind === 'problem')
     return (
@@ -44,13 +47,18 @@ function Summary({ status }: StatusProps) {
       </>
     )
   if (status.kind === 'running') return <b>Backing up…</b>
+  if (status.kind === 'unknown') return <b>Backup status unknown</b>
   const { nextRule } = status
   if (status.kind !== 'backedUp')
     return (
       <>
-        <b>No backups yet</b>{' '}
+        <b>{scope === '' ? 'No backups yet' : `No backups known${scope}`}</b>{' '}
         {nextRule === undefined ? (
-          <span>Save your data, stack files and secrets every night.</span>
+          <span>
+            {scope === ''
+              ? 'Save your data, stack files and secrets every night.'
+              : 'A desktop app may back up this cluster to its own destinations.'}
+          </span>
         ) : (
           <NextRun rule={nextRule} />
         )}
@@ -68,7 +76,7 @@ function Summary({ status }: StatusProps) {
         </span>
       )}{' '}
       {lacks !== null && <span>Without {lacks}</span>}{' '}
-      {nextRule === undefined ? <NoSchedule /> : <NextRun rule={nextRule} />}
+      {nextRule === undefined ? <span>No schedule{scope}</span> : <NextRun rule={nextRule} />}
     </>
   )
 }
@@ -85,10 +93,4 @@ function NextRun({ rule: { id, connectionId, nextAt } }: { readonly rule: Automa
       Next backup {timeLeft}
     </Anchor>
   )
-}
-
-/** An attached always-on host may have a backup rule that this computer cannot see. */
-function NoSchedule() {
-  const host = useQuery(backgroundQuery(useClient())).data?.alwaysOn
-  return <span>{host?.here === false ? 'No schedule on this computer' : 'No schedule'}</span>
 }

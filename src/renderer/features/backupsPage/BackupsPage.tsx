@@ -12,6 +12,7 @@ import { ListPage } from '../../ui/page/ListPage.tsx'
 import type { Facet, RowReason } from '../../ui/table/column.ts'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
+import { HostNotice } from '../alwaysOnHost/HostNotice.tsx'
 import { UnreachableNodesNotice } from '../nodeConnections/UnreachableNodesNotice.tsx'
 import { formatReadProgress } from '../nodeConnections/nodeHelpers.ts'
 import { StorageTabs } from '../storage/StorageTabs.tsx'
@@ -132,7 +133,7 @@ export function BackupsPage() {
     [blocked, backUpRows],
   )
   const isLoading = reading === null || (!reading.ended && reading.data.length === 0)
-  const offersSetup = status !== null && status.nextRule === undefined
+  const offersSetup = status !== null && status.nextRule === undefined && reading?.missingHost === undefined
   const [isAdvancedOpen, setAdvancedOpen] = useState(false)
   const showDestinations = () =>
     openDestinations(connectionId, () => {
@@ -179,18 +180,21 @@ export function BackupsPage() {
         </>
       }
       note={
-        <BackupStatusBar status={status}>
-          <Button size="xs" variant="default" onClick={showDestinations}>
-            Destinations…
-          </Button>
-          {offersSetup && (
-            <DisabledReason reason={blocked}>
-              <Button size="xs" onClick={() => openSetUpBackups(connectionId)}>
-                Set up backups…
-              </Button>
-            </DisabledReason>
-          )}
-        </BackupStatusBar>
+        <>
+          <HostNotice subject="backups" />
+          <BackupStatusBar status={status}>
+            <Button size="xs" variant="default" onClick={showDestinations}>
+              Destinations…
+            </Button>
+            {offersSetup && (
+              <DisabledReason reason={blocked}>
+                <Button size="xs" onClick={() => openSetUpBackups(connectionId)}>
+                  Set up backups…
+                </Button>
+              </DisabledReason>
+            )}
+          </BackupStatusBar>
+        </>
       }
       empty={
         <EmptyState title="No service stores data.">

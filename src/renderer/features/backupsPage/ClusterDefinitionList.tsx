@@ -3,7 +3,9 @@
 import { useCallback } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
 import type { DefinitionSummary } from '../../../shared/storage/clusterDefinitionManifest.ts'
+import { isHostMissing } from '../../../shared/state/clusterHost.ts'
 import { useClusterSelect } from '../../api/clusterHooks.ts'
+import { useClusterHost } from '../../api/useClusterHost.ts'
 import { useNodeScan, type NodeScan } from '../../api/useNodeScan.ts'
 import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
 import { Panel } from '../../ui/page/Panel.tsx'
@@ -30,9 +32,10 @@ function DefinitionName({ cluster, stack, swarmId }: Row) {
   return `${stack === null ? '' : `${stack} in `}${cluster}${isCurrentSwarm ? '' : ' (other swarm)'}`
 }
 
-function renderStatus(row: Row) {
+function DefinitionStatus(row: Row) {
+  const isUncertain = isHostMissing(useClusterHost())
   const { status, word } = getDefinitionStatus(row)
-  return <StatusLabel status={status}>{word}</StatusLabel>
+  return <StatusLabel status={isUncertain && status === 'ok' ? 'idle' : status}>{word}</StatusLabel>
 }
 
 const columns: readonly SimpleColumn<Row>[] = [
@@ -41,7 +44,7 @@ const columns: readonly SimpleColumn<Row>[] = [
     isRowHeader: true,
     render: (row) => <DefinitionName {...row} />,
   },
-  { label: 'Status', render: renderStatus },
+  { label: 'Status', render: (row) => <DefinitionStatus {...row} /> },
   { label: 'Saved', render: ({ createdAt }) => <RelativeTime at={createdAt} suffix="ago" /> },
   { label: 'Destination', render: ({ destination }) => destination },
   {
@@ -81,7 +84,8 @@ export function useDefinitions(connectionId: string): Definitions {
     (client: Client, signal: AbortSignal) => readRows(client, connectionId, signal),
     [connectionId],
   )
-  return useNodeScan({ connectionId, read, changedBy: 'backup.', intervalMs: 60_000 })
+  const { state } = useClusterHost(connectionId)
+  return useNodeScan({ connectionId, read, refreshKey: state, changedBy: 'backup.', intervalMs: 60_000 })
 }
 
 export function ClusterDefinitionList({ definitions }: { readonly definitions: Definitions }) {

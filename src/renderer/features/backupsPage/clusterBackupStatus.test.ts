@@ -84,3 +84,11 @@ test('reports the cause before its effects, and ignores the destinations of othe
   })
   expect(statusOf(data)).toMatchObject({ status: 'warn', text: 'Out of date: uploads' })
 })
+
+test('is neither good nor empty without the always-on host, but still shows a known problem', () => {
+  const kindOf = (data: DataWithBackups[]) =>
+    statusOf([], { overview: { data, destinations: [], missingHost: 'node1' } }).kind
+  expect(kindOf([])).toBe('unknown')
+  expect(kindOf([{ ...backedUp(day(1)), state: 'unknown' }])).toBe('unknown')
+  expect(kindOf([{ ...backedUp(day(1)), state: 'damaged' }])).toBe('problem')
+})

@@ -29,13 +29,13 @@ interface BackedUp {
   readonly destinations: readonly string[]
 }
 
-export type ClusterBackupStatus = ({ readonly kind: 'none' | 'running' } | Problem | BackedUp) & {
+export type ClusterBackupStatus = ({ readonly kind: 'none' | 'running' | 'unknown' } | Problem | BackedUp) & {
   /** The backup rule that runs next. */
   readonly nextRule: AutomationState | undefined
 }
 
 export interface BackupStatusInput {
-  readonly overview: Pick<BackupOverview, 'data' | 'destinations'>
+  readonly overview: Pick<BackupOverview, 'data' | 'destinations' | 'missingHost'>
   readonly rules: readonly AutomationState[]
   /** The definitions of this swarm, newest first. */
   readonly definitions: readonly DefinitionSummary[]
@@ -50,7 +50,8 @@ export function getClusterBackupStatus(input: BackupStatusInput): ClusterBackupS
   const [nextRule] = rules
     .filter(({ nextAt }) => nextAt !== null)
     .sort((a, b) => (a.nextAt ?? '').localeCompare(b.nextAt ?? ''))
-  if (input.isRunning) return { kind: 'running', nextRule }
+  const isPartial = input.overview.missingHost !== undefined
+  if (input.isRunning && !isPartial) return { kind: 'running', nextRule }
   const data = input.overview.data.filter(
     ({ state, excluded }) => state !== 'unused' && !excluded && state !== 'excluded',
   )
@@ -71,6 +72,7 @@ export function getClusterBackupStatus(input: BackupStatusInput): ClusterBackupS
       ? (findDataProblem(data) ?? findDefinitionProblem(definition) ?? findOlderDamage(data))
       : undefined)
   if (problem !== undefined) return { ...problem, nextRule }
+  if (isPartial) return { kind: 'unknown', nextRule }
   // The definition counts only if there is no data, because a rule may back up the data without it.
   const [at] = (data.length > 0 ? newest.slice(0, data.length) : newest)
     .map(({ createdAt }) => createdAt)
@@ -139,7 +141,7 @@ function findRuleProblem(rules: readonly AutomationState[]): Problem | undefined
 
 function findDataProblem(data: readonly DataWithBackups[]): Problem | undefined {
   const byLabel = Map.groupBy(
-    data.filter(({ state }) => state !== 'backedUp'),
+    data.filter(({ state }) => state !== 'backedUp' && state !== 'unknown'),
     (each) => getDataStatus(each).word,
   )
   const [affected = []] = stateOrder.map((word) => byLabel.get(word)).filter(Boolean)

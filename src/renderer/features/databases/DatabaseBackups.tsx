@@ -51,7 +51,8 @@ export function useDatabaseBackups(): (service: DatabaseService) => DatabaseBack
     const data = reading?.data.find(
       (each) => each.kind !== 'volume' && each.name === service.name && each.cluster === null,
     )
-    const isKnown = rules !== null && data?.excluded !== true
+    const isKnown =
+      rules !== null && data?.excluded !== true && reading !== null && reading.missingHost === undefined
     return {
       data: data ?? (reading?.ended === true ? null : undefined),
       rule: isKnown ? (rules.find((rule) => backsUp(rule, service)) ?? null) : undefined,
@@ -69,7 +70,7 @@ export function LastBackup({ backups: { data, rule, error } }: { readonly backup
   return (
     <div className={classes.line}>
       {newest === undefined ? (
-        <span>None yet</span>
+        data?.state !== 'unknown' && <span>None yet</span>
       ) : (
         <Anchor component={Link} to={address.backups(connectionId)} inherit>
           <RelativeTime at={newest.createdAt} suffix="ago" />, in {newest.destination}

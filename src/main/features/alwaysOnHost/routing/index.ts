@@ -2,13 +2,29 @@
 // the row's owner.
 import { contract, type HandlerContext, type Handlers } from '../../../../shared/contract/index.ts'
 import { findMethod } from '../../../../shared/rpc/dispatch.ts'
+import { routeAlerts } from './alerts.ts'
+import { routeBackups } from './backups.ts'
+import { createDestinationRouter } from './destinationRouter.ts'
+import { routeDestinations } from './destinations.ts'
+import { followHostBackups } from './followHostBackups.ts'
 import type { Routes, RoutingDeps } from './route.ts'
 import { routeStatus } from './status.ts'
+import { routeApps } from './apps.ts'
+import { routeAutomation } from './automation.ts'
+import { routeOperations } from './operations.ts'
 
 export function routeHandlers(deps: RoutingDeps): Handlers {
+  const destinations = createDestinationRouter(deps)
+  if (deps.core.deps.host === 'desktop') void followHostBackups(deps, destinations)
   const all: Routes[] = [
     // A later entry replaces an earlier entry's handler for the same method.
     routeStatus(deps),
+    routeAutomation(deps, destinations),
+    routeOperations(deps, destinations),
+    routeApps(deps),
+    routeBackups(deps, destinations),
+    routeDestinations(deps, destinations),
+    routeAlerts(deps),
   ]
   return all.reduce<Handlers>(applyRoutes, deps.local)
 }

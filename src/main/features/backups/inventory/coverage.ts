@@ -12,6 +12,7 @@ import { cleanSource, isHostPath, isWithin } from '../../../../shared/storage/ho
 import { isInBackup } from '../../../../shared/storage/pathCoverage.ts'
 import { localData } from '../../../../shared/model/swarm/service.ts'
 import type { Action } from '../../../../shared/actions/index.ts'
+import type { HostSummaries } from './hostSummaries.ts'
 
 /** The IDs of the nodes that hold each service's local volumes, by service ID. */
 type DataNodes = ReadonlyMap<string, readonly string[]>
@@ -107,6 +108,7 @@ interface CoverageDeps {
   readonly clusters: Pick<Clusters, 'all' | 'snapshot' | 'setBackups' | 'onChange'>
   readonly destinationStore: Pick<DestinationStore, 'onChange'>
   readonly store: Pick<BackupStore, 'listCached'>
+  readonly hostSummaries: HostSummaries
   readonly rules: (connectionId: string) => ReadonlyArray<{ readonly actions: readonly Action[] }>
   /** Returns true if the connection's backups are kept in `store`. */
   readonly usesStore: (connection: { readonly demo: boolean }) => boolean
@@ -119,6 +121,7 @@ export function publishCoverage({
   store,
   usesStore,
   rules,
+  hostSummaries,
 }: CoverageDeps): () => void {
   const lastRuns = new Map<string, { inputs: readonly unknown[]; dataNodes: DataNodes }>()
   let excluded = { backups: store.listCached(), byConnection: new Map<string, readonly string[]>() }
@@ -128,7 +131,8 @@ export function publishCoverage({
       const { id } = connection
       const state = clusters.snapshot(id)
       if (state === null) continue
-      const inputs = [state.services, state.tasks, backups]
+      const onHost = hostSummaries.get(id)
+      const inputs = [state.services, state.tasks, backups, onHost]
       const last = lastRuns.get(id)
       if (inputs.every((input, index) => input === last?.inputs[index])) continue
       const dataNodes = findDataNodes(state, last?.dataNodes)
@@ -144,12 +148,13 @@ export function publishCoverage({
       const found = computeCoverage(
         state,
         dataNodes,
-        findNewestBackups(backups, connection),
-        leftOut.map(cleanSource),
+        [...findNewestBackups(backups, connection), ...(onHost?.newest ?? [])],
+        [...leftOut, ...(onHost?.excluded ?? [])].map(cleanSource),
       )
-      clusters.setBackups(id, found.size > 0 ? found : null)
+      const known = onHost?.newest === null ? new Map([...found].filter(([, at]) => at !== null)) : found
+      clusters.setBackups(id, known.size > 0 ? known : null)
     }
   }
-  const disposers = [clusters.onChange(update), records.onChange(update)]
+  const disposers = [clusters.onChange(update), records.onChange(update), hostSummaries.onChange(update)]
   return () => disposers.forEach((stop) => stop())
 }

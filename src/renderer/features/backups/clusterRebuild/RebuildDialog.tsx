@@ -24,6 +24,7 @@ import {
   proposeDefinition,
 } from './selectClusterDefinition.ts'
 import { RebuildForm } from './RebuildForm.tsx'
+import { MissingHostNote } from '../MissingHostNote.tsx'
 import classes from './Rebuild.module.css'
 
 export interface RebuildPreset {
@@ -71,6 +72,7 @@ export function RebuildDialog({ connectionId, stack, backup, onClose }: RebuildD
   if (editedDestination !== null || destination === undefined)
     return (
       <DestinationForm
+        connectionId={connectionId}
         destination={editedDestination === 'new' ? null : editedDestination}
         isForRestore
         onSaved={(saved) => {
@@ -111,6 +113,7 @@ export function RebuildDialog({ connectionId, stack, backup, onClose }: RebuildD
           </Button>
         </DisabledReason>
       </div>
+      <MissingHostNote connectionId={connectionId} />
       {unreadable.length > 0 && (
         <StatusLabel status="warn">
           {formatList(unreadable, 2)} could not be read, and may have newer backups

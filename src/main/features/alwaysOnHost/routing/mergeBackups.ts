@@ -1,0 +1,86 @@
+// Combines the backup lists of this computer and the always-on host.
+import {
+  dataWithBackups,
+  type BackupOverview,
+  type DataWithBackups,
+  type DestinationState,
+} from '../../../../shared/storage/backupOverview.ts'
+import { toWindowName, type Directory } from './destinationDirectory.ts'
+
+export interface HostSide {
+  readonly host: string
+  readonly directory: Directory
+  /** False if the host's rows are missing or outdated. */
+  readonly isCurrent: boolean
+}
+
+/** A destination that both sides have is shown as the host sees it, because the host runs its rules. */
+export const mergeDestinations = ({ host, directory, isCurrent }: HostSide): DestinationState[] =>
+  directory.flatMap(({ name, local, remote }) => {
+    if (remote === undefined) return local ?? []
+    return {
+      ...(isCurrent ? remote : (local ?? remote)),
+      place: (local ?? remote).place,
+      name,
+      host,
+      isHostOnly: local === undefined,
+    }
+  })
+
+/** Lists each backup or cluster definition once, newest first. */
+export function mergeStored<T extends { destination: string; path: string; createdAt: string }>(
+  local: readonly T[],
+  remote: readonly T[],
+  { host, directory, isCurrent }: HostSide,
+): T[] {
+  const renamed = remote.map((each) => ({
+    ...each,
+    destination: toWindowName(directory, each.destination, host),
+  }))
+  // A side that cannot read a shared destination may still list backups that were deleted since.
+  const sideToIgnore = (destination: string): 'local' | 'remote' | null => {
+    const entry = directory.find(({ name }) => name === destination)
+    if (entry?.local === undefined || entry.remote === undefined) return null
+    if (isCurrent && entry.remote.problem === null) return 'local'
+    return entry.local.problem === null ? 'remote' : null
+  }
+  const all = [
+    ...local.filter(({ destination }) => sideToIgnore(destination) !== 'local'),
+    ...renamed.filter(({ destination }) => sideToIgnore(destination) !== 'remote'),
+  ]
+  return [...new Map(all.map((each) => [`${each.destination}/${each.path}`, each])).values()].sort((a, b) =>
+    b.createdAt.localeCompare(a.createdAt),
+  )
+}
+
+const keyOf = ({ cluster, otherSwarmId, dataId }: DataWithBackups): string =>
+  JSON.stringify([otherSwarmId ?? cluster, dataId])
+/** The schema lists the worst state first. */
+const rankOf = ({ state }: DataWithBackups): number => dataWithBackups.shape.state.options.indexOf(state)
+
+export function mergeOverviews(
+  local: BackupOverview,
+  remote: readonly DataWithBackups[],
+  side: HostSide,
+): BackupOverview {
+  const localRows = new Map(local.data.map((each) => [keyOf(each), each]))
+  const remoteRows = new Map(remote.map((each) => [keyOf(each), each]))
+  const data = [...new Map([...remoteRows, ...localRows])].flatMap(([key, row]): DataWithBackups[] => {
+    const [here, there] = [localRows.get(key), remoteRows.get(key)]
+    const copies = mergeStored(here?.copies ?? [], there?.copies ?? [], side)
+    if (copies.length === 0 && (row.state === 'unused' || (here === undefined && !side.isCurrent))) return []
+    const rows = [there, here].filter((each) => each !== undefined)
+    // A side without backups says nothing about the backups of the other side.
+    const [worst] = rows.filter((each) => each.copies.length > 0).sort((a, b) => rankOf(a) - rankOf(b))
+    const { state, why } = worst ?? there ?? row
+    const isUnknown = !side.isCurrent && (state === 'backedUp' || state === 'none')
+    const { lastTest } = rows.find((each) => each.copies[0]?.path === copies[0]?.path) ?? row
+    return [{ ...row, copies, lastTest, ...(isUnknown ? { state: 'unknown', why: null } : { state, why }) }]
+  })
+  return {
+    ...local,
+    data,
+    destinations: mergeDestinations(side),
+    ...(!side.isCurrent && { missingHost: side.host }),
+  }
+}
