@@ -71,6 +71,7 @@ const EXPECTED_ERRORS: Readonly<Record<string, ErrorCode>> = {
   'preview of swarm.startEngine': 'host.noShell',
   'preview of swarm.renewAddress': 'engine.conflict',
   'preview of swarm.restore': 'backup.notFound',
+  'preview of alwaysOn.authorize': 'engine.notFound',
   'preview of alwaysOn.move': 'engine.notFound',
 }
 

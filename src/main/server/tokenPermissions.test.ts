@@ -177,6 +177,8 @@ describe('an operator', () => {
         "swarm.renewAddress",
         "swarm.restore",
         "alwaysOn.move",
+        "alwaysOn.authorize",
+        "alwaysOn.unmark",
       ]
     `)
     const { ask: request } = await person('operator')

@@ -31,7 +31,8 @@ it('limits these actions to resources, sources or tokens for all clusters', () =
     return needs.length === 0 ? [] : `${shape.kind.value}: ${needs.join(', ')}`
   })
   expect(lines.sort().join('\n')).toMatchInlineSnapshot(`
-    "alwaysOn.move: all clusters
+    "alwaysOn.authorize: all clusters
+    alwaysOn.move: all clusters
     app.deploy: repository /repo
     backup.remove: all clusters
     backup.restore: all clusters

@@ -29,3 +29,29 @@ export const moveToHost = describeAction(
     commands: () => [],
   },
 )
+
+/** Gives the always-on host this computer's SSH access to a node. */
+export const authorizeHost = describeAction(
+  z.object({ kind: z.literal('alwaysOn.authorize'), node: z.string().min(1).max(255) }),
+  {
+    role: 'admin',
+    isShared: true,
+    verb: () => 'Give access to',
+    labels: ({ node }) =>
+      labelsFor('node')(node, `Giving the always-on host access to ${node}`, 'authorize the always-on host'),
+    commands: () => [],
+  },
+)
+
+/** Removes the swarm's record of its always-on host. */
+export const unmarkHost = describeAction(z.object({ kind: z.literal('alwaysOn.unmark') }), {
+  role: 'admin',
+  verb: () => 'Forget the',
+  labels: () =>
+    labelsFor('cluster')(
+      'always-on host',
+      'Forgetting the always-on host',
+      'remove its record from the swarm',
+    ),
+  commands: () => [],
+})

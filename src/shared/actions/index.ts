@@ -4,7 +4,7 @@
 import { z } from 'zod'
 import { highestRole, type AccessRequirement, type Role } from '../access/access.ts'
 import { mergeStackResources, type StackResources } from '../access/stackScope.ts'
-import { moveToHost } from './alwaysOnHost.ts'
+import { authorizeHost, moveToHost, unmarkHost } from './alwaysOnHost.ts'
 import * as apps from './apps.ts'
 import * as backups from './backups.ts'
 import * as cluster from './cluster.ts'
@@ -118,6 +118,8 @@ const descriptions = [
   cluster.renewAddress,
   cluster.restoreSwarm,
   moveToHost,
+  authorizeHost,
+  unmarkHost,
 ] as const
 
 type SchemasOf<List extends readonly { readonly schema: unknown }[]> = {

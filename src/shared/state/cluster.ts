@@ -71,6 +71,7 @@ export const healthReason = z.object({
     'siteDown',
     'siteCertificate',
     'dataNotInVolume',
+    'hostAccess',
   ]),
   /** Identifies the affected object if `link` is null. For a network share, this is the share's server. */
   subject: z.string().optional(),

@@ -91,6 +91,8 @@ export async function getActionInputs(marked: MarkedApp, target: Target): Promis
     'swarm.rotateUnlockKey': {},
     'swarm.rotateCa': {},
     'alwaysOn.move': {},
+    'alwaysOn.authorize': { node },
+    'alwaysOn.unmark': {},
     'cluster.rebalance': { services: [service] },
     'node.openPort': { node, port: '7946/tcp' },
     'stack.deploy': { stack, plan: plan.id },

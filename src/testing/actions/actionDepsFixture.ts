@@ -94,6 +94,8 @@ export function toolsWith(overrides: Partial<AllTools>): AllTools {
       running: new Set(),
       quitSignal: new AbortController().signal,
     },
+    clusterAccess: null,
+    markers: { get: () => null, remove: unexpected('the host’s record') },
     alwaysOn: { preview: unexpected('a move'), start: unexpected('a move') },
     moves: {
       list: () => [],

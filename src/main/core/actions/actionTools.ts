@@ -10,6 +10,7 @@ import type { RawSpec } from '../state/read/rawService.ts'
 import type { AcceptedAction } from './acceptedAction.ts'
 import type { ActionContext, PreviewBody } from './defineAction.ts'
 import type { GuardedDeploy, SiteGuard } from './siteCheckAfterDeploy.ts'
+import type { HostAccess } from './hostAccess.ts'
 import type { PreflightPass, Proposal } from './proposal.ts'
 
 /**
@@ -98,6 +99,10 @@ export interface ActionTools {
    * @returns the names of the changed rules
    */
   readonly followMove: (move: DataMove) => readonly string[]
+  /** Updates the always-on host's backup rules too. Returns warnings, and never rejects. */
+  readonly followMoveOnHost?: (move: DataMove) => Promise<readonly string[]>
+  /** Returns null unless this computer's always-on host watches the cluster. */
+  readonly hostAccess?: () => HostAccess | null
   /** Adds a listener for the outcome of the action's operation. Returns false if the operation has ended. */
   readonly onOperationEnd?: (listener: Required<AcceptedAction>['onEnd']) => boolean
   /** Set if an automation rule started the action. */

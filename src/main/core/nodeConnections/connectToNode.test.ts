@@ -2,12 +2,32 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { endpoint } from '../../../shared/model/connection.ts'
 import { id, never, createThreeNodes, type ThreeNodes } from '../../../testing/docker/threeNodesFixture.ts'
+import { fakeHost } from '../../../testing/docker/fakeHost.ts'
+import { connectToNode } from './connectToNode.ts'
 
 let fixture: ThreeNodes
 beforeEach(async () => {
   fixture = await createThreeNodes()
 })
 afterEach(() => fixture.close())
+
+it('reports a refused login instead of a missing key file that was tried after it', async () => {
+  const errors = [new AppError('ssh.authFailed', 'Refused.'), new AppError('ssh.keyUnreadable', 'Missing.')]
+  const candidates = [{ kind: 'auto' }, { kind: 'key', path: '~/.ssh/id_future' }].map((auth) => ({
+    way: 'direct' as const,
+    endpoint: endpoint.parse({ kind: 'ssh', host: 'node.invalid', user: 'ops', auth }),
+    secrets: { hops: [] },
+  }))
+  const deps = {
+    open: () => fakeHost({ engine: errors.shift()! }),
+    release: async () => {},
+    isVerified: () => false,
+    onStep: () => {},
+    hasPrompted: () => false,
+  }
+  await expect(connectToNode('n2', candidates, deps, never)).rejects.toThrow('Refused.')
+  expect(errors).toEqual([])
+})
 
 describe('a node connection test', () => {
   it('reaches each node by its first working route, using the connection’s secret', async () => {

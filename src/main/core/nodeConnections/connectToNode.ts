@@ -142,10 +142,14 @@ export async function connectToNode(
 
 /**
  * Picks the error to show. An error from a host that responded is the most useful, followed by a specific
- * network error. Otherwise, the last error is used.
+ * network error. Otherwise, the last error is used. A missing key file must not hide a refused login, or
+ * background work would repeat that login.
  */
 function summarizeFailures(failures: readonly Failure[]): AppError {
   const mostInformative =
+    failures.findLast(
+      ({ error }) => !noResponseFailures.has(error.code) && error.code !== 'ssh.keyUnreadable',
+    ) ??
     failures.findLast(({ error }) => !noResponseFailures.has(error.code)) ??
     failures.findLast(({ error }) => error.code !== 'timeout' && error.code !== 'link.lost') ??
     failures.at(-1)

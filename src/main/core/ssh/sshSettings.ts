@@ -59,6 +59,7 @@ const defaultKeyNames = [
   'id_ecdsa_sk',
   'id_ed25519',
   'id_ed25519_sk',
+  'id_mldsa44_ed25519',
   'id_xmss',
   'id_dsa',
 ]

@@ -43,6 +43,8 @@ export interface ClusterState {
   readonly pressures?: readonly ResourcePressure[]
   /** Network paths between nodes on which all packets were lost in several consecutive network tests. */
   readonly brokenRoutes?: readonly BrokenRoute[]
+  /** Nodes that this computer's always-on host cannot reach. */
+  readonly hostAccessFailures?: readonly HostAccessFailure[]
   /** Network shares that services mount. Empty until the background check has found a share. */
   readonly shares?: readonly MountedShare[]
   /** The file systems of host paths, and the recorded moves. `Service.data` and `withoutData` reflect them. */
@@ -51,6 +53,12 @@ export interface ClusterState {
   readonly sites?: readonly MonitoredSite[] | undefined
   /** Null or missing if no service stores data on a node's local disk. */
   readonly backups?: ServiceBackups | null
+}
+
+export interface HostAccessFailure {
+  readonly nodeId: string
+  readonly host: string
+  readonly reason: string
 }
 
 /**

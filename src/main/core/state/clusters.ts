@@ -196,6 +196,13 @@ export class Clusters {
     this.#open.get(id)?.feed.setCheckResults({ sites })
   }
 
+  setHostAccessFailures(
+    id: string,
+    hostAccessFailures: NonNullable<ClusterState['hostAccessFailures']>,
+  ): void {
+    this.#open.get(id)?.feed.setCheckResults({ hostAccessFailures })
+  }
+
   setBrokenRoutes(id: string, routes: readonly BrokenRoute[]): void {
     this.#open.get(id)?.feed.setCheckResults({ brokenRoutes: routes })
   }

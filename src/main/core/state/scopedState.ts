@@ -29,6 +29,7 @@ function scopeState(scope: StackScope, state: ClusterState): ClusterState {
       ({ id, kind }) => services.has(id) || kind === 'lost' || kind === 'noMesh',
     ),
     brokenRoutes: [],
+    hostAccessFailures: [],
     shares: scopeShares(services, state.shares),
     sites: state.sites?.filter(({ serviceId }) => services.has(serviceId)),
     backups: null,

@@ -8,6 +8,7 @@ import { defineAction } from '../../core/actions/defineAction.ts'
 import { runSteps } from '../../core/actions/steps.ts'
 import type { HostConnection } from './hostConnection.ts'
 import { moveStep, prepareMove, type Move, type MoveDeps } from './moveCluster.ts'
+import { authorizeAction } from './nodeAccess/authorizeAction.ts'
 import type { AlwaysOnTools } from './tools.ts'
 
 type MoveAction = ActionOf<'alwaysOn.move'>
@@ -18,14 +19,44 @@ const move = defineAction<'alwaysOn.move', AlwaysOnTools>({
   run: (action, { tools, signal }) => tools.alwaysOn.start(action, signal),
 })
 
+const unmark = defineAction<'alwaysOn.unmark', AlwaysOnTools>({
+  preview: async (_, { tools }) => ({
+    title: `Forget ${tools.markers.get(tools.connection.id)?.name ?? 'the always-on host'}?`,
+    intro:
+      'The swarm will no longer name this host, for anyone. Do this only if the host is gone for good: it does not stop the host or remove its SSH key.',
+    consequences: [],
+    confirm: 'Forget host',
+    destructive: false,
+    typedName: null,
+    note: null,
+  }),
+  run: async (action, { tools: { markers, connection } }) => {
+    await markers.remove(connection.id)
+    return {
+      action,
+      target: { kind: 'cluster', id: connection.id, name: connection.name },
+      warnings: [],
+      undo: null,
+      follow: { kind: 'nothing', detail: 'The swarm no longer names an always-on host' },
+    }
+  },
+})
+
 export class Moves {
   readonly #connection: HostConnection
   readonly #deps: () => MoveDeps
   readonly #assertIdle: () => void
+  readonly #onMoved: (connectionId: string) => void
   #isRunning = false
 
   /** @param assertIdle throws if a move, an install, an update or an uninstall is running */
-  constructor(hostConnection: HostConnection, getDeps: () => MoveDeps, assertIdle: () => void) {
+  constructor(
+    hostConnection: HostConnection,
+    getDeps: () => MoveDeps,
+    assertIdle: () => void,
+    onMoved: (connectionId: string) => void,
+  ) {
+    this.#onMoved = onMoved
     this.#assertIdle = assertIdle
     this.#connection = hostConnection
     this.#deps = getDeps
@@ -91,7 +122,10 @@ export class Moves {
       undo: null,
       follow: { kind: 'steps', run: (tools, stop) => runSteps(steps, closing, tools, stop) },
       onStart: (id) => void (operationId = id),
-      onEnd: () => void (this.#isRunning = false),
+      onEnd: (state) => {
+        this.#isRunning = false
+        if (state === 'converged') this.#onMoved(connectionId)
+      },
       leftovers: () => {
         const unresolved = handovers.describe(connectionId)
         return unresolved === null ? [] : [`${unresolved}; to finish the move, start Swarmdeck again`]
@@ -118,4 +152,6 @@ export class Moves {
 
 export const alwaysOnActions = {
   'alwaysOn.move': move,
+  'alwaysOn.authorize': authorizeAction,
+  'alwaysOn.unmark': unmark,
 }

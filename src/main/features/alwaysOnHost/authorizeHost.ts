@@ -6,6 +6,8 @@ import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Core } from '../../core/core.ts'
 import { ADD_KEY_SCRIPT, REMOVE_KEY_SCRIPT } from '../../core/hosts/authorizedKeys.ts'
 import type { Host } from '../../core/hosts/host.ts'
+import type { RouteCandidate } from '../../core/nodeConnections/routeCandidates.ts'
+import type { EndpointSecrets } from '../../core/store/endpointSecrets.ts'
 import { resolveSshRoute } from '../../core/ssh/sshRoute.ts'
 import { owners } from '../../core/store/secrets.ts'
 import type { RemoteHost } from './remoteHost.ts'
@@ -26,21 +28,35 @@ const EDIT_TIMEOUT_MS = 60_000
 export const usesKeyAuth = ({ kind }: SshAuth): boolean =>
   kind === 'auto' || kind === 'agent' || kind === 'key'
 
-/** Authorizes the key on every SSH hop and node. Returns a message for each failure. */
+/** Authorizes the key on every SSH hop of a cluster's connection. Returns a message for each failure. */
 export async function authorizeOnCluster(
-  connection: Connection,
+  { id, endpoint }: Connection,
   { key, name }: KeyOwner,
   deps: AccessDeps,
   signal: AbortSignal,
 ): Promise<string[]> {
   if (key === null) return []
-  const failures = await editKeys(
-    await listClusterLogins(connection, deps, signal),
-    ADD_KEY_SCRIPT,
-    key,
-    signal,
-  )
+  const failures = await editKeys(await listSavedLogins(id, endpoint, deps), ADD_KEY_SCRIPT, key, signal)
   return failures.map((failure) => `${name}’s SSH key was not added to ${failure}`)
+}
+
+/** Ignores failures on the node's own jump hosts, because the host may not need them. */
+export async function authorizeOnNode(
+  connectionId: string,
+  nodeId: string,
+  { way, endpoint, secrets }: RouteCandidate,
+  { key }: KeyOwner,
+  deps: AccessDeps,
+  stop: AbortSignal,
+): Promise<void> {
+  if (key === null || endpoint.kind !== 'ssh') return
+  const usesKey = usesKeyAuth(endpoint.auth)
+  const logins = way === 'own' ? await listRouteLogins(endpoint, secrets, deps) : []
+  await editKeys(usesKey ? logins.slice(0, -1) : logins, ADD_KEY_SCRIPT, key, stop)
+  if (!usesKey) return
+  const signal = withTimeout(stop, EDIT_TIMEOUT_MS)
+  const host = await deps.nodeConnections.host(connectionId, nodeId, signal)
+  await (await host.shell(signal)).runOrThrow(ADD_KEY_SCRIPT, { signal, input: key })
 }
 
 /** Ignores failures, because a server that offers only SFTP may accept the key already. */
@@ -107,21 +123,23 @@ async function listClusterLogins(
       { where: `the nodes of ${name}`, use: () => Promise.reject(new Error('The cluster is unreachable.')) },
     ],
   )
-  return [...(await listRouteLogins(id, endpoint, deps)), ...nodes]
+  return [...(await listSavedLogins(id, endpoint, deps)), ...nodes]
 }
 
 const listDestinationLogins = async ({ name, place }: Destination, deps: AccessDeps): Promise<Login[]> =>
-  place.kind === 'ssh' ? listRouteLogins(owners.destination(name), place.endpoint, deps) : []
+  place.kind === 'ssh' ? listSavedLogins(owners.destination(name), place.endpoint, deps) : []
+
+const listSavedLogins = (owner: string, endpoint: Endpoint, deps: AccessDeps): Promise<Login[]> =>
+  listRouteLogins(endpoint, deps.store.secrets.forEndpoint(owner, endpoint), deps)
 
 /** Lists the hops that use a key: the target and its jump hosts. */
 async function listRouteLogins(
-  owner: string,
   endpoint: Endpoint,
-  { store, openHost, transportDeps }: AccessDeps,
+  secrets: EndpointSecrets,
+  { openHost, transportDeps }: AccessDeps,
 ): Promise<Login[]> {
   if (endpoint.kind !== 'ssh') return []
   const route = await resolveSshRoute(endpoint, transportDeps)
-  const secrets = store.secrets.forEndpoint(owner, endpoint)
   return route.flatMap(({ hop, index }, at) => {
     if (!usesKeyAuth(hop.auth)) return []
     // Leave out jump hosts that come from the SSH config, because Swarmdeck adds them again when it connects.

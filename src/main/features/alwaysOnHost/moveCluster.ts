@@ -4,7 +4,6 @@ import { AppError } from '../../../shared/errors.ts'
 import type { AutomationState } from '../../../shared/state/automation.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { pluralize } from '../../core/actions/previewText.ts'
 import type { StepsSummary, Outcome, Step } from '../../core/actions/steps.ts'
 import { forEachConcurrent as several } from '../../core/jobs/forEachConcurrent.ts'
@@ -12,7 +11,7 @@ import { isInterruption, withDeadline, type RemoteHost } from './remoteHost.ts'
 import type { Handovers } from './ruleHandover.ts'
 import { moveAlerts } from './moveAlerts.ts'
 import { moveStacks, publishStacks, checkRepositoryAccess } from './moveStacks.ts'
-import { addDestination, toRemoteEndpoint, withHostKeyTrust, trustNodes } from './grantHostAccess.ts'
+import { addDestination, toRemoteEndpoint, withHostKeyTrust } from './grantHostAccess.ts'
 import {
   stacksDeployedBy,
   findMissingDestinations,
@@ -20,6 +19,7 @@ import {
   destinationsUsedBy,
   type PlanDeps,
 } from './movePlan.ts'
+import { grantNodeAccess } from './nodeAccess/grantNodeAccess.ts'
 import { authorizeOnCluster } from './authorizeHost.ts'
 
 export interface MoveDeps extends PlanDeps {
@@ -100,12 +100,18 @@ export async function prepareMove(
         )
     }
     const { endpoint, name, readOnly } = connection
+    const grantAccess = (): Promise<string[]> =>
+      grantNodeAccess({ connectionId: connection.id, remoteId, remote }, undefined, deps, signal).catch(
+        (error: unknown) => {
+          if (isInterruption(error)) throw error
+          return [`${remote.name} was not given access to the nodes: ${errorMessage(error)}`]
+        },
+      )
     if (movePlan.remoteConnection !== undefined || endpoint.kind !== 'ssh') {
       await verify({ id: remoteId })
-      return []
+      return endpoint.kind === 'ssh' ? grantAccess() : []
     }
     const secrets = store.secrets.forEndpoint(connection.id, endpoint)
-    const createTimeoutSignal = () => withTimeout(signal, REQUEST_TIMEOUT_MS)
     const problems =
       movePlan.plan.logins.length > 0 ? await authorizeOnCluster(connection, remote, deps, signal) : []
     const draft = { name, readOnly, endpoint: toRemoteEndpoint(endpoint, movePlan.route, secrets) }
@@ -119,8 +125,7 @@ export async function prepareMove(
       throw new AppError(error.code, message, { hint: error.hint, cause: error })
     }
     remoteId = (await remote.client.connections.add(draft)).id
-    await trustNodes(remoteId, remote, deps, createTimeoutSignal())
-    return problems
+    return [...problems, ...(await grantAccess())]
   }
 
   async function copyDestinations(remote: RemoteHost, signal: AbortSignal): Promise<string[]> {
@@ -144,7 +149,7 @@ export async function prepareMove(
       (stack) => !failedStacks.has(stack),
     )
     await several(trackedStacks, MAX_PARALLEL_REPO_CHECKS, async (stack) => {
-      const reason = await checkRepositoryAccess(stack, movePlan.stacks, remote)
+      const reason = await checkRepositoryAccess(movePlan.stacks.repositories.get(stack) ?? '', remote)
       if (reason !== null) unreadable.set(stack, reason)
     })
     keepRulesLocal((rule) =>

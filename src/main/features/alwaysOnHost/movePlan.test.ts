@@ -9,6 +9,7 @@ import { runTask } from '../../../testing/alwaysOnHost/runTask.ts'
 import { never, ssh } from '../../../testing/docker/threeNodesFixture.ts'
 import { stub } from '../../../testing/stub.ts'
 import * as authorizeHost from './authorizeHost.ts'
+import * as nodeAccess from './nodeAccess/grantNodeAccess.ts'
 import * as grantHostAccess from './grantHostAccess.ts'
 import * as moveAlerts from './moveAlerts.ts'
 import { prepareMove } from './moveCluster.ts'
@@ -85,7 +86,7 @@ it('keeps the rules whose destination, stack or repository does not work on the 
     }),
   )
   vi.spyOn(authorizeHost, 'authorizeOnCluster').mockResolvedValue([])
-  vi.spyOn(grantHostAccess, 'trustNodes').mockResolvedValue()
+  vi.spyOn(nodeAccess, 'grantNodeAccess').mockResolvedValue([])
   vi.spyOn(grantHostAccess, 'addDestination').mockRejectedValue(new AppError('ssh.authFailed', 'Refused.'))
   vi.spyOn(moveStacks, 'moveStacks').mockResolvedValue(new Map([['notCopied', 'Too large.']]))
   const publishStacks = vi.spyOn(moveStacks, 'publishStacks').mockResolvedValue()

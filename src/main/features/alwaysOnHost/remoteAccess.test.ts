@@ -28,7 +28,7 @@ function createDeps(synced = async () => ({ nodes: [{ id: 'n2', hostname: 'node2
       run: (script, asRoot, { input }) => {
         expect([asRoot, input]).toEqual([false, KEY])
         edits.push(`${scriptNames[script]} ${name}`)
-        return { code: name === 'n2' ? 1 : 0 }
+        return { code: script === ADD_KEY_SCRIPT && name.startsWith('inner') ? 1 : 0 }
       },
     })
   const deps = {
@@ -52,15 +52,14 @@ describe('the host’s SSH key', () => {
     endpoint: ssh({ host: 'manager.invalid', user: 'ops', auth: auto, jump }),
   }
 
-  it('is added to the nodes and to the hops that use a key, and failures are reported', async () => {
+  it('is added to the hops that use a key, and failures are reported', async () => {
     const { deps, edits } = createDeps()
     const problems = await authorizeOnCluster(stub(cluster), { key: KEY, name: 'server' }, deps, never)
     expect(edits).toEqual([
       'add inner.invalid [null,"gate secret"]',
       'add manager.invalid [null,"gate secret",null]',
-      'add n2',
     ])
-    expect(problems).toEqual([expect.stringContaining('not added to node2')])
+    expect(problems).toEqual([expect.stringContaining('not added to inner.invalid')])
   })
 
   it('is removed from clusters and destinations, and unreachable nodes are reported', async () => {

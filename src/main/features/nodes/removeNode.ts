@@ -1,4 +1,6 @@
 // Removes a node from the swarm: demotes it, drains it, makes it leave and deletes its entry.
+import { AppError } from '../../../shared/errors.ts'
+import { getNodeAddress } from '../../core/nodeConnections/knownNodes.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readMembership } from '../../core/docker/swarmMembership.ts'
 import { isNotFound } from '../../core/docker/notFound.ts'
@@ -41,6 +43,16 @@ export async function removeNode(
     await checkDemotion(engine, { role: 'worker', node: id, force: action.force }, tools, signal)
   const mayHaveRules = await mayHaveFirewallRules(node, reachability, tools, signal)
   const status: NodeOperationStatus = { summary: `${hostname} is still in the swarm` }
+  const warnings: string[] = []
+  const open = async () => {
+    if (status.formerHost !== undefined) return status.formerHost
+    throw new AppError('nodeLink.none', `${hostname} is unreachable.`)
+  }
+  // A server that has rejoined under another node ID still needs the key.
+  const revokeKeyStep = (plan.leave === 'replaced' ? null : tools.hostAccess?.())?.revokeStep(
+    { nodeId: id, name: hostname, address: getNodeAddress(node), open },
+    (text) => warnings.push(text),
+  )
   const steps: Step[] = [
     ...(plan.demote ? [demoteStep(node, action.force, status)] : []),
     ...(plan.drain && together.size > 0
@@ -49,17 +61,18 @@ export async function removeNode(
     ...(plan.drain
       ? [drainStep(node, status), waitUntilEmptyStep(node, await runInSlices(planDrain(context)), status)]
       : []),
+    ...(plan.leave === 'told' ? [leaveStep(node, tools, action.force, status)] : []),
+    ...(revokeKeyStep ? [revokeKeyStep] : []),
     ...(plan.leave === 'told'
-      ? [
-          leaveStep(node, tools, action.force, status),
-          ...(mayHaveRules ? [removeRulesStep(node, status)] : []),
-          waitUntilDownStep(node, status),
-        ]
+      ? [...(mayHaveRules ? [removeRulesStep(node, status)] : []), waitUntilDownStep(node, status)]
       : []),
     removeStep(node, action.force, plan, status),
     ...(mayHaveRules ? [revokeNodeStep(node, tools, status)] : []),
   ].map((step) => tolerateRemovedNode(step, hostname, status))
-  const summaries = { done: () => status.summary, describeState: () => describeStatus(status) }
+  const summaries = {
+    done: () => [status.summary, ...warnings].join('. '),
+    describeState: () => describeStatus(status),
+  }
   return {
     target: { kind: 'node', id, name: hostname },
     follow: { kind: 'steps', run: (each, stop) => runSteps(steps, summaries, each, stop) },

@@ -4,23 +4,25 @@ import type { Core } from '../../core/core.ts'
 import { bindTools } from '../../core/actions/defineAction.ts'
 import { setupHandlers } from './handlers.ts'
 import { createProbes } from './probe/createProbes.ts'
+import type { SetupDeps } from './setupDeps.ts'
 import { SetupManager } from './setupManager.ts'
 import { setupTable } from './setupTable.ts'
 import type { SetupTools } from './setupTools.ts'
 import { setupActions } from './actions.ts'
 
-interface SetupFeatureDeps {
+interface SetupFeatureDeps extends Required<Pick<SetupDeps, 'hostAccess'>> {
   readonly run: RunAction
 }
 
 export function createSetupFeature(
   { deps, store, openHost, clusters, nodeConnections }: Core,
-  { run }: SetupFeatureDeps,
+  { run, hostAccess }: SetupFeatureDeps,
 ) {
   const setups = new SetupManager({
     table: setupTable(store.database, deps.log),
     secrets: store.secrets,
     run,
+    hostAccess,
     log: deps.log,
     openHost,
     probes: createProbes({ now: Date.now }),

@@ -2,6 +2,7 @@ import type { Action } from '../../../shared/actions/index.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
+import type { HostAccess } from '../../core/actions/hostAccess.ts'
 import type { Log } from '../../core/deps.ts'
 import type { OpenHost } from '../../core/hosts/host.ts'
 import type { NodeConnections } from '../../core/nodeConnections/nodeConnections.ts'
@@ -33,6 +34,8 @@ export interface SetupDeps {
   >
   readonly nodeConnections: Pick<NodeConnections, 'host' | 'remember' | 'clear' | 'forget' | 'test'>
   readonly run: (connectionId: string, action: Action, caller: Caller) => Promise<Operation>
+  /** Returns null unless this computer's always-on host watches the cluster. */
+  readonly hostAccess?: (connectionId: string) => HostAccess | null
   /** How long to wait for managers to elect a leader. Defaults to 45 s. */
   readonly electionMs?: number
   /** How long to wait for nodes to discover each other on the overlay network. Defaults to 75 s. */

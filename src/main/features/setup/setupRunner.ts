@@ -5,6 +5,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Operation, OperationState } from '../../../shared/state/operation.ts'
 import type { Repair, SetupStep } from '../../../shared/model/setup/setup.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
+import type { HostAccess } from '../../core/actions/hostAccess.ts'
 import { runSteps, type Step } from '../../core/actions/steps.ts'
 import { owners } from '../../core/store/secrets.ts'
 import { endpointKey } from './validateChoices.ts'
@@ -94,8 +95,18 @@ export class SetupRunner implements MachineSetup {
       name: spec.name,
       isNew: spec.kind === 'new',
       machines: spec.machines.filter(({ id }) => !skippedIds.includes(id)).map(({ name }) => name),
-      steps: planSteps(spec, repairs, new Set(skippedIds)),
+      steps: [...planSteps(spec, repairs, new Set(skippedIds)), ...this.planHostAccess()],
     }
+  }
+
+  planHostAccess(): SetupStep[] {
+    const access = this.#findHostAccess()
+    return access === null ? [] : [{ machineId: null, title: access.grantTitle, commands: [] }]
+  }
+
+  #findHostAccess(): HostAccess | null {
+    const { kind, connectionId } = this.#state.document
+    return kind === 'join' && connectionId !== null ? (this.#deps.hostAccess?.(connectionId) ?? null) : null
   }
 
   machinesToRemove(): readonly string[] {
@@ -112,11 +123,18 @@ export class SetupRunner implements MachineSetup {
     const rootAccess = new Map(
       this.#checks.checker.localChecks.map(({ machineId, facts }) => [machineId, facts?.root ?? 'sudo']),
     )
-    const steps = buildAddSteps(this.#createRunState(spec, { skippedIds, mayStopTasks }), repairs, rootAccess)
+    const run = this.#createRunState(spec, { skippedIds, mayStopTasks })
+    const steps = buildAddSteps(run, repairs, rootAccess)
+    const warnings: string[] = []
+    const grantStep = this.#findHostAccess()?.grantStep(
+      () => run.spec.machines.flatMap(({ id }) => run.spec.nodeIds[id] ?? []),
+      (text) => warnings.push(text),
+    )
+    if (grantStep) steps.push({ ...grantStep, needs: steps.flatMap(({ id }) => id ?? []) })
     const machines = spec.machines.map(({ name, address, role }) => ({ name, address, role }))
     const undo = { kind: 'swarm.removeMachines', setup: this.#state.id, machines } as const
     return {
-      ...this.#toAcceptedAction(steps, 'done', spec),
+      ...this.#toAcceptedAction(steps, 'done', spec, warnings),
       action: { kind: 'swarm.addMachines', setup: this.#state.id, machines, without: [...skippedIds] },
       commands: planSteps(spec, repairs, new Set(skippedIds)).flatMap(({ commands }) => commands),
       undo,
@@ -130,12 +148,15 @@ export class SetupRunner implements MachineSetup {
     this.#assertMachinesAvailable(spec)
     const machines = this.#startedMachines().map(({ name, address, role }) => ({ name, address, role }))
     this.#start({ isUndoing: true })
+    const run = this.#createRunState(spec, { skippedIds: [], mayStopTasks: false })
+    const warnings: string[] = []
+    const revokeSteps = this.#startedMachines().flatMap(({ id, name, address }) => {
+      const server = { nodeId: spec.nodeIds[id], name, address, open: async () => run.tools.host(id) }
+      const step = this.#findHostAccess()?.revokeStep(server, (text) => warnings.push(text))
+      return step ? { ...step, needs: [`out:${id}`] } : []
+    })
     return {
-      ...this.#toAcceptedAction(
-        buildRemoveSteps(this.#createRunState(spec, { skippedIds: [], mayStopTasks: false })),
-        'undone',
-        spec,
-      ),
+      ...this.#toAcceptedAction([...buildRemoveSteps(run), ...revokeSteps], 'undone', spec, warnings),
       action: { kind: 'swarm.removeMachines', setup: this.#state.id, machines },
       undo: null,
     }
@@ -158,9 +179,13 @@ export class SetupRunner implements MachineSetup {
     steps: readonly Step[],
     goal: 'done' | 'undone',
     { name, swarmId }: RunSpec,
+    warnings: readonly string[],
   ): Pick<AcceptedAction, 'target' | 'follow' | 'warnings' | 'onStart' | 'onEnd'> {
     const messages = {
-      done: () => (goal === 'done' ? 'All servers have joined the swarm' : 'The setup was undone'),
+      done: () =>
+        [goal === 'done' ? 'All servers have joined the swarm' : 'The setup was undone', ...warnings].join(
+          '. ',
+        ),
       describeState: () => 'Completed steps are kept; resume the setup or undo it',
     }
     return {

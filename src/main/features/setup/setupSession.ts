@@ -169,7 +169,7 @@ export class SetupSession {
         title,
         commands,
       }))
-      return { steps, notReady: null }
+      return { steps: [...steps, ...this.runner.planHostAccess()], notReady: null }
     } catch (error) {
       if (error instanceof AppError) return { steps: [], notReady: error.toData() }
       throw error

@@ -81,7 +81,9 @@ test('finds every page', () => {
 
 /** For each action kind without `offers`: a query, and the entry that leads to the action. */
 const entriesByKind: Partial<Record<ActionKind, readonly [query: string, label: string]>> = {
+  'alwaysOn.authorize': ['overview', 'Overview'],
   'alwaysOn.move': ['move rules', 'Always-on host'],
+  'alwaysOn.unmark': ['automation', 'Automation'],
   'app.beside': ['canary', 'Versions of blog'],
   'app.deploy': ['deploy blog', 'Deploy a commit of blog…'],
   'app.preview': ['preview blog', 'Preview a branch of blog…'],

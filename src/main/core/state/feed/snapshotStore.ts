@@ -10,7 +10,7 @@ import { withDataFacts, type FeedSnapshot } from './feedSnapshot.ts'
 /** The parts of the state that come from Swarmdeck's own checks instead of from Docker. */
 export type CheckResults = Pick<
   ClusterState,
-  'goneAddress' | 'pressures' | 'brokenRoutes' | 'shares' | 'sites' | 'backups'
+  'goneAddress' | 'pressures' | 'brokenRoutes' | 'hostAccessFailures' | 'shares' | 'sites' | 'backups'
 >
 
 export class SnapshotStore {
@@ -22,6 +22,7 @@ export class SnapshotStore {
     goneAddress: null,
     pressures: [],
     brokenRoutes: [],
+    hostAccessFailures: [],
     shares: [],
     sites: undefined,
     backups: null,

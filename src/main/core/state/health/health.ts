@@ -42,6 +42,7 @@ function computeHealth(state: ClusterState): ClusterHealth {
     ...checkNameConflicts(state.services, state.networks),
     ...checkRoutingMesh(state),
     ...checkBackups(state),
+    ...checkHostAccess(state),
     ...serviceFindings(state.services, state.nodes),
     ...siteFindings(state).map(finding),
   ]
@@ -135,6 +136,22 @@ function checkBackups({ backups, services }: ClusterState): Finding[] {
         'Back up the data under Storage ▸ Backups. To exclude the service from this check, add the label “swarmdeck.backup=false”.',
     }),
   ]
+}
+
+function checkHostAccess({ hostAccessFailures = [], nodes }: ClusterState): Finding[] {
+  return hostAccessFailures.flatMap(({ nodeId, host, reason }) => {
+    const node = nodes.get(nodeId)
+    if (node?.state !== 'ready') return []
+    return finding({
+      severity: 'degraded',
+      kind: 'hostAccess',
+      text: `${node.hostname} cannot be reached by the always-on host`,
+      because: reason,
+      remedy: `${host} needs SSH access to back up and monitor this node.`,
+      action: { label: 'Give access…', action: { kind: 'alwaysOn.authorize', node: nodeId } },
+      link: { kind: 'node', id: nodeId, name: node.hostname },
+    })
+  })
 }
 
 const CERTIFICATE_WARNING_DAYS = 14

@@ -38,6 +38,7 @@ describe.skipIf(!canStartLab)('installing the always-on host', { timeout: TIMEOU
     )
   const countAuthorizations = async () =>
     Number(await sh('node1', 'cat /home/*/.ssh/authorized_keys | grep -c swarmdeck@node2 || true'))
+  const listConfigs = () => sh('node1', 'docker config ls --format {{.Name}}')
   const target = () =>
     ({
       kind: 'ssh',
@@ -208,6 +209,7 @@ describe.skipIf(!canStartLab)('installing the always-on host', { timeout: TIMEOU
     expect(await listRules(host, remoteId)).toEqual({ 'To vault': true })
     expect(await listRules(client, lab.connectionId)).toEqual({ 'To disk': true })
     expect(await countAuthorizations()).toBe(2)
+    await expect.poll(listConfigs, WAIT).toBe('z-.swarmdeck-host')
   })
 
   it.each([
@@ -307,6 +309,7 @@ describe.skipIf(!canStartLab)('installing the always-on host', { timeout: TIMEOU
     expect((await client.alerts.rules()).channels).toMatchObject([{ name: 'Chat', usable: true }])
     expect(await client.alwaysOn.get()).toBeNull()
     expect(await countAuthorizations()).toBe(0)
+    expect(await listConfigs()).toBe('')
     expect(await listChanges()).toBe('/var/lib/swarmdeck')
     expect(await onHost('getent passwd swarmdeck || ls /var/lib/swarmdeck /var/lib/swarmdeck/.ssh')).toMatch(
       /^\/var\/lib\/swarmdeck:\ndata-[\d-]+\nkey\n\n\S+\.ssh:$/,

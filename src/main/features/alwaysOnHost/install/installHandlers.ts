@@ -9,6 +9,7 @@ import { splitEndpoint, type EndpointSecrets } from '../../../core/store/endpoin
 import { sessionSecrets } from '../../../core/store/keychain.ts'
 import { owners } from '../../../core/store/secrets.ts'
 import type { HostConnection } from '../hostConnection.ts'
+import type { HostMarkers } from '../hostMarkers.ts'
 import type { MoveDeps } from '../moveCluster.ts'
 import { planMoves } from '../movePlan.ts'
 import type { HostTasks } from './hostTasks.ts'
@@ -20,6 +21,7 @@ import { createUninstallTask } from './uninstallHost.ts'
 
 interface InstallDeps {
   readonly hostConnection: HostConnection
+  readonly markers: HostMarkers
   readonly tasks: HostTasks
   readonly getMoveDeps: () => MoveDeps
   readonly createApp: CreateApp
@@ -34,7 +36,7 @@ type InstallHandlers = Pick<
 
 export function installHandlers(
   { deps, store, clusters, nodeConnections, openHost }: Core,
-  { hostConnection, tasks, getMoveDeps, createApp, assertIdle }: InstallDeps,
+  { hostConnection, markers, tasks, getMoveDeps, createApp, assertIdle }: InstallDeps,
 ): InstallHandlers {
   const openScratchApp = scratchApps(deps, createApp)
   const listNodes = () =>
@@ -143,7 +145,7 @@ export function installHandlers(
         'uninstall',
         name,
         caller,
-        createUninstallTask(host, name, { ...getMoveDeps(), openScratchApp, detach }),
+        createUninstallTask(host, name, { ...getMoveDeps(), openScratchApp, markers, detach }),
       )
     },
     progress: (_, { signal }) => tasks.watch(signal),

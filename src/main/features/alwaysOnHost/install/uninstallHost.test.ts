@@ -37,6 +37,8 @@ async function setUp() {
   const deps = {
     localClient,
     detach: spies.detach,
+    // An unreachable cluster must not block the uninstall.
+    markers: { remove: () => Promise.reject(new Error('Offline.')) },
     handovers: spies,
     async openScratchApp(_: unknown, fill: (folder: string) => Promise<void>) {
       expect(server.exists('/run/active')).toBe(false)

@@ -26,6 +26,7 @@ import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { revokeKey } from '../authorizeHost.ts'
 import { resolveDestinations } from '../grantHostAccess.ts'
 import { matchDestinations } from '../matchDestinations.ts'
+import type { HostMarkers } from '../hostMarkers.ts'
 import type { MoveDeps } from '../moveCluster.ts'
 import { waitForActivation } from './activateBuild.ts'
 import { taskStep, type HostTask } from './hostTasks.ts'
@@ -77,6 +78,7 @@ ${SET_ASIDE}`
 
 interface UninstallDeps extends MoveDeps {
   readonly openScratchApp: OpenScratchApp
+  readonly markers: Pick<HostMarkers, 'remove'>
   readonly detach: () => Promise<void>
 }
 
@@ -158,6 +160,18 @@ export function createUninstallTask(host: Host, name: string, deps: UninstallDep
       : [...problems, 'Nobody can use the remaining entries, because the private key is deleted.'].join('\n')
   }
 
+  /** Returns a message for each failure. */
+  async function removeMarkers(): Promise<string[]> {
+    const notes = plans.map(({ local }) =>
+      deps.markers.remove(local.id, name).then(
+        () => [],
+        (error: unknown) =>
+          `${local.name} still names ${name} as its host: ${errorMessage(error)} Select “Forget…” on its Automation page.`,
+      ),
+    )
+    return (await Promise.all(notes)).flat()
+  }
+
   const steps = [
     taskStep('Check the server', async (signal, report) => {
       await waitForActivation(await host.shell(signal), signal)
@@ -177,8 +191,10 @@ export function createUninstallTask(host: Host, name: string, deps: UninstallDep
     taskStep('Bring the rules back', bringRulesBack),
     taskStep('Remove the host’s SSH key from your servers', revokeAccess),
     taskStep('Remove Swarmdeck and its account', async () => {
+      const notes = await removeMarkers()
       await runAsRoot(REMOVE_SCRIPT)
       await deps.detach()
+      return notes.join('\n')
     }),
   ]
   return {
