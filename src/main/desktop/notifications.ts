@@ -6,6 +6,8 @@ import type { Windows } from './windows.ts'
 interface Notice {
   readonly title: string
   readonly body: string
+  /** The alert fired while the app was closed. It is shown even though the new window has focus. */
+  readonly isMissed?: boolean
 }
 
 export function createNotifier(windows: Windows, log: Log): (notice: Notice, onClick: () => void) => void {
@@ -29,7 +31,7 @@ export function createNotifier(windows: Windows, log: Log): (notice: Notice, onC
   return (notice, onClick) => {
     // Skip the notification if a Swarmdeck window is focused and visible. Focus alone is not enough, because
     // on Linux a minimized window can have focus.
-    if (BrowserWindow.getFocusedWindow()?.isMinimized() === false) return
+    if (notice.isMissed !== true && BrowserWindow.getFocusedWindow()?.isMinimized() === false) return
     if (!Notification.isSupported()) return reportFailure(notice, '')
     const notification = new Notification({ title: notice.title, body: notice.body })
     activeNotifications.add(notification)

@@ -32,11 +32,26 @@ export const alertsContract = {
   news: stream(
     'lossless',
     z.void(),
-    z.object({ connectionId: z.string().nullable(), title: z.string(), body: z.string() }),
+    z.object({
+      connectionId: z.string().nullable(),
+      title: z.string(),
+      body: z.string(),
+      /** True if the always-on host raised the alert while the app was closed. */
+      isMissed: z.boolean().optional(),
+    }),
   ),
-  rules: query(z.void(), z.object({ rules: z.array(alertRule), channels: z.array(alertChannel) }), {
-    clusters: 'none',
-  }),
+  rules: query(
+    z.void(),
+    z.object({
+      rules: z.array(alertRule),
+      channels: z.array(alertChannel),
+      /** Set if there is an always-on host. `differingRules` has the IDs of the rules that are not the same there. */
+      host: z.object({ name: z.string(), differingRules: z.array(z.string()) }).optional(),
+    }),
+    {
+      clusters: 'none',
+    },
+  ),
   /** How often a rule would have fired. The rule does not have to be saved. */
   preview: query(onConnection.extend({ rule: alertRule }), rulePreview),
   /** Creates a rule, or replaces the rule with the same ID. */

@@ -1,6 +1,7 @@
 // Alert rules, notification channels and alerts.
 import { z } from 'zod'
 import { toStackResources, type StackResource, type StackResources } from '../access/stackScope.ts'
+import { isLoopbackUrl } from '../util/loopback.ts'
 import { healthReason } from './cluster.ts'
 
 /**
@@ -83,6 +84,10 @@ export const alertChannel = z.object({
   page: z.string().default(''),
   /** False if the webhook URL was not saved or can no longer be decrypted. The user must enter it again. */
   usable: z.boolean(),
+  /** The name of the always-on host, if it has this channel. */
+  host: z.string().optional(),
+  /** True if this computer cannot send to the host's channel, and so cannot report an outage of the host. */
+  isHostOnly: z.boolean().optional(),
 })
 export type AlertChannel = z.infer<typeof alertChannel>
 
@@ -103,6 +108,9 @@ export const channelDraft = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('command'), ...channelFields, target: commandLine }),
 ])
 export type ChannelDraft = z.infer<typeof channelDraft>
+
+export const needsThisComputer = ({ kind, target }: Pick<ChannelDraft, 'kind' | 'target'>): boolean =>
+  kind === 'command' || isLoopbackUrl(target)
 
 /** For a webhook, an empty URL keeps the saved one. */
 export const channelChange = z.discriminatedUnion('kind', [
@@ -137,6 +145,12 @@ export const alert = healthReason.pick({ severity: true, text: true, because: tr
   connectionId: z.string(),
   /** Missing in responses from older releases. */
   ruleId: z.string().optional(),
+  /** Identifies the problem, also across installations. Missing in responses from older releases. */
+  key: z.string().optional(),
+  /** The name of the always-on host, if it raised this alert. */
+  host: z.string().optional(),
+  /** True if work on the always-on host failed. The cluster's health does not include such failures. */
+  isHostFailure: z.boolean().optional(),
   ruleName: z.string(),
   since: z.iso.datetime(),
   /** Null while the alert is open. */

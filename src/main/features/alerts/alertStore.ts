@@ -99,6 +99,7 @@ const row = z
       ...alertDetails.parse(JSON.parse(document)),
       id,
       connectionId: connection_id ?? NO_CLUSTER,
+      key,
       ruleId: key.split(' ', 1)[0] ?? '',
       since,
       endedAt: ended_at,

@@ -18,7 +18,13 @@ import type { WakeDetector } from '../../core/jobs/wakeDetector.ts'
 import type { AlertStore } from './alertStore.ts'
 import { FAILURE_ALERT_DURATION_MS } from './failedOperations.ts'
 import { buildDesktopNotification, type AlertNotification } from './alertMessage.ts'
-import { missingAddressError, isStillGrouping, Notifier, type ClusterAlerts } from './notifier.ts'
+import {
+  missingAddressError,
+  isStillGrouping,
+  Notifier,
+  type ClusterAlerts,
+  type NotifierDeps,
+} from './notifier.ts'
 import {
   evaluateRules,
   evaluateSelfRules,
@@ -32,7 +38,7 @@ import { HOUR_MS } from '../../../shared/util/unitSizes.ts'
 import { pollChanges } from '../../core/jobs/watchChanges.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 
-export interface AlertsDeps {
+export interface AlertsDeps extends Pick<NotifierDeps, 'isSentByHost'> {
   readonly alertStore: AlertStore
   readonly secrets: Pick<Secrets, 'get' | 'save' | 'forget'>
   /** The open clusters. Alerts in the demo are displayed but never sent. */
@@ -310,13 +316,7 @@ export class Alerts {
       this.#clearedSince.set(scopedKey(key), clearedAt)
       if (rule?.on && now - clearedAt < RESOLVE_DELAY_MS) continue
       this.#clearedSince.delete(scopedKey(key))
-      // An alert about a failed operation expires after a day, even if nothing was fixed. A "resolved"
-      // notification would be misleading in that case.
-      const isExpired =
-        rule?.when.kind === 'failed' && now - Date.parse(alert.since) >= FAILURE_ALERT_DURATION_MS - HOUR_MS
-      // The "Swarmdeck was down" alert fires after Swarmdeck is back, so it needs no "resolved" notification.
-      const isDowntime = rule?.when.kind === 'self' && rule.when.what === 'downtime'
-      alertStore.resolve(alert.id, now, rule?.on === true && !isMuted(alert) && !isExpired && !isDowntime)
+      alertStore.resolve(alert.id, now, shouldReportResolution(alert, rule, now))
     }
     if (cluster.demo) return null
     const open = alertStore.listFiring(cluster.id)
@@ -370,6 +370,16 @@ export class Alerts {
   }
 }
 
+export function shouldReportResolution(alert: Alert, rule: AlertRule | undefined, endedAt: number): boolean {
+  // An alert about a failed operation expires after a day, even if nothing was fixed. A "resolved"
+  // notification would be misleading in that case.
+  const isExpired =
+    rule?.when.kind === 'failed' && endedAt - Date.parse(alert.since) >= FAILURE_ALERT_DURATION_MS - HOUR_MS
+  // The "Swarmdeck was down" alert fires after Swarmdeck is back, so it needs no "resolved" notification.
+  const isDowntime = rule?.when.kind === 'self' && rule.when.what === 'downtime'
+  return rule?.on === true && !isMuted(alert) && !isExpired && !isDowntime
+}
+
 const NODE_LOSS_FINDINGS = ['quorumLost', 'nodeDown', 'managerUnreachable'] as const
 /** Service problems that can be a side effect of a node failure. */
 const DEPENDENT_FINDINGS = ['serviceDown', 'serviceDegraded', 'crashLooping'] as const
@@ -400,7 +410,7 @@ const ruleOf = (rules: readonly AlertRule[], key: string): AlertRule | undefined
  * For a timer that starts at `start` and fires every `intervalMs`, returns whether it fires between `from`
  * and `until`.
  */
-function crossesInterval(start: string, intervalMs: number, from: string, until: string): boolean {
+export function crossesInterval(start: string, intervalMs: number, from: string, until: string): boolean {
   const count = (time: string): number => Math.floor((Date.parse(time) - Date.parse(start)) / intervalMs)
   return count(until) > Math.max(0, count(from))
 }

@@ -6,7 +6,7 @@ import type { Metrics } from '../metrics/index.ts'
 import type { AppStore } from '../../core/store/appStore.ts'
 import type { Lease } from '../../core/store/crossProcessLease.ts'
 import { createAlertStore } from './alertStore.ts'
-import { Alerts } from './alerts.ts'
+import { Alerts, type AlertsDeps } from './alerts.ts'
 import { FAILURE_ALERT_DURATION_MS, findFailures, RULE_USER, type Failure } from './failedOperations.ts'
 import { alertsHandlers } from './handlers.ts'
 import type { SelfChecks } from './evaluateRules.ts'
@@ -14,6 +14,9 @@ import { trackUnhealthySince } from './unhealthySince.ts'
 import { alertResources } from '../../../shared/state/alert.ts'
 
 export type { AlertStore } from './alertStore.ts'
+export { buildDesktopNotification } from './alertMessage.ts'
+export { crossesInterval, shouldReportResolution } from './alerts.ts'
+export { isStillGrouping } from './notifier.ts'
 export { splitCredentials } from './deliverMessage.ts'
 export { RULE_USER, type Failure } from './failedOperations.ts'
 export { MAX_METRICS_AGE_MS, getTaskUsagePercent, type SelfCheck, type SelfChecks } from './evaluateRules.ts'
@@ -21,7 +24,7 @@ export { getCapacity } from './previewRule.ts'
 export { defaultAlertRules, withLegacyName } from './defaultRules.ts'
 export type { UnhealthySince } from './unhealthySince.ts'
 
-interface AlertsFeatureDeps {
+interface AlertsFeatureDeps extends Pick<AlertsDeps, 'isSentByHost'> {
   readonly metrics: Metrics
   readonly commits: AppStore['commits']
   /** Failed automation rules and unusable backup destinations. */
@@ -31,11 +34,12 @@ interface AlertsFeatureDeps {
 
 export function createAlertsFeature(
   { deps, store, clusters, wake }: Core,
-  { metrics, commits, failedRules, selfChecks }: AlertsFeatureDeps,
+  { metrics, commits, failedRules, selfChecks, isSentByHost }: AlertsFeatureDeps,
 ) {
   const alertStore = createAlertStore(store.database)
   const alerts = new Alerts({
     alertStore,
+    isSentByHost,
     secrets: store.secrets,
     fetch: deps.fetch ?? fetch,
     clusters: () =>

@@ -17,6 +17,8 @@ export interface NotifierDeps {
   readonly log: Log
   /** A `fetch` implementation that uses the system proxy. */
   readonly fetch?: typeof fetch
+  /** Returns true if the always-on host sends this alert to the channel, or is about to. */
+  readonly isSentByHost?: (alert: Alert, channelId: string, now: number) => boolean
 }
 
 export interface ClusterAlerts {
@@ -78,7 +80,7 @@ export class Notifier {
   notify(all: readonly ClusterAlerts[], now: number): void {
     for (const channel of this.#deps.alertStore.settings().channels) {
       if (this.#busy.has(channel.id) || now < (this.#backoffs.get(channel.id)?.until ?? 0)) continue
-      const due = all.flatMap((each) => findDueMessages(each, channel, now))
+      const due = all.flatMap((each) => findDueMessages(each, channel, now, this.#deps.isSentByHost))
       if (due.length === 0) continue
       this.#busy.add(channel.id)
       this.#send(channel, due, now)
@@ -185,9 +187,13 @@ function findDueMessages(
   { cluster, firing, resolved }: ClusterAlerts,
   channel: Channel,
   now: number,
+  isSentByHost: NotifierDeps['isSentByHost'],
 ): DueMessage[] {
   const subscribed = firing.filter(
-    ({ rule, alert }) => rule.channels.includes(channel.id) && !isQuiet(channel.quiet, alert, now),
+    ({ rule, alert }) =>
+      rule.channels.includes(channel.id) &&
+      !isQuiet(channel.quiet, alert, now) &&
+      isSentByHost?.(alert, channel.id, now) !== true,
   )
   const unsent = subscribed
     .filter(({ told: notifiedAt }) => notifiedAt[channel.id] === undefined)

@@ -1,6 +1,5 @@
-// Copies notification webhooks to the always-on host. Alert rules are copied too if they notify one of these
-// webhooks or trigger an automation rule that is being moved. Nothing is deleted on this computer, which
-// continues to monitor its clusters and the always-on host.
+// Copies webhooks and alert rules to the always-on host. Nothing is deleted on this computer, which sends the
+// alerts that the host does not send.
 import { createHash } from 'node:crypto'
 import type { Client } from '../../../shared/contract/index.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
@@ -33,12 +32,12 @@ export interface AlertPlan {
 
 export const digestUrl = (url: string): string => createHash('sha256').update(url).digest('hex')
 
-const hasSameSettings = (one: AlertRule, other: AlertRule): boolean =>
+export const hasSameSettings = (one: AlertRule, other: AlertRule): boolean =>
   stableStringify({ ...withLegacyName(one), channels: [] }) ===
   stableStringify({ ...withLegacyName(other), channels: [] })
 
 export async function planAlerts(
-  rulesToMove: readonly AutomationState[],
+  rulesToMove: ReadonlyArray<Pick<AutomationState, 'when'>>,
   { client }: RemoteHost,
   { localClient, store, deps, heartbeat }: AlertDeps,
 ): Promise<AlertPlan> {
@@ -69,14 +68,14 @@ export async function planAlerts(
   const subscribed = ({ on, channels }: AlertRule) =>
     on ? portableChannels.filter(({ channel }) => channels.includes(channel.id)) : []
   const triggers = new Set(rulesToMove.flatMap(({ when }) => (when.kind === 'alert' ? when.rule : [])))
-  const requiredRules = local.rules.filter((rule) => triggers.has(rule.id) || subscribed(rule).length > 0)
 
   const keptAlertRules: string[] = []
-  const rules = requiredRules.flatMap((rule): AlertRule[] => {
+  const rules = local.rules.flatMap((rule): AlertRule[] => {
     const existing = remote.rules.find(({ id }) => id === rule.id)
     if (existing === undefined)
       return [{ ...rule, channels: subscribed(rule).flatMap(({ remoteId }) => remoteId ?? []) }]
-    if (!rule.on || hasSameSettings(existing, rule)) return []
+    const wouldSilenceHost = !rule.on && existing.channels.length > 0
+    if (wouldSilenceHost || hasSameSettings(existing, rule)) return []
     const isDefault = defaultAlertRules.some((each) => hasSameSettings(existing, each))
     if (isDefault) return [{ ...rule, channels: existing.channels }]
     keptAlertRules.push(existing.name)
@@ -87,7 +86,7 @@ export async function planAlerts(
   const webhooks = [...new Map(missing.map((each) => [each.url, each])).values()].map(({ channel, url }) => ({
     channel,
     url,
-    ruleIds: requiredRules
+    ruleIds: local.rules
       .filter((rule) => subscribed(rule).some((each) => each.url === url))
       .map(({ id }) => id),
   }))
@@ -117,7 +116,7 @@ export async function planAlerts(
     },
     rules,
     webhooks,
-    triggerIds: requiredRules.flatMap(({ id, on }) => (on && triggers.has(id) ? id : [])),
+    triggerIds: local.rules.flatMap(({ id, on }) => (on && triggers.has(id) ? id : [])),
   }
 }
 

@@ -1,13 +1,13 @@
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
 import { isOpenAndUnmuted, UNTIL_RESOLVED, type Alert } from '../../../shared/state/alert.ts'
-import { address } from '../../api/pageUrls.ts'
 import { formatClock, formatExact } from '../../ui/format.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import { useNow } from '../../ui/useNow.ts'
 import { useRoleBlock } from '../actions/useDisabledReason.ts'
+import { getAlertPage } from './alertPage.ts'
 import { MuteMenu } from './MuteMenu.tsx'
 import { useMute } from './useAlerts.ts'
 import classes from './Alerts.module.css'
@@ -17,23 +17,12 @@ const formatMuteStatus = ({ mutedUntil }: Alert): string =>
     ? 'Muted until resolved'
     : `Muted until ${formatClock(mutedUntil)}`
 
-const LINK_LABELS: Partial<Record<NonNullable<Alert['link']>['kind'], string>> = {
-  stack: 'See the plan',
-  rule: 'See run history',
-}
-
-function addressOf(connectionId: string, { kind, id, name }: NonNullable<Alert['link']>): string {
-  if (kind === 'backups') return address.backups(connectionId)
-  if (kind === 'rule') return address.rule(connectionId, id)
-  if (kind === 'node') return address.node(connectionId, id)
-  return kind === 'stack' ? address.newestPlan(connectionId, name, true) : address.service(connectionId, name)
-}
-
 export function AlertRow({ alert, onOpen }: { readonly alert: Alert; readonly onOpen?: () => void }) {
   const mute = useMute()
   const blocked = useRoleBlock()
   const now = useNow()
-  const { text, because, remedy, link, connectionId, severity, since } = alert
+  const { text, because, remedy, host, severity, since } = alert
+  const page = getAlertPage(alert)
   const isMuted = !isOpenAndUnmuted(alert, now)
   return (
     <li className={classes.alert} data-muted={isMuted || undefined}>
@@ -42,16 +31,11 @@ export function AlertRow({ alert, onOpen }: { readonly alert: Alert; readonly on
         <strong>{text}</strong>
         {because !== null && <span>{because}</span>}
         {remedy !== null && <span>{remedy}</span>}
+        {host !== undefined && <span>Reported by {host}</span>}
         <div className={classes.actions}>
-          {link !== null && (
-            <Button
-              size="xs"
-              variant="default"
-              component={Link}
-              to={addressOf(connectionId, link)}
-              onClick={onOpen}
-            >
-              {LINK_LABELS[link.kind] ?? `Open ${link.name}`}
+          {page !== null && (
+            <Button size="xs" variant="default" component={Link} to={page.to} onClick={onOpen}>
+              {page.label}
             </Button>
           )}
           {isMuted ? (

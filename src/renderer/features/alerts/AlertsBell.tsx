@@ -5,13 +5,16 @@ import { IconBell } from '@tabler/icons-react'
 import { useState } from 'react'
 import { Link } from 'react-router'
 import { isOpenAndUnmuted } from '../../../shared/state/alert.ts'
+import { describeHostProblem } from '../../../shared/state/hostProblem.ts'
 import { DAY_MS } from '../../../shared/util/unitSizes.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useConnectionId } from '../../api/clusterHooks.ts'
+import { useClusterHost } from '../../api/useClusterHost.ts'
 import { formatPlural } from '../../ui/format.ts'
 import { useNow } from '../../ui/useNow.ts'
+import { HostNotice } from '../alwaysOnHost/HostNotice.tsx'
 import { AlertRow, ResolvedAlert } from './AlertRow.tsx'
-import { useAlerts } from './useAlerts.ts'
+import { isFullyMonitored, useAlerts } from './useAlerts.ts'
 import classes from './Alerts.module.css'
 
 const MAX_FIRING_SHOWN = 5
@@ -25,6 +28,10 @@ export function AlertsBell() {
   const unmuted = alerts.filter((alert) => isOpenAndUnmuted(alert, now))
   const resolved = alerts.filter(({ endedAt }) => endedAt !== null && now - Date.parse(endedAt) < DAY_MS)
   const hiddenCount = unmuted.length - MAX_FIRING_SHOWN
+  const host = useClusterHost()
+  const isComplete = isFullyMonitored(host)
+  const hostProblem = describeHostProblem(host)
+  const emptyLabel = `Alerts: ${hostProblem ?? (isComplete ? 'none' : `not loaded from ${host.name}`)}`
   const close = () => setOpen(false)
   return (
     <Popover opened={isOpen} onChange={setOpen} position="bottom-end" width={400} trapFocus>
@@ -33,18 +40,18 @@ export function AlertsBell() {
           className={classes.bell}
           variant="subtle"
           color="gray"
-          aria-label={unmuted.length === 0 ? 'Alerts: none' : formatPlural(unmuted.length, 'alert')}
+          aria-label={unmuted.length === 0 ? emptyLabel : formatPlural(unmuted.length, 'alert')}
           aria-expanded={isOpen}
           onClick={() => setOpen(!isOpen)}
         >
           <IconBell size={16} stroke={1.6} aria-hidden />
-          {unmuted.length > 0 && (
+          {(unmuted.length > 0 || hostProblem !== null) && (
             <span
               className={classes.badge}
               data-critical={unmuted.some(({ severity }) => severity === 'critical') || undefined}
               aria-hidden
             >
-              {unmuted.length > 99 ? '99+' : unmuted.length}
+              {unmuted.length > 99 ? '99+' : unmuted.length || '!'}
             </span>
           )}
         </ActionIcon>
@@ -56,7 +63,14 @@ export function AlertsBell() {
             All alerts and rules
           </Link>
         </div>
-        {unmuted.length === 0 && <p className={classes.note}>No alerts need attention in this cluster.</p>}
+        {!isComplete && (
+          <div className={classes.hostNotice}>
+            <HostNotice subject="alerts" />
+          </div>
+        )}
+        {isComplete && unmuted.length === 0 && (
+          <p className={classes.note}>No alerts need attention in this cluster.</p>
+        )}
         <ul className={classes.alerts}>
           {unmuted.slice(0, MAX_FIRING_SHOWN).map((alert) => (
             <AlertRow key={alert.id} alert={alert} onOpen={close} />

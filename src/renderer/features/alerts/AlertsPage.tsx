@@ -7,6 +7,7 @@ import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
 import { errorData } from '../../api/keepStreamOpen.ts'
 import { DEMO_SHARED_SETTING } from '../../api/protectSharedSettings.ts'
 import { useBackgroundJobOwner } from '../../api/useBackgroundJobOwner.ts'
+import { useClusterHost } from '../../api/useClusterHost.ts'
 import { DisabledFieldset } from '../../ui/form/DisabledFieldset.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
@@ -17,13 +18,14 @@ import { Panel } from '../../ui/page/Panel.tsx'
 import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
 import { useNow } from '../../ui/useNow.ts'
 import { useGlobalRoleBlock } from '../actions/useDisabledReason.ts'
+import { HostNotice } from '../alwaysOnHost/HostNotice.tsx'
 import { AlertRow, ResolvedAlert } from './AlertRow.tsx'
 import { ChannelsPanel } from './ChannelsPanel.tsx'
 import { MuteMenu } from './MuteMenu.tsx'
 import { RuleForm } from './RuleForm.tsx'
 import { RulesPanel } from './RulesPanel.tsx'
 import { useAlertRules } from '../../api/useAlertRules.ts'
-import { useAlerts } from './useAlerts.ts'
+import { isFullyMonitored, useAlerts } from './useAlerts.ts'
 import classes from './Alerts.module.css'
 import { useStacksBlock } from '../../api/useStackScope.ts'
 
@@ -33,6 +35,7 @@ const MAX_FIRING_SHOWN = 10
 export function AlertsPage() {
   const alerts = useAlerts()
   const rules = useAlertRules()
+  const host = useClusterHost()
   const now = useNow()
   const connectionId = useConnectionId()
   const names = useNames()
@@ -63,9 +66,11 @@ export function AlertsPage() {
       <PageHeader
         title="Alerts"
         note={
-          otherProcess === null
-            ? 'Monitored while Swarmdeck is running'
-            : `Monitored by ${otherProcess} on this computer`
+          host.state === 'connected'
+            ? `Monitored by ${host.name}`
+            : otherProcess === null
+              ? 'Monitored while Swarmdeck is running'
+              : `Monitored by ${otherProcess} on this computer`
         }
         actions={
           <>
@@ -97,9 +102,14 @@ export function AlertsPage() {
         }
       />
       <Panel title="Open alerts" count={firing.length || undefined} flush={firing.length > 0}>
+        {!isFullyMonitored(host) && (
+          <div className={firing.length > 0 ? classes.hostNotice : undefined}>
+            <HostNotice subject="alerts" />
+          </div>
+        )}
         {alerts.error !== null && <ErrorNotice error={alerts.error} />}
         {alerts.value === null && alerts.error === null && <LoadingRows label="Loading alerts" rows={2} />}
-        {alerts.value !== null && firing.length === 0 && (
+        {alerts.value !== null && firing.length === 0 && isFullyMonitored(host) && (
           <StatusLabel status="ok">
             No open alerts in {canViewRules ? 'this cluster' : 'your stacks'}.
           </StatusLabel>
@@ -123,12 +133,13 @@ export function AlertsPage() {
       {rules.data !== undefined && (
         <>
           <DisabledFieldset reason={channelsBlocked}>
-            <ChannelsPanel channels={channels} rules={alertRules} />
+            <ChannelsPanel channels={channels} rules={alertRules} hostName={rules.data.host?.name} />
           </DisabledFieldset>
           <RulesPanel
             rules={alertRules}
             channels={channels}
             alerts={alerts.value ?? []}
+            host={rules.data.host}
             disabledReason={rulesBlocked}
             isOpen={showsRules}
             onToggle={() => setShowsRules(!showsRules)}

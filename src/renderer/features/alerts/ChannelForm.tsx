@@ -3,6 +3,7 @@ import { Checkbox, SegmentedControl, TextInput } from '@mantine/core'
 import {
   channelChange,
   channelDraft,
+  needsThisComputer,
   type AlertChannel,
   type AlertRule,
   type ChannelDraft,
@@ -21,6 +22,8 @@ export interface ChannelFormProps {
   /** Null when adding a channel. */
   readonly channel: AlertChannel | null
   readonly rules: readonly AlertRule[]
+  /** The name of the always-on host, if there is one. */
+  readonly hostName?: string
   readonly onClose: () => void
 }
 
@@ -28,7 +31,7 @@ export interface ChannelFormProps {
 const getCurrentPageUrl = (): string =>
   window.location.protocol.startsWith('http') ? `${window.location.origin}${window.location.pathname}` : ''
 
-export function ChannelForm({ channel, rules, onClose }: ChannelFormProps) {
+export function ChannelForm({ channel, rules, hostName, onClose }: ChannelFormProps) {
   const client = useClient()
   const hostOffer = useHostOffer()
   const secretStorageNote = useSecretStorageNote()
@@ -58,6 +61,7 @@ export function ChannelForm({ channel, rules, onClose }: ChannelFormProps) {
     if (isNew && to.kind === 'webhook') hostOffer.make()
   }, onClose)
   const isWebhook = form.values.kind === 'webhook'
+  const sender = isNew && !needsThisComputer(form.values) ? hostName : channel?.host
   return (
     <DialogForm
       form={form}
@@ -87,7 +91,7 @@ export function ChannelForm({ channel, rules, onClose }: ChannelFormProps) {
         description={
           isWebhook
             ? 'Swarmdeck sends a JSON POST request to this address. The format works with Slack, Mattermost and Discord.'
-            : 'Runs on the same computer as Swarmdeck. The message is in $ALERT_TEXT (%ALERT_TEXT% on Windows), and the cluster name is in $ALERT_CLUSTER.'
+            : `${hostName === undefined ? 'Runs on the same computer as Swarmdeck. ' : ''}The message is in $ALERT_TEXT (%ALERT_TEXT% on Windows), and the cluster name is in $ALERT_CLUSTER.`
         }
         placeholder={
           isWebhook && channel?.usable
@@ -113,6 +117,13 @@ export function ChannelForm({ channel, rules, onClose }: ChannelFormProps) {
             ))}
           </div>
         </Checkbox.Group>
+      )}
+      {hostName !== undefined && (
+        <p>
+          {sender === undefined
+            ? `Runs on this computer while Swarmdeck is open. It does not report failures on ${hostName}.`
+            : `Runs on ${sender}.`}
+        </p>
       )}
     </DialogForm>
   )

@@ -18,12 +18,14 @@ import classes from './Alerts.module.css'
 export interface ChannelsPanelProps {
   readonly channels: readonly AlertChannel[]
   readonly rules: readonly AlertRule[]
+  /** The name of the always-on host, if there is one. */
+  readonly hostName?: string
 }
 
-export function ChannelsPanel({ channels, rules }: ChannelsPanelProps) {
+export function ChannelsPanel({ channels, rules, hostName }: ChannelsPanelProps) {
   const edit = (channel: AlertChannel | null) =>
     openDialog(channel === null ? 'Add a channel' : `Edit ${channel.name}`, ({ close }) => (
-      <ChannelForm channel={channel} rules={rules} onClose={close} />
+      <ChannelForm channel={channel} rules={rules} hostName={hostName} onClose={close} />
     ))
   return (
     <Panel
@@ -44,7 +46,12 @@ export function ChannelsPanel({ channels, rules }: ChannelsPanelProps) {
       ) : (
         <ul className={classes.rules} aria-label="Channels">
           {channels.map((channel) => (
-            <Channel key={channel.id} channel={channel} onEdit={() => edit(channel)} />
+            <Channel
+              key={channel.id}
+              channel={channel}
+              hasHost={hostName !== undefined}
+              onEdit={() => edit(channel)}
+            />
           ))}
         </ul>
       )}
@@ -52,12 +59,19 @@ export function ChannelsPanel({ channels, rules }: ChannelsPanelProps) {
   )
 }
 
-function Channel({ channel, onEdit }: { readonly channel: AlertChannel; readonly onEdit: () => void }) {
-  const { id, name, kind, target, quiet, usable } = channel
+interface ChannelProps {
+  readonly channel: AlertChannel
+  readonly hasHost: boolean
+  readonly onEdit: () => void
+}
+
+function Channel({ channel, hasHost, onEdit }: ChannelProps) {
+  const { id, name, kind, target, quiet, usable, host, isHostOnly } = channel
   const client = useClient()
   const app = useQuery(appInfoQuery(client))
   // Webhook URLs are secrets. If secrets cannot be stored on disk, the URL is lost when Swarmdeck closes.
-  const isTemporary = kind === 'webhook' && usable && app.data?.secrets.persistent === false
+  const isTemporary =
+    kind === 'webhook' && usable && host === undefined && app.data?.secrets.persistent === false
   const test = useMutation({ mutationFn: () => client.alerts.testChannel({ id }) })
   const remove = useRuleChange(() => client.alerts.removeChannel({ id }))
   const error = test.error ?? remove.error
@@ -68,8 +82,12 @@ function Channel({ channel, onEdit }: { readonly channel: AlertChannel; readonly
           <strong>{name}</strong>
           <span>
             {kind === 'webhook' ? 'Webhook at' : 'Command'} <code>{target}</code>
+            {hasHost && `, sent by ${host ?? 'this computer'}`}
             {quiet !== null && `, quiet from ${quiet.from} to ${quiet.to}`}
           </span>
+          {isHostOnly === true && kind === 'webhook' && (
+            <span>To be notified if {host} is down, choose Edit… and enter the address again.</span>
+          )}
         </div>
         {!usable && <StatusLabel status="bad">Webhook URL is missing. Enter it again</StatusLabel>}
         {isTemporary && (

@@ -31,7 +31,7 @@ export function QuietHoursForm({ channel, onClose }: QuietHoursFormProps) {
       onSubmit={(hours) => save.mutateAsync(hours)}
       onCancel={onClose}
       submitLabel="Save"
-      note="Times are in the time zone of the computer that runs Swarmdeck."
+      note={`Times are in the time zone of ${channel.host ?? 'the computer that runs Swarmdeck'}.`}
     >
       <Switch label="Use daily quiet hours" {...form.checkbox('isOn')} data-autofocus />
       <div className={classes.times}>

@@ -4,6 +4,7 @@ import type { Alert, AlertChannel, AlertRule } from '../../../shared/state/alert
 import { WEEK_MS } from '../../../shared/util/unitSizes.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { formatExact, formatPlural } from '../../ui/format.ts'
+import { notifyError } from '../../ui/notice/notifyError.ts'
 import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
 import { useNow } from '../../ui/useNow.ts'
 import { describeRule } from './ruleLabels.ts'
@@ -15,14 +16,19 @@ export interface RuleRowProps {
   readonly channels: readonly AlertChannel[]
   /** The rule's alerts in this cluster over the last 30 days. */
   readonly alerts: readonly Alert[]
+  /** The name of the always-on host, if the rule is not the same there. */
+  readonly differsOn?: string
   readonly onEdit: () => void
 }
 
-export function RuleRow({ rule, channels, alerts, onEdit }: RuleRowProps) {
+export function RuleRow({ rule, channels, alerts, differsOn, onEdit }: RuleRowProps) {
   const client = useClient()
   const save = useRuleChange((next: AlertRule) => client.alerts.saveRule(next))
   const channelNames = channels.filter(({ id }) => rule.channels.includes(id)).map(({ name }) => name)
-  const description = describeRule(rule)
+  const description =
+    differsOn === undefined
+      ? describeRule(rule)
+      : `Not the same on ${differsOn}. Save it to apply it to both.`
   const firing = alerts.filter(({ endedAt }) => endedAt === null)
   const isCritical = firing.some(({ severity }) => severity === 'critical')
   return (
@@ -47,7 +53,9 @@ export function RuleRow({ rule, channels, alerts, onEdit }: RuleRowProps) {
         checked={rule.on}
         disabled={save.isPending}
         aria-label={`Enable ${rule.name}`}
-        onChange={(event) => save.mutate({ ...rule, on: event.currentTarget.checked })}
+        onChange={(event) =>
+          save.mutate({ ...rule, on: event.currentTarget.checked }, { onError: notifyError })
+        }
       />
     </li>
   )

@@ -10,6 +10,7 @@ export interface RulesPanelProps {
   readonly rules: readonly AlertRule[]
   readonly channels: readonly AlertChannel[]
   readonly alerts: readonly Alert[]
+  readonly host?: { readonly name: string; readonly differingRules: readonly string[] }
   readonly disabledReason: string | null
   readonly isOpen: boolean
   readonly onToggle: () => void
@@ -20,6 +21,7 @@ export function RulesPanel({
   rules,
   channels,
   alerts,
+  host,
   disabledReason,
   isOpen,
   onToggle,
@@ -28,7 +30,7 @@ export function RulesPanel({
   return (
     <Panel
       title="Rules"
-      count={`${rules.filter(({ on }) => on).length} of ${rules.length} are on, for all clusters`}
+      count={`${rules.filter(({ on }) => on).length} of ${rules.length} are on, for all clusters${host?.differingRules.length ? `; ${host.differingRules.length} not the same on ${host.name}` : ''}`}
       action={
         <Button size="xs" variant="default" aria-expanded={isOpen} onClick={onToggle}>
           {isOpen ? 'Hide rules' : 'Show rules'}
@@ -45,6 +47,7 @@ export function RulesPanel({
                 rule={rule}
                 channels={channels}
                 alerts={alerts.filter(({ ruleId }) => ruleId === rule.id)}
+                differsOn={host?.differingRules.includes(rule.id) ? host.name : undefined}
                 onEdit={() => onEdit(rule)}
               />
             ))}

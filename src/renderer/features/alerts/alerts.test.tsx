@@ -11,6 +11,7 @@ import {
 } from '../../../shared/state/alert.ts'
 import { connection } from '../../../testing/renderer/apiFixtures.ts'
 import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { AlertsBell } from './AlertsBell.tsx'
 import { AlertsPage } from './AlertsPage.tsx'
 
 const alert: Alert = {
@@ -164,4 +165,34 @@ it('folds the rules, and does not let the demo change them or mute real alerts',
   await press('Show rules')
   expect(screen.getByRole('listitem')).toHaveTextContent(/^Quorum lostFires if the quorum is lost/)
   expect(screen.getByRole('switch', { name: 'Enable Quorum lost' })).toBeDisabled()
+})
+
+it.each(['unreachable', 'outdated', 'clusterUnreachable', 'notAttached'])(
+  'does not report that all is well if the host is %s',
+  async (state) => {
+    renderCluster(
+      <>
+        <AlertsBell />
+        <AlertsPage />
+      </>,
+      {
+        answers: {
+          'alerts.watch': () => [[]],
+          'alwaysOn.status': () => [{ state, name: 'node1', reason: null }],
+        },
+      },
+    )
+    await userEvent.click(await screen.findByRole('button', { name: /^Alerts: .*node1/ }))
+    await waitFor(() => expect(screen.getAllByText(/node1/)).toHaveLength(2))
+    expect(screen.queryByText(/No open alerts|No alerts need/)).toBeNull()
+  },
+)
+
+it('says where a new channel will run', async () => {
+  const host = { name: 'node1', differingRules: [] }
+  renderCluster(<AlertsPage />, { answers: { 'alerts.rules': () => ({ rules: [], channels: [], host }) } })
+  await userEvent.click(await screen.findByRole('button', { name: 'Add…' }))
+  expect(await screen.findByText('Runs on node1.')).toBeVisible()
+  await userEvent.click(screen.getByRole('radio', { name: 'Command' }))
+  expect(screen.getByText(/Runs on this computer/)).toBeVisible()
 })

@@ -3,6 +3,7 @@
 import { useQueryClient, useMutation } from '@tanstack/react-query'
 import { useCallback } from 'react'
 import type { Alert } from '../../../shared/state/alert.ts'
+import type { ClusterHost } from '../../../shared/state/clusterHost.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
 import { keys } from '../../api/queries.ts'
@@ -39,3 +40,6 @@ export function useMute(): (alerts: readonly Alert[], until: string | null) => v
     client.alerts.mute({ ids: alerts.map(({ id }) => id), until }).catch(notifyError)
   }
 }
+
+/** Whether an empty list of alerts means that all is well. */
+export const isFullyMonitored = ({ state }: ClusterHost): boolean => state === 'none' || state === 'connected'

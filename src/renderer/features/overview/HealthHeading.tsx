@@ -31,11 +31,20 @@ function useThrottledHealth(health: ClusterHealth | null): ClusterHealth | null 
 const isWorse = (next: ClusterHealth | null, shown: ClusterHealth | null): boolean =>
   next !== null && (shown === null || severityRanks[next.overall] > severityRanks[shown.overall])
 
-export function HealthHeading({ state }: { readonly state: ClusterSnapshot }) {
+interface HealthHeadingProps {
+  readonly state: ClusterSnapshot
+  readonly hostProblem?: string | null
+}
+
+export function HealthHeading({ state, hostProblem = null }: HealthHeadingProps) {
   const { connection, services, live, asOf } = state
   const health = useThrottledHealth(state.health)
   if (health === null) return <h1 className={classes.sentence}>{connection.name}</h1>
-  const segments = healthSentence(health, services, connection.stacks === undefined ? '' : ' of your stacks')
+  // A problem of the cluster is more urgent. The list below shows both.
+  const segments: readonly SentencePart[] =
+    hostProblem !== null && health.reasons.length === 0
+      ? [{ kind: 'lead', text: `${hostProblem}.` }]
+      : healthSentence(health, services, connection.stacks === undefined ? '' : ' of your stacks')
   return (
     <h1 className={classes.sentence} title={segments.map(({ text }) => text).join('')}>
       {/* Mark stale data, so that it is not mistaken for the current state. */}

@@ -43,3 +43,37 @@ it('shows no warning on a healthy cluster, and folds the advice', async () => {
   expect(document.querySelector('[data-status="warn"], [data-status="bad"]')).toBeNull()
   expect(await accessibilityFindings()).toEqual([])
 })
+
+it.each([
+  ['connected', '1 failure on node1.', 1],
+  ['unreachable', 'The always-on host node1 is unreachable.', 2],
+])('shows the failures of a host that is %s', async (state, headline, rows) => {
+  const common = {
+    ...reason({}),
+    connectionId: 'c1',
+    ruleName: '',
+    since: '2026-01-01T10:00:00.000Z',
+    endedAt: null,
+    mutedUntil: null,
+  }
+  const failure = {
+    ...common,
+    id: -1,
+    isHostFailure: true,
+    link: { kind: 'backups', id: 'backups', name: 'Backups' },
+  }
+  renderCluster(<OverviewPage />, {
+    snapshot: { health: health({}) },
+    answers: {
+      'alerts.watch': () => [[failure, { ...common, id: -2 }]],
+      'alwaysOn.status': () => [{ state, name: 'node1', reason: null }],
+    },
+  })
+  expect(await screen.findByRole('heading', { name: headline })).toBeVisible()
+  const list = within(screen.getByRole('region', { name: 'Needs attention' }))
+  expect(await list.findByRole('link', { name: 'Open Backups' })).toHaveAttribute(
+    'href',
+    expect.stringContaining('/c/c1/'),
+  )
+  expect(list.getAllByRole('listitem')).toHaveLength(rows)
+})

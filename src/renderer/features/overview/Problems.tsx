@@ -13,16 +13,17 @@ import { Panel } from '../../ui/page/Panel.tsx'
 import { useNowSelector } from '../../ui/useNow.ts'
 import { useExposure } from '../exposureReview/useExposure.ts'
 import { ProblemList } from './ProblemList.tsx'
-import { buildProblemRows, buildSuggestions, type ProblemRow } from './problemRows.ts'
+import { buildProblemRows, buildSuggestions, type Problem, type ProblemRow } from './problemRows.ts'
 import classes from './Overview.module.css'
 
 export interface ProblemsProps {
   readonly state: ClusterSnapshot
   /** Newest first; null while loading. */
   readonly events: readonly SwarmEvent[] | null
+  readonly hostProblems: readonly Problem[]
 }
 
-export function Problems({ state, events }: ProblemsProps) {
+export function Problems({ state, events, hostProblems }: ProblemsProps) {
   const { connection, health, nodesById, services, servicesById } = state
   const connectionId = connection.id
   // Tokens that are limited to certain stacks cannot read cluster-wide checks.
@@ -38,9 +39,10 @@ export function Problems({ state, events }: ProblemsProps) {
         cluster: { health, nodesById, servicesById },
         exposure: exposure ?? [],
         events: events ?? [],
+        hostProblems,
         now,
       }),
-    [connectionId, health, nodesById, servicesById, exposure, events, now],
+    [connectionId, health, nodesById, servicesById, exposure, events, hostProblems, now],
   )
   const suggestions = useMemo(() => {
     const listed = new Set(rows.flatMap(({ id, affected }) => [id, ...affected.map((each) => each.id)]))

@@ -42,6 +42,7 @@ export interface ProblemSources {
   readonly exposure: readonly ExposureFinding[]
   /** Newest first. */
   readonly events: readonly SwarmEvent[]
+  readonly hostProblems?: readonly Problem[]
   readonly now: number
 }
 
@@ -72,6 +73,7 @@ export function buildProblemRows({
   cluster,
   exposure,
   events,
+  hostProblems = [],
   now,
 }: ProblemSources): ProblemRow[] {
   const { health, nodesById } = cluster
@@ -92,6 +94,7 @@ export function buildProblemRows({
   const add = (id: string, problem: Problem) => problems.set(id, [...(problems.get(id) ?? []), problem])
   for (const [id, group] of byObject)
     if (!explained.has(id)) for (const reason of group) add(id, fromReason(reason, connectionId))
+  for (const problem of hostProblems) add(problem.id, problem)
   for (const finding of exposure)
     if (isOpen(finding) && !isExposureHint(finding))
       add(finding.service?.id ?? finding.id, fromExposure(finding, 'warn'))

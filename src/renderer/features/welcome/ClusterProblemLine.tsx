@@ -25,7 +25,7 @@ export function ClusterProblemLine({ saved, onRetry }: ClusterProblemLineProps) 
   if (link.state === 'asking') return <>{link.host} is waiting for your input.</>
   if (link.state !== 'connected') return null
   if (problem !== null) return <span title={problem.hint}>{problem.message}</span>
-  if (worst === null) return null
+  if (worst === null) return glance.overall === 'degraded' ? <>{glance.summary}</> : null
   const { text, because, remedy } = worst
   const summary = worst.link !== null && text.startsWith(worst.link.name) ? text : capitalize(text)
   return (

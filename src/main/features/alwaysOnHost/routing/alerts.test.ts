@@ -1,0 +1,192 @@
+import { expect, it, onTestFinished, vi } from 'vitest'
+import type { Client } from '../../../../shared/contract/index.ts'
+import { NO_CLUSTER, UNTIL_RESOLVED } from '../../../../shared/state/alert.ts'
+import { firstOf } from '../../../../shared/util/streams.ts'
+import {
+  advance,
+  fakePolling,
+  openInstance,
+  type Instance,
+} from '../../../../testing/alwaysOnHost/hostFixture.ts'
+import { openLinkedApps, until, windowOf } from '../../../../testing/alwaysOnHost/linkedApps.ts'
+import { alertStoreOf, raiseAlert } from '../../../../testing/alwaysOnHost/storedAlerts.ts'
+import { Clusters } from '../../../core/state/clusters.ts'
+
+vi.setConfig({ testTimeout: 30_000 })
+
+const webhook = { kind: 'webhook', name: 'Chat', target: 'https://chat.invalid/hook' } as const
+const findRule = async ({ alerts }: Client, id: string) =>
+  (await alerts.rules()).rules.find((each) => each.id === id)!
+const listChannels = async ({ alerts }: Client) => (await alerts.rules()).channels
+
+function collectNews(window: Client): unknown[] {
+  const news: unknown[] = []
+  const stop = new AbortController()
+  onTestFinished(() => stop.abort())
+  const read = async () => {
+    for await (const notice of window.alerts.news(undefined, { signal: stop.signal })) news.push(notice)
+  }
+  read().catch(() => {})
+  return news
+}
+
+it('lists and counts each problem once, and mutes it on every side', async () => {
+  const { laptop, host, window, connectionId, remoteId, cut, restore } = await openLinkedApps()
+  raiseAlert(laptop, connectionId, 'node w1')
+  raiseAlert(host, remoteId, 'automation backup')
+  raiseAlert(host, remoteId, 'node w1')
+  for (const side of [laptop, host]) raiseAlert(side, NO_CLUSTER, 'heartbeat self')
+  const rows = await until(window.alerts.watch({ connectionId }), (all) => all.length > 2)
+  expect([rows.length, laptop.app.status().openAlerts]).toEqual([4, 4])
+  const failure = rows.find(({ isHostFailure }) => isHostFailure)!
+  expect(failure).toMatchObject({ text: 'automation backup', connectionId, host: 'server' })
+
+  await window.alerts.mute({ ids: [failure.id], until: UNTIL_RESOLVED })
+  expect([host.app.status().openAlerts, alertStoreOf(laptop).find(1)?.mutedUntil]).toEqual([2, null])
+
+  collectNews(window)
+  await cut()
+  await expect(window.alerts.mute({ ids: [failure.id], until: null })).rejects.toThrow('unreachable')
+  await window.alerts.mute({ ids: [1], until: UNTIL_RESOLVED })
+  await restore()
+  await expect.poll(() => alertStoreOf(host).find(2)?.mutedUntil).toBe(UNTIL_RESOLVED)
+  await window.alerts.mute({ ids: [1], until: null })
+  await expect.poll(() => alertStoreOf(host).find(2)?.mutedUntil).toBeNull()
+})
+
+it('mutes a new local alert that is muted on the host', async () => {
+  const { laptop, host, window, connectionId, remoteId } = await openLinkedApps()
+  raiseAlert(host, remoteId, 'node w1')
+  alertStoreOf(host).mute([1], UNTIL_RESOLVED)
+  raiseAlert(laptop, connectionId, 'node w1')
+  collectNews(window)
+  await expect.poll(() => alertStoreOf(laptop).find(1)?.mutedUntil).toBe(UNTIL_RESOLVED)
+})
+
+it('announces a missed failure once, and still lists it after a start with the host down', async () => {
+  const { laptop, host, window, connectionId, remoteId, cut, restore } = await openLinkedApps()
+  raiseAlert(host, remoteId, 'automation backup', Date.now() - 3_600_000)
+  const news = collectNews(window)
+  await expect.poll(() => news).toMatchObject([{ connectionId, title: 'automation backup', isMissed: true }])
+  await cut()
+  const restarted = windowOf(await openInstance({ homeDir: laptop.snapshot() }))
+  const later = collectNews(restarted)
+  expect(await firstOf(restarted.alerts.watch({ connectionId }))).toMatchObject([{ host: 'server' }])
+
+  alertStoreOf(host).resolve(1, Date.now() - 60_000, true)
+  await restore()
+  const resolved = { title: 'Resolved: automation backup' }
+  await expect.poll(() => [news.slice(1), later], { timeout: 10_000 }).toMatchObject([[resolved], [resolved]])
+})
+
+it('announces a shared problem once, and again if it returns while the host is away', async () => {
+  fakePolling()
+  const { laptop, host, window, connectionId, remoteId, cut } = await openLinkedApps()
+  raiseAlert(host, remoteId, 'node w1', Date.now() - 60_000)
+  const news = collectNews(window)
+  await expect.poll(() => news).toHaveLength(1)
+  raiseAlert(laptop, connectionId, 'node w1')
+  await advance(20)
+  await cut()
+  alertStoreOf(laptop).resolve(1, Date.now(), true)
+  await advance(20)
+  raiseAlert(laptop, connectionId, 'node w1')
+  await advance(20)
+  expect(news).toMatchObject([{ title: 'node w1' }, { title: 'Resolved: node w1' }, { title: 'node w1' }])
+})
+
+it('sends one message per problem, and reports the outage of the host to its channel', async () => {
+  fakePolling()
+  const deps = { worksInBackground: true }
+  const { engine, laptop, host, window, connectionId, cut, waitForState } = await openLinkedApps({
+    laptop: deps,
+    host: deps,
+  })
+  const sentBy = ({ requests }: Instance) => requests.map(({ init }) => init?.body)
+  await window.alerts.addChannel({ ...webhook, rules: ['away', 'host'] })
+  await window.alerts.saveRule({ ...(await findRule(window, 'away')), minutes: 0 })
+  await engine.close()
+  await waitForState('clusterUnreachable')
+  await until(window.connections.watch(), ([first]) => first?.glance.link.state !== 'connected')
+  await advance(30)
+  await until(window.alerts.watch({ connectionId }), (all) =>
+    all.some(({ ruleId, isHostFailure }) => ruleId === 'away' && isHostFailure === false),
+  )
+  await advance(120)
+  await cut()
+  await advance(200)
+  expect(sentBy(host)).toEqual([expect.stringContaining('prod is unreachable')])
+  expect(sentBy(laptop)).toEqual([expect.stringContaining('The always-on host server is unreachable')])
+})
+
+it('does not summarize a cluster as healthy if work failed on the host, or the host is away', async () => {
+  const { laptop, host, window, remoteId, cut } = await openLinkedApps()
+  const saved = await firstOf(laptop.client.connections.watch())
+  const watch = vi.spyOn(Clusters.prototype, 'watch').mockImplementation(async function* (signal) {
+    yield saved.map((each) => ({ ...each, glance: { ...each.glance, overall: 'healthy' as const } }))
+    await new Promise((resolve) => signal.addEventListener('abort', resolve))
+  })
+  onTestFinished(() => watch.mockRestore())
+  const readDegraded = () =>
+    until(window.connections.watch(), ([first]) => first?.glance.overall === 'degraded')
+  raiseAlert(host, remoteId, 'automation backup')
+  expect(await readDegraded()).toMatchObject([{ glance: { summary: 'automation backup' } }])
+  await cut()
+  expect(await readDegraded()).toMatchObject([
+    { glance: { summary: 'The always-on host server is unreachable' } },
+  ])
+})
+
+it('lists a copied webhook once, and changes it on both sides', async () => {
+  const { laptop, host, window } = await openLinkedApps()
+  const { id } = await laptop.client.alerts.addChannel(webhook)
+  const remote = await host.client.alerts.addChannel(webhook)
+  const command = await window.alerts.addChannel({ kind: 'command', name: 'Script', target: 'true' })
+  await expect
+    .poll(() => listChannels(window))
+    .toMatchObject([{ id, host: 'server', isHostOnly: false }, command])
+
+  await window.alerts.saveRule({ ...(await findRule(window, 'node')), minutes: 9 })
+  expect(await findRule(host.client, 'node')).toMatchObject({ minutes: 9, channels: [remote.id] })
+  expect(await findRule(laptop.client, 'node')).toMatchObject({ minutes: 9, channels: [id, command.id] })
+
+  const quiet = { from: '22:00', to: '07:00' }
+  await window.alerts.changeChannel({ id, to: { ...webhook, name: 'Ops', target: '' } })
+  await window.alerts.setQuietHours({ id, quiet })
+  await expect(
+    window.alerts.changeChannel({ id, to: { ...webhook, target: 'http://127.0.0.1/' } }),
+  ).rejects.toThrow('cannot reach')
+  for (const { client } of [laptop, host])
+    expect((await listChannels(client))[0]).toMatchObject({ name: 'Ops', quiet })
+  await window.alerts.testChannel({ id })
+  expect([laptop.requests.length, host.requests.length]).toEqual([0, 1])
+  await window.alerts.removeChannel({ id })
+  expect(await listChannels(window)).toEqual([command])
+})
+
+it('shows what only the host has, and copies a webhook whose address is entered again', async () => {
+  const { host, window } = await openLinkedApps()
+  const { id } = await host.client.alerts.addChannel(webhook)
+  await host.client.alerts.saveRule({ ...(await findRule(host.client, 'node')), on: false })
+  await expect
+    .poll(() => window.alerts.rules())
+    .toMatchObject({ channels: [{ id, isHostOnly: true }], host: { differingRules: ['node'] } })
+  await window.alerts.changeChannel({ id, to: webhook })
+  expect(await listChannels(window)).toMatchObject([{ isHostOnly: false }])
+})
+
+it('changes no shared setting while the host is away', async () => {
+  const { laptop, window, cut } = await openLinkedApps()
+  const { id } = await window.alerts.addChannel(webhook)
+  const before = await laptop.client.alerts.rules()
+  await cut()
+  await expect(window.alerts.removeChannel({ id })).rejects.toThrow('unreachable')
+  await expect(window.alerts.addChannel(webhook)).rejects.toThrow('unreachable')
+  await expect(window.alerts.removeRule({ id: 'node' })).rejects.toThrow('unreachable')
+  await expect(window.alerts.saveRule({ ...(await findRule(window, 'node')), on: false })).rejects.toThrow(
+    'unreachable',
+  )
+  expect(await laptop.client.alerts.rules()).toEqual(before)
+  await window.alerts.saveRule({ ...(await findRule(window, 'host')), on: false })
+  expect(await findRule(window, 'host')).toMatchObject({ on: false })
+})

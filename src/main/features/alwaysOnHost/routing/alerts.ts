@@ -1,0 +1,97 @@
+// Adds the always-on host's alerts to the alert list, the notifications and the summary of each cluster.
+import type { Connection } from '../../../../shared/model/connection.ts'
+import { isOpenAndUnmuted } from '../../../../shared/state/alert.ts'
+import type { ConnectionSummary } from '../../../../shared/state/cluster.ts'
+import { describeHostProblem } from '../../../../shared/state/hostProblem.ts'
+import { watchChanges } from '../../../core/jobs/watchChanges.ts'
+import { createSharedMutes } from './alerts/sharedMutes.ts'
+import { routeSettings } from './alerts/sharedSettings.ts'
+import { createWatchedNews, type Notice } from './alerts/watchedNews.ts'
+import type { Routes, RoutingDeps } from './route.ts'
+
+const NEWS_INTERVAL_MS = 5_000
+
+export function routeAlerts(deps: RoutingDeps): Routes {
+  const { link, local, hostAlerts } = deps
+  const mutes = createSharedMutes(deps)
+
+  /** Yields the new items of a local stream. Also yields, without items, if the host's side changes or `intervalMs` passes. */
+  async function* watchBothSides<T>(
+    open: (signal: AbortSignal) => AsyncIterable<T>,
+    stop: AbortSignal,
+    intervalMs?: number,
+  ): AsyncGenerator<T[]> {
+    hostAlerts.start()
+    const closed = new AbortController()
+    const signal = AbortSignal.any([stop, closed.signal])
+    const items: T[] = []
+    let reading = Promise.resolve()
+    const read = async (notify: () => void): Promise<void> => {
+      for await (const item of open(signal)) {
+        items.push(item)
+        notify()
+      }
+    }
+    const subscribe = (notify: () => void) => {
+      reading = read(notify).finally(() => closed.abort())
+      reading.catch(() => {})
+      const timer = intervalMs === undefined ? undefined : setInterval(notify, intervalMs)
+      const stops = [link.onChange(notify), hostAlerts.onChange(notify), () => clearInterval(timer)]
+      return () => stops.forEach((each) => each())
+    }
+    try {
+      for await (const _ of watchChanges(subscribe, signal)) yield items.splice(0)
+      await reading
+    } finally {
+      closed.abort()
+    }
+  }
+
+  function addHostProblem(summary: ConnectionSummary): ConnectionSummary {
+    if (summary.overall !== 'healthy') return summary
+    const host = link.status(summary.connectionId)
+    const problem = describeHostProblem(host)
+    const failure = hostAlerts
+      .listRemote(summary.connectionId)
+      .find((each) => each.isHostFailure === true && isOpenAndUnmuted(each, Date.now()))
+    const degraded = { ...summary, overall: 'degraded', worst: null } as const
+    if (problem !== null) return { ...degraded, summary: `The always-on host ${problem}` }
+    return failure === undefined ? summary : { ...degraded, summary: failure.text, since: failure.since }
+  }
+
+  return {
+    alerts: {
+      ...routeSettings(deps),
+      mute: mutes.mute,
+      async *watch(input, context) {
+        const open = (signal: AbortSignal) => local.alerts.watch(input, { ...context, signal })
+        for await (const _ of watchBothSides(open, context.signal)) {
+          mutes.synchronize()
+          yield hostAlerts.list(input.connectionId).map(({ row }) => row)
+        }
+      },
+      async *news(input, context) {
+        const takeDueNotices = createWatchedNews(deps)
+        const open = (signal: AbortSignal) => local.alerts.news(input, { ...context, signal })
+        for await (const notices of watchBothSides<Notice>(open, context.signal, NEWS_INTERVAL_MS)) {
+          mutes.synchronize()
+          yield* notices.filter(
+            ({ connectionId }) => connectionId === null || link.remoteId(connectionId) === null,
+          )
+          yield* takeDueNotices()
+        }
+      },
+    },
+    connections: {
+      async *watch(input, context) {
+        const open = (signal: AbortSignal) => local.connections.watch(input, { ...context, signal })
+        let latest: Array<{ connection: Connection; glance: ConnectionSummary }> | undefined
+        for await (const lists of watchBothSides(open, context.signal)) {
+          latest = lists.at(-1) ?? latest
+          if (latest !== undefined)
+            yield latest.map((each) => ({ ...each, glance: addHostProblem(each.glance) }))
+        }
+      },
+    },
+  }
+}
