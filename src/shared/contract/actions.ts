@@ -12,16 +12,22 @@ import { toStackResources } from '../access/stackScope.ts'
 const operationFor = (full: Operation, access: Access): Operation =>
   mayOpenTaskTerminal(access) ? full : withoutCommandOutput(full)
 
+const actionRequest = onConnection.extend({
+  action,
+  /** The operation that this action undoes or retries. The window runs both on the same side. */
+  follows: z.string().optional(),
+})
+
 export const actionsContract = {
   /** Computes the effects of an action from the live state, without changing anything. */
-  preview: query(onConnection.extend({ action }), actionPreview, {
+  preview: query(actionRequest, actionPreview, {
     needs: (input) => ({ ...getRequiredAccess([input.action]), role: 'viewer' }),
     // The stack file can contain share passwords, and a viewer cannot save the change anyway.
     show: (preview, { role }) => (role === 'viewer' ? { ...preview, stackFile: undefined } : preview),
     stacks: { about: (input) => getAffectedResources([input.action]), toChange: true },
   }),
   /** Resolves once Docker accepts or rejects the change. The operation continues until the cluster converges. */
-  run: command(onConnection.extend({ action }), operation, {
+  run: command(actionRequest, operation, {
     needs: (input) => getRequiredAccess([input.action]),
     stacks: { about: (input) => getAffectedResources([input.action]) },
   }),

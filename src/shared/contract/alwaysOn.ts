@@ -100,6 +100,23 @@ export const alwaysOnContract = {
     z.void(),
     admin,
   ),
+  /** Returns why this computer deploys an app's new commits, or null if the host does. */
+  appLocalReason: query(
+    z.object({ connectionId: z.string(), app: z.string() }),
+    z.string().nullable(),
+    admin,
+  ),
+  /** Called on the always-on host. Imports an app's build secrets. Without `replace`, only adds missing ones. */
+  takeBuildSecrets: command(
+    z.object({
+      connectionId: z.string().min(1),
+      app: z.string().min(1),
+      values: z.record(z.string(), z.string()),
+      replace: z.boolean(),
+    }),
+    z.void(),
+    admin,
+  ),
   /** Called on the always-on host. Imports registry credentials, but never overwrites existing ones. */
   takeRegistryLogin: command(
     z.object({ server: registryServer, username: z.string().max(256), secret: registrySecret }),

@@ -15,13 +15,14 @@ import {
 } from '../state/automation.ts'
 import { cronjobProposals } from '../state/cronjob.ts'
 import { highestRole, type Access } from '../access/access.ts'
-import { getRequiredAccess, getAffectedResources, withoutSecrets } from '../actions/index.ts'
+import { action, getRequiredAccess, getAffectedResources, withoutSecrets } from '../actions/index.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream, type Needs } from './defineMethod.ts'
 import { scopedById, scopedByField, stackIndependent } from './stackAccessRules.ts'
 import { mayOpenTaskTerminal } from './terminals.ts'
 import { toStackResources } from '../access/stackScope.ts'
 
+const movedNode = z.object({ id: z.string(), hostname: z.string() })
 const byId = z.object({ id: z.string().min(1) })
 const ruleAccess: Needs<typeof byId> = { needs: ({ id }, find) => find('rule', [id]) }
 
@@ -133,8 +134,27 @@ export const automationContract = {
    * `connection.readOnly`.
    */
   followLabels: command(onConnection.extend({ on: z.boolean() }), z.void()),
+  /** Returns why a rule could not run on the always-on host, or null. Always null outside the desktop window. */
+  localReason: query(
+    onConnection.extend({ when: automationDraft.shape.when.nullable(), actions: z.array(action).max(200) }),
+    z.string().nullable(),
+    { role: 'admin', clusters: 'all' },
+  ),
+  /** Called on the always-on host. Points its backup rules at a volume that the desktop app has moved. */
+  followMove: command(
+    onConnection.extend({
+      from: z.string().min(1),
+      to: z.string().min(1),
+      fromNode: movedNode.optional(),
+      nodes: z.array(movedNode.extend({ reference: z.string() })),
+      isOldInUse: z.boolean(),
+    }),
+    z.void(),
+    { role: 'admin', clusters: 'all' },
+  ),
   /**
-   * Creates a rule.
+   * Creates a rule. In the desktop window, it goes to the always-on host unless it needs this computer or `runOn`
+   * is `local`.
    *
    * `keepId` sets the rule's ID and skips the check that its service or alert exists. This requires an admin,
    * because the rule takes ownership of all backups made under that ID.
@@ -144,11 +164,15 @@ export const automationContract = {
    * - `engine.conflict`: the ID is taken.
    * - `connection.readOnly`
    */
-  add: command(automationDraft.extend({ keepId: z.uuid().optional() }), automationRule, {
-    needs: ({ keepId, actions }) =>
-      keepId === undefined ? getRequiredAccess(actions) : { role: 'admin', clusters: 'all' },
-    stacks: { about: ruleResources },
-  }),
+  add: command(
+    automationDraft.extend({ keepId: z.uuid().optional(), runOn: z.enum(['host', 'local']).optional() }),
+    automationRule,
+    {
+      needs: ({ keepId, actions }) =>
+        keepId === undefined ? getRequiredAccess(actions) : { role: 'admin', clusters: 'all' },
+      stacks: { about: ruleResources },
+    },
+  ),
   /**
    * Edits a rule and makes the caller its owner. The handler also checks that the caller may run the edited
    * rule. Throws the same errors as `add`.

@@ -30,6 +30,8 @@ export const auditEntry = z.object({
     'stopped',
   ]),
   detail: z.string(),
+  /** The always-on host's name, if the entry is from its log. Set only in the desktop window. */
+  host: z.string().optional(),
 })
 export type AuditEntry = z.infer<typeof auditEntry>
 

@@ -185,6 +185,8 @@ export const automationState = automationRule.extend({
   last: automationRun.nullable(),
   /** True if the last finished run failed. Unlike `last`, this does not change when the next run starts. */
   isFailing: z.boolean().optional(),
+  /** The always-on host's name, if the rule runs there. Set only in the desktop window. */
+  host: z.string().optional(),
 })
 export type AutomationState = z.infer<typeof automationState>
 

@@ -180,6 +180,8 @@ export const operation = z.object({
   supersededBy: z.string().optional(),
   /** Null if the operation cannot be undone, or can no longer be undone after a later operation. */
   undo: action.nullable(),
+  /** The always-on host's name, if the operation runs there. Set only in the desktop window. */
+  host: z.string().optional(),
 })
 export type Operation = z.infer<typeof operation>
 

@@ -328,6 +328,8 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
       previewLoad: [
         { ...target, when: { kind: 'load', figure: 'cpu', target: 50, min: 1, max: 2 }, range: 'day' },
       ],
+      localReason: 'adminOnly',
+      followMove: 'adminOnly',
       followLabels: [{ connectionId, on: false }],
       add: [rule],
       change: async () => [{ ...(await admin.automation.add(rule)), to: { name: 'Renamed' } }],
@@ -429,6 +431,8 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
       open: 'adminOnly',
       plan: 'adminOnly',
       urlDigests: 'adminOnly',
+      appLocalReason: 'adminOnly',
+      takeBuildSecrets: 'adminOnly',
       takeRule: 'adminOnly',
       newestRevisions: 'adminOnly',
       takeRevisions: 'adminOnly',

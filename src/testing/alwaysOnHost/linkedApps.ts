@@ -23,8 +23,8 @@ export const windowOf = ({ app }: Instance): Client =>
   localClient(contract, app.windowHandlers, { via: 'desktop', user: 'tester' })
 
 /** The host's name is `server`. */
-export async function openLinkedApps(deps: { laptop?: Partial<AppDeps>; host?: Partial<AppDeps> } = {}) {
-  const engine = await startDemoEngine({ nodes: 3, services: 6, speed: 100 })
+export async function openLinkedApps(deps: { laptop?: Partial<AppDeps>; host?: Partial<AppDeps>; speed?: number } = {}) {
+  const engine = await startDemoEngine({ nodes: 3, services: 6, speed: deps.speed ?? 100 })
   onTestFinished(() => engine.close())
   const host = await openInstance(deps.host)
   const laptop = await openInstance({ host: 'desktop', ...deps.laptop })
@@ -62,6 +62,8 @@ export async function openLinkedApps(deps: { laptop?: Partial<AppDeps>; host?: P
 
   return {
     engine,
+    /** The name of a replicated service. */
+    service: (await window.services.list({ connectionId })).find(({ mode }) => mode.kind === 'replicated')?.name ?? '',
     laptop,
     host,
     /** The laptop's client with routing. `laptop.client` has none. */

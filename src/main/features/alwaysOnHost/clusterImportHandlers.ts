@@ -9,6 +9,8 @@ import { importRevisions, type StackStores } from '../stacks/index.ts'
 import { owners } from '../../core/store/secrets.ts'
 import type { RuleTransfer } from './ruleHandover.ts'
 import { digestUrl, type AlertDeps } from './moveAlerts.ts'
+import { stableStringify } from '../../../shared/util/json.ts'
+import { createBuildSecretStore } from '../apps/index.ts'
 
 interface ReceiveDeps extends Pick<Core, 'store' | 'clusters'> {
   readonly stacks: StackStores
@@ -28,7 +30,7 @@ export function clusterImportHandlers({
   localClient,
 }: ReceiveDeps): Pick<
   Handlers['alwaysOn'],
-  'urlDigests' | 'takeRule' | 'newestRevisions' | 'takeRevisions' | 'takeRegistryLogin'
+  'urlDigests' | 'takeRule' | 'newestRevisions' | 'takeRevisions' | 'takeRegistryLogin' | 'takeBuildSecrets'
 > {
   const recordAudit = (
     { user: who, via }: Caller,
@@ -75,6 +77,15 @@ export function clusterImportHandlers({
       const count = await importRevisions(stacks, swarmId, revisions)
       const names = [...new Set(revisions.map(({ revision }) => revision.stack))].join(', ')
       if (count > 0) recordAudit(caller, connection, names, `${pluralize(count, 'revision')} moved here`)
+    },
+    takeBuildSecrets: async ({ connectionId, app, values, replace }, { caller }) => {
+      const connection = clusters.connection(connectionId)
+      const secrets = createBuildSecretStore(store.secrets, connectionId)
+      const stored = secrets.get(app)
+      const next = replace ? values : { ...values, ...stored }
+      if (stableStringify(next) === stableStringify(stored)) return
+      await secrets.save(app, next)
+      recordAudit(caller, connection, app, 'build secrets copied here')
     },
     takeRegistryLogin: async ({ server, username, secret }, { caller }) => {
       if (await adoptCredentials(server, username, secret))

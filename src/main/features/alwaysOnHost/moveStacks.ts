@@ -17,11 +17,14 @@ import { gitServerOf, isLocalRepository, redactUrl } from '../../core/git/gitAdd
 import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
 import { owners } from '../../core/store/secrets.ts'
 import { isInterruption, type RemoteHost } from './remoteHost.ts'
+import type { App } from '../../../shared/model/apps/app.ts'
 
 export interface StackDeps extends Pick<Core, 'store' | 'clusters'>, Pick<ActionTools, 'savedCredentials'> {
   readonly stacks: StackStores & { readonly history: SharedHistory }
   /** Set for an uninstall: the source cannot publish its history, and nobody else has its private values. */
   readonly copiesAllStacks?: boolean
+  /** Limits the credentials to these apps and the given rules. A move copies them for the whole cluster. */
+  readonly onlyForApps?: readonly App[]
 }
 
 export interface PlannedStacks {
@@ -46,9 +49,9 @@ export interface PlannedStacks {
  */
 export async function planStacks(
   { id, swarmId = '' }: Connection,
-  rules: readonly AutomationState[],
+  rules: ReadonlyArray<Pick<AutomationState, 'actions'>>,
   { client }: RemoteHost,
-  { store, clusters, stacks, savedCredentials, copiesAllStacks = false }: StackDeps,
+  { store, clusters, stacks, savedCredentials, copiesAllStacks = false, onlyForApps }: StackDeps,
 ): Promise<PlannedStacks> {
   const [remoteRevisions, remoteGitCredentials, remoteRegistries] = await Promise.all([
     client.alwaysOn.newestRevisions({ swarmId }),
@@ -70,6 +73,7 @@ export async function planStacks(
   const repositories = new Map<string, string>()
   const outdatedOnHost = new Map<string, string>()
   for (const { stack } of stacks.revisions.newest(swarmId)) {
+    if (onlyForApps !== undefined && !usedByRules.has(stack)) continue
     const history = stacks.revisions.list(swarmId, stack)
     const since = remoteRevisions.find((each) => each.stack === stack)?.at ?? ''
     if (history[0] !== undefined) newest.set(stack, history[0])
@@ -79,7 +83,7 @@ export async function planStacks(
     if (isOutdated && (copiesAllStacks || usedByRules.has(stack))) outdatedOnHost.set(stack, since)
   }
   const documents = [...newest.values()].map(({ document }) => document)
-  const apps = appsOf(services, state?.nodes.values() ?? [])
+  const apps = onlyForApps ?? appsOf(services, state?.nodes.values() ?? [])
   const urls = [...repositories.values(), ...apps.map(({ source }) => source.url)]
   const images = [
     ...documents.flatMap((document) => Object.values(document.images)),
@@ -123,9 +127,9 @@ export function findBranchTrackingProblem(
   const url = repositories.get(stack)
   if (url === undefined) return `${stack} was not deployed from a repository. Deploy it from Git first.`
   if (isLocalRepository(url))
-    return `${url} is a folder on this computer. Push it to a Git server, deploy ${stack} from there, and try the move again.`
+    return `${url} is a folder on this computer. Push it to a Git server, deploy ${stack} from there, and try again.`
   return stored?.revision.outcome === 'running'
-    ? `${stack} is being deployed. Try the move again when the deploy has finished.`
+    ? `${stack} is being deployed. Try again when the deploy has finished.`
     : null
 }
 
@@ -205,28 +209,25 @@ function splitIntoBatches(all: readonly TransferredRevision[]): TransferredRevis
 }
 
 /**
- * Tests whether the always-on host can read a stack's repository. Returns the error and a suggested fix, or
+ * Tests whether the always-on host can read a repository. Returns the error and a suggested fix, or
  * null on success.
  */
 export async function checkRepositoryAccess(
-  stack: string,
-  { repositories }: PlannedStacks,
+  url: string,
   { client, name, account, key }: RemoteHost,
 ): Promise<string | null> {
-  const url = repositories.get(stack) ?? ''
   try {
     await client.apps.refs({ url })
     return null
   } catch (error) {
     if (!(error instanceof AppError) || !error.code.startsWith('git.')) throw error
-    if (error.code === 'git.missing')
-      return `Git is not installed on ${name}. Install it, then try the move again.`
+    if (error.code === 'git.missing') return `Git is not installed on ${name}. Install it, then try again.`
     const reason = `${name} cannot read the repository: ${error.message}`
     if (error.code === 'git.loginNeeded')
-      return `${reason} Open ${name} from Settings ▸ Always-on host, enter the repository’s credentials on its “New stack” page, then try the move again.`
+      return `${reason} Open ${name} from Settings ▸ Always-on host, enter the repository’s credentials on its “New stack” page, then try again.`
     const test = `sudo -Hu ${shellQuote(account)} git ls-remote ${shellQuote(redactUrl(url))}`
     return /^(?:https?|git):/i.test(url.trim())
-      ? `${reason} Try the move again once this command works on ${name}:\n${test}`
-      : `${reason}\nGive ${name}’s SSH key read access to the repository${key === null ? '.' : `:\n${key}`}\nRun this on ${name} once to accept the Git server’s host key, then try the move again:\n${test}`
+      ? `${reason} Try again once this command works on ${name}:\n${test}`
+      : `${reason}\nGive ${name}’s SSH key read access to the repository${key === null ? '.' : `:\n${key}`}\nRun this on ${name} once to accept the Git server’s host key, then try again:\n${test}`
   }
 }

@@ -328,7 +328,7 @@ export class Handovers {
  * Returns a key for detecting duplicate rules. Rules with the same trigger and actions get the same key.
  * Names and saved state are ignored.
  */
-const getBehaviorKey = ({ when, actions }: AutomationRule): string =>
+export const getBehaviorKey = ({ when, actions }: Pick<AutomationRule, 'when' | 'actions'>): string =>
   stableStringify([
     when,
     actions.map((action) =>

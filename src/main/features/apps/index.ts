@@ -68,6 +68,8 @@ interface AppsFeatureDeps {
   readonly followed: CommitWatchDeps['followed']
   /** Whether an operation on the named service is in progress. */
   readonly isChanging: (connectionId: string, name: string) => boolean
+  /** The apps whose new commits the always-on host deploys. */
+  readonly appsOnHost: (connectionId: string) => readonly string[]
   readonly previewTools: GetTools
   readonly checkApp: CheckApp
 }
@@ -92,6 +94,7 @@ export function createAppsFeature(
     run: runAction,
     followed,
     isChanging,
+    appsOnHost,
     previewTools,
     checkApp,
   }: AppsFeatureDeps,
@@ -132,6 +135,7 @@ export function createAppsFeature(
     apps: () => connectedApps().filter(({ connectionId }) => !clusters.connection(connectionId).demo),
     newest: (connectionId, { source }, signal) => getLatestCommit(source, gitFor(connectionId), signal),
     recent: (connectionId, { source }, signal) => listRecentCommits(source, gitFor(connectionId), signal),
+    isOnHost: (connectionId, { name }) => appsOnHost(connectionId).includes(name),
     deploy: (connectionId, app, signal) =>
       deployLatestCommit(
         app,
@@ -188,7 +192,7 @@ export function createAppsFeature(
       if (services === undefined || clusters.connection(connectionId).readOnly) return 0
       const count = unattendedCounts.get(services) ?? [...services.values()].filter(isUnattended).length
       unattendedCounts.set(services, count)
-      return count
+      return Math.max(0, count - appsOnHost(connectionId).length)
     },
     extendTools,
     actions: bindTools(appActions, extendTools),

@@ -146,9 +146,9 @@ export class Automation {
   }
 
   /** Returns the names or IDs of the services that have an enabled autoscaling rule. */
-  scaledByLoad(connectionId: string): ReadonlySet<string> {
-    const rules = this.#deps.ruleStore.rules(connectionId)
-    return new Set(rules.flatMap(({ rule }) => (rule.on ? (scaledService(rule) ?? []) : [])))
+  scaledByLoad(connectionId: string, rulesOnHost: readonly AutomationRule[] = []): ReadonlySet<string> {
+    const rules = [...this.#deps.ruleStore.rules(connectionId).map(({ rule }) => rule), ...rulesOnHost]
+    return new Set(rules.flatMap((rule) => (rule.on ? (scaledService(rule) ?? []) : [])))
   }
 
   async *watch(

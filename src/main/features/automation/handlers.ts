@@ -57,7 +57,7 @@ export function recordRuleChange(
 
 export function automationHandlers(
   deps: AutomationHandlerDeps,
-): Omit<Handlers['automation'], 'previewLoad' | 'cronjobProposals'> {
+): Omit<Handlers['automation'], 'previewLoad' | 'cronjobProposals' | 'followMove'> {
   const { automation, ruleStore: store, clusters } = deps
   const { rules } = automation
   return {
@@ -85,7 +85,8 @@ export function automationHandlers(
       if (on !== wasOn)
         recordRuleChange(deps, caller, { connectionId, name: 'Autoscaler labels' }, 'rule.followLabels', text)
     },
-    add: async (draft, { caller, signal }) => {
+    localReason: async () => null,
+    add: async ({ runOn: _, ...draft }, { caller, signal }) => {
       assertWritable(clusters.connection(draft.connectionId))
       if (draft.keepId === undefined) await rejectMissingServices(clusters, draft, [], signal)
       const rule = rules.add(draft, caller)

@@ -4,8 +4,8 @@ import { highestRole } from '../../../shared/access/access.ts'
 import { getRequiredRole } from '../../../shared/actions/index.ts'
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { ruleResources } from '../../../shared/state/automation.ts'
-import type { ActionTools } from '../../core/actions/actionTools.ts'
+import { ruleResources, type AutomationRule } from '../../../shared/state/automation.ts'
+import type { ActionTools, DataMove } from '../../core/actions/actionTools.ts'
 import { getCapacity, RULE_USER, type AlertStore, type Failure } from '../alerts/index.ts'
 import type { Core } from '../../core/core.ts'
 import type { Metrics } from '../metrics/index.ts'
@@ -31,6 +31,8 @@ import { assignLegacyOwners, disableOrphanedRules, rulesByToken } from './ruleOw
 import { runOperation } from './runOperation.ts'
 
 export { openDemoRules } from './demoRules.ts'
+export { actionsAfterMove }
+export { changesBehavior } from './rules.ts'
 export { ruleTransfer } from './ruleTransfer.ts'
 
 interface AutomationFeatureDeps {
@@ -38,6 +40,8 @@ interface AutomationFeatureDeps {
   readonly alerts: Pick<AlertStore, 'listAfter' | 'newestId' | 'settings'>
   readonly metrics: Pick<Metrics, 'latest' | 'charts'>
   readonly commits: AutomationDeps['commits']
+  /** The last known rules of the always-on host. */
+  readonly rulesOnHost: (connectionId: string) => readonly AutomationRule[]
 }
 
 /** Timeout for removing a job's old containers after a run, in case a node is unreachable. */
@@ -45,7 +49,7 @@ const JOB_FINISH_TIMEOUT_MS = 2 * 60_000
 
 export function createAutomationFeature(
   { deps, store, clusters, nodeConnections, self, work }: Core,
-  { operations, alerts, metrics, commits }: AutomationFeatureDeps,
+  { operations, alerts, metrics, commits, rulesOnHost }: AutomationFeatureDeps,
 ) {
   const jobs = jobRuns({ clusters, nodeConnections })
   const ruleStore = createRuleStore(store.database)
@@ -94,29 +98,32 @@ export function createAutomationFeature(
   }
   assignLegacyOwners(automationDeps)
   const automation = new Automation(automationDeps)
+  const followMove = (connectionId: string, move: DataMove, caller: Caller): string[] =>
+    ruleStore.rules(connectionId).flatMap(({ rule, nextAt }) => {
+      const actions = actionsAfterMove(rule.actions, move)
+      if (actions === rule.actions) return []
+      ruleStore.save({ ...rule, actions: [...actions] }, nextAt)
+      automationDeps.audit(caller, rule, `rule updated because ${move.from} moved to ${move.to}`)
+      return [rule.name]
+    })
   return {
     tools: (
       connection: ActionTools['connection'],
       caller: Caller,
     ): Pick<ActionTools, 'followMove' | 'imageRule'> => ({
       ...imageRuleTools(ruleStore, caller),
-      followMove: (move) =>
-        ruleStore.rules(connection.id).flatMap(({ rule, nextAt }) => {
-          const actions = actionsAfterMove(rule.actions, move)
-          if (actions === rule.actions) return []
-          ruleStore.save({ ...rule, actions: [...actions] }, nextAt)
-          automationDeps.audit(caller, rule, `rule updated because ${move.from} moved to ${move.to}`)
-          return [rule.name]
-        }),
+      followMove: (move) => followMove(connection.id, move, caller),
     }),
     handlers: {
       automation: {
         ...automationHandlers({ automation, ruleStore, clusters, audit: store.audit }),
+        followMove: async ({ connectionId, fromNode, ...move }, { caller }) =>
+          void followMove(connectionId, { ...move, ...(fromNode && { fromNode }) }, caller),
         cronjobProposals: async ({ connectionId, timeZone }, { signal }) =>
           proposeCronjobRules(
             await clusters.engine(connectionId, signal),
             await clusters.get(connectionId).feed.synced(signal),
-            ruleStore.rules(connectionId).map(({ rule }) => rule),
+            [...ruleStore.rules(connectionId).map(({ rule }) => rule), ...rulesOnHost(connectionId)],
             timeZone,
             signal,
           ),
@@ -146,7 +153,7 @@ export function createAutomationFeature(
       byToken: () => rulesByToken(ruleStore),
       disableOrphaned: (caller: Caller) => disableOrphanedRules(automationDeps, caller),
     },
-    scaledByLoad: (connectionId: string) => automation.scaledByLoad(connectionId),
+    scaledByLoad: (connectionId: string) => automation.scaledByLoad(connectionId, rulesOnHost(connectionId)),
     background: (lease: Lease) => automation.start(() => lease.held),
     find: (id: string) => {
       const rule = ruleStore.find(id)?.rule

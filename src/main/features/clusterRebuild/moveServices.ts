@@ -64,6 +64,7 @@ export const moveStep = (
     onEnd?.('converged', `Moved ${before.Name} away from a lost node`)
     const { nodes, services } = steps.state()
     moved.add(before.Name)
+    const hostWarnings: string[] = []
     for (const { from, fromNode, volume, node, backup, services: users } of restores) {
       // Reassign the volume's backups to the new node only after all services that use the volume have moved.
       // If the restore is interrupted before then, the next attempt must still find the backup under the lost
@@ -74,13 +75,15 @@ export const moveStep = (
         ({ name, data }) => !specs.has(name) && data.localVolumes.includes(from),
       )
       const reference = isUnique ? node.hostname : node.id
-      tools.followMove({
+      const move = {
         from,
         to: volume,
         ...(fromNode && { fromNode }),
         nodes: [{ ...node, reference }],
         isOldInUse,
-      })
+      }
+      tools.followMove(move)
+      hostWarnings.push(...((await tools.followMoveOnHost?.(move)) ?? []))
       tools.moveHistory({
         services: [...users],
         source: {
@@ -91,6 +94,6 @@ export const moveStep = (
         target: { volume, hostname: node.hostname, reference },
       })
     }
-    return { state: 'done', detail: warnings.join(' ') }
+    return { state: 'done', detail: [...warnings, ...hostWarnings].join(' ') }
   },
 })

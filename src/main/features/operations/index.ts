@@ -16,6 +16,7 @@ import { createOperationJournal, type UnfinishedOperation } from './operationJou
 import { createActionRegistry } from './actionRegistry.ts'
 import { AppError } from '../../../shared/errors.ts'
 
+export { merge as mergeOperationChanges, type OperationChange } from './operationChanges.ts'
 export type { Operations } from './operations.ts'
 
 interface OperationsFeatureDeps {

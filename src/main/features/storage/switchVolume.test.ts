@@ -47,6 +47,10 @@ it('verifies a read-only copy, and removes the old volume last', async () => {
   expect(followMove.mock.calls).toMatchObject([[{ from: 'data', to: 'new', isOldInUse: false }]])
 })
 
+it('reports that the backup rules of the always-on host could not be updated', async () => {
+  expect(await migrate({}, { followMoveOnHost: async () => ['server is away.'] })).toContain('server is away.')
+})
+
 it('keeps a running service on its node, and keeps the old volume unless its removal is requested', async () => {
   await migrate({ removeOld: false, stopFirst: false })
   expect([swarm.locate('db'), volumes()]).toEqual(['node1', ['data', 'logs', 'new']])

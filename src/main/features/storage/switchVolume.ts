@@ -36,7 +36,7 @@ export function moveServiceStep(
   move: VolumeMove,
   onDone: (warnings: readonly string[]) => void,
   prepareSave: PrepareFileSave,
-  rules: Pick<ActionTools, 'followMove'>,
+  rules: Pick<ActionTools, 'followMove' | 'followMoveOnHost'>,
 ): Step {
   return {
     title: `Move ${name}`,
@@ -72,19 +72,21 @@ export function moveServiceStep(
         )
       }
       // Point the backup rules at the new volume, unless the service was rolled back to the old volume.
-      const changedRules =
+      const { changedRules, hostWarnings } =
         result?.state === 'rolledBack'
-          ? []
+          ? { changedRules: [], hostWarnings: [] }
           : await updateBackupRules(move, result?.state === 'converged', rules, tools)
       if (changedRules.length > 0)
         yield {
           detail: 'Updating backup rules',
           log: [`Updated the backup rules ${formatList(changedRules)}`],
         }
+      if (hostWarnings.length > 0) yield { detail: 'Updating backup rules', log: [...hostWarnings] }
       if (result === null) return { state: 'stopped' }
       if (result.state === 'converged') {
-        onDone(fileResult.warnings)
-        return { state: 'done', detail: [result.detail, ...fileResult.warnings].join('. ') }
+        const warnings = [...fileResult.warnings, ...hostWarnings]
+        onDone(warnings)
+        return { state: 'done', detail: [result.detail, ...warnings].join('. ') }
       }
       if (result.state === 'superseded') return { state: 'skipped', detail: result.detail }
       throw new AppError('engine.failed', `${name} is not running with the new volume. ${result.detail}.`, {
@@ -99,13 +101,13 @@ export function moveServiceStep(
 
 const USAGE_TIMEOUT_MS = 15_000
 
-/** Points the backup rules at the new volume. Returns the names of the rules that changed. */
+/** Points the backup rules at the new volume. */
 async function updateBackupRules(
   { from, to, constraints, nodeIds }: VolumeMove,
   isComplete: boolean,
-  { followMove }: Pick<ActionTools, 'followMove'>,
+  { followMove, followMoveOnHost }: Pick<ActionTools, 'followMove' | 'followMoveOnHost'>,
   tools: StepTools,
-): Promise<readonly string[]> {
+): Promise<{ changedRules: readonly string[]; hostWarnings: readonly string[] }> {
   const all = [...tools.state().nodes.values()]
   const nodes = all
     .filter(
@@ -130,7 +132,8 @@ async function updateBackupRules(
   }
   // If the check fails, assume that the old volume is still in use, so that both volumes are backed up.
   const isInUse = !isComplete || (await isOldInUse().catch(() => true))
-  return followMove({ from, to: to.name, nodes, isOldInUse: isInUse })
+  const move = { from, to: to.name, nodes, isOldInUse: isInUse }
+  return { changedRules: followMove(move), hostWarnings: (await followMoveOnHost?.(move)) ?? [] }
 }
 
 const mount = z.looseObject({

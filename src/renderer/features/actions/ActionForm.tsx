@@ -1,7 +1,7 @@
 // The form that all action dialogs share. It shows the preview, runs the action and shows any error.
 import { Button, Checkbox } from '@mantine/core'
 import { useQueries } from '@tanstack/react-query'
-import { useEffect, type ReactNode, useState, useEffectEvent, useMemo } from 'react'
+import { useContext, useEffect, type ReactNode, useState, useEffectEvent, useMemo } from 'react'
 import { mayRepeat, type ActionInput } from '../../../shared/actions/index.ts'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { ActionPreview, Consequence, Operation } from '../../../shared/state/operation.ts'
@@ -20,6 +20,7 @@ import { AutoUpdateRiskNotice } from './AutoUpdateRiskNotice.tsx'
 import { useDialogBlock } from './useDisabledReason.ts'
 import { StackFileDiff } from './StackFileDiff.tsx'
 import { withConfirmationName } from './withConfirmationName.ts'
+import { ActionOriginContext } from './useActionDialog.tsx'
 
 export interface ActionFormProps {
   readonly connectionId: string
@@ -95,7 +96,7 @@ export function ActionForm(props: ActionFormProps) {
     afterError,
     hasField = children !== undefined,
   } = props
-  const ruleSaver = useSaveAsRule(connectionId, onClose)
+  const ruleSaver = useSaveAsRule(connectionId, onClose, props.ruleActions ?? redactedActions)
   const { isEditing } = ruleSaver
   const [first] = actions
   const [ruleChangesFile, setRuleChangesFile] = useState(
@@ -210,7 +211,7 @@ export function ActionForm(props: ActionFormProps) {
             isPreviewPending ||
             preview === null ||
             error !== null ||
-            (isLater ? trigger.when === null : consent.isMissing)
+            (isLater ? trigger.when === null || ruleSaver.placement.isBlocked : consent.isMissing)
       }
       pending={
         isInputReady &&
@@ -240,6 +241,7 @@ export function ActionForm(props: ActionFormProps) {
     >
       {!isFieldsFirst && content}
       {isLater && !isEditing && <TriggerPicker trigger={trigger} scaleTarget={scaleTarget} />}
+      {isLater && ruleSaver.placement.field}
       {isLater && <AutoUpdateRiskNotice connectionId={connectionId} risks={preview?.unattended ?? []} />}
       {preview === null && error === null && isInputReady && <LoadingRows label="Loading preview" rows={2} />}
     </ConfirmForm>
@@ -291,6 +293,7 @@ export function useRunActions(
   onDone: (operations: readonly Operation[]) => void,
 ): RunActions {
   const client = useClient()
+  const origin = useContext(ActionOriginContext)
   const [state, setState] = useState(idle)
 
   const runRemaining = async (actions: readonly ActionInput[], alreadyAccepted: readonly Operation[]) => {
@@ -298,7 +301,7 @@ export function useRunActions(
     for (const [index, action] of actions.entries()) {
       if (index < alreadyAccepted.length) continue
       try {
-        accepted.push(await client.actions.run({ connectionId, action }))
+        accepted.push(await client.actions.run({ connectionId, action, ...origin }))
       } catch (error) {
         const title =
           actions.length > 1
@@ -357,11 +360,12 @@ export function usePreview(
   redactedActions: readonly ActionInput[] = actions,
 ): Preview {
   const client = useClient()
+  const origin = useContext(ActionOriginContext)
   const results = useQueries({
     queries: actions.map((action, index) => ({
       queryKey: ['preview', connectionId, redactedActions[index] ?? action],
       queryFn: ({ signal }: { readonly signal: AbortSignal }) =>
-        client.actions.preview({ connectionId, action }, { signal }),
+        client.actions.preview({ connectionId, action, ...origin }, { signal }),
       enabled,
       refetchInterval: getRefetchInterval,
       staleTime: 0,

@@ -12,9 +12,11 @@ import { provisionalTitle } from './actionLabels.ts'
  * In a scale or image action, set both the new value and `from` to the service's current value. The user
  * edits the new value, and `from` detects concurrent changes.
  * @param connectionId defaults to the current cluster
+ * @param follows the ID of the always-on host's operation that the action undoes or retries
  */
 export function useActionDialog(
   connectionId?: string,
+  follows?: string,
 ): (action: ActionInput | readonly ActionInput[]) => void {
   const store = useContext(ClusterContext)
   return useCallback(
@@ -23,18 +25,28 @@ export function useActionDialog(
       const id = connectionId ?? store?.get().connection.id
       if (id === undefined) throw new AppError('internal', 'An action was requested outside a cluster.')
       const [first] = actions
-      if (first !== undefined) openActionDialog(id, [first, ...actions.slice(1)])
+      if (first !== undefined) openActionDialog(id, [first, ...actions.slice(1)], follows)
     },
-    [connectionId, store],
+    [connectionId, store, follows],
   )
 }
 
 const isList = (input: ActionInput | readonly ActionInput[]): input is readonly ActionInput[] =>
   Array.isArray(input)
 
-function openActionDialog(connectionId: string, actions: readonly [ActionInput, ...ActionInput[]]): void {
+/** Extra input for the previews and runs of a dialog. */
+export const ActionOriginContext = createContext<{ readonly follows?: string }>({})
+
+function openActionDialog(
+  connectionId: string,
+  actions: readonly [ActionInput, ...ActionInput[]],
+  follows?: string,
+): void {
+  const origin = follows === undefined ? {} : { follows }
   openDialog(provisionalTitle(actions), ({ close, setTitle }) => (
-    <ActionDialog connectionId={connectionId} actions={actions} onTitle={setTitle} onClose={close} />
+    <ActionOriginContext value={origin}>
+      <ActionDialog connectionId={connectionId} actions={actions} onTitle={setTitle} onClose={close} />
+    </ActionOriginContext>
   ))
 }
 

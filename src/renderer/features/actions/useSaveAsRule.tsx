@@ -10,6 +10,7 @@ import { errorData } from '../../api/keepStreamOpen.ts'
 import { withoutPreconditions } from './withoutPreconditions.ts'
 import { useTrigger, type TriggerState } from '../ruleTriggers/useTrigger.ts'
 import { useHostOffer } from '../../api/hostOffer.ts'
+import { useRulePlacement, type RulePlacement } from '../ruleTriggers/useRulePlacement.tsx'
 
 /**
  * The rule editor provides this callback when it opens an action dialog. The dialog then passes the edited
@@ -26,18 +27,25 @@ export interface SaveAsRule {
   /** Overrides the default name of the new rule. */
   readonly ruleName: string | null
   readonly trigger: TriggerState
+  readonly placement: RulePlacement
   readonly busy: boolean
   readonly error: AppErrorData | null
   /** @param name The default name for the rule, such as `Restart web`. */
   readonly save: (name: string, actions: readonly [ActionInput, ...ActionInput[]]) => void
 }
 
-export function useSaveAsRule(connectionId: string, onSaved: () => void): SaveAsRule {
+export function useSaveAsRule(
+  connectionId: string,
+  onSaved: () => void,
+  draftActions: readonly ActionInput[] = [],
+): SaveAsRule {
   const client = useClient()
   const hostOffer = useHostOffer()
   const trigger = useTrigger()
   const apply = useContext(ApplyToRuleContext)
   const ruleName = useContext(RuleNameContext)
+  const isNewRule = apply === null && trigger.values.kind !== 'now'
+  const placement = useRulePlacement(connectionId, trigger.when, isNewRule ? draftActions : null)
   const add = useMutation({
     mutationFn: (draft: Parameters<typeof client.automation.add>[0]) => client.automation.add(draft),
     onSuccess: ({ name, when }) => {
@@ -54,6 +62,7 @@ export function useSaveAsRule(connectionId: string, onSaved: () => void): SaveAs
     ruleName,
     isEditing: apply !== null,
     trigger,
+    placement,
     busy: add.isPending,
     error: add.error === null ? null : errorData(add.error),
     save: (name, actions) => {
@@ -70,7 +79,15 @@ export function useSaveAsRule(connectionId: string, onSaved: () => void): SaveAs
         : (ruleName ?? name)
       // If an alert fires during a run, queue another run so that every alert is handled.
       const overlap = when.kind === 'alert' ? 'wait' : 'skip'
-      add.mutate({ connectionId, name: title, on: true, when, actions: ruleActions, overlap })
+      add.mutate({
+        connectionId,
+        name: title,
+        on: true,
+        when,
+        actions: ruleActions,
+        overlap,
+        ...placement.input,
+      })
     },
   }
 }

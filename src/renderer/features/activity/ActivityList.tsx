@@ -1,7 +1,7 @@
 // A timeline of cluster events and Swarmdeck actions, for the whole cluster or for one service.
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
-import { useMemo, useState, type ReactNode } from 'react'
+import { useEffect, useMemo, useState, type ReactNode } from 'react'
 import { useSearchParams } from 'react-router'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
@@ -13,6 +13,9 @@ import { Timeline } from './Timeline.tsx'
 import { getLinkedTime, buildTimeline, filterByService, type TimelineFilter } from './timeline.ts'
 import { useEvents } from './useEvents.ts'
 import classes from './Timeline.module.css'
+import { HostNotice } from '../../ui/notice/HostNotice.tsx'
+import { useClusterHost } from '../../api/useClusterHost.ts'
+import { isHostMissing } from '../../../shared/state/clusterHost.ts'
 
 const INITIAL_LIMIT = 300
 const MAX_LIMIT = 1000
@@ -41,6 +44,9 @@ export function ActivityList({
   const [limit, setLimit] = useState(linkedTime === null ? INITIAL_LIMIT : MAX_LIMIT)
   const { events, error } = useEvents(connectionId, limit, service?.name)
   const audit = useQuery(auditQuery(useClient(), connectionId, limit))
+  const host = useClusterHost(connectionId)
+  const { refetch } = audit
+ useEffect(() => { if (host.state === 'connected') void refetch() }, [host.state, refetch])
   const entries = audit.data
   const visibleEntries = useMemo(() => {
     const all = buildTimeline(events ?? [], entries ?? [], show, filterText)
@@ -50,6 +56,7 @@ export function ActivityList({
   const hasMore = Math.max(events?.length ?? 0, entries?.length ?? 0) >= limit && limit < MAX_LIMIT
   return (
     <>
+      <HostNotice subject="actions" connectionId={connectionId} inset />
       {error !== null && events === null && show !== 'deeds' && (
         <ErrorNotice error={error} title="Could not load the cluster events." />
       )}
@@ -64,7 +71,7 @@ export function ActivityList({
         <Timeline entries={visibleEntries} connectionId={connectionId} at={linkedTime} />
       )}
       {visibleEntries.length === 0 &&
-        (isLoading ? <LoadingRows label="Loading activity" rows={10} /> : empty)}
+        (isLoading ? <LoadingRows label="Loading activity" rows={10} /> : !isHostMissing(host) && empty)}
       {hasMore && (
         <div className={classes.more}>
           <Button variant="default" onClick={() => setLimit(MAX_LIMIT)}>

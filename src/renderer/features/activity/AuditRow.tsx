@@ -34,7 +34,7 @@ export function AuditRow({ entry, withCluster = false, isCurrent = false, childr
       </span>
       {children}
       <span className={classes.who}>
-        {entry.who} · {entry.via}
+        {entry.who} · {entry.host ?? entry.via}
       </span>
     </li>
   )

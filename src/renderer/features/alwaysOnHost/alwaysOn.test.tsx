@@ -4,9 +4,10 @@ import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
 import type { AlwaysOnMove } from '../../../shared/state/alwaysOn.ts'
+import { backupRule, destinationState } from '../../../testing/renderer/backupFixtures.ts'
 import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
-import { RuleHostStatus } from '../automation/RuleHostStatus.tsx'
 import { MoveClustersDialog } from './MoveClustersDialog.tsx'
+import { BackupReminder } from './HostOfferBar.tsx'
 
 const plan: AlwaysOnMove = {
   connectionId: 'c1',
@@ -52,11 +53,55 @@ it('keeps the heartbeat on this computer if the user chooses to', async () => {
   )
 })
 
-it.each([true, false])('says whether the host is reachable: %s', async (reachable) => {
-  const alwaysOn = { name: 'server', here: false, reachable }
-  renderCluster(<RuleHostStatus missed={0}>{null}</RuleHostStatus>, {
-    answers: { 'app.background': () => ({ by: 'desktop', here: true, alwaysOn }) },
+it('repeats in the result that a backup stayed, and moves it after its destination has changed', async () => {
+  const staying = [{ name: 'Nightly', why: '', backup: { ruleId: 'r1', destination: 'disk' } }]
+  const place = {
+    kind: 's3',
+    url: 'https://s3.test',
+    region: '',
+    bucket: 'vault',
+    folder: '',
+    accessKey: 'a',
+  } as const
+  const view = renderCluster(<MoveClustersDialog host="server" control={control} />, {
+    answers: {
+      'alwaysOn.plan': () => [{ ...plan, staying }],
+      'actions.watch': () => [{ reset: true, operations: [], removed: [] }],
+      'automation.watch': () => [{ rules: [backupRule()], runs: [], followsLabels: false }],
+      'automation.change': () => {},
+      'backups.destinations': () => [
+        destinationState({ encrypted: true }),
+        destinationState({ name: 'plain', place }),
+        destinationState({ name: 'vault', place, encrypted: true }),
+      ],
+    },
   })
-  await screen.findByText('server')
-  expect(screen.queryAllByText(/unreachable/)).toHaveLength(reachable ? 0 : 1)
+  await screen.findByText('Your backup still depends on this computer')
+  await userEvent.click(screen.getByText('Move 1 cluster'))
+  await screen.findByText('Done')
+  await userEvent.click(screen.getByText('Change destination…'))
+  await userEvent.click(await screen.findByText('Change destination'))
+  await screen.findByText('Done')
+  expect(view.inputsOf('automation.change')).toMatchObject([{ to: { actions: [{ destination: 'vault' }] } }])
+  expect(view.inputsOf('actions.run')).toHaveLength(2)
+})
+
+it('reminds of a backup on this computer until the host backs up the same data', async () => {
+  const hostRule = Promise.withResolvers<void>()
+  renderCluster(<BackupReminder connectionId="c1" host="server" onDismiss={() => {}} />, {
+    answers: {
+      async *'automation.watch'() {
+        yield { rules: [backupRule()], runs: [], followsLabels: false }
+        await hostRule.promise
+        yield {
+          rules: [backupRule(), backupRule({ id: 'r2', host: 'server' })],
+          runs: [],
+          followsLabels: false,
+        }
+      },
+    },
+  })
+  const reminder = await screen.findByText(/Your backup stops/)
+  hostRule.resolve()
+  await vi.waitFor(() => expect(reminder).not.toBeInTheDocument())
 })

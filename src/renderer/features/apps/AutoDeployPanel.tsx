@@ -19,6 +19,8 @@ import classes from './Apps.module.css'
 import { getCommitStatus, formatSource } from './appDisplay.ts'
 import { GitCredentialsForm } from './GitCredentialsForm.tsx'
 import { SettingsForm, validateSettings } from './SettingsForm.tsx'
+import { useClusterHost } from '../../api/useClusterHost.ts'
+import { AutoDeployLocation } from './AutoDeployLocation.tsx'
 import {
   useAppBuilds,
   useAppCommits,
@@ -38,6 +40,7 @@ export function AutoDeployPanel({ app, isRouted }: AutoDeployPanelProps) {
   const blocked = useDisabledReason()
   const connectionId = useConnectionId()
   const commits = useAppCommits().find((each) => each.app === app.name)
+  const host = useClusterHost()
   const builds = useAppBuilds()
   const running = useRunningOperation(app.name, 'app.deploy')
   const commitStatus = getCommitStatus(app, commits, builds, formatClock)
@@ -67,6 +70,9 @@ export function AutoDeployPanel({ app, isRouted }: AutoDeployPanelProps) {
       <DescriptionList
         facts={[
           { label: 'Repository', value: <span className={classes.mono}>{formatSource(app.source)}</span> },
+          ...(app.autoDeploy && host.state !== 'none' && host.state !== 'notAttached'
+            ? [{ label: 'Runs on', value: <AutoDeployLocation app={app.name} host={host} /> }]
+            : []),
           {
             label: 'Last checked',
             value: (

@@ -16,6 +16,7 @@ import { describeTrigger } from '../ruleTriggers/ruleLabels.ts'
 import { toScaleAction, getScaleDisabledReason } from '../services/serviceHelpers.ts'
 import { slotKeyOf } from '../services/resolveTask.ts'
 import classes from './Apps.module.css'
+import { HostNotice } from '../../ui/notice/HostNotice.tsx'
 
 const MAX_ROWS = 3
 
@@ -72,10 +73,11 @@ export function ReplicasPanel({ service }: { readonly service: Service }) {
       )}
       {load !== undefined && (
         <Link className={classes.more} to={address.automation(connectionId)}>
-          A rule scales the app between {load.min} and {load.max} replicas, targeting{' '}
-          {describeTrigger(load, [])}
+          A rule{load.host !== undefined && ` on ${load.host}`} scales the app between {load.min} and{' '}
+          {load.max} replicas, targeting {describeTrigger(load, [])}
         </Link>
       )}
+      {load?.host !== undefined && <HostNotice subject="rules" />}
     </Panel>
   )
 }
@@ -92,6 +94,6 @@ function useLoadRule(service: string) {
       ({ on, actions }) =>
         on && actions.some((each) => each.kind === 'service.scale' && each.service === service),
     )
-    .map(({ when }) => when)
+    .map(({ when, host }) => ({ ...when, host }))
     .find((when) => when.kind === 'load')
 }

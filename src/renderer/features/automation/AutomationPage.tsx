@@ -24,6 +24,8 @@ import { RuleRunsPane } from './RuleRunsPane.tsx'
 import { reasonOf } from './ruleProblems.tsx'
 import { useStacksBlock } from '../../api/useStackScope.ts'
 import { ActionMenuItems } from '../../ui/page/ObjectActions.tsx'
+import { useClusterHost } from '../../api/useClusterHost.ts'
+import { isHostMissing } from '../../../shared/state/clusterHost.ts'
 
 const NO_RULES: readonly RuleRow[] = []
 const idOf = ({ id }: RuleRow): string => id
@@ -75,7 +77,9 @@ export function AutomationPage() {
     useCallback((signal) => client.automation.watch({ connectionId }, { signal }), [client, connectionId]),
   )
   const alerts = useAlertRules().data?.rules
-  const columns = useMemo(() => ruleColumns(alerts ?? []), [alerts])
+  const host = useClusterHost()
+  const columns = useMemo(() => ruleColumns(alerts ?? [], host), [alerts, host])
+  const facets = useMemo(() => ruleFacets(host), [host])
   const rows = value?.rules ?? NO_RULES
   const blocked = useRoleBlock()
   const stacksBlocked = useStacksBlock()
@@ -128,7 +132,7 @@ export function AutomationPage() {
       title="Automation"
       rows={rows}
       columns={columns}
-      facets={ruleFacets}
+      facets={facets}
       rowId={idOf}
       rowName={nameOf}
       defaultSort={DEFAULT_SORT}
@@ -144,9 +148,7 @@ export function AutomationPage() {
       }}
       note={
         <>
-          <RuleHostStatus missed={rows.filter(({ on, last }) => on && last?.outcome === 'missed').length}>
-            {followLabelsSwitch}
-          </RuleHostStatus>
+          <RuleHostStatus rules={rows}>{followLabelsSwitch}</RuleHostStatus>
           <SwarmCronjobSuggestions rules={rows} />
         </>
       }
@@ -154,9 +156,13 @@ export function AutomationPage() {
       error={error}
       loading={value === null ? 'Loading rules' : null}
       empty={
-        <EmptyState title="No automation rules yet" action={<SuggestedRules />}>
-          A rule runs actions for you, on a schedule or in response to an event.
-        </EmptyState>
+        isHostMissing(host) ? (
+          <></>
+        ) : (
+          <EmptyState title="No automation rules yet" action={<SuggestedRules />}>
+            A rule runs actions for you, on a schedule or in response to an event.
+          </EmptyState>
+        )
       }
     />
   )

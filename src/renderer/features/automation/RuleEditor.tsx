@@ -38,10 +38,11 @@ import { useTriggerKinds, TriggerFields } from '../ruleTriggers/TriggerFields.ts
 import classes from './Automation.module.css'
 import dialog from '../../ui/form/DialogForm.module.css'
 import { useHostOffer } from '../../api/hostOffer.ts'
+import { useRulePlacement } from '../ruleTriggers/useRulePlacement.tsx'
 
 /** A saved rule, or the initial values of a new rule. */
 export type EditedRule = Pick<AutomationDraft, 'name' | 'actions'> &
-  Partial<Pick<AutomationState, 'id' | 'when' | 'overlap' | 'nextAt'>>
+  Partial<Pick<AutomationState, 'id' | 'when' | 'overlap' | 'nextAt' | 'host'>>
 
 export const RULE_DIALOG_WIDTH_PX = 600
 
@@ -151,11 +152,12 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
     control,
   )
 
+  const placement = useRulePlacement(connectionId, triggerState.when, rule.id === undefined ? actions : null)
   const save = useMutation({
     mutationFn: async (when: AutomationDraft['when']) => {
       const draft = { name, when, overlap: chosenOverlap, actions }
       if (rule.id === undefined) {
-        await client.automation.add({ ...draft, connectionId, on: true })
+        await client.automation.add({ ...draft, connectionId, on: true, ...placement.input })
         if (when.kind === 'schedule') hostOffer.make(connectionId)
         return
       }
@@ -205,7 +207,7 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
     name !== rule.name || overlap !== rule.overlap || triggerState.isDirty || !isSame(actions, rule.actions)
   // Escape or a click outside must not discard the draft.
   const isLocked = isDirty || screen.kind !== 'rule'
-  const mainTitle = rule.id === undefined ? 'New rule' : 'Edit rule'
+  const mainTitle = rule.id === undefined ? 'New rule' : `Edit rule${rule.host ? ` on ${rule.host}` : ''}`
   const title =
     screen.kind === 'rule'
       ? mainTitle
@@ -383,6 +385,7 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
           onChange={(value) => form.set({ overlap: value ?? 'skip' })}
         />
       )}
+      {placement.field}
       {trigger !== 'load' && steps.every(isValidStep) && (
         <CommandLine commands={actions.flatMap(commandLine)} folded />
       )}
@@ -405,7 +408,7 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
         <Button variant="default" size="md" onClick={close}>
           Cancel
         </Button>
-        <Button type="submit" size="md" loading={save.isPending}>
+        <Button type="submit" size="md" loading={save.isPending} disabled={placement.isBlocked}>
           {rule.id === undefined ? 'Create rule' : 'Save'}
         </Button>
       </div>

@@ -7,20 +7,39 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { backgroundQuery } from '../../api/queries.ts'
 import { useBackgroundJobOwner } from '../../api/useBackgroundJobOwner.ts'
 import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
+import { ActionButton } from '../actions/ActionButton.tsx'
 import { useCanAttachHost } from '../alwaysOnHost/useCanAttachHost.ts'
 import classes from './Automation.module.css'
+import { HostNotice } from '../../ui/notice/HostNotice.tsx'
+import { useClusterHost } from '../../api/useClusterHost.ts'
+import type { AutomationState } from '../../../shared/state/automation.ts'
 
 export function RuleHostStatus({
-  missed,
+  rules,
   children,
 }: {
-  readonly missed: number
+  readonly rules: readonly AutomationState[]
   readonly children: ReactNode
 }) {
   const client = useClient()
   const otherProcess = useBackgroundJobOwner()
   const canAttach = useCanAttachHost()
   const { data } = useQuery(backgroundQuery(client))
+  const host = useClusterHost()
+  const localRules = rules.filter((rule) => rule.on && rule.host === undefined)
+  const missed = localRules.filter(({ last }) => last?.outcome === 'missed').length
+  if (host.state !== 'none' && host.state !== 'connected')
+    return (
+      <div className={classes.runsOn}>
+        <HostNotice subject="rules" />
+        {host.state === 'notAttached' && (
+          <ActionButton action={{ kind: 'alwaysOn.unmark' }} size="xs">
+            Forget…
+          </ActionButton>
+        )}
+        {children}
+      </div>
+    )
   if (data === undefined) return null
   const { alwaysOn } = data
   const link = canAttach && (
@@ -28,26 +47,16 @@ export function RuleHostStatus({
   )
   return (
     <div className={classes.runsOn}>
-      {alwaysOn?.here === true ? (
+      {alwaysOn !== null && (alwaysOn.here || (host.state === 'connected' && localRules.length === 0)) ? (
         <StatusLabel status="ok">
           Runs on <b>{alwaysOn.name}</b>, always on
         </StatusLabel>
       ) : (
-        <StatusLabel status={alwaysOn?.reachable === false ? 'bad' : missed > 0 ? 'warn' : 'idle'}>
-          These rules run only while {otherProcess ?? 'Swarmdeck'} is running on this computer.
+        <StatusLabel status={missed > 0 ? 'warn' : 'idle'}>
+          {host.state === 'none'
+            ? `These rules run only while ${otherProcess ?? 'Swarmdeck'} is running on this computer.`
+            : `Rules on this computer run only while ${otherProcess ?? 'Swarmdeck'} is running.`}
           {missed > 0 && ` ${missed} ${missed === 1 ? 'run was' : 'runs were'} missed.`}
-          {alwaysOn?.reachable === true && (
-            <>
-              {' '}
-              Rules on <b>{alwaysOn.name}</b> keep running when this computer is off.
-            </>
-          )}
-          {alwaysOn?.reachable === false && (
-            <>
-              {' '}
-              <b>{alwaysOn.name}</b> is unreachable, so its rules may not be running.
-            </>
-          )}
         </StatusLabel>
       )}
       {link}

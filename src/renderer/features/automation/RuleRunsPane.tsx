@@ -25,6 +25,9 @@ import type { RuleRow } from './ruleColumns.tsx'
 import { ProblemNotice } from './ruleProblems.tsx'
 import { formatRunTime, getRuleStatus } from '../ruleTriggers/ruleLabels.ts'
 import classes from './Automation.module.css'
+import { HostNotice } from '../../ui/notice/HostNotice.tsx'
+import { useClusterHost } from '../../api/useClusterHost.ts'
+import { isHostMissing } from '../../../shared/state/clusterHost.ts'
 
 const OUTCOMES: Readonly<Record<AutomationRun['outcome'], LabeledStatus>> = {
   running: { status: 'busy', word: 'Running' },
@@ -45,13 +48,15 @@ export function RuleRunsPane({ row: rule, ...frame }: PaneProps<RuleRow>) {
       [client, connectionId, id],
     ),
   )
+  const host = useClusterHost()
+  const isIncomplete = rule.host !== undefined && (isHostMissing(host) || rule.last !== null)
   const isByLoad = rule.when.kind === 'load'
   const isRunning = rule.last?.outcome === 'running'
   return (
     <DetailsPaneLayout
       {...frame}
       label={`Runs of ${rule.name}`}
-      status={getRuleStatus(rule)}
+      status={getRuleStatus(rule, host)}
       name={rule.name}
       facts={rule.fromLabels ? 'managed by service labels' : `owned by ${rule.changedBy ?? rule.by}`}
       actions={
@@ -74,10 +79,11 @@ export function RuleRunsPane({ row: rule, ...frame }: PaneProps<RuleRow>) {
       }
     >
       <div className={classes.runs}>
+        {rule.host !== undefined && <HostNotice subject="runs" />}
         <ProblemNotice rule={rule} />
         {error !== null && <ErrorNotice error={error} title="The runs could not be read." />}
         {value === null && error === null && <LoadingRows label="Loading runs" rows={3} />}
-        {value?.runs.length === 0 && (
+        {value?.runs.length === 0 && !isIncomplete && (
           <p className={classes.noRuns}>
             <b>No runs yet.</b> {describeFirstRun(rule)}
           </p>

@@ -18,6 +18,9 @@ import { localTimeZone } from '../ruleTriggers/useTrigger.ts'
 import { describeTrigger } from '../ruleTriggers/ruleLabels.ts'
 import classes from './Automation.module.css'
 import { useHostOffer } from '../../api/hostOffer.ts'
+import { useRulePlacement } from '../ruleTriggers/useRulePlacement.tsx'
+import { useClusterHost } from '../../api/useClusterHost.ts'
+import { isHostMissing } from '../../../shared/state/clusterHost.ts'
 
 /**
  * Returns a cache key that changes when the suggested rules must be fetched again. It is empty if no
@@ -37,7 +40,8 @@ export function SwarmCronjobSuggestions({ rules }: { readonly rules: readonly Au
   const client = useClient()
   const connectionId = useConnectionId()
   const signature = useClusterSelect(labelSignature)
-  const isOffered = useStacksBlock() === null && signature !== ''
+  const host = useClusterHost()
+  const isOffered = useStacksBlock() === null && !isHostMissing(host) && signature !== ''
   const blocked = useDisabledReason()
   const restarts = rules.flatMap(({ actions }) => actions.filter(({ kind }) => kind === 'service.restart'))
   const { data } = useQuery({
@@ -90,10 +94,12 @@ function ProposalForm({ connectionId, proposed: { proposals, warning }, onClose 
   // The services whose rules have already been created. If a later rule fails, the retry skips these services.
   const [created, setCreated] = useState<readonly string[]>([])
   const pending = proposals.filter(({ service }) => selected.includes(service) && !created.includes(service))
+  const placement = useRulePlacement(connectionId, null, [])
   const create = useMutation({
     mutationFn: async () => {
       for (const { service, rule } of pending) {
-        if (rule !== null) await client.automation.add({ ...rule, connectionId, on: true })
+        if (rule !== null)
+          await client.automation.add({ ...rule, connectionId, on: true, ...placement.input })
         setCreated((before) => [...before, service])
       }
       hostOffer.make(connectionId)
@@ -107,7 +113,7 @@ function ProposalForm({ connectionId, proposed: { proposals, warning }, onClose 
       intro="Each rule runs its service once at the scheduled time. Later changes to the labels will not update the rule."
       consequences={warning === null ? [] : [{ tone: 'warn', text: warning, detail: '' }]}
       confirm={`Create ${formatPlural(pending.length, 'rule')}`}
-      waiting={pending.length === 0}
+      waiting={pending.length === 0 || placement.isBlocked}
       busy={create.isPending}
       error={create.error === null ? null : errorData(create.error)}
     >
@@ -127,6 +133,7 @@ function ProposalForm({ connectionId, proposed: { proposals, warning }, onClose 
           ))}
         </div>
       </Checkbox.Group>
+      {placement.field}
     </ConfirmForm>
   )
 }

@@ -14,6 +14,9 @@ import {
 } from '../../../testing/renderer/renderCluster.tsx'
 import { fakeDrafts } from '../../../testing/renderer/fakeDrafts.ts'
 import { AutomationPage } from './AutomationPage.tsx'
+import { RuleEditor } from './RuleEditor.tsx'
+import { stub } from '../../../testing/stub.ts'
+import { useCluster } from '../../api/clusterHooks.ts'
 
 const when = { kind: 'schedule', words: 'daily at 03:00', cron: '0 3 * * *', timeZone: 'Asia/Tokyo' }
 const scale = { kind: 'service.scale', service: 'web', replicas: 2, stackFile: true }
@@ -332,5 +335,40 @@ describe('New rule', () => {
     expect(screen.getByRole('dialog')).toHaveTextContent(/Runs twice.*Asia\/Tokyo.*No schedule/)
     await press('Create 1 rule')
     expect(inputsOf('automation.add')).toMatchObject([{ ...rule, on: true }])
+  })
+})
+
+describe('with an always-on host', () => {
+  const hostIs = (state: string) => ({ 'alwaysOn.status': () => [{ state, name: 'node1', reason: null }] })
+  function NewRule() {
+    const { name, actions, when: trigger } = ruleWith()
+    const control = { close: () => {}, setTitle: () => {}, setLocked: () => {} }
+    return <RuleEditor rule={{ name, actions, when: trigger }} cluster={useCluster()} control={stub(control)} />
+  }
+
+  it('does not call a rule active while its host is away', async () => {
+    renderPage({ host: 'node1' }, hostIs('unreachable'))
+    expect(await screen.findByRole('row', { name: /^Unknown/ })).toHaveTextContent('node1')
+  })
+
+  it('shows an outdated host instead of the empty state', async () => {
+    renderPage({}, { ...hostIs('outdated'), 'automation.watch': () => [{ rules: [], runs: [], followsLabels: false }] })
+    await screen.findByText(/node1 runs another version/)
+    expect(screen.queryByText('No automation rules yet')).toBeNull()
+  })
+
+  it('creates a rule on this computer only after the user chooses it', async () => {
+    const { inputsOf } = renderPage({}, hostIs('unreachable'), <NewRule />)
+    await screen.findByText(/node1 is unreachable/)
+    expect(screen.getByText('Create rule').closest('button')).toBeDisabled()
+    await user.click(screen.getByLabelText('This computer'))
+    await press('Create rule')
+    await waitFor(() => expect(inputsOf('automation.add')).toMatchObject([{ runOn: 'local' }]))
+  })
+
+  it('says why a rule stays on this computer', async () => {
+    renderPage({}, { ...hostIs('connected'), 'automation.localReason': () => 'The disk is here.' }, <NewRule />)
+    await screen.findByText(/The disk is here/)
+    expect(screen.getByLabelText('This computer')).toBeChecked()
   })
 })

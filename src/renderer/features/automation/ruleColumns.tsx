@@ -12,6 +12,7 @@ import { useRoleBlock } from '../actions/useDisabledReason.ts'
 import { notifyError } from '../../ui/notice/notifyError.ts'
 import classes from './Automation.module.css'
 import { formatRunTime, formatTimeUntil, getRuleStatus, describeTrigger } from '../ruleTriggers/ruleLabels.ts'
+import type { ClusterHost } from '../../../shared/state/clusterHost.ts'
 
 export type RuleRow = AutomationState
 
@@ -23,10 +24,16 @@ const TRIGGER_LABELS = {
 } as const
 
 /** Most urgent first. */
-const STATE_ORDER = ['Failed', 'Blocked', 'Running', 'Active', 'Off']
+const STATE_ORDER = ['Failed', 'Blocked', 'Unknown', 'Running', 'Active', 'Off']
 
-export const ruleFacets: readonly Facet<RuleRow>[] = [
-  { id: 'state', label: 'State', kind: 'joined', of: (rule) => getRuleStatus(rule).word, order: STATE_ORDER },
+export const ruleFacets = (host: ClusterHost): readonly Facet<RuleRow>[] => [
+  {
+    id: 'state',
+    label: 'State',
+    kind: 'joined',
+    of: (rule) => getRuleStatus(rule, host).word,
+    order: STATE_ORDER,
+  },
   { id: 'kind', label: 'Kind', kind: 'menu', of: ({ when }) => TRIGGER_LABELS[when.kind] },
 ]
 
@@ -37,15 +44,25 @@ const NEXT_RUN_LABELS = {
   load: 'when load changes',
 } as const
 
-export const ruleColumns = (alerts: readonly AlertRule[]): readonly Column<RuleRow>[] => [
+const getLocation = ({ host }: RuleRow): string => host ?? 'This computer'
+const runsOnColumn: Column<RuleRow> = {
+  id: 'host',
+  label: 'Runs on',
+  width: 120,
+  sortBy: getLocation,
+  text: getLocation,
+  cell: getLocation,
+}
+
+export const ruleColumns = (alerts: readonly AlertRule[], host: ClusterHost): readonly Column<RuleRow>[] => [
   {
     id: 'state',
     label: 'State',
     width: 110,
     hideable: false,
-    sortBy: (rule) => STATE_ORDER.indexOf(getRuleStatus(rule).word),
+    sortBy: (rule) => STATE_ORDER.indexOf(getRuleStatus(rule, host).word),
     cell: (rule) => {
-      const { status, word } = getRuleStatus(rule)
+      const { status, word } = getRuleStatus(rule, host)
       return <StatusLabel status={status}>{word}</StatusLabel>
     },
   },
@@ -66,11 +83,12 @@ export const ruleColumns = (alerts: readonly AlertRule[]): readonly Column<RuleR
   {
     id: 'when',
     label: 'When',
-    width: 260,
+    width: host.state === 'none' ? 260 : 170,
     sortBy: ({ when }) => describeTrigger(when, alerts),
     text: ({ when }) => describeTrigger(when, alerts),
     cell: ({ when }) => <span title={describeTrigger(when, alerts)}>{describeTrigger(when, alerts)}</span>,
   },
+  ...(host.state === 'none' ? [] : [runsOnColumn]),
   {
     id: 'last',
     label: 'Last run',

@@ -122,7 +122,10 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
       waiting={
         !isReady ||
         (options.volumes && isReading) ||
-        (isScheduled && (scheduledRule.trigger.when === null || selectedPlans.length === 0))
+        (isScheduled &&
+          (scheduledRule.trigger.when === null ||
+            scheduledRule.placement.isBlocked ||
+            selectedPlans.length === 0))
       }
       note={
         inventory === null
@@ -151,6 +154,7 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
             {shown !== undefined && <NodePlan plan={shown} />}
           </div>
           {isScheduled && <TriggerPicker trigger={scheduledRule.trigger} />}
+          {isScheduled && scheduledRule.placement.field}
         </>
       )}
     </ConfirmForm>

@@ -23,7 +23,6 @@ const activityOf = ({ action }: Operation): string | null => {
 }
 
 export function InterruptedOperationNotice({ connectionId, node }: InterruptedNodeNoticeProps) {
-  const act = useActionDialog(connectionId)
   const blocked = useDisabledReason()
   const interrupted = useOperations().find(
     (each) =>
@@ -33,6 +32,7 @@ export function InterruptedOperationNotice({ connectionId, node }: InterruptedNo
       each.target.kind === 'node' &&
       each.target.id === node.id,
   )
+  const act = useActionDialog(connectionId, interrupted?.host && interrupted.id)
   if (interrupted === undefined) return null
   const { undo, detail, startedAt, error } = interrupted
   const retryAction = getRetryAction(interrupted)

@@ -21,6 +21,7 @@ import { OperationSteps } from './OperationSteps.tsx'
 import { OperationProgress } from './OperationProgress.tsx'
 import { byRelevance, needsAttention, operationStatus } from './operationStatus.ts'
 import classes from './Operations.module.css'
+import { HostNotice } from '../../ui/notice/HostNotice.tsx'
 
 export interface OperationListProps {
   readonly operations: readonly Operation[]
@@ -51,6 +52,7 @@ export function OperationList({ operations, onCleared }: OperationListProps) {
           Clear finished
         </Button>
       </div>
+      <HostNotice subject="operations" inset />
       <ul className={classes.list}>
         {sorted.map((operation) => (
           <OperationRow
@@ -74,7 +76,7 @@ interface OperationRowProps {
 
 function OperationRow({ operation, cluster }: OperationRowProps) {
   const client = useClient()
-  const act = useActionDialog(operation.connectionId)
+  const act = useActionDialog(operation.connectionId, operation.host && operation.id)
   const isSuperseded = operation.supersededBy !== undefined
   const [isOpen, setOpen] = useState((operation.error !== null && !isSuperseded) || hasStepsToShow(operation))
   const { status, word } = operationStatus(operation)
@@ -105,6 +107,7 @@ function OperationRow({ operation, cluster }: OperationRowProps) {
           </span>{' '}
           <span className={classes.faint}>
             {cluster === null ? '' : `${cluster} · `}
+            {operation.host !== undefined && `on ${operation.host} · `}
             <RelativeTime at={operation.startedAt} suffix="ago" />
           </span>
           <div className={classes.rowDetail}>

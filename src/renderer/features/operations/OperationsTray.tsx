@@ -116,7 +116,7 @@ interface StripItemProps {
 
 function StripItem({ operation, cluster, now, isCollapsed, onOpen }: StripItemProps) {
   const client = useClient()
-  const act = useActionDialog(operation.connectionId)
+  const act = useActionDialog(operation.connectionId, operation.host && operation.id)
   const { id, title, state, detail, undo } = operation
   const deployedUrl = getDeployedUrl(operation)
   const { status, word } = operationStatus(operation)
@@ -136,6 +136,7 @@ function StripItem({ operation, cluster, now, isCollapsed, onOpen }: StripItemPr
         <StatusGlyph status={status} size={14} label={word} />
         {cluster !== undefined && <span className={classes.cluster}>{cluster}</span>}
         <span className={classes.title}>{title}</span>
+        {operation.host !== undefined && <span className={classes.faint}>on {operation.host}</span>}
         <OperationProgress operation={operation} />
         {step !== null && <span className={typography.muted}>{step}</span>}
         {!isRunning && <span className={typography.muted}>{word.toLowerCase()}</span>}

@@ -3,6 +3,7 @@ import type { AlertRule } from '../../../shared/state/alert.ts'
 import type { AutomationRule, AutomationState, Schedule } from '../../../shared/state/automation.ts'
 import { MINUTE_MS } from '../../../shared/util/unitSizes.ts'
 import type { LabeledStatus } from '../../ui/status/status.ts'
+import { isHostMissing, NO_HOST } from '../../../shared/state/clusterHost.ts'
 
 const DAY_FORMAT = {
   weekday: 'short',
@@ -41,8 +42,12 @@ export const describeTrigger = (when: AutomationRule['when'], alerts: readonly A
 export const isOrphanedRule = ({ on, problem }: AutomationState): boolean =>
   !on && (problem?.code === 'tokenRevoked' || problem?.code === 'tokenExpired')
 
-export function getRuleStatus(rule: AutomationState): LabeledStatus {
+export function getRuleStatus(rule: AutomationState, host = NO_HOST): LabeledStatus {
   const { on, last, problem } = rule
+  if (on && rule.host !== undefined && last?.outcome !== 'failed') {
+    if (isHostMissing(host)) return { status: 'idle', word: 'Unknown' }
+    if (host.state === 'clusterUnreachable') return { status: 'warn', word: 'Blocked' }
+  }
   if (last?.outcome === 'running') return { status: 'busy', word: 'Running' }
   if (isOrphanedRule(rule)) return { status: 'warn', word: 'Blocked' }
   if (!on) return { status: 'idle', word: 'Off' }

@@ -13,6 +13,10 @@ import { formatSource } from '../apps/appDisplay.ts'
 import { openWebhook, useWebhookDisabledReason } from '../apps/previewEnvironments/WebhookDialog.tsx'
 import { notifyError } from '../../ui/notice/notifyError.ts'
 import { revisionsQuery } from '../stackDrafts/initialStackSource.ts'
+import { HostNotice } from '../../ui/notice/HostNotice.tsx'
+import { useClusterHost } from '../../api/useClusterHost.ts'
+import { openDialog } from '../../ui/dialog/openDialog.tsx'
+import { AutoDeployDialog } from './AutoDeployDialog.tsx'
 
 const autoDeployDescription =
   'Automatically deploys new commits that change the stack’s files. If a commit is not safe to deploy unattended, you get an alert instead.'
@@ -29,16 +33,24 @@ export function useGitAutoDeploy(connectionId: string, stack: string): GitAutoDe
   const { value } = useLatestStreamItem(
     useCallback((signal) => client.automation.watch({ connectionId }, { signal }), [client, connectionId]),
   )
-  const rule = value?.rules.find(
+  const host = useClusterHost(connectionId)
+  const rules = value?.rules.filter(
     ({ when, actions: [action] }) =>
       when.kind === 'commit' && action?.kind === 'stack.deployNewest' && action.stack === stack,
   )
+  const rule = rules?.find(({ on }) => on) ?? rules?.[0]
   const change = useMutation({
     mutationFn: async (on: boolean) => {
       if (rule !== undefined) return client.automation.change({ id: rule.id, to: { on } })
       const actions = [{ kind: 'stack.deployNewest', stack } as const]
       const name = `Deploy ${stack} from Git`
-      await client.automation.add({ connectionId, name, on, when: { kind: 'commit' }, actions })
+      const draft = { connectionId, name, on, when: { kind: 'commit' } as const, actions }
+      await client.automation.add(draft).catch((error: unknown) => {
+        if (host.state === 'none' || host.state === 'notAttached') throw error
+        openDialog(`Auto-deploy ${stack}`, ({ close }) => (
+          <AutoDeployDialog draft={draft} hostError={error} onClose={close} />
+        ))
+      })
     },
     onError: notifyError,
   })
@@ -71,6 +83,7 @@ export function GitAutoDeployControls({
 }: GitAutoDeployControlsProps & { readonly origin: GitOrigin }) {
   const { rule, busy, set } = useGitAutoDeploy(connectionId, stack)
   const blocked = useDisabledReason()
+  const host = useClusterHost(connectionId)
   const hasWebhook = useWebhookDisabledReason() === null
   return (
     <>
@@ -98,6 +111,8 @@ export function GitAutoDeployControls({
           onChange={(event) => set(event.currentTarget.checked)}
         />
       )}
+      {rule?.on === true && host.state !== 'none' && <div>Runs on {rule.host ?? 'this computer'}</div>}
+      {isWatchable(origin) && <HostNotice subject="rules" connectionId={connectionId} />}
       {rule?.on === true && hasWebhook && (
         <Button
           size="compact-xs"

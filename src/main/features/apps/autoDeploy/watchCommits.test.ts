@@ -47,6 +47,7 @@ let pushedAt: number
 let deployError: Error | null
 let watched: WatchedApp
 let branches: FollowedBranch[]
+let isOnHost: boolean
 let watch: CommitWatch
 
 beforeEach(async () => {
@@ -69,9 +70,11 @@ beforeEach(async () => {
   checkCount = 0
   branches = []
   pushedAt = 0
+ isOnHost = false
   watched = { connectionId: 'lab', app: shop, service: { labels: {}, update: settled }, readOnly: false }
   watch = new CommitWatch({
     store: apps,
+ isOnHost: () => isOnHost,
     apps: () => [watched],
     newest: async () => {
       if (newest instanceof Error) throw newest
@@ -256,4 +259,14 @@ it('runs at most four checks at a time, across polls', async () => {
   await expect.poll(() => finishers.length).toBe(4)
   finishers[0]?.()
   await expect.poll(() => finishers.length).toBe(5)
+})
+
+it('leaves a commit to the always-on host, and deploys it if the host goes away', async () => {
+  newest = commit('b')
+  isOnHost = true
+  await watch.poll(startTime)
+  expect(deployed).toEqual([])
+  isOnHost = false
+  await watch.poll(startTime + MINUTE_MS)
+  expect(deployed).toEqual(['shop'])
 })

@@ -54,6 +54,8 @@ export interface CommitWatchDeps {
   readonly recent: (connectionId: string, app: App, signal: AbortSignal) => Promise<RepositoryCommit[]>
   /** Resolves once the deploy has been accepted, without waiting for it to finish. */
   readonly deploy: (connectionId: string, app: App, signal: AbortSignal) => Promise<void>
+  /** Whether the always-on host deploys the app's new commits instead. */
+  readonly isOnHost?: (connectionId: string, app: App) => boolean
   readonly followed: () => readonly FollowedBranch[]
   /** Time of the last webhook delivery for the repository, or 0 if there was none. */
   readonly pushedAt: (connectionId: string, url: string) => number
@@ -233,7 +235,7 @@ export class CommitWatch {
     const { connectionId, app } = watched
     const key = keyOf(connectionId, app)
     const commit = commitToDeploy(watched, commits, this.#deps.store.builds(connectionId, app.name))
-    if (commit === null) return
+    if (commit === null || this.#deps.isOnHost?.(connectionId, app) === true) return
     const rejection = this.#rejected.get(key)
     const wasRejected = rejection?.commit === commit
     // Do not deploy if the last repository check failed, because the commit may be outdated.

@@ -151,13 +151,15 @@ async function* updateReferences(
       source: { ...nodes.source, volume: source },
       target: { ...nodes.target, volume: target },
     })
-    const rules = tools.followMove({
+    const move = {
       from: source,
       fromNode: nodes.source,
       to: target,
       nodes: [nodes.target],
       isOldInUse: false,
-    })
+    }
+    const rules = tools.followMove(move)
+    for (const warning of (await tools.followMoveOnHost?.(move)) ?? []) warnings.add(warning)
     if (rules.length > 0)
       yield { detail: 'Updating backup rules', log: [`Updated the backup rules ${formatList(rules)}`] }
   }

@@ -3,13 +3,15 @@ import { Link } from 'react-router'
 import type { ClusterHost } from '../../../shared/state/clusterHost.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useClusterHost } from '../../api/useClusterHost.ts'
-import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
+import { StatusGlyph } from '../status/StatusGlyph.tsx'
 import classes from './HostNotice.module.css'
 
 interface HostNoticeProps {
   /** The list's contents, as a plural noun such as `rules`. */
   readonly subject: string
   readonly connectionId?: string
+  /** Adds side padding, for a container that has none. */
+  readonly inset?: true
 }
 
 function describeHost({ state, name }: ClusterHost, subject: string): string | null {
@@ -24,18 +26,18 @@ function describeHost({ state, name }: ClusterHost, subject: string): string | n
   }[state]
 }
 
-export function HostNotice({ subject, connectionId }: HostNoticeProps) {
+export function HostNotice({ subject, connectionId, inset }: HostNoticeProps) {
   const host = useClusterHost(connectionId)
   const text = describeHost(host, subject)
   if (text === null) return null
   const { state, reason } = host
   return (
-    <div className={classes.notice} role="status" title={reason ?? undefined}>
+    <div className={classes.notice} data-inset={inset} role="status" title={reason ?? undefined}>
       <StatusGlyph status={state === 'connecting' || state === 'notAttached' ? 'idle' : 'warn'} size={14} />
       <span>
         {text}{' '}
         {state !== 'connecting' && (
-          <Link to={address.settings}>
+          <Link to={address.settings} state={{ hostAddress: host.address }}>
             {state === 'notAttached' ? 'Connect…' : state === 'outdated' ? 'Update…' : 'Details'}
           </Link>
         )}

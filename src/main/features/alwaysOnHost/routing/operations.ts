@@ -1,0 +1,191 @@
+// Lists the operations and audit entries of both sides, and sends each action to the side that must run it.
+import type { Action } from '../../../../shared/actions/index.ts'
+import type { HandlerContext } from '../../../../shared/contract/index.ts'
+import type { AuditEntry } from '../../../../shared/model/audit.ts'
+import type { Operation } from '../../../../shared/state/operation.ts'
+import { watchChanges } from '../../../core/jobs/watchChanges.ts'
+import { mergeOperationChanges, type OperationChange } from '../../operations/index.ts'
+import { createHostQuery } from './hostQuery.ts'
+import { followHost } from './hostStreams.ts'
+import type { DestinationRouter } from './destinationRouter.ts'
+import type { Routes, RoutingDeps } from './route.ts'
+
+/** Some actions copy data or pull images before Docker accepts them. */
+const ACCEPT_TIMEOUT_MS = 10 * 60_000
+const UNRESOLVED_STATES = new Set<Operation['state']>([
+  'running',
+  'failed',
+  'paused',
+  'rolledBack',
+  'stopped',
+])
+
+export function routeOperations(
+  { link, local, hostRules, hostDeploys }: RoutingDeps,
+  { routeAction, toWindowAction }: DestinationRouter,
+): Routes {
+  /** The local connection ID of each operation of the host. Operation IDs are random, so they cannot collide. */
+  const onHost = new Map<string, string>()
+  const queryAudit = createHostQuery<AuditEntry>(link)
+
+  function toWindowOperation(operation: Operation, connectionId: string): Operation {
+    const { id, action, undo, state } = operation
+    onHost.set(id, connectionId)
+    return {
+      ...operation,
+      connectionId,
+      host: link.name ?? '',
+      action: toWindowAction(action),
+      undo: undo && toWindowAction(undo),
+      // A running operation disables buttons, which must not last as long as the host is away.
+      ...(state === 'running' &&
+        link.session === null && {
+          state: 'detached',
+          detail: `${link.name} is unreachable, so the result is unknown`,
+          endedAt: new Date().toISOString(),
+          undo: null,
+        }),
+    }
+  }
+
+  async function* watch(context: HandlerContext): AsyncGenerator<OperationChange> {
+    // The window always has this stream open.
+    hostRules.start()
+    hostDeploys.start()
+    const closed = new AbortController()
+    const signal = AbortSignal.any([context.signal, closed.signal])
+    const remote = new Map<string, Operation>()
+    const pending: OperationChange[] = []
+    let reading = Promise.resolve()
+
+    function subscribe(notify: () => void): () => void {
+      const emit = (change: OperationChange): void => {
+        pending.push(
+          pending.splice(0).reduceRight((newer, older) => mergeOperationChanges(older, newer), change),
+        )
+        notify()
+      }
+      const emitRemote = (ids: readonly string[]): void => {
+        const change: OperationChange = { reset: false, operations: [], removed: [] }
+        for (const id of new Set(ids)) {
+          const operation = remote.get(id)
+          const connectionId = operation && link.localId(operation.connectionId)
+          if (operation && connectionId) change.operations.push(toWindowOperation(operation, connectionId))
+          else change.removed.push(id)
+        }
+        if (ids.length > 0) emit(change)
+      }
+      followHost(
+        link,
+        { signal, remote: (client, _, stop) => client.actions.watch(undefined, { signal: stop }) },
+        (change) => {
+          const { reset, operations, removed } = change ?? { reset: true, operations: [], removed: [] }
+          // The host has been running for weeks. Its earlier successes are in the audit log.
+          const shown = operations.filter(
+            ({ id, state, supersededBy }) =>
+              onHost.has(id) || (supersededBy === undefined && (!reset || UNRESOLVED_STATES.has(state))),
+          )
+          const gone = reset ? [...remote.keys()] : removed
+          for (const id of gone) remote.delete(id)
+          for (const each of shown) remote.set(each.id, each)
+          emitRemote([...gone, ...shown.map(({ id }) => id)])
+        },
+      )
+      const readLocal = async (): Promise<void> => {
+        for await (const change of local.actions.watch(undefined, { ...context, signal })) {
+          emit(change)
+          if (change.reset) emitRemote([...remote.keys()])
+        }
+      }
+      reading = readLocal().finally(() => closed.abort())
+      reading.catch(() => {})
+      return link.onChange(() => emitRemote([...remote.keys()]))
+    }
+
+    try {
+      for await (const _ of watchChanges(subscribe, signal)) yield* pending.splice(0)
+      await reading
+    } finally {
+      closed.abort()
+    }
+  }
+
+  const findHostAction = async ({
+    connectionId,
+    action,
+    follows = '',
+  }: {
+    connectionId: string
+    action: Action
+    follows?: string | undefined
+  }, { signal }: HandlerContext): Promise<Action | null> =>
+    (await routeAction(connectionId, action, signal)) ?? (onHost.has(follows) ? action : null)
+
+  return {
+    actions: {
+      watch: (_, context) => ({ [Symbol.asyncIterator]: () => watch(context), merge: mergeOperationChanges }),
+      preview: async (input, context) => {
+        const action = await findHostAction(input, context)
+        if (action === null) return local.actions.preview(input, context)
+        return link.call(
+          input.connectionId,
+          (client, connectionId) => client.actions.preview({ connectionId, action }),
+          context,
+        )
+      },
+      run: async (input, context) => {
+        const action = await findHostAction(input, context)
+        if (action === null) return local.actions.run(input, context)
+        link.assertWritable(input.connectionId)
+        const operation = await link.call(
+          input.connectionId,
+          (client, connectionId) => client.actions.run({ connectionId, action }),
+          {
+            timeoutMs: ACCEPT_TIMEOUT_MS,
+          },
+        )
+        return toWindowOperation(operation, input.connectionId)
+      },
+      get: async (input, context) => {
+        const connectionId = onHost.get(input.operationId)
+        if (connectionId === undefined) return local.actions.get(input, context)
+        return toWindowOperation(
+          await link.use(({ client }) => client.actions.get(input), context),
+          connectionId,
+        )
+      },
+      detach: async (input, context) => {
+        const connectionId = onHost.get(input.operationId)
+        if (connectionId === undefined) return local.actions.detach(input, context)
+        link.assertWritable(connectionId)
+        return toWindowOperation(
+          await link.use(({ client }) => client.actions.detach(input), context),
+          connectionId,
+        )
+      },
+      clear: async ({ operationIds: all }, context) => {
+        await local.actions.clear({ operationIds: all.filter((id) => !onHost.has(id)) }, context)
+        const operationIds = all.filter((id) => onHost.has(id))
+        if (operationIds.length > 0)
+          await link.use(({ client }) => client.actions.clear({ operationIds }), context)
+      },
+      audit: async (input, context) => {
+        const here = await local.actions.audit(input, context)
+        const connectionId = input.connectionId && link.remoteId(input.connectionId)
+        // `before` is a position in this computer's log.
+        if (link.name === null || connectionId === null || input.before !== undefined) return here
+        const entries = await queryAudit(`${connectionId} ${input.limit}`, (client) =>
+          client.actions.audit({ ...input, connectionId }),
+        )
+        const localIds = new Map(link.clusters().map(({ remoteId, localId }) => [remoteId, localId]))
+        const there = entries.flatMap((entry) => {
+          const localId = entry.connectionId === null ? null : localIds.get(entry.connectionId)
+          return localId === undefined
+            ? []
+            : { ...entry, id: -entry.id, connectionId: localId, host: link.name ?? '' }
+        })
+        return [...here, ...there].sort((a, b) => b.at.localeCompare(a.at)).slice(0, input.limit)
+      },
+    },
+  }
+}
