@@ -23,7 +23,9 @@ export const windowOf = ({ app }: Instance): Client =>
   localClient(contract, app.windowHandlers, { via: 'desktop', user: 'tester' })
 
 /** The host's name is `server`. */
-export async function openLinkedApps(deps: { laptop?: Partial<AppDeps>; host?: Partial<AppDeps>; speed?: number } = {}) {
+export async function openLinkedApps(
+  deps: { laptop?: Partial<AppDeps>; host?: Partial<AppDeps>; speed?: number } = {},
+) {
   const engine = await startDemoEngine({ nodes: 3, services: 6, speed: deps.speed ?? 100 })
   onTestFinished(() => engine.close())
   const host = await openInstance(deps.host)
@@ -62,8 +64,11 @@ export async function openLinkedApps(deps: { laptop?: Partial<AppDeps>; host?: P
 
   return {
     engine,
-    /** The name of a replicated service. */
-    service: (await window.services.list({ connectionId })).find(({ mode }) => mode.kind === 'replicated')?.name ?? '',
+    /** The name of a replicated service without data. */
+    service:
+      (await window.services.list({ connectionId })).find(
+        ({ mode, data }) => mode.kind === 'replicated' && data.localVolumes.length === 0,
+      )?.name ?? '',
     laptop,
     host,
     /** The laptop's client with routing. `laptop.client` has none. */

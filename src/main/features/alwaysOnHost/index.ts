@@ -44,7 +44,6 @@ import { createHostDeploys } from './routing/hostDeploys.ts'
 import { HostRules } from './routing/hostRules.ts'
 
 export type { TransferSource }
-export type { RuleTransfer } from './ruleHandover.ts'
 
 const POLL_INTERVAL_MS = 5_000
 const PLAN_TIMEOUT_MS = 60_000

@@ -74,8 +74,8 @@ export async function planAlerts(
     const existing = remote.rules.find(({ id }) => id === rule.id)
     if (existing === undefined)
       return [{ ...rule, channels: subscribed(rule).flatMap(({ remoteId }) => remoteId ?? []) }]
-    const wouldSilenceHost = !rule.on && existing.channels.length > 0
-    if (wouldSilenceHost || hasSameSettings(existing, rule)) return []
+    // A move never turns off a rule on the host, where it may trigger automation.
+    if (!rule.on || hasSameSettings(existing, rule)) return []
     const isDefault = defaultAlertRules.some((each) => hasSameSettings(existing, each))
     if (isDefault) return [{ ...rule, channels: existing.channels }]
     keptAlertRules.push(existing.name)

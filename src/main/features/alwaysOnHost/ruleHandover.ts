@@ -11,7 +11,6 @@ import { z } from 'zod'
 import type { Client } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
-import type { MovedRule } from '../../../shared/state/alwaysOn.ts'
 import type { AutomationRule, AutomationState } from '../../../shared/state/automation.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { Failure } from '../alerts/index.ts'
@@ -19,17 +18,7 @@ import { isInterruption, withDeadline, type RemoteHost } from './remoteHost.ts'
 import type { Heartbeats } from './heartbeat.ts'
 import type { HostConnection } from './hostConnection.ts'
 import { digestUrl } from './moveAlerts.ts'
-
-export interface RuleTransfer {
-  find(id: string): AutomationRule | null
-  isRunning(id: string): boolean
-  /** Keeps the rule's schedule, so that an overdue run still happens. */
-  setEnabled(id: string, on: boolean): void
-  export(id: string): MovedRule | null
-  import(moved: MovedRule): void
-  remove(id: string): void
-  followLabels(connectionId: string, on: boolean): void
-}
+import type { RuleTransfer } from '../automation/index.ts'
 
 /** Stores the recovery state of unfinished operations. */
 export interface Journal {

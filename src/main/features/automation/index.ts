@@ -33,7 +33,7 @@ import { runOperation } from './runOperation.ts'
 export { openDemoRules } from './demoRules.ts'
 export { actionsAfterMove }
 export { changesBehavior } from './rules.ts'
-export { ruleTransfer } from './ruleTransfer.ts'
+export { ruleTransfer, type RuleTransfer } from './ruleTransfer.ts'
 
 interface AutomationFeatureDeps {
   readonly operations: Operations

@@ -2,7 +2,8 @@
 // host.
 import type { DatabaseSync } from 'node:sqlite'
 import { AppError } from '../../../shared/errors.ts'
-import type { RuleTransfer } from '../alwaysOnHost/index.ts'
+import type { MovedRule } from '../../../shared/state/alwaysOn.ts'
+import type { AutomationRule } from '../../../shared/state/automation.ts'
 import { withStoreErrors, writeDurably } from '../../core/store/database.ts'
 import { createRuleStore, MAX_RUNS_PER_RULE } from './ruleStore.ts'
 
@@ -10,6 +11,17 @@ import { createRuleStore, MAX_RUNS_PER_RULE } from './ruleStore.ts'
  * A rule transfer includes the output of only this many recent runs, so that the rule fits in one request.
  */
 const RUNS_WITH_OUTPUT = 5
+
+export interface RuleTransfer {
+  find(id: string): AutomationRule | null
+  isRunning(id: string): boolean
+  /** Keeps the rule's schedule, so that an overdue run still happens. */
+  setEnabled(id: string, on: boolean): void
+  export(id: string): MovedRule | null
+  import(moved: MovedRule): void
+  remove(id: string): void
+  followLabels(connectionId: string, on: boolean): void
+}
 
 export function ruleTransfer(database: DatabaseSync): RuleTransfer {
   const ruleStore = createRuleStore(database)

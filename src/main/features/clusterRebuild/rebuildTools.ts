@@ -1,7 +1,7 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { ClusterDefinition } from '../../../shared/state/clusterDefinition.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
-import type { RuleTransfer } from '../alwaysOnHost/index.ts'
+import type { RuleTransfer } from '../automation/index.ts'
 import type { AppTools } from '../apps/index.ts'
 import type { BackupTools, StoredBackup } from '../backups/index.ts'
 import type { VolumeRelocation } from '../storage/index.ts'

@@ -50,7 +50,8 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
       moveServiceStep(
         { id, name: service },
         move,
-        (fileWarnings) => {
+        (fileWarnings, hostWarnings) => {
+          for (const warning of hostWarnings) warnings.add(warning.replace(/\.$/, ''))
           movedServices.push(service)
           for (const warning of fileWarnings)
             warnings.add(

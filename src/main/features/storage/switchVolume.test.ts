@@ -48,7 +48,9 @@ it('verifies a read-only copy, and removes the old volume last', async () => {
 })
 
 it('reports that the backup rules of the always-on host could not be updated', async () => {
-  expect(await migrate({}, { followMoveOnHost: async () => ['server is away.'] })).toContain('server is away.')
+  expect(await migrate({}, { followMoveOnHost: async () => ['server is away.'] })).toBe(
+    'converged: db now uses new. server is away',
+  )
 })
 
 it('keeps a running service on its node, and keeps the old volume unless its removal is requested', async () => {

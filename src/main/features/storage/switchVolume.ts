@@ -34,7 +34,7 @@ export type PrepareFileSave = (
 export function moveServiceStep(
   { id, name }: { readonly id: string; readonly name: string },
   move: VolumeMove,
-  onDone: (warnings: readonly string[]) => void,
+  onDone: (fileWarnings: readonly string[], hostWarnings: readonly string[]) => void,
   prepareSave: PrepareFileSave,
   rules: Pick<ActionTools, 'followMove' | 'followMoveOnHost'>,
 ): Step {
@@ -84,9 +84,8 @@ export function moveServiceStep(
       if (hostWarnings.length > 0) yield { detail: 'Updating backup rules', log: [...hostWarnings] }
       if (result === null) return { state: 'stopped' }
       if (result.state === 'converged') {
-        const warnings = [...fileResult.warnings, ...hostWarnings]
-        onDone(warnings)
-        return { state: 'done', detail: [result.detail, ...warnings].join('. ') }
+        onDone(fileResult.warnings, hostWarnings)
+        return { state: 'done', detail: [result.detail, ...fileResult.warnings].join('. ') }
       }
       if (result.state === 'superseded') return { state: 'skipped', detail: result.detail }
       throw new AppError('engine.failed', `${name} is not running with the new volume. ${result.detail}.`, {

@@ -46,7 +46,9 @@ export function ActivityList({
   const audit = useQuery(auditQuery(useClient(), connectionId, limit))
   const host = useClusterHost(connectionId)
   const { refetch } = audit
- useEffect(() => { if (host.state === 'connected') void refetch() }, [host.state, refetch])
+  useEffect(() => {
+    if (host.state === 'connected') void refetch()
+  }, [host.state, refetch])
   const entries = audit.data
   const visibleEntries = useMemo(() => {
     const all = buildTimeline(events ?? [], entries ?? [], show, filterText)

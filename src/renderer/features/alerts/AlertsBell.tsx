@@ -63,11 +63,7 @@ export function AlertsBell() {
             All alerts and rules
           </Link>
         </div>
-        {!isComplete && (
-          <div className={classes.hostNotice}>
-            <HostNotice subject="alerts" />
-          </div>
-        )}
+        <HostNotice subject="alerts" inset />
         {isComplete && unmuted.length === 0 && (
           <p className={classes.note}>No alerts need attention in this cluster.</p>
         )}

@@ -6,6 +6,7 @@ import { expect, it, vi } from 'vitest'
 import type { AlwaysOnMove } from '../../../shared/state/alwaysOn.ts'
 import { backupRule, destinationState } from '../../../testing/renderer/backupFixtures.ts'
 import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { sampleOperation } from '../../../testing/shared/samples.ts'
 import { MoveClustersDialog } from './MoveClustersDialog.tsx'
 import { BackupReminder } from './HostOfferBar.tsx'
 
@@ -68,6 +69,7 @@ it('repeats in the result that a backup stayed, and moves it after its destinati
       'alwaysOn.plan': () => [{ ...plan, staying }],
       'actions.watch': () => [{ reset: true, operations: [], removed: [] }],
       'automation.watch': () => [{ rules: [backupRule()], runs: [], followsLabels: false }],
+      'actions.run': () => sampleOperation(),
       'automation.change': () => {},
       'backups.destinations': () => [
         destinationState({ encrypted: true }),

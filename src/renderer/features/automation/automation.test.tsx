@@ -343,7 +343,9 @@ describe('with an always-on host', () => {
   function NewRule() {
     const { name, actions, when: trigger } = ruleWith()
     const control = { close: () => {}, setTitle: () => {}, setLocked: () => {} }
-    return <RuleEditor rule={{ name, actions, when: trigger }} cluster={useCluster()} control={stub(control)} />
+    return (
+      <RuleEditor rule={{ name, actions, when: trigger }} cluster={useCluster()} control={stub(control)} />
+    )
   }
 
   it('does not call a rule active while its host is away', async () => {
@@ -352,7 +354,10 @@ describe('with an always-on host', () => {
   })
 
   it('shows an outdated host instead of the empty state', async () => {
-    renderPage({}, { ...hostIs('outdated'), 'automation.watch': () => [{ rules: [], runs: [], followsLabels: false }] })
+    renderPage(
+      {},
+      { ...hostIs('outdated'), 'automation.watch': () => [{ rules: [], runs: [], followsLabels: false }] },
+    )
     await screen.findByText(/node1 runs another version/)
     expect(screen.queryByText('No automation rules yet')).toBeNull()
   })
@@ -367,7 +372,11 @@ describe('with an always-on host', () => {
   })
 
   it('says why a rule stays on this computer', async () => {
-    renderPage({}, { ...hostIs('connected'), 'automation.localReason': () => 'The disk is here.' }, <NewRule />)
+    renderPage(
+      {},
+      { ...hostIs('connected'), 'automation.localReason': () => 'The disk is here.' },
+      <NewRule />,
+    )
     await screen.findByText(/The disk is here/)
     expect(screen.getByLabelText('This computer')).toBeChecked()
   })

@@ -181,7 +181,9 @@ export function BackupsPage() {
       }
       note={
         <>
-          <HostNotice subject="backups" />
+          <div className={classes.host}>
+            <HostNotice subject="backups" />
+          </div>
           <BackupStatusBar status={status}>
             <Button size="xs" variant="default" onClick={showDestinations}>
               Destinations…

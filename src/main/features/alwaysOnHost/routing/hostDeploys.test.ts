@@ -14,15 +14,23 @@ async function deployFromGit(getLabels = (_url: string) => ({})) {
   onTestFinished(git.close)
   const { url } = git
   const web = { image: 'nginx:1.27', deploy: { replicas: 1, labels: getLabels(url) } }
-  git.commit({ 'compose.yml': JSON.stringify({ services: { web } }) })
   await window.apps.saveLogin({ url, username: 'ops', token: 'token' })
-  const source = await window.stacks.readGit({ url })
-  const plan = () => window.stacks.plan({ connectionId, stack: 'blog', source, resolveImage: 'never' })
-  const deploy = async () => {
-    const { id } = await window.actions.run({ connectionId, action: { kind: 'stack.deploy', stack: 'blog', plan: (await plan()).id } })
+  const plan = async () =>
+    window.stacks.plan({
+      connectionId,
+      stack: 'blog',
+      source: await window.stacks.readGit({ url }),
+      resolveImage: 'never',
+    })
+  const deploy = async (hostname: string) => {
+    git.commit({ 'compose.yml': JSON.stringify({ services: { web: { ...web, hostname } } }) })
+    const { id } = await window.actions.run({
+      connectionId,
+      action: { kind: 'stack.deploy', stack: 'blog', plan: (await plan()).id },
+    })
     await waitForEnd(apps.laptop.client, id)
   }
-  await deploy()
+  await deploy('first')
   return { ...apps, url, plan, deploy }
 }
 
@@ -30,15 +38,23 @@ it('gives the host a stack’s credentials and values once a rule needs them, an
   const { window, host, connectionId, plan, deploy, cut } = await deployFromGit()
   const rule = { connectionId, name: 'Blog', on: true }
   const scale = { kind: 'service.scale', service: 'blog_web', replicas: 3 } as const
-  await window.automation.add({ ...rule, when: { kind: 'load', figure: 'cpu', target: 50, min: 1, max: 5 }, actions: [scale] })
+  await window.automation.add({
+    ...rule,
+    when: { kind: 'load', figure: 'cpu', target: 50, min: 1, max: 5 },
+    actions: [scale],
+  })
   expect(await host.client.apps.logins()).toEqual([])
 
   const takeRevisions = vi.spyOn(host.app.handlers.alwaysOn, 'takeRevisions')
-  await window.automation.add({ ...rule, when: { kind: 'commit' }, actions: [{ kind: 'stack.deployNewest', stack: 'blog' }] })
+  await window.automation.add({
+    ...rule,
+    when: { kind: 'commit' },
+    actions: [{ kind: 'stack.deployNewest', stack: 'blog' }],
+  })
   expect(await host.client.apps.logins()).toMatchObject([{ username: 'ops' }])
   expect(takeRevisions).toHaveBeenCalledOnce()
   await firstOf(window.actions.watch())
-  await deploy()
+  await deploy('second')
   await vi.waitFor(() => expect(takeRevisions).toHaveBeenCalledTimes(2), 10_000)
 
   await cut()
@@ -48,12 +64,23 @@ it('gives the host a stack’s credentials and values once a rule needs them, an
 
 it('leaves an app to the host once it has the build secrets and can read the repository', async () => {
   const { window, host, laptop, connectionId, remoteId, url } = await deployFromGit((repository) =>
-    toAppRecordLabel({ source: { url: repository, ref: '', path: '' }, type: 'static', port: 80, versions: [], autoDeploy: true }),
+    toAppRecordLabel({
+      source: { url: repository, ref: '', path: '' },
+      type: 'static',
+      port: 80,
+      versions: [],
+      autoDeploy: true,
+    }),
   )
   const app = 'blog_web'
   const onHost = createBuildSecretStore(host.app.transferSource().store.secrets, remoteId)
   await onHost.save(app, { npm: 'newer' })
-  await laptop.client.alwaysOn.takeBuildSecrets({ connectionId, app, values: { npm: 'older', pip: 'key' }, replace: true })
+  await laptop.client.alwaysOn.takeBuildSecrets({
+    connectionId,
+    app,
+    values: { npm: 'older', pip: 'key' },
+    replace: true,
+  })
   await host.client.apps.saveLogin({ url, username: 'ops', token: 'expired' })
   expect(await window.alwaysOn.appLocalReason({ connectionId, app })).toContain('server cannot read')
   await window.apps.saveLogin({ url, username: 'ops', token: 'token' })

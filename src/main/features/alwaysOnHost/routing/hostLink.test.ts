@@ -1,4 +1,4 @@
-import { expect, it, vi } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
 import { openInstance } from '../../../../testing/alwaysOnHost/hostFixture.ts'
 import { openLinkedApps, until, windowOf } from '../../../../testing/alwaysOnHost/linkedApps.ts'
@@ -23,4 +23,18 @@ it('reports a cluster that the host cannot reach, and an early build with the sa
     throw new AppError('rpc.unknownMethod', 'There is no such method.')
   })
   await restore('outdated')
+})
+
+it('notices a silent host long before a call times out', async () => {
+  const { window, connectionId, silence, waitForState } = await openLinkedApps()
+  const timeout = AbortSignal.timeout.bind(AbortSignal)
+  const shortened = vi
+    .spyOn(AbortSignal, 'timeout')
+    .mockImplementation((ms) => timeout(ms < 10_000 ? 10 : ms))
+  onTestFinished(() => shortened.mockRestore())
+  silence()
+  await expect(window.automation.followLabels({ connectionId, on: true })).rejects.toThrow(
+    'connection to server was lost',
+  )
+  await waitForState('unreachable')
 })

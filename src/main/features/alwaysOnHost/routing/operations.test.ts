@@ -3,12 +3,15 @@ import { firstOf } from '../../../../shared/util/streams.ts'
 import { openLinkedApps, until } from '../../../../testing/alwaysOnHost/linkedApps.ts'
 
 it('lists an operation of the host through an outage, and stops, undoes and clears it there', async () => {
-  const { window, host, laptop, connectionId, remoteId, service, cut, restore } = await openLinkedApps({ speed: 0.01 })
-  const action = { kind: 'service.scale', service, replicas: 40 } as const
+  const { window, host, laptop, connectionId, remoteId, service, cut, restore } = await openLinkedApps({
+    speed: 0.01,
+  })
+  const action = { kind: 'service.scale', service, replicas: 7 } as const
   const { id } = await host.client.actions.run({ connectionId: remoteId, action })
   const iterator = window.actions.watch()[Symbol.asyncIterator]()
   const changes = { [Symbol.asyncIterator]: () => ({ next: () => iterator.next() }) }
-  const next = async (state: string) => (await until(changes, ({ operations }) => operations[0]?.state === state)).operations
+  const next = async (state: string) =>
+    (await until(changes, ({ operations }) => operations[0]?.state === state)).operations
   expect(await next('running')).toMatchObject([{ id, connectionId, host: 'server' }])
   await cut()
   expect(await next('detached')).toMatchObject([{ detail: expect.stringContaining('server is unreachable') }])

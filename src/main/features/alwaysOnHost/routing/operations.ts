@@ -110,15 +110,18 @@ export function routeOperations(
     }
   }
 
-  const findHostAction = async ({
-    connectionId,
-    action,
-    follows = '',
-  }: {
-    connectionId: string
-    action: Action
-    follows?: string | undefined
-  }, { signal }: HandlerContext): Promise<Action | null> =>
+  const findHostAction = async (
+    {
+      connectionId,
+      action,
+      follows = '',
+    }: {
+      connectionId: string
+      action: Action
+      follows?: string | undefined
+    },
+    { signal }: HandlerContext,
+  ): Promise<Action | null> =>
     (await routeAction(connectionId, action, signal)) ?? (onHost.has(follows) ? action : null)
 
   return {

@@ -70,11 +70,11 @@ beforeEach(async () => {
   checkCount = 0
   branches = []
   pushedAt = 0
- isOnHost = false
+  isOnHost = false
   watched = { connectionId: 'lab', app: shop, service: { labels: {}, update: settled }, readOnly: false }
   watch = new CommitWatch({
     store: apps,
- isOnHost: () => isOnHost,
+    isOnHost: () => isOnHost,
     apps: () => [watched],
     newest: async () => {
       if (newest instanceof Error) throw newest
