@@ -18,7 +18,7 @@ const TIMEOUT_MS = 15_000
 
 const markerLabels = z.object({
   name: z.string().regex(/^[\w.-]{1,255}$/),
-  host: z.string().max(255).pipe(hostName),
+  host: hostName.regex(/^[^-]/),
   port: z.string().transform(Number).pipe(portNumber),
 })
 type HostMarker = z.infer<typeof markerLabels>

@@ -3,6 +3,8 @@
 import { Button } from '@mantine/core'
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
+import { useLocation, useNavigate } from 'react-router'
+import { z } from 'zod'
 import type { AlwaysOnHost } from '../../../shared/state/alwaysOn.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/keepStreamOpen.ts'
@@ -21,9 +23,19 @@ import { openInstallDialog } from './InstallHostDialog.tsx'
 import { MoveClustersDialog } from './MoveClustersDialog.tsx'
 import classes from './AlwaysOn.module.css'
 
+/** The state of the link Connect… in `HostNotice`. */
+const connectRequest = z.object({ hostAddress: z.string() })
+
 export function AlwaysOnPanel() {
   const host = useQuery(alwaysOnQuery(useClient()))
   const [isChoosing, setChoosing] = useState(false)
+  const location = useLocation()
+  const navigate = useNavigate()
+  const suggested = connectRequest.safeParse(location.state).data?.hostAddress
+  const close = () => {
+    setChoosing(false)
+    if (suggested !== undefined) void navigate(location.pathname, { replace: true })
+  }
   return (
     <Panel
       title="Always-on host"
@@ -52,7 +64,9 @@ export function AlwaysOnPanel() {
         </div>
       )}
       {host.data && <HostDetails host={host.data} />}
-      {isChoosing && <AttachHostDialog current={host.data ?? null} onClose={() => setChoosing(false)} />}
+      {(isChoosing || suggested !== undefined) && (
+        <AttachHostDialog current={host.data ?? null} suggested={suggested} onClose={close} />
+      )}
     </Panel>
   )
 }
@@ -104,9 +118,7 @@ function HostDetails({
         ]}
       />
       {error === null ? (
-        <p>
-          To manage the tokens, heartbeat, credentials and other clusters of {name}, open it in your browser.
-        </p>
+        <p>To manage the tokens, credentials and other clusters of {name}, open it in your browser.</p>
       ) : (
         <ErrorNotice error={error} />
       )}

@@ -3,6 +3,7 @@ import { Modal } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
 import type { AlwaysOnHost } from '../../../shared/state/alwaysOn.ts'
 import type { ConnectionDraft } from '../../../shared/model/connection.ts'
+import { parseTarget } from '../../../shared/text/sshAddress.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { keys } from '../../api/queries.ts'
 import { DialogForm } from '../../ui/form/DialogForm.tsx'
@@ -15,18 +16,28 @@ import { useEndpointForm } from '../connections/useEndpointForm.ts'
 
 interface AttachHostDialogProps {
   readonly current: AlwaysOnHost | null
+  /** The address that a swarm names. */
+  readonly suggested: string | undefined
   readonly onClose: () => void
 }
 
-export function AttachHostDialog({ current, onClose }: AttachHostDialogProps) {
+function prefillForm(address = '') {
+  const form = emptyForm()
+  const parsed = parseTarget(address)
+  if (typeof parsed === 'string') return form
+  return { ...form, target: { ...form.target, host: parsed.host, port: String(parsed.port ?? 22) } }
+}
+
+export function AttachHostDialog({ current, suggested, onClose }: AttachHostDialogProps) {
   const client = useClient()
   const cache = useQueryClient()
   const secretStorageNote = useSecretStorageNote()
+  const edited = suggested === undefined ? current : null
   const form = useEndpointForm(
-    current === null
-      ? emptyForm()
-      : toConnectionForm({ name: current.name, readOnly: false, endpoint: current.endpoint }),
-    (values) => validateConnectionForm({ ...values, name: 'host' }, current?.endpoint),
+    edited === null
+      ? prefillForm(suggested)
+      : toConnectionForm({ name: edited.name, readOnly: false, endpoint: edited.endpoint }),
+    (values) => validateConnectionForm({ ...values, name: 'host' }, edited?.endpoint),
   )
   const save: SubmitHandler<ConnectionDraft> = async ({ endpoint }, signal) => {
     cache.setQueryData(keys.alwaysOn, await client.alwaysOn.attach({ endpoint }, { signal }))
@@ -44,7 +55,15 @@ export function AttachHostDialog({ current, onClose }: AttachHostDialogProps) {
       />
     )
   return (
-    <Modal opened onClose={onClose} title="Choose the always-on host" size={560} withCloseButton={false}>
+    <Modal
+      opened
+      onClose={onClose}
+      title={
+        current !== edited ? `Use another host instead of ${current?.name}` : 'Choose the always-on host'
+      }
+      size={560}
+      withCloseButton={false}
+    >
       <DialogForm
         form={form}
         onSubmit={save}
@@ -54,7 +73,7 @@ export function AttachHostDialog({ current, onClose }: AttachHostDialogProps) {
         errorTitle="The host was not saved."
         note={secretStorageNote}
       >
-        <EndpointFields {...form.endpointProps} secretKnown={current !== null} hasEngine={false} autoFocus />
+        <EndpointFields {...form.endpointProps} secretKnown={edited !== null} hasEngine={false} autoFocus />
       </DialogForm>
     </Modal>
   )
