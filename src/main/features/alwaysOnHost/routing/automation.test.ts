@@ -46,7 +46,7 @@ it('keeps a rule here if it needs this computer, and refuses such an edit on the
   await laptop.client.backups.saveDestination({
     name: 'disk',
     isNew: true,
-    place: { kind: 'folder', path: `${laptop.app.home}/backups` },
+    place: { kind: 'folder', path: laptop.app.home },
   })
   const actions = [{ kind: 'backup.create' as const, sources: [], destination: 'disk' }]
   expect(await window.automation.localReason({ connectionId, when, actions })).toContain(
