@@ -236,3 +236,10 @@ test('warns before it deletes the backup of another swarm', async () => {
     'another swarm',
   )
 })
+
+test('leaves the alerts of a shared destination to the always-on host', async () => {
+  await store(1, FAILED)
+  expect(catalog.failures('swarm1')).toHaveLength(1)
+  catalog.hostSummaries.set('swarm1', { newest: [], excluded: [], shared: ['nas'] })
+  expect(catalog.failures('swarm1')).toEqual([])
+})

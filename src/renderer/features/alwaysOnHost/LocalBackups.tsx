@@ -49,7 +49,7 @@ export const LocalBackupNotices = ({ backups, onChange }: NoticesProps) =>
         </Button>
       }
     >
-      Its destination, “{backup.destination}”, is here.
+      The host cannot reach its destination, “{backup.destination}”.
     </AttentionNotice>
   ))
 

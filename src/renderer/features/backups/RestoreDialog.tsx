@@ -19,6 +19,7 @@ import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { validateAction } from '../actions/validateAction.ts'
 import { backupKey, getBackupStatus, formatDataKind } from './backupLabels.ts'
 import { initialRestoreOptions } from './initialRestoreOptions.ts'
+import { MissingHostNote } from './MissingHostNote.tsx'
 import classes from './Backups.module.css'
 
 export const openRestore = (connectionId: string, data: DataWithBackups): void =>
@@ -129,6 +130,7 @@ export function RestoreDialog({ connectionId, data, control }: RestoreDialogProp
       provisional={`Restore ${name}`}
       isReady={errors?.['into'] === undefined && (!isInPlace || (isUsed && !isUnreached))}
     >
+      <MissingHostNote connectionId={connectionId} />
       <div className={classes.columns}>
         <fieldset className={classes.column}>
           <legend>Backup to restore</legend>

@@ -1,6 +1,7 @@
 // Warns about a destination on a node that holds data, because one disk failure would take the data and its backups.
 import type { DestinationState } from '../../../shared/storage/backupOverview.ts'
-import { useLiveCluster } from '../../api/clusterHooks.ts'
+import { useLiveCluster, useLiveValue } from '../../api/clusterHooks.ts'
+import type { ClusterStore } from '../../api/clusterStore.ts'
 import { ConsequenceList } from '../../ui/dialog/ConsequenceList.tsx'
 import { formatList } from '../../ui/format.ts'
 import { useBackups } from './useBackups.ts'
@@ -16,10 +17,18 @@ interface SameNodeWarningProps {
   readonly machine: string | undefined
 }
 
-export function SameNodeWarning({ connectionId, machine }: SameNodeWarningProps) {
-  const cluster = useLiveCluster(connectionId)?.get()
+export function SameNodeWarning(props: SameNodeWarningProps) {
+  const store = useLiveCluster(props.connectionId)
+  return store && <MatchingNode {...props} store={store} />
+}
+
+function MatchingNode({
+  connectionId,
+  machine,
+  store,
+}: SameNodeWarningProps & { readonly store: ClusterStore }) {
   const wanted = machine?.trim().toLowerCase()
-  const node = cluster?.nodes.find(
+  const node = useLiveValue(store).nodes.find(
     ({ hostname, address }) => wanted && [hostname.toLowerCase(), address].includes(wanted),
   )
   return node && <DataOnNode connectionId={connectionId} machine={node.hostname} />

@@ -5,10 +5,12 @@ import { AppError } from '../../../shared/errors.ts'
 import type { DestinationDraft } from '../../../shared/model/data/backupDestination.ts'
 import type { AutomationDraft } from '../../../shared/state/automation.ts'
 import type { DestinationState } from '../../../shared/storage/backupOverview.ts'
+import { change } from '../../../testing/renderer/apiFixtures.ts'
 import { backupRule, dataWithBackups, destinationState } from '../../../testing/renderer/backupFixtures.ts'
 import {
   accessibilityFindings,
   renderCluster,
+  threeManagers,
   type FakeHandlers,
 } from '../../../testing/renderer/renderCluster.tsx'
 import { SetUpBackupsDialog } from './SetUpBackupsDialog.tsx'
@@ -150,3 +152,22 @@ it('runs an existing rule without changing how many backups it keeps', async () 
     { name: 'automation.run', input: { id: 'r1' } },
   ])
 })
+
+it.each([true, false])(
+  'saves a folder on the chosen machine, and warns if it holds the data (host: %s)',
+  async (onHost) => {
+    const { inputsOf, onClose } = open({
+      'cluster.watch': () => [change({ reset: true, nodes: threeManagers })],
+      'alwaysOn.status': () => [{ state: 'connected', name: 'node1', reason: null }],
+    })
+    await screen.findByText(/node1 also holds uploads/)
+    if (!onHost) await userEvent.click(screen.getByRole('radio', { name: 'This computer' }))
+    expect(screen.queryAllByText(/also holds|Backups run on node1/)).toHaveLength(onHost ? 2 : 0)
+    await enter('Folder', '/mnt/vault')
+    await userEvent.click(screen.getByRole('switch'))
+    await start()
+    await waitFor(() => expect(onClose).toHaveBeenCalled())
+    expect(JSON.stringify(inputsOf('backups.saveDestination')).includes('"hostOf":"c1"')).toBe(onHost)
+    expect(JSON.stringify(inputsOf('automation.add')).includes('"runOn":"local"')).toBe(!onHost)
+  },
+)

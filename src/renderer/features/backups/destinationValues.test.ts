@@ -46,3 +46,8 @@ test.each([
   const { data, errors } = validateValues(values, options)
   expect({ errors, incremental: data?.incremental }).toEqual({ incremental: expected })
 })
+
+test('the same path on the always-on host is another destination', () => {
+  const place = { kind: 'folder', path: '/backups' } as const
+  expect(nameDestination(place, [{ name: 'disk', place }], 'node1')).toEqual({ name: 'backups', isNew: true })
+})

@@ -44,6 +44,7 @@ function Summary({ status }: StatusProps) {
     return (
       <>
         <b>{status.text}</b> <span>{status.detail}</span>
+        {scope !== '' && <span>Only the destinations saved{scope} are included.</span>}
       </>
     )
   if (status.kind === 'running') return <b>Backing up…</b>

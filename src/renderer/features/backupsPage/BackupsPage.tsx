@@ -181,9 +181,7 @@ export function BackupsPage() {
       }
       note={
         <>
-          <div className={classes.host}>
-            <HostNotice subject="backups" />
-          </div>
+          <HostNotice subject="backups" inset />
           <BackupStatusBar status={status}>
             <Button size="xs" variant="default" onClick={showDestinations}>
               Destinations…

@@ -3,10 +3,12 @@ import { Anchor, Button } from '@mantine/core'
 import { Link } from 'react-router'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { AutomationRule } from '../../../shared/state/automation.ts'
+import { isHostMissing } from '../../../shared/state/clusterHost.ts'
 import type { DataWithBackups } from '../../../shared/storage/backupOverview.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useConnectionId } from '../../api/clusterHooks.ts'
+import { useClusterHost } from '../../api/useClusterHost.ts'
 import { AttentionNotice } from '../../ui/notice/AttentionNotice.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { openDialog } from '../../ui/dialog/openDialog.tsx'
@@ -46,13 +48,13 @@ const backsUp = ({ on, actions }: AutomationRule, { name, stack }: DatabaseServi
 export function useDatabaseBackups(): (service: DatabaseService) => DatabaseBackups {
   const connectionId = useConnectionId()
   const { reading, error } = useBackups(connectionId)
+  const host = useClusterHost()
   const rules = useRules(connectionId)
   return (service) => {
     const data = reading?.data.find(
       (each) => each.kind !== 'volume' && each.name === service.name && each.cluster === null,
     )
-    const isKnown =
-      rules !== null && data?.excluded !== true && reading !== null && reading.missingHost === undefined
+    const isKnown = rules !== null && data?.excluded !== true && !isHostMissing(host)
     return {
       data: data ?? (reading?.ended === true ? null : undefined),
       rule: isKnown ? (rules.find((rule) => backsUp(rule, service)) ?? null) : undefined,

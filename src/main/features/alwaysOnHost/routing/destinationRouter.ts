@@ -31,6 +31,7 @@ export function createDestinationRouter({ core, link, getMoveDeps }: RoutingDeps
   const document = storedDocument(core.store.database, 'destinations of the always-on host', hostDestinations)
   let lastSeen = document.read()
   let directory: Directory = []
+  const lookedUp = new Set<string>()
   const listRemote = () => (lastSeen?.host === link.name ? lastSeen.destinations : [])
   const listLocal = () => resolveDestinations(getMoveDeps().localClient, core)
 
@@ -91,6 +92,15 @@ export function createDestinationRouter({ core, link, getMoveDeps }: RoutingDeps
     return true
   }
 
+  /** An unknown name means that the host has a new destination, as after a move. It is looked up once. */
+  function nameInWindow(name: string): string {
+    if (!lookedUp.has(name) && !directory.some(({ remote }) => remote?.name === name)) {
+      lookedUp.add(name)
+      read(core.work.signal).catch(() => lookedUp.delete(name))
+    }
+    return toWindowName(directory, name, link.name ?? '')
+  }
+
   function toHostName(name: string): string {
     const remote = directory.find((each) => each.name === name)?.remote
     if (remote !== undefined) return remote.name
@@ -128,8 +138,7 @@ export function createDestinationRouter({ core, link, getMoveDeps }: RoutingDeps
       if (names.length > 0 && !(await copyToHost(names, signal))) return null
       return actions.map((action) => renameDestinations(action, toHostName))
     },
-    toWindowAction: (action: Action): Action =>
-      renameDestinations(action, (name) => toWindowName(directory, name, link.name ?? '')),
+    toWindowAction: (action: Action): Action => renameDestinations(action, nameInWindow),
   }
 }
 

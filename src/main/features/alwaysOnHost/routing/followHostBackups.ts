@@ -21,6 +21,8 @@ export async function followHostBackups(
       else if (state === 'notAttached' || hostSummaries.get(id) === undefined)
         hostSummaries.set(id, { newest: null, excluded: [], shared: [] })
     }
+    // The names in the host's stored rules are needed even while the host is away.
+    if (link.name !== null) await router.readCached()
     if (link.session === null) return
     const shared = (await router.read(signal)).flatMap(({ name, local, remote }) =>
       local && remote ? name : [],

@@ -70,10 +70,14 @@ export function mergeOverviews(
     const copies = mergeStored(here?.copies ?? [], there?.copies ?? [], side)
     if (copies.length === 0 && (row.state === 'unused' || (here === undefined && !side.isCurrent))) return []
     const rows = [there, here].filter((each) => each !== undefined)
+    const paths = new Set(copies.map(({ path }) => path))
     // A side without backups says nothing about the backups of the other side.
-    const [worst] = rows.filter((each) => each.copies.length > 0).sort((a, b) => rankOf(a) - rankOf(b))
+    const [worst] = rows
+      .filter((each) => each.copies.some(({ path }) => paths.has(path)))
+      .sort((a, b) => rankOf(a) - rankOf(b))
     const { state, why } = worst ?? there ?? row
-    const isUnknown = !side.isCurrent && (state === 'backedUp' || state === 'none')
+    const isUnknown =
+      state === 'backedUp' ? !side.isCurrent || copies.length === 0 : state === 'none' && !side.isCurrent
     const { lastTest } = rows.find((each) => each.copies[0]?.path === copies[0]?.path) ?? row
     return [{ ...row, copies, lastTest, ...(isUnknown ? { state: 'unknown', why: null } : { state, why }) }]
   })
