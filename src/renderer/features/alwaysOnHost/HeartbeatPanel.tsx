@@ -6,6 +6,7 @@ import { useState } from 'react'
 import type { Heartbeat } from '../../../shared/state/alwaysOn.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/keepStreamOpen.ts'
+import { useClusterHost } from '../../api/useClusterHost.ts'
 import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
 import { DescriptionList } from '../../ui/DescriptionList.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
@@ -38,6 +39,14 @@ export function HeartbeatPanel() {
   })
   const remove = useMutation({ mutationFn: () => client.heartbeat.remove(), onError: notifyError, onSettled })
   const { data } = heartbeat
+  const host = useClusterHost()
+  // A heartbeat from this computer would hide an outage of the host.
+  if (host.state !== 'none' && data === null)
+    return (
+      <Panel title="Heartbeat">
+        To see or set the heartbeat of {host.name}, choose “Open in browser” above, and then Settings.
+      </Panel>
+    )
   return (
     <Panel
       title="Heartbeat"

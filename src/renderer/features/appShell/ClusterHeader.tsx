@@ -2,6 +2,7 @@
 import { shallowEqual } from '@mantine/hooks'
 import { linkStatus } from '../../../shared/state/connectionStatus.ts'
 import { useClusterSelect, useTransportStatus } from '../../api/clusterHooks.ts'
+import { useClusterHost } from '../../api/useClusterHost.ts'
 import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
 import { Countdown } from '../connections/Countdown.tsx'
 import { describeFailover } from '../connections/describeFailover.ts'
@@ -42,6 +43,31 @@ export function ClusterHeader() {
   )
 }
 
+function HostStatus() {
+  const { state, name, reason } = useClusterHost()
+  if (state === 'none') return null
+  const problem = {
+    connecting: null,
+    connected: null,
+    notAttached: null,
+    unreachable: 'is unreachable',
+    outdated: 'runs another version',
+    clusterUnreachable: 'cannot reach the cluster',
+  }[state]
+  return (
+    <span
+      className={classes.host}
+      data-problem={problem !== null || undefined}
+      title={reason ?? `${name} is the always-on host`}
+    >
+      {' · '}
+      {problem === null
+        ? `${state === 'connecting' ? 'connecting to' : 'watched by'} ${name}`
+        : `${name} ${problem}`}
+    </span>
+  )
+}
+
 /** Shows the cluster connection's status, latency and next retry. */
 function ConnectionIndicator() {
   const link = useClusterSelect((state) => state.link)
@@ -59,6 +85,7 @@ function ConnectionIndicator() {
   return (
     <div className={classes.link} role="status" title={failover?.error?.message}>
       <StatusLabel status={status}>{failover === undefined ? word : describeFailover(failover)}</StatusLabel>
+      <HostStatus />
       {link.state === 'connected' && link.latencyMs !== null && (
         <span className={classes.quiet}>{formatLatency(link.latencyMs)}</span>
       )}
