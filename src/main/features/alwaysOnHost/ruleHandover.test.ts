@@ -153,7 +153,9 @@ describe('alert channels', () => {
   it('are flagged as missing in the plan if nobody would be notified', async () => {
     const { client } = (await setUp()).desktop
     for (const { id } of (await client.alerts.rules()).channels) await client.alerts.removeChannel({ id })
-    expect(await client.alwaysOn.plan()).toMatchObject([{ channels: [], notifies: false }])
+    expect(await client.alwaysOn.plan()).toMatchObject([
+      { channels: [], alertRules: ['Custom'], notifies: false },
+    ])
   })
 })
 

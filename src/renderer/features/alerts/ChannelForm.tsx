@@ -68,7 +68,16 @@ export function ChannelForm({ channel, rules, hostName, onClose }: ChannelFormPr
       onSubmit={(draft) => save.mutateAsync(draft)}
       onCancel={onClose}
       submitLabel={isNew ? 'Add' : 'Save'}
-      note={isWebhook && secretStorageNote}
+      note={
+        isWebhook &&
+        (sender === undefined ? (
+          secretStorageNote
+        ) : (
+          <>
+            {sender} saves the address. This computer’s copy: {secretStorageNote}
+          </>
+        ))
+      }
     >
       {isNew && (
         <SegmentedControl

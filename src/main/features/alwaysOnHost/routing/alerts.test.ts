@@ -54,6 +54,14 @@ it('lists and counts each problem once, and mutes it on every side', async () =>
   await expect.poll(() => alertStoreOf(host).find(2)?.mutedUntil).toBeNull()
 })
 
+it('lists a webhook that fails on both sides once', async () => {
+  const { laptop, host, window, connectionId, remoteId } = await openLinkedApps()
+  raiseAlert(laptop, connectionId, `channel ${(await laptop.client.alerts.addChannel(webhook)).id}`)
+  raiseAlert(host, remoteId, `channel ${(await host.client.alerts.addChannel(webhook)).id}`)
+  raiseAlert(host, remoteId, 'node w1')
+  expect(await until(window.alerts.watch({ connectionId }), (all) => all.length > 1)).toHaveLength(2)
+})
+
 it('mutes a new local alert that is muted on the host', async () => {
   const { laptop, host, window, connectionId, remoteId } = await openLinkedApps()
   raiseAlert(host, remoteId, 'node w1')

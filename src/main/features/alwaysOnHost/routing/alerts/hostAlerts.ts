@@ -88,11 +88,16 @@ export class HostAlerts {
 
   /** The host's alerts in a local cluster. Their IDs are negated, so that they differ from local IDs. */
   listRemote(connectionId: string): Alert[] {
-    const { host, rules, alerts } = this.copy
+    const { host, rules, alerts, pairs } = this.copy
+    // A webhook that fails on both sides is one problem.
+    const localKeys = new Map(
+      pairs.map(({ localId, remoteId }) => [`channel ${remoteId}`, `channel ${localId}`]),
+    )
     const failureRules = new Set(rules?.flatMap(({ id, when }) => (when.kind === 'failed' ? id : [])))
     return (alerts[this.#link.remoteId(connectionId) ?? ''] ?? []).map((each) => ({
       ...each,
       id: -each.id,
+      key: localKeys.get(each.key ?? '') ?? each.key,
       connectionId: each.connectionId === NO_CLUSTER ? NO_CLUSTER : connectionId,
       host: host ?? undefined,
       isHostFailure: failureRules.has(each.ruleId ?? ''),
@@ -128,13 +133,14 @@ export class HostAlerts {
   }
 
   isSentByHost(local: Alert, channelId: string, now: number): boolean {
-    if (this.#link.remoteId(local.connectionId) === null) return false
+    const remoteId = this.#link.remoteId(local.connectionId)
+    if (remoteId === null) return false
     this.start()
     const { pairs, rules, seenAt } = this.copy
     const pair = pairs.find(({ localId }) => localId === channelId)
     if (pair === undefined || rules === null) return false
     const isAway = this.#link.session === null && this.#link.status().state !== 'connecting'
-    const alerts = this.listRemote(local.connectionId)
+    const alerts = this.copy.alerts[remoteId] ?? []
     return isSentByHost(
       local,
       { channelId: pair.remoteId, rules, alerts, lostAt: isAway ? seenAt : null },
