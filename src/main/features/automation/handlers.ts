@@ -86,7 +86,8 @@ export function automationHandlers(
         recordRuleChange(deps, caller, { connectionId, name: 'Autoscaler labels' }, 'rule.followLabels', text)
     },
     localReason: async () => null,
-    add: async ({ runOn: _, ...draft }, { caller, signal }) => {
+    add: async (input, { caller, signal }) => {
+      const { runOn: _, ...draft } = input
       assertWritable(clusters.connection(draft.connectionId))
       if (draft.keepId === undefined) await rejectMissingServices(clusters, draft, [], signal)
       const rule = rules.add(draft, caller)

@@ -76,7 +76,7 @@ it('never enables a rule twice, even after a lost response', async () => {
   const { window, host, draft, cut, restore, there } = await open()
   const { add } = host.app.handlers.automation
   vi.spyOn(host.app.handlers.automation, 'add').mockImplementationOnce((...request) =>
-    add(...request).finally(cut),
+    add(...request).finally(() => void cut()),
   )
   const local = { ...draft, runOn: 'local' } as const
   await expect(window.automation.add(draft)).rejects.toMatchObject({ code: 'rpc.disconnected' })

@@ -276,7 +276,7 @@ export class HostLink {
     const bounded = withDeadline(remote, SILENCE_TIMEOUT_MS, signal)
     const ping = () =>
       bounded.client.app.info().then(
-        () => {},
+        () => undefined,
         (error: unknown) => ended.abort(error),
       )
     this.#remember(await bounded.client.connections.list())
