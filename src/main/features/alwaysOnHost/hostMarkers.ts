@@ -80,18 +80,18 @@ export class HostMarkers {
   }
 
   #load(connectionId: string): Promise<void> {
+    const isLatest = (): boolean => this.#reads.get(connectionId) === read
+    const load = async (): Promise<void> => {
+      const { marker } = await this.#read(connectionId)
+      if (!isLatest()) return
+      const previous = this.#markers.get(connectionId) ?? null
+      this.#markers.set(connectionId, marker)
+      if (!isDeepStrictEqual(previous, marker)) this.#onChange()
+    }
+    // After a failure, the next use or reconnect tries again.
     const read: Promise<void> =
       this.#reads.get(connectionId) ??
-      this.#read(connectionId).then(
-        ({ marker }) => {
-          if (this.#reads.get(connectionId) !== read) return
-          const previous = this.#markers.get(connectionId) ?? null
-          this.#markers.set(connectionId, marker)
-          if (!isDeepStrictEqual(previous, marker)) this.#onChange()
-        },
-        // The next use or reconnect tries again.
-        () => void (this.#reads.get(connectionId) === read && this.#reads.delete(connectionId)),
-      )
+      load().catch(() => void (isLatest() && this.#reads.delete(connectionId)))
     this.#reads.set(connectionId, read)
     return read
   }
