@@ -102,7 +102,7 @@ export function AlertsPage() {
         }
       />
       <Panel title="Open alerts" count={firing.length || undefined} flush={firing.length > 0}>
-        <HostNotice subject="alerts" inset={firing.length > 0} />
+        <HostNotice subject="alerts" inset={firing.length > 0 || undefined} />
         {alerts.error !== null && <ErrorNotice error={alerts.error} />}
         {alerts.value === null && alerts.error === null && <LoadingRows label="Loading alerts" rows={2} />}
         {alerts.value !== null && firing.length === 0 && isFullyMonitored(host) && (
