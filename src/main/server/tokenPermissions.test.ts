@@ -104,6 +104,7 @@ describe('a viewer', () => {
         "apps.refs",
         "apps.plan",
         "webhooks.secret",
+        "automation.localReason",
         "backups.measureHostPath",
         "backups.files",
         "backups.download",
@@ -123,6 +124,7 @@ describe('a viewer', () => {
         "alwaysOn.plan",
         "alwaysOn.urlDigests",
         "alwaysOn.newestRevisions",
+        "alwaysOn.appLocalReason",
         "heartbeat.get",
       ]
     `)

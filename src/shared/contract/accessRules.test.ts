@@ -34,14 +34,15 @@ it('gives each method these rules', () => {
     "admin, all of the clusters:
       connections.add connections.update connections.remove connections.testWithProgress
       connections.trustHostKey connections.found connections.configuredUsers connections.keyFiles
-      connections.openDemo nodes.setLink nodes.setLogin nodes.clearLink backups.saveDestination
-      backups.removeDestination rebuild.propose setup.create setup.get setup.change setup.remove
-      setup.watch setup.check setup.stopChecking setup.provideSecret setup.run setup.undo
-      setup.unlockKey alwaysOn.get alwaysOn.attach alwaysOn.detach alwaysOn.servers alwaysOn.planInstall
-      alwaysOn.install alwaysOn.update alwaysOn.uninstall alwaysOn.progress alwaysOn.stop
-      alwaysOn.open alwaysOn.plan alwaysOn.urlDigests alwaysOn.takeRule alwaysOn.newestRevisions
-      alwaysOn.takeRevisions alwaysOn.takeRegistryLogin heartbeat.get heartbeat.set heartbeat.remove
-      heartbeat.test
+      connections.openDemo nodes.setLink nodes.setLogin nodes.clearLink automation.localReason
+      automation.followMove backups.saveDestination backups.removeDestination rebuild.propose
+      setup.create setup.get setup.change setup.remove setup.watch setup.check setup.stopChecking
+      setup.provideSecret setup.run setup.undo setup.unlockKey alwaysOn.get alwaysOn.attach
+      alwaysOn.detach alwaysOn.servers alwaysOn.planInstall alwaysOn.install alwaysOn.update
+      alwaysOn.uninstall alwaysOn.progress alwaysOn.stop alwaysOn.open alwaysOn.plan alwaysOn.urlDigests
+      alwaysOn.takeRule alwaysOn.newestRevisions alwaysOn.takeRevisions alwaysOn.appLocalReason
+      alwaysOn.takeBuildSecrets alwaysOn.takeRegistryLogin heartbeat.get heartbeat.set
+      heartbeat.remove heartbeat.test
     admin:
       nodeUpdates.check stacks.readFolder templates.addCatalogue templates.refreshCatalogue
       templates.removeCatalogue sites.configure alerts.addChannel alerts.changeChannel

@@ -11,7 +11,7 @@ interface HostNoticeProps {
   readonly subject: string
   readonly connectionId?: string
   /** Adds side padding, for a container that has none. */
-  readonly inset?: true
+  readonly inset?: boolean
 }
 
 function describeHost({ state, name }: ClusterHost, subject: string): string | null {
@@ -32,7 +32,7 @@ export function HostNotice({ subject, connectionId, inset }: HostNoticeProps) {
   if (text === null) return null
   const { state, reason } = host
   return (
-    <div className={classes.notice} data-inset={inset} role="status" title={reason ?? undefined}>
+    <div className={classes.notice} data-inset={inset || undefined} role="status" title={reason ?? undefined}>
       <StatusGlyph status={state === 'connecting' || state === 'notAttached' ? 'idle' : 'warn'} size={14} />
       <span>
         {text}{' '}
