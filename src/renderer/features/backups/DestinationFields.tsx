@@ -1,5 +1,14 @@
 // The fields of a backup destination, which is S3 storage, an SSH host or a folder.
-import { Checkbox, Input, PasswordInput, SegmentedControl, Switch, TextInput } from '@mantine/core'
+import {
+  Checkbox,
+  Group,
+  Input,
+  PasswordInput,
+  Radio,
+  SegmentedControl,
+  Switch,
+  TextInput,
+} from '@mantine/core'
 import { isLoopbackUrl } from '../../../shared/util/loopback.ts'
 import { plainText } from '../../ui/form/inputProps.ts'
 import type { FormState } from '../../ui/form/useFormState.ts'
@@ -52,7 +61,7 @@ export function LocationFields({ form, connectionId, host, isNew, autoFocus = fa
   const folderProps = {
     label: 'Folder',
     placeholder: '/mnt/backups',
-    description: `On ${machine}.`,
+    description: `On ${machine}.${targetHost === undefined ? '' : ' The account that runs Swarmdeck there needs write access.'}`,
     autoFocus,
   }
   const renderTextField = (field: TextField, label: string, placeholder: string) => (
@@ -61,23 +70,20 @@ export function LocationFields({ form, connectionId, host, isNew, autoFocus = fa
   return (
     <>
       {isNew && host !== undefined && (
-        <div className={classes.side}>
-          <span aria-hidden>Run on</span>
-          <SegmentedControl
-            aria-label="Run on"
-            size="xs"
-            {...form.field('side')}
-            value={targetHost === undefined ? 'local' : 'host'}
-            data={[
-              {
-                value: 'host',
-                label: host,
-                disabled: findTargetHost({ ...values, side: 'host' }, host) === undefined,
-              },
-              { value: 'local', label: 'This computer' },
-            ]}
-          />
-        </div>
+        <Radio.Group
+          label="Run on"
+          value={targetHost === undefined ? 'local' : 'host'}
+          onChange={(side) => set({ side: side === 'host' ? 'host' : 'local' })}
+        >
+          <Group mt={4}>
+            <Radio
+              value="host"
+              label={host}
+              disabled={findTargetHost({ ...values, side: 'host' }, host) === undefined}
+            />
+            <Radio value="local" label="This computer" />
+          </Group>
+        </Radio.Group>
       )}
       {kind === 'folder' &&
         (targetHost === undefined ? (

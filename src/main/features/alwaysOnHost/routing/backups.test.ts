@@ -110,7 +110,7 @@ it('saves a new bucket on both sides or on neither, and edits it on both', async
   await saveBucket()
   await saveBucket(false, 'other')
   for (const { client } of [laptop, host])
-    expect(await client.backups.destinations()).toMatchObject([{ place: { folder: 'other' } }])
+    expect(await client.backups.destinations({})).toMatchObject([{ place: { folder: 'other' } }])
 })
 
 it('browses on the host, unless the connection is read-only here', async () => {

@@ -45,7 +45,10 @@ export function routeBackups({ core, link, local }: RoutingDeps, router: Destina
       async *read(input, context) {
         const { connectionId } = input
         const hasHost = () => link.status(connectionId).state !== 'none'
-        if (!hasHost()) return yield* local.backups.read(input, context)
+        if (!hasHost()) {
+          yield* local.backups.read(input, context)
+          return
+        }
         let isCurrent = false
         const reading = tryOnHost(connectionId, context, async (client, remoteId) => {
           for await (const { data, destinations, ended } of client.backups.read({ connectionId: remoteId })) {
@@ -106,7 +109,10 @@ export function routeBackups({ core, link, local }: RoutingDeps, router: Destina
       },
       async *download(input, context) {
         const destination = await router.route(input.connectionId, input.destination, context.signal)
-        if (destination === null) return yield* local.backups.download(input, context)
+        if (destination === null) {
+          yield* local.backups.download(input, context)
+          return
+        }
         link.assertWritable(input.connectionId)
         // A download has no deadline. It ends with the session if the host falls silent.
         yield* await onHost(input.connectionId, context, async (client, connectionId) => {
