@@ -4,7 +4,6 @@ import { RebuildForm } from '../backups/clusterRebuild/RebuildForm.tsx'
 import { ActivateDialog } from '../nodes/ActivateDialog.tsx'
 import { UpdateNodesDialog } from '../nodeUpdates/UpdateNodesDialog.tsx'
 import { InstallKeyDialog } from '../exposureReview/InstallKeyDialog.tsx'
-import { AuthorizeHostDialog } from '../nodes/AuthorizeHostDialog.tsx'
 import { DrainDialog } from '../nodes/DrainDialog.tsx'
 import { RestrictPortsDialog } from '../nodes/network/RestrictPortsDialog.tsx'
 import { RebalanceDialog } from '../nodes/RebalanceDialog.tsx'
@@ -45,7 +44,6 @@ export function SelectedActionDialog({ connectionId, actions, onTitle, onClose }
   if ((first.kind === 'stack.remove' || first.kind === 'app.remove') && rest.length === 0) {
     return <RemoveWithVolumesDialog {...common} action={first} />
   }
-  if (first.kind === 'alwaysOn.authorize') return <AuthorizeHostDialog {...common} action={first} />
   if (first.kind === 'node.update') return <UpdateNodesDialog {...common} action={first} />
   if (first.kind === 'cluster.restrictPorts') return <RestrictPortsDialog {...common} action={first} />
   if (first.kind === 'cluster.installSshKey') return <InstallKeyDialog {...common} action={first} />

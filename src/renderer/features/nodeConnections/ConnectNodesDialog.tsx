@@ -51,8 +51,6 @@ export function ConnectNodesDialog({ connectionId, onClose }: ConnectNodesDialog
       <form
         onSubmit={(event: FormEvent) => {
           event.preventDefault()
-          // React passes the event through the portal to a form that opened this dialog.
-          event.stopPropagation()
           void submit(ready)
         }}
         className={dialog.form}

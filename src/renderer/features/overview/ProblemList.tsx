@@ -13,6 +13,7 @@ import { ReplicaBar } from '../../ui/status/ReplicaBar.tsx'
 import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { useRoleBlock } from '../actions/useDisabledReason.ts'
+import { GiveAccessButton } from './GiveAccessButton.tsx'
 import type { Problem, ProblemRow } from './problemRows.ts'
 import { useStableList } from './useStableList.ts'
 import classes from './Overview.module.css'
@@ -101,7 +102,10 @@ function ProblemLine({ problem, isFirst, affected, onDismiss }: ProblemLineProps
         )}
       </div>
       {showsReplicas && service !== undefined && !isJob(service) && <ReplicaBar {...service} />}
-      {action !== null && (
+      {action?.action.kind === 'alwaysOn.authorize' && (
+        <GiveAccessButton action={action.action} label={action.label} />
+      )}
+      {action !== null && action.action.kind !== 'alwaysOn.authorize' && (
         <ActionButton action={action.action} size="xs">
           {action.label}
         </ActionButton>

@@ -146,8 +146,7 @@ function checkHostAccess({ hostAccessFailures = [], nodes }: ClusterState): Find
       severity: 'degraded',
       kind: 'hostAccess',
       text: `${node.hostname} cannot be reached by the always-on host`,
-      because: reason,
-      remedy: `${host} needs SSH access to back up and monitor this node.`,
+      remedy: `${host} needs SSH access to back up and monitor this node. ${reason}`,
       action: { label: 'Give access…', action: { kind: 'alwaysOn.authorize', node: nodeId } },
       link: { kind: 'node', id: nodeId, name: node.hostname },
     })
