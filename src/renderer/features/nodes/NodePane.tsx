@@ -24,6 +24,9 @@ import { MetricsPane } from '../metrics/MetricsPane.tsx'
 import { DiskUsage } from './NodeDiskPanel.tsx'
 import { formatRole } from '../nodeConnections/nodeHelpers.ts'
 import classes from './NodePane.module.css'
+import { HostNotice } from '../../ui/notice/HostNotice.tsx'
+import { useClusterHost } from '../../api/useClusterHost.ts'
+import { isHostMissing } from '../../../shared/state/clusterHost.ts'
 
 export function NodePane({ row: { node }, isBeside, onClose }: PaneProps<{ readonly node: SwarmNode }>) {
   const { connection } = useCluster()
@@ -133,6 +136,7 @@ const MAX_ALERTS = 4
 
 function NodeAlerts({ node: { id } }: SectionProps) {
   const { connection } = useCluster()
+  const host = useClusterHost()
   const alerts = (useAlerts().value ?? []).filter(({ link }) => link?.id === id).slice(0, MAX_ALERTS)
   return (
     <section>
@@ -140,7 +144,8 @@ function NodeAlerts({ node: { id } }: SectionProps) {
         Alerts
         <Link to={address.alerts(connection.id)}>Rules</Link>
       </h3>
-      {alerts.length === 0 && <p>No alerts in the last 30 days.</p>}
+      <HostNotice subject="alerts" />
+      {alerts.length === 0 && !isHostMissing(host) && <p>No alerts in the last 30 days.</p>}
       {alerts.map(({ id: alertId, text, since, endedAt, severity }) => (
         <p key={alertId} className={classes.alert}>
           <StatusGlyph

@@ -6,6 +6,15 @@ import { waitForEnd } from '../../../../testing/alwaysOnHost/hostFixture.ts'
 import { openLinkedApps } from '../../../../testing/alwaysOnHost/linkedApps.ts'
 import { createBuildSecretStore } from '../../apps/index.ts'
 
+const toAppLabels = (url: string) =>
+  toAppRecordLabel({
+    source: { url, ref: '', path: '' },
+    type: 'static',
+    port: 80,
+    versions: [],
+    autoDeploy: true,
+  })
+
 /** Deploys the stack `blog` from a private repository. */
 async function deployFromGit(getLabels = (_url: string) => ({})) {
   const apps = await openLinkedApps()
@@ -63,15 +72,7 @@ it('gives the host a stack’s credentials and values once a rule needs them, an
 })
 
 it('leaves an app to the host once it has the build secrets and can read the repository', async () => {
-  const { window, host, laptop, connectionId, remoteId, url } = await deployFromGit((repository) =>
-    toAppRecordLabel({
-      source: { url: repository, ref: '', path: '' },
-      type: 'static',
-      port: 80,
-      versions: [],
-      autoDeploy: true,
-    }),
-  )
+  const { window, host, laptop, connectionId, remoteId, url } = await deployFromGit(toAppLabels)
   const app = 'blog_web'
   const onHost = createBuildSecretStore(host.app.transferSource().store.secrets, remoteId)
   await onHost.save(app, { npm: 'newer' })
@@ -86,4 +87,17 @@ it('leaves an app to the host once it has the build secrets and can read the rep
   await window.apps.saveLogin({ url, username: 'ops', token: 'token' })
   expect(await window.alwaysOn.appLocalReason({ connectionId, app })).toBeNull()
   expect(onHost.get(app)).toEqual({ npm: 'newer', pip: 'key' })
+})
+
+it('copies credentials for an app only after the user has changed that app', async () => {
+  const { window, host, connectionId } = await deployFromGit(toAppLabels)
+  const target = { connectionId, app: 'blog_web' }
+  await firstOf(window.actions.watch())
+  expect(await window.alwaysOn.appLocalReason(target)).toContain('server cannot read')
+  expect(await host.client.apps.logins()).toEqual([])
+  await window.actions.run({
+    connectionId,
+    action: { kind: 'app.settings', app: 'blog_web', autoDeploy: true },
+  })
+  await vi.waitFor(async () => expect(await window.alwaysOn.appLocalReason(target)).toBeNull(), 10_000)
 })

@@ -28,6 +28,11 @@ export function createHostDeploys(
   const problems = new Map<string, Map<string, string | null>>()
   const queues = new Map<string, Promise<void>>()
   const waiting = new Set<string>()
+  /**
+   * The stacks and apps that the user has changed here, as `CONNECTION NAME`. Only their credentials are copied,
+   * because anyone with access to the swarm can name any Git server or registry in a label or a record.
+   */
+  const changedByUser = new Set<string>()
   let isStarted = false
 
   function markSecrets(key: string, isChanged: boolean): void {
@@ -49,7 +54,23 @@ export function createHostDeploys(
         const { rules } = await hostRules.refresh(connectionId)
         const moveDeps = { ...getMoveDeps(), onlyForApps: apps }
         const planned = await planStacks(clusters.connection(connectionId), rules, remote, moveDeps)
-        for (const [stack, error] of await moveStacks(planned, remoteId, remote, moveDeps))
+        const changed = [...changedByUser].filter((key) => key.startsWith(`${connectionId} `))
+        const isChanged = (name: string): boolean => changed.includes(`${connectionId} ${name}`)
+        const actions = rules
+          .flatMap((rule) => rule.actions)
+          .filter((each) => each.kind === 'stack.deployNewest' && isChanged(each.stack))
+        const { gitLogins, registryLogins } = await planStacks(
+          clusters.connection(connectionId),
+          [{ actions }],
+          remote,
+          {
+            ...moveDeps,
+            onlyForApps: apps.filter(({ name }) => isChanged(name)),
+          },
+        )
+        for (const key of changed) changedByUser.delete(key)
+        const allowed = { ...planned, gitLogins, registryLogins }
+        for (const [stack, error] of await moveStacks(allowed, remoteId, remote, moveDeps))
           deps.log('warn', 'A stack could not be copied to the always-on host', { stack, error })
         const byUrl = new Map<string, string | null>()
         for (const {
@@ -106,6 +127,13 @@ export function createHostDeploys(
           continue
         if ('buildSecrets' in action && action.buildSecrets !== undefined)
           markSecrets(`${connectionId} ${action.app}`, true)
+        if (action.kind === 'stack.deploy') changedByUser.add(`${connectionId} ${action.stack}`)
+        if (
+          action.kind === 'app.settings' ||
+          action.kind === 'app.previews' ||
+          (action.kind === 'app.deploy' && !action.automatic)
+        )
+          changedByUser.add(`${connectionId} ${action.app}`)
         if (/^(?:app|stack)\./.test(action.kind)) void supply(connectionId)
       }
   }

@@ -12,13 +12,7 @@ import type { Routes, RoutingDeps } from './route.ts'
 
 /** Some actions copy data or pull images before Docker accepts them. */
 const ACCEPT_TIMEOUT_MS = 10 * 60_000
-const UNRESOLVED_STATES = new Set<Operation['state']>([
-  'running',
-  'failed',
-  'paused',
-  'rolledBack',
-  'stopped',
-])
+const UNRESOLVED_STATES = new Set<Operation['state']>(['failed', 'paused', 'rolledBack', 'stopped'])
 
 export function routeOperations(
   { link, local, hostRules, hostDeploys }: RoutingDeps,
@@ -81,9 +75,17 @@ export function routeOperations(
         (change) => {
           const { reset, operations, removed } = change ?? { reset: true, operations: [], removed: [] }
           // The host has been running for weeks. Its earlier successes are in the audit log.
+          // A rule that has failed every night is listed once.
+          const latest = new Set(
+            new Map(
+              operations.map((each) => [`${each.connectionId} ${each.title} ${each.state}`, each.id]),
+            ).values(),
+          )
+          const isUnresolved = ({ id, state }: Operation): boolean =>
+            state === 'running' || (UNRESOLVED_STATES.has(state) && latest.has(id))
           const shown = operations.filter(
-            ({ id, state, supersededBy }) =>
-              onHost.has(id) || (supersededBy === undefined && (!reset || UNRESOLVED_STATES.has(state))),
+            (each) =>
+              onHost.has(each.id) || (each.supersededBy === undefined && (!reset || isUnresolved(each))),
           )
           const gone = reset ? [...remote.keys()] : removed
           for (const id of gone) remote.delete(id)
