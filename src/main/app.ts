@@ -215,6 +215,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
       ...backups.failures(id),
       ...lateBindings.alwaysOn.get().failures(id),
     ],
+    isChannelOnHost: (...args) => lateBindings.alwaysOn.get().hostAlerts.hasChannel(...args),
     isSentByHost: (...args) => lateBindings.alwaysOn.get().hostAlerts.isSentByHost(...args),
     selfChecks: () => lateBindings.alwaysOn.get().selfChecks(),
   })

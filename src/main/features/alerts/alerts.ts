@@ -39,6 +39,8 @@ import { pollChanges } from '../../core/jobs/watchChanges.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 
 export interface AlertsDeps extends Pick<NotifierDeps, 'isSentByHost'> {
+  /** If the always-on host serves the channel, an address that is lost here matters only once a delivery fails. */
+  readonly isChannelOnHost?: (clusterId: string, channelId: string) => boolean
   readonly alertStore: AlertStore
   readonly secrets: Pick<Secrets, 'get' | 'save' | 'forget'>
   /** The open clusters. Alerts in the demo are displayed but never sent. */
@@ -360,6 +362,7 @@ export class Alerts {
     // Wait a minute before alerting on a missing webhook URL, because the keychain may be slow to provide it.
     const missingAddresses = this.rules()
       .channels.filter(({ usable }) => !usable && clusterId !== NO_CLUSTER)
+      .filter(({ id }) => this.#deps.isChannelOnHost?.(clusterId, id) !== true)
       .map((channel) => toObservation(channel, missingAddressError(channel), 1))
     const existing = new Set(missingAddresses.map(({ key }) => key))
     const failed = this.#notifier

@@ -24,7 +24,7 @@ export { getCapacity } from './previewRule.ts'
 export { defaultAlertRules, withLegacyName } from './defaultRules.ts'
 export type { UnhealthySince } from './unhealthySince.ts'
 
-interface AlertsFeatureDeps extends Pick<AlertsDeps, 'isSentByHost'> {
+interface AlertsFeatureDeps extends Pick<AlertsDeps, 'isSentByHost' | 'isChannelOnHost'> {
   readonly metrics: Metrics
   readonly commits: AppStore['commits']
   /** Failed automation rules and unusable backup destinations. */
@@ -34,12 +34,13 @@ interface AlertsFeatureDeps extends Pick<AlertsDeps, 'isSentByHost'> {
 
 export function createAlertsFeature(
   { deps, store, clusters, wake }: Core,
-  { metrics, commits, failedRules, selfChecks, isSentByHost }: AlertsFeatureDeps,
+  { metrics, commits, failedRules, selfChecks, isSentByHost, isChannelOnHost }: AlertsFeatureDeps,
 ) {
   const alertStore = createAlertStore(store.database)
   const alerts = new Alerts({
     alertStore,
     isSentByHost,
+    isChannelOnHost,
     secrets: store.secrets,
     fetch: deps.fetch ?? fetch,
     clusters: () =>

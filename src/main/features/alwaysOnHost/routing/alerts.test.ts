@@ -11,6 +11,7 @@ import {
 import { openLinkedApps, until, windowOf } from '../../../../testing/alwaysOnHost/linkedApps.ts'
 import { alertStoreOf, raiseAlert } from '../../../../testing/alwaysOnHost/storedAlerts.ts'
 import { Clusters } from '../../../core/state/clusters.ts'
+import { Secrets } from '../../../core/store/secrets.ts'
 
 vi.setConfig({ testTimeout: 30_000 })
 
@@ -197,4 +198,18 @@ it('changes no shared setting while the host is away', async () => {
   expect(await laptop.client.alerts.rules()).toEqual(before)
   await window.alerts.saveRule({ ...(await findRule(window, 'host')), on: false })
   expect(await findRule(window, 'host')).toMatchObject({ on: false })
+})
+
+it('reports a lost webhook address only if the host does not have the webhook', async () => {
+  fakePolling()
+  const { laptop, window, connectionId } = await openLinkedApps({ laptop: { worksInBackground: true } })
+  await window.alerts.addChannel({ ...webhook, rules: [] })
+  await window.alerts.addChannel({ ...webhook, name: 'Local', target: 'http://127.0.0.1:9/', rules: [] })
+  const address = vi.spyOn(Secrets.prototype, 'get').mockReturnValue(null)
+  onTestFinished(() => address.mockRestore())
+  await advance(90)
+  const alerts = alertStoreOf(laptop)
+    .listRecent(connectionId)
+    .filter(({ ruleId }) => ruleId === 'channel')
+  expect(alerts).toMatchObject([{ text: 'Alerts to Local are not being delivered' }])
 })

@@ -132,6 +132,13 @@ export class HostAlerts {
     return this.listWatched().filter(({ row, remote }) => row === remote && isOpenAndUnmuted(row, now)).length
   }
 
+  hasChannel(connectionId: string, channelId: string): boolean {
+    return (
+      this.#link.remoteId(connectionId) !== null &&
+      this.copy.pairs.some(({ localId }) => localId === channelId)
+    )
+  }
+
   isSentByHost(local: Alert, channelId: string, now: number): boolean {
     const remoteId = this.#link.remoteId(local.connectionId)
     if (remoteId === null) return false
