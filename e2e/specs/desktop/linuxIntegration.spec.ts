@@ -1,19 +1,19 @@
 // Tests how the app integrates with a Linux desktop: the keyring, notifications and autostart. Also tests
 // Chromium's network stack.
-import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer, type RequestListener } from 'node:http'
 import { stripTypeScriptTypes } from 'node:module'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
+import { mergeTests } from '@playwright/test'
 import packageJson from '../../../package.json' with { type: 'json' }
-import { installMissing } from '../../../scripts/debianPackages.ts'
 import { createAlertStore } from '../../../src/main/features/alerts/alertStore.ts'
 import { openDatabase } from '../../../src/main/core/store/database.ts'
 import { DesktopApp } from '../../electron/desktopApp.ts'
 import { electronFlags } from '../../electron/session.ts'
+import { hasName, test as withBus } from '../../fixtures/bus.ts'
 import { test as base, expect } from '../../fixtures/cluster.ts'
 import { stop } from '../../fixtures/browserHost.ts'
 import { Screen } from '../../pages/cluster.ts'
@@ -24,8 +24,6 @@ import { isLinux } from '../../../src/testing/platform/needs.ts'
 interface Fixtures {
   /** Starts a web server on loopback and resolves to its origin. */
   serve: (listener: RequestListener) => Promise<string>
-  /** A D-Bus session. `start` runs a program in it until the test ends. */
-  bus: { env: Record<string, string>; start(program: string, ...args: string[]): ChildProcess }
   /** Writes a small Electron app and returns its folder. */
   writeApp: (manifest: object, source: string) => string
   /**
@@ -35,7 +33,7 @@ interface Fixtures {
   customApp: (manifest?: object) => DesktopApp
 }
 
-const test = base.extend<Fixtures>({
+const test = mergeTests(base, withBus).extend<Fixtures>({
   serve: async ({}, provide) => {
     const stops: Array<() => void> = []
     await provide(async (listener) => {
@@ -46,34 +44,6 @@ const test = base.extend<Fixtures>({
       return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
     })
     for (const each of stops) each()
-  },
-  bus: async ({ desktop, folders }, provide) => {
-    const packages = { dbus: ['dbus-daemon'], 'gnome-keyring': ['gnome-keyring-daemon'], dunst: ['dunst'] }
-    const missing = await installMissing(packages)
-    test.skip(missing !== null, missing ?? '')
-    const runtimeDir = join(folders.home, 'run')
-    mkdirSync(runtimeDir, { mode: 0o700 })
-    // The configuration lists no service directories, so D-Bus cannot auto-start a keyring or notification daemon.
-    const config = join(runtimeDir, 'bus.conf')
-    const address = `unix:path=${runtimeDir}/bus`
-    const policy =
-      '<policy context="default"><allow send_destination="*"/><allow receive_sender="*"/><allow own="*"/></policy>'
-    writeFileSync(config, `<busconfig><type>session</type><listen>${address}</listen>${policy}</busconfig>`)
-    desktop.session.giveToUser(join(folders.home, '..'))
-    const env = {
-      XDG_RUNTIME_DIR: runtimeDir,
-      DBUS_SESSION_BUS_ADDRESS: address,
-      XDG_CURRENT_DESKTOP: 'GNOME',
-    }
-    const children: ChildProcess[] = []
-    const start = (program: string, ...args: string[]) => {
-      children.unshift(desktop.session.spawn(program, args, { home: folders.home, env }))
-      return children[0]!
-    }
-    await once(start('dbus-daemon', `--config-file=${config}`, '--print-address').stdout!, 'data')
-    await provide({ env, start })
-    await desktop.stop()
-    for (const child of children) await stop(child)
   },
   writeApp: async ({ desktop, folders }, provide) => {
     await provide((manifest, source) => {
@@ -99,11 +69,6 @@ const test = base.extend<Fixtures>({
 })
 
 test.skip(!isLinux, 'needs a Linux desktop')
-
-const hasName = (bus: Fixtures['bus'], name: string) => async () => {
-  const call = ['--dest=org.freedesktop.DBus', '/', 'org.freedesktop.DBus.NameHasOwner', `string:${name}`]
-  return (await text(bus.start('dbus-send', '--session', '--print-reply', ...call).stdout!)).includes('true')
-}
 
 test('a draft survives a crash and a quit, and its password is never on disk in plain text', async ({
   customApp,

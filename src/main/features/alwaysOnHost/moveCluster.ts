@@ -191,7 +191,10 @@ export async function prepareMove(
     return result.problems
   }
 
-  const summary = (): string => `${pluralize(movedCount, 'rule')} moved to ${host.name}`
+  const summary = (): string =>
+    movedCount === 0 && problemCount === 0 && movePlan.plan.staying.length === 0
+      ? `${host.name} now watches ${connection.name}`
+      : `${pluralize(movedCount, 'rule')} moved to ${host.name}`
   return {
     steps: [
       // This step succeeds even if the host cannot log in to some nodes, because the cluster is still usable.

@@ -23,6 +23,7 @@ export function HostOfferBar() {
   const client = useClient()
   const host = useQuery(backgroundQuery(client)).data?.alwaysOn
   const offer = useHostOffer()
+  const isWatched = useClusterHost(offer.connectionId ?? undefined).state !== 'none'
   const id = useMatch('/c/:connectionId/*')?.params.connectionId
   const canMove = useConnections().list?.some(
     ({ connection }) => connection.id === id && connection.endpoint.kind === 'ssh',
@@ -43,7 +44,8 @@ export function HostOfferBar() {
       )
     )
   return (
-    offer.connectionId !== null && (
+    offer.connectionId !== null &&
+    !isWatched && (
       <Bar
         action="Install on a server…"
         onAction={() => openInstallDialog(offer.connectionId)}

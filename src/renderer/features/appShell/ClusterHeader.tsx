@@ -1,6 +1,7 @@
 // Shows the current cluster's name, address and connection status.
 import { shallowEqual } from '@mantine/hooks'
 import { linkStatus } from '../../../shared/state/connectionStatus.ts'
+import { describeHostProblem } from '../../../shared/state/hostProblem.ts'
 import { useClusterSelect, useTransportStatus } from '../../api/clusterHooks.ts'
 import { useClusterHost } from '../../api/useClusterHost.ts'
 import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
@@ -44,16 +45,10 @@ export function ClusterHeader() {
 }
 
 function HostStatus() {
-  const { state, name, reason } = useClusterHost()
+  const host = useClusterHost()
+  const { state, name, reason } = host
   if (state === 'none') return null
-  const problem = {
-    connecting: null,
-    connected: null,
-    notAttached: null,
-    unreachable: 'is unreachable',
-    outdated: 'runs another version',
-    clusterUnreachable: 'cannot reach the cluster',
-  }[state]
+  const problem = describeHostProblem(host)
   return (
     <span
       className={classes.host}
@@ -61,9 +56,7 @@ function HostStatus() {
       title={reason ?? `${name} is the always-on host`}
     >
       {' · '}
-      {problem === null
-        ? `${state === 'connecting' ? 'connecting to' : 'watched by'} ${name}`
-        : `${name} ${problem}`}
+      {problem ?? `${state === 'connecting' ? 'connecting to' : 'watched by'} ${name}`}
     </span>
   )
 }
@@ -87,7 +80,7 @@ function ConnectionIndicator() {
       <StatusLabel status={status}>{failover === undefined ? word : describeFailover(failover)}</StatusLabel>
       <HostStatus />
       {link.state === 'connected' && link.latencyMs !== null && (
-        <span className={classes.quiet}>{formatLatency(link.latencyMs)}</span>
+        <span className={classes.latency}>{formatLatency(link.latencyMs)}</span>
       )}
       {(link.state === 'reconnecting' || link.state === 'failed') && link.nextTryAt !== null && (
         <span className={classes.quiet} aria-live="off">

@@ -69,7 +69,10 @@ export function mergeOverviews(
     const [here, there] = [localRows.get(key), remoteRows.get(key)]
     const copies = mergeStored(here?.copies ?? [], there?.copies ?? [], side)
     if (copies.length === 0 && (row.state === 'unused' || (here === undefined && !side.isCurrent))) return []
-    const rows = [there, here].filter((each) => each !== undefined)
+    // An absent host may have made a newer backup since it reported its status.
+    const isSuperseded =
+      !side.isCurrent && (here?.copies[0]?.createdAt ?? '') > (there?.copies[0]?.createdAt ?? '')
+    const rows = [isSuperseded ? undefined : there, here].filter((each) => each !== undefined)
     const paths = new Set(copies.map(({ path }) => path))
     // A side without backups says nothing about the backups of the other side.
     const [worst] = rows
