@@ -57,7 +57,7 @@ export function ActionPicker(props: ActionPickerProps) {
     if (revisions.error !== null) return errorData(revisions.error).message
     if (revisions.data === undefined) return null
     const gitSource = revisions.data[0]?.git
-    if (!gitSource) return `${target} was not deployed from Git with this Swarmdeck instance.`
+    if (!gitSource) return `${target} was not deployed from Git.`
     if (!isWatchable(gitSource))
       return `${target} was deployed from a specific commit, so there is no branch to watch for new commits.`
     return autoDeployedStacks?.includes(target) ? `${target} already has a rule for new commits.` : null
