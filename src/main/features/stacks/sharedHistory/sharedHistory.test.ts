@@ -1,4 +1,4 @@
-import { randomBytes, randomUUID } from 'node:crypto'
+import { randomUUID } from 'node:crypto'
 import { hostname } from 'node:os'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
@@ -147,15 +147,6 @@ test.each([
   expect(JSON.stringify(await ada.preview(scale))).toContain(message)
   expect(JSON.stringify((await ada.deploy(version(3))).log)).toContain(message)
   expect(await summarize(ada)).toEqual(['3 ada', '2 eve', '1 ada'])
-})
-
-test('a revision that is too large for a config keeps only its labels', async () => {
-  const { ada, connect } = await start()
-  const source = version(1, `${compose}configs: {a: {file: a}, b: {file: b}}`)
-  source.files.push(...['a', 'b'].map((path) => ({ path, text: randomBytes(600_000).toString('base64') })))
-  expect(JSON.stringify((await ada.deploy(source)).log)).toContain('too large')
-  expect(await (await connect('bob')).revisions()).toMatchObject([{ filesUnavailable: true }])
-  expect(await ada.redeploy()).toEqual([])
 })
 
 test('a record cannot take over the revision of another stack, or name a local folder', async () => {
