@@ -74,10 +74,10 @@ it(
       isWorldReadable: (path) => !path.startsWith('/home/ana/sw'),
     })
     expect(output).not.toContain('useradd')
-    expect(output).toContain("cp -L '/home/ana/my node/bin/node' /usr/local/lib/swarmdeck/node")
+    expect(output).toContain("cp -L '/home/ana/my node/bin/node' /usr/local/lib/swarmdeck/bin/node")
     expect(output).toContain('cp -RL /home/ana/sw/out /usr/local/lib/swarmdeck/out')
     expect(output).toContain(
-      'ExecStart=/usr/local/lib/swarmdeck/node /usr/local/lib/swarmdeck/out/main/cli.js serve',
+      'ExecStart=/usr/local/lib/swarmdeck/bin/node /usr/local/lib/swarmdeck/out/main/cli.js serve',
     )
   },
 )
@@ -87,10 +87,10 @@ it('keeps the files that it is running from when it reinstalls', { tags: 'linux'
   const fileSteps = (overrides: Partial<HostInfo>) =>
     script({ ...overrides, isWorldReadable: (path) => path.startsWith(dir) }).match(/^(?:rm|cp) .*/gm)
   expect(fileSteps({ node: '/home/ana/node', script: `${dir}/out/main/cli.js` })).toEqual([
-    `rm -f ${dir}/node`,
-    `cp -L /home/ana/node ${dir}/node`,
+    `rm -f ${dir}/bin/node`,
+    `cp -L /home/ana/node ${dir}/bin/node`,
   ])
-  expect(fileSteps({ node: `${dir}/node`, script: '/home/ana/sw/out/main/cli.js' })).toEqual([
+  expect(fileSteps({ node: `${dir}/bin/node`, script: '/home/ana/sw/out/main/cli.js' })).toEqual([
     `rm -rf ${dir}/out`,
     `cp -RL /home/ana/sw/out ${dir}/out`,
     `cp -L /home/ana/sw/package.json ${dir}`,

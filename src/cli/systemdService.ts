@@ -10,6 +10,7 @@ import { buildPortForwardCommand } from '../main/core/platform/openInBrowser.ts'
 import { shellLine } from '../shared/text/shellQuote.ts'
 import { waitUntil } from '../main/core/jobs/waitUntil.ts'
 import {
+  labelExecutable,
   DEFAULT_SERVICE_PORT,
   DEFAULT_SERVICE_USER,
   INSTALL_DIR,
@@ -51,7 +52,7 @@ export function installSteps({ port, user }: { port: number; user: string }, hos
   const isCopied = ![node, script].every((path) => /^[\w@+:,./-]+$/.test(path) && host.isWorldReadable(path))
   const hasDockerGroup = host.hasGroup('docker')
   const [nodePath, scriptPath] = isCopied
-    ? [join(INSTALL_DIR, 'node'), join(INSTALL_DIR, 'out/main/cli.js')]
+    ? [join(INSTALL_DIR, 'bin/node'), join(INSTALL_DIR, 'out/main/cli.js')]
     : [node, script]
   return [
     ...(host.hasAccount(user)
@@ -72,7 +73,7 @@ export function installSteps({ port, user }: { port: number; user: string }, hos
         ] as const)),
     ...(isCopied
       ? ([
-          ['mkdir', '-p', INSTALL_DIR],
+          ['mkdir', '-p', dirname(nodePath)],
           // Do not copy Node.js or the script if it is already in the install folder. The `rm` before the
           // copy would delete the source.
           ...(node === nodePath
@@ -89,6 +90,7 @@ export function installSteps({ port, user }: { port: number; user: string }, hos
                 ['cp', '-L', join(outDir, '../package.json'), INSTALL_DIR],
               ] as const)),
           ['chmod', '-R', 'go+rX', INSTALL_DIR],
+          ['sh', '-c', labelExecutable(nodePath)],
         ] as const)
       : []),
     { file: UNIT_FILE, text: renderUnit({ port, user, hasDockerGroup, command: [nodePath, scriptPath] }) },

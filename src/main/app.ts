@@ -210,6 +210,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
   const alerts = createAlertsFeature(core, {
     metrics: metrics.metrics,
     commits: (id) => apps.store.commits(id),
+    operations: () => operations.operations.list(),
     failedRules: (id) => [
       ...lateBindings.automation.get().failures(id),
       ...backups.failures(id),

@@ -141,6 +141,8 @@ export const alert = healthReason.pick({ severity: true, text: true, because: tr
     )
     .readonly()
     .nullish(),
+  /** Docker's message or a task's output. It is never sent to a channel, whose readers may have no role. */
+  evidence: z.string().optional(),
   id: z.number().int(),
   connectionId: z.string(),
   /** Missing in responses from older releases. */

@@ -171,6 +171,8 @@ export const automationRun = z.object({
   detail: z.string(),
   /** The last lines of the run's log. */
   log: z.array(z.string()),
+  /** The evidence of the run's failed operations. */
+  evidence: z.string().optional(),
   /** The output of the run's commands. Omitted for viewers. */
   results: z.array(commandResult).optional(),
   /** True if the failure may be temporary, so the commit will be retried. */

@@ -27,6 +27,8 @@ export const clusterInfo = z.object({
   subnetSize: z.number().int(),
   dataPathPort: z.number().int(),
   taskHistory: z.number().int(),
+  /** True if the swarm or the connected manager has a log driver other than Docker's default. */
+  hasCustomLogDriver: z.boolean().optional(),
   /**
    * How many seconds the manager's clock is ahead of this computer's clock. 0 if the difference is
    * negligible.
@@ -72,6 +74,7 @@ export const healthReason = z.object({
     'siteCertificate',
     'dataNotInVolume',
     'hostAccess',
+    'engineBug',
   ]),
   /** Identifies the affected object if `link` is null. For a network share, this is the share's server. */
   subject: z.string().optional(),

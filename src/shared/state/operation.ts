@@ -138,6 +138,9 @@ export const operationStep = z.object({
 })
 export type OperationStep = z.infer<typeof operationStep>
 
+const advice = z.object({ text: z.string(), offer: z.object({ label: z.string(), action }).optional() })
+export type Advice = z.infer<typeof advice>
+
 /**
  * A running or finished action, as shown in the operations tray. The main process stores operations, so they
  * survive page reloads.
@@ -171,6 +174,8 @@ export const operation = z.object({
   /** The current activity or the outcome, in one clause. */
   detail: z.string(),
   error: appErrorData.nullable(),
+  /** For a failed deploy or update, the failed tasks' last log lines and health check output. */
+  evidence: z.string().optional(),
   /** The exit code of the job that the operation ran, if any. A deploy sets it only if a job failed. */
   exitCode: z.number().int().optional(),
   startedAt: z.iso.datetime(),
@@ -180,10 +185,20 @@ export const operation = z.object({
   supersededBy: z.string().optional(),
   /** Null if the operation cannot be undone, or can no longer be undone after a later operation. */
   undo: action.nullable(),
+  /** The side effects of a successful operation, and the actions that avoid them. The log has the same texts. */
+  advice: z.array(advice).optional(),
   /** The always-on host's name, if the operation runs there. Set only in the desktop window. */
   host: z.string().optional(),
 })
 export type Operation = z.infer<typeof operation>
+
+const MAX_EVIDENCE_LENGTH = 16_384
+
+export const joinEvidence = (sources: ReadonlyArray<Pick<Operation, 'evidence'>>): string | undefined =>
+  sources
+    .flatMap(({ evidence }) => evidence ?? [])
+    .join('\n')
+    .slice(0, MAX_EVIDENCE_LENGTH) || undefined
 
 export const withoutCommandOutput = (full: Operation): Operation =>
   full.action.kind === 'service.exec'

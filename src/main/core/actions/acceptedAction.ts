@@ -1,6 +1,6 @@
 // The result of an action that Docker accepted: its target, how to track its progress and how to undo it.
 import type { Action } from '../../../shared/actions/index.ts'
-import type { Operation, OperationState, OperationStep } from '../../../shared/state/operation.ts'
+import type { Advice, Operation, OperationState, OperationStep } from '../../../shared/state/operation.ts'
 import type { TargetKind } from '../../../shared/actions/describeAction.ts'
 import type { ClusterState } from '../state/clusterState.ts'
 import type { Engine } from '../docker/engine.ts'
@@ -33,6 +33,7 @@ export interface StepStatus {
   readonly log: readonly string[]
   readonly steps: readonly OperationStep[]
   readonly exitCode?: number
+  readonly evidence?: string | undefined
   /** Replaces the undo, for an action that had to wait before it could plan its changes. */
   readonly undo?: Action | null
 }
@@ -112,6 +113,8 @@ export interface AcceptedAction {
    * declare `checksSitesOf`.
    */
   readonly siteGuard?: SiteGuard | undefined
+  /** Called after a success. */
+  readonly advice?: () => Advice[]
   readonly onEnd?: (state: OperationState, detail: string) => void
   /**
    * Lists the temporary changes that are still in effect, each with the command that reverts it. The list is

@@ -62,7 +62,7 @@ export async function* runPoller(
       if (!isTransientError(error)) throw error
       poller.resume()
       stall.skipTo(Date.now())
-      const detail = `Waiting for the cluster: ${reason}`
+      const detail = `Waiting for the cluster: ${reason.replace(/\.$/, '')}`
       const log = disconnectedSince === null ? [detail] : []
       disconnectedSince ??= Date.now()
       if (Date.now() - disconnectedSince >= CONNECTION_TIMEOUT_MS)
@@ -87,9 +87,9 @@ export async function* runPoller(
 function createProgressPoller(plan: PolledPlan, name: string): ProgressPoller {
   switch (plan.kind) {
     case 'serviceConverges':
-      return watchServiceUpdate(plan.serviceId, plan.rollback, plan)
+      return watchServiceUpdate(plan.serviceId, plan.rollback, { ...plan, withEvidence: true })
     case 'jobEnds':
-      return watchServiceUpdate(plan.serviceId, false, { asJob: true })
+      return watchServiceUpdate(plan.serviceId, false, { asJob: true, withEvidence: true })
     case 'tasksGone':
       return watchRemoval(plan.serviceId, name)
     case 'nodeDrains':

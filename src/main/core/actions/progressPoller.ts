@@ -24,6 +24,8 @@ export interface PollStatus {
   readonly timeoutMs?: number
   /** Set when a job has finished. */
   readonly exitCode?: number
+  /** See `Operation.evidence`. */
+  readonly evidence?: string | undefined
 }
 
 export type Nodes = ReadonlyMap<string, Pick<SwarmNode, 'hostname' | 'state'>>

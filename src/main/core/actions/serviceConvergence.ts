@@ -7,8 +7,9 @@ import { getPath, numberOf } from '../../../shared/util/json.ts'
 import { ignoresStartInterval, type SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { isUpdateInProgress, type Service } from '../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
+import { isPoolOverlapError } from '../../../shared/network/addresses.ts'
 import { findCompletedTasks } from '../state/health/completedTasks.ts'
-import { evidenceOf, findUnresolvedFailures } from '../state/health/explainServiceState.ts'
+import { findUnresolvedFailures } from '../state/health/explainServiceState.ts'
 import { isUnexpectedExit } from '../state/health/restarts.ts'
 import { getSlotKey } from '../state/taskOrder.ts'
 import { STOPPED_CONSTRAINT } from '../../../shared/model/swarm/stoppedService.ts'
@@ -49,6 +50,13 @@ const RECENT_FAILURE_MS = 10 * 60_000
 const UNSCHEDULED_AFTER_MS = 60_000
 /** How long to wait for the replacement of a task that Docker canceled. */
 const CANCELLATION_GRACE_MS = 45_000
+/**
+ * A node keeps a removed network, with its name and subnet, until the network's last container has stopped. Tasks
+ * that conflict with it fail meanwhile, so such failures do not count for this long.
+ */
+const NETWORK_RELEASE_GRACE_MS = 2 * 60_000
+const isNetworkConflict = ({ error }: Task): boolean =>
+  error !== null && (isPoolOverlapError(error) || /network \S+ not found/.test(error))
 const MANUAL_ROLLBACK = /manually requested rollback/i
 
 type TaskCounts = Pick<PollStatus, 'progress' | 'log'> & {
@@ -87,6 +95,7 @@ export class ServiceConvergence {
   readonly #rollback: boolean
   readonly #unchanged: string | undefined
   #spec: unknown = undefined
+  #startedMs = 0
   #stableSince: number | null = null
   #stableTaskIds = ''
   readonly #stall = new StallTimer()
@@ -96,7 +105,7 @@ export class ServiceConvergence {
   #update = ''
   #canceledSince: number | null = null
   #cause: string | null = null
-  #lastHealthCheck: string | null = null
+  #culprit: Task | undefined
 
   /**
    * @param rollback true if a rollback leads to the requested spec
@@ -105,6 +114,11 @@ export class ServiceConvergence {
   constructor(rollback: boolean, unchanged?: string) {
     this.#unchanged = unchanged
     this.#rollback = rollback
+  }
+
+  /** The task that explains a failure. Its log may say more. */
+  get culprit(): Task | undefined {
+    return this.#culprit
   }
 
   /** Call after a lost connection, so that the outage does not count as time without progress. */
@@ -117,9 +131,6 @@ export class ServiceConvergence {
     if (this.#spec === undefined) this.#init(snapshot)
     const counts = this.#count(snapshot)
     const status = this.#evaluate(snapshot, counts)
-    // The output is only logged, because `detail` also goes to the audit log and to alert channels.
-    if (status.state !== 'running' && status.state !== 'converged' && this.#lastHealthCheck !== null)
-      return { ...status, log: [this.#lastHealthCheck, ...status.log] }
     const timeoutMs = STALL_TIMEOUT_MS + this.#stall.pullMs + snapshot.monitorMs + snapshot.delayMs
     if (status.state !== 'running' || counts.idleMs < timeoutMs) return status
     return finalStatus(
@@ -176,12 +187,14 @@ export class ServiceConvergence {
     const task =
       tried.find(({ id }) => id === namedTaskId) ??
       failed.toSorted((a, b) => b.since.localeCompare(a.since))[0]
+    this.#culprit = task
     this.#cause = task === undefined ? null : explainTaskFailure(task, service, nodes)
     return this.#cause
   }
 
   #init(snapshot: ServiceSnapshot): void {
     this.#spec = snapshot.spec
+    this.#startedMs = snapshot.nowMs
     for (const task of snapshot.tasks)
       if (isUnexpectedExit(snapshot.service, task)) this.#earlierFailures.add(task.id)
   }
@@ -238,7 +251,11 @@ export class ServiceConvergence {
     const unresolvedFailures = [...this.#failed.values(), ...earlierFailures].filter(
       (task) => !counts.completedSlots.has(getSlotKey(task)),
     )
-    const perSlot = Map.groupBy(unresolvedFailures, getSlotKey)
+    const mayBeReleased = snapshot.nowMs - this.#startedMs < NETWORK_RELEASE_GRACE_MS
+    const perSlot = Map.groupBy(
+      unresolvedFailures.filter((task) => !mayBeReleased || !isNetworkConflict(task)),
+      getSlotKey,
+    )
     const maxSlotFailures = Math.max(0, ...[...perSlot.values()].map((tasks) => tasks.length))
     if (maxSlotFailures >= MAX_FAILURES_PER_SLOT) return `The service’s tasks keep failing: ${why}`
     const waiting = snapshot.tasks.filter(({ phase }) => phase === 'starting' || phase === 'pending')
@@ -272,10 +289,11 @@ export class ServiceConvergence {
         `${task.name} ${task.state === 'complete' ? 'stopped' : task.state}${nodeSuffix}: ${task.error ?? task.message}`,
       )
     }
-    const unhealthy = [...snapshot.tasks, ...snapshot.tried].find(
-      ({ healthCheck }) => healthCheck !== undefined,
-    )
-    if (unhealthy !== undefined) this.#lastHealthCheck = evidenceOf(unhealthy)
+    // A health check's output can arrive one poll after the failure.
+    this.#culprit =
+      (this.#cause === null
+        ? findUnresolvedFailures(snapshot.tasks, service.restart)[0]
+        : snapshot.tried.find(({ id }) => id === this.#culprit?.id)) ?? this.#culprit
     const reachable = snapshot.tasks.filter(
       ({ nodeId }) => nodeId === null || nodes.get(nodeId)?.state !== 'down',
     )

@@ -10,12 +10,14 @@ import { delayAbort } from '../platform/delayAbort.ts'
 import type { StepStatus, StepTools } from './acceptedAction.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { pollAttempts } from '../jobs/waitUntil.ts'
-import { isTransientError } from '../jobs/retryPolicy.ts'
+import { isBrieflyTransient, isTransientError } from '../jobs/retryPolicy.ts'
+import { joinEvidence } from '../../../shared/state/operation.ts'
 
 export interface StepProgress {
   readonly detail: string
   readonly progress?: StepStatus['progress']
   readonly log?: readonly string[]
+  readonly evidence?: string | undefined
   /** True once Docker has accepted the request. Dependent steps can then start without waiting for this step. */
   readonly isAccepted?: boolean
   /** True if the cluster is temporarily unreachable. `detail` gives the reason. */
@@ -310,7 +312,7 @@ class StepTracker {
       })
     const detail = (last.isUnreachable === true ? null : this.#summary.now?.()) ?? last.detail
     return {
-      status: this.toStatus(detail, log),
+      status: { ...this.toStatus(detail, log), evidence: joinEvidence(updates.map(({ update }) => update)) },
       acknowledge: () => {
         for (const { acknowledge } of updates) acknowledge()
       },
@@ -430,14 +432,14 @@ export async function* retryRequest<T>(
       const isStop = signal.aborted && error instanceof AppError && error.code === 'cancelled'
       if (!isTransientError(error) && !isStop && !hasTimedOut) throw error
       if (signal.aborted) return null
-      const isFailing = error instanceof AppError && error.code === 'engine.failed'
+      const isFailing = error instanceof AppError && isBrieflyTransient(error)
       if (isFailing) failingSince ??= Date.now()
       else if (!hasTimedOut) failingSince = null
       if (isFailing && Date.now() - (failingSince ?? 0) > SERVER_ERROR_TIMEOUT_MS)
         throw persistentFailureError(error)
       const reason = hasTimedOut ? 'it is not responding' : errorMessage(error)
       if (attempt.elapsedMs() >= timeoutMs) throw unreachableError(timeoutMs, reason)
-      const detail = `Waiting for the cluster: ${reason}`
+      const detail = `Waiting for the cluster: ${reason.replace(/\.$/, '')}`
       yield isOutageLogged ? { detail, isUnreachable: true } : { detail, isUnreachable: true, log: [detail] }
       isOutageLogged = true
     } finally {
@@ -469,10 +471,10 @@ export async function* watch(
     history: () => tools.history?.(),
   }
   for await (const status of runPoller(follower, deps, signal)) {
-    const { state, detail, progress, log, isUnreachable = false } = status
+    const { state, detail, progress, log, evidence, isUnreachable = false } = status
     // `runStep` logs the final result, so omit that line here to avoid a duplicate.
     const lines = state === 'running' ? log : log.filter((line) => !line.endsWith(detail))
-    yield { detail, log: lines, isUnreachable, ...(progress === null ? {} : { progress }) }
+    yield { detail, log: lines, evidence, isUnreachable, ...(progress === null ? {} : { progress }) }
     if (state !== 'running') return status
   }
   return null

@@ -51,3 +51,29 @@ test.for([
 ] as const)('decides how to verify an unchanged service for %s', ([, service, isUnattended, plan]) => {
   expect(followUnchanged(service, 'No changes', isUnattended)).toMatchObject(plan)
 })
+
+test.for([true, false])(
+  'quotes the task that caused a rollback only on request (%s)',
+  async (withEvidence) => {
+    const service = {
+      ...stoppedService(1, ''),
+      UpdateStatus: { State: 'rollback_completed', Message: 'rollback completed' },
+    }
+    const Status = { State: 'failed', Err: 'task: non-zero exit (1)', ContainerStatus: { ContainerID: 'c' } }
+    const fake = await fakeEngine(({ path, url }) => {
+      if (path === '/tasks/new/logs') return { body: Buffer.from('2001-01-01T00:00:00.000000000Z no key\n') }
+      if (path !== '/tasks') return { body: service }
+      return { body: url.includes('up-to-date') ? [] : [{ ID: 'new', ServiceID: 'web', Spec: {}, Status }] }
+    })
+    onTestFinished(() => fake.close())
+    const poller = watchServiceUpdate('web', false, { withEvidence })
+    const { state, detail, evidence } = await poller.poll(
+      fake.engine,
+      new Map(),
+      new AbortController().signal,
+    )
+
+    expect([state, evidence]).toEqual(['rolledBack', withEvidence ? 'web | no key' : undefined])
+    expect(detail).not.toContain('no key')
+  },
+)

@@ -1,4 +1,5 @@
 // Polls a service and its up-to-date tasks until the change has converged or the job has finished.
+import { stripVTControlCharacters } from 'node:util'
 import { getPath, numberOf } from '../../../shared/util/json.ts'
 import {
   isJob,
@@ -22,9 +23,13 @@ import { isPausedOrRolledBack, ServiceConvergence } from './serviceConvergence.t
 import type { ProgressPoller, Nodes } from './progressPoller.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { readLogTail } from '../logs/readLogTail.ts'
+import { evidenceOf } from '../state/health/explainServiceState.ts'
 
 /** Docker's default for UpdateConfig.Monitor. */
 const DEFAULT_MONITOR_NS = 5e9
+const MAX_EVIDENCE_LINES = 20
+const MAX_LINE_LENGTH = 300
 
 interface ServiceWithTasks {
   readonly raw: RawService
@@ -54,6 +59,8 @@ interface WatchOptions extends Pick<
   readonly asJob?: boolean
   /** If true, do not wait for a job to finish. */
   readonly skipJob?: boolean
+  /** If true, a failure includes the task's output. Use it only if the service is the target of the action. */
+  readonly withEvidence?: boolean
 }
 
 /** Polls one service and its tasks, using the same task filter as the Docker CLI's progress display. */
@@ -64,6 +71,7 @@ export function watchServiceUpdate(
     read = readSingleService,
     asJob = false,
     skipJob = false,
+    withEvidence = false,
     replacedVersion = -1,
     unchanged,
   }: WatchOptions = {},
@@ -95,27 +103,46 @@ export function watchServiceUpdate(
         history.correctTasks(service, reading.tried),
       ])
       const snapshot = { service, tasks, tried, spec: raw.Spec, nodes, nowMs: Date.now() }
+      const toEvidence = (lines: readonly string[]) =>
+        withEvidence &&
+        lines.length > 0 && { evidence: lines.map((line) => `${service.name} | ${line}`).join('\n') }
       if (asJob || startsRun(service)) {
         if (skipJob)
           return { state: 'converged', progress: null, detail: 'The job is running again', log: [] }
         const run = job.check({ ...snapshot, iteration: iterationOf(raw['JobStatus']) })
         if (run.state !== 'converged' && run.state !== 'failed') return { ...run, timeoutMs }
         const output = await readJobOutput(engine, tasks, run.state === 'failed', signal)
-        return { ...run, log: [...run.log, ...output] }
+        return { ...run, log: [...run.log, ...output], ...(run.state === 'failed' && toEvidence(output)) }
       }
       const policy = raw.Spec.UpdateConfig
       const monitorMs = (policy?.Monitor || DEFAULT_MONITOR_NS) / 1e6
-      return {
-        ...convergence.check({
-          ...snapshot,
-          monitorMs,
-          delayMs: (policy?.Delay ?? 0) / 1e6,
-          clusterNowMs: history.now(),
-        }),
-        timeoutMs,
-      }
+      const status = convergence.check({
+        ...snapshot,
+        monitorMs,
+        delayMs: (policy?.Delay ?? 0) / 1e6,
+        clusterNowMs: history.now(),
+      })
+      const { culprit } = convergence
+      if (culprit === undefined || !['failed', 'paused', 'rolledBack'].includes(status.state))
+        return { ...status, timeoutMs }
+      const output = [
+        ...(withEvidence ? await readLastLines(engine, culprit, signal) : []),
+        ...(culprit.healthCheck === undefined ? [] : [evidenceOf(culprit) ?? '']),
+      ]
+      // The output stays out of `detail`, which also goes to the audit log and to alert channels.
+      return { ...status, log: status.log.toSpliced(-1, 0, ...output), ...toEvidence(output) }
     },
   }
+}
+
+async function readLastLines(
+  engine: Engine,
+  { id, containerId }: Task,
+  signal: AbortSignal,
+): Promise<string[]> {
+  if (containerId === null) return []
+  const lines = await readLogTail(engine, { kind: 'task', id }, MAX_EVIDENCE_LINES, signal)
+  return lines.map((line) => stripVTControlCharacters(line).slice(0, MAX_LINE_LENGTH)).filter(Boolean)
 }
 
 /**

@@ -287,8 +287,8 @@ describe('a single-host Compose file', () => {
       source({ 'stack.yml': 'services:\n  web:\n    image: app:1\n    restart: always\n' }),
     )
     expect(check.fitsSwarm).toBe(true)
-    expect(check.problems.map((each) => each.message)).toEqual([
-      'The “restart” setting for web will be converted to a restart policy.',
+    expect(check.problems.map((each) => `${each.severity}: ${each.message}`)).toEqual([
+      'note: The “restart” setting for web will be converted to a restart policy.',
     ])
   })
 

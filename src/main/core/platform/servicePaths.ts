@@ -17,3 +17,9 @@ export const DEFAULT_SERVICE_USER = 'swarmdeck'
 /** The end of the unit's `ExecStart` line. */
 export const SERVE_OPTIONS =
   '--data %S/swarmdeck/data --key-file %S/swarmdeck/key --token-file %S/swarmdeck/token'
+
+/**
+ * With SELinux, systemd starts only programs labeled `bin_t`. Most policies give that label to the files in a `bin`
+ * folder, but some do not below /usr/local/lib. Without SELinux, the command does nothing.
+ */
+export const labelExecutable = (path: string): string => `chcon -t bin_t ${path} 2>/dev/null || true`

@@ -26,13 +26,14 @@ export type AlertSettings = Omit<z.infer<typeof settings>, 'offered'>
 /** The content of an alert before it is stored. */
 export type AlertDetails = Pick<
   Alert,
-  'ruleName' | 'severity' | 'text' | 'because' | 'remedy' | 'link' | 'concerns'
+  'ruleName' | 'severity' | 'text' | 'because' | 'evidence' | 'remedy' | 'link' | 'concerns'
 >
 const alertDetails = alert.pick({
   ruleName: true,
   severity: true,
   text: true,
   because: true,
+  evidence: true,
   remedy: true,
   link: true,
   concerns: true,

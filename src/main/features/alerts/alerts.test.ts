@@ -30,6 +30,7 @@ import { findFailures } from './failedOperations.ts'
 import { isQuiet } from './notifier.ts'
 import type { SelfCheck } from './evaluateRules.ts'
 import { previewRule } from './previewRule.ts'
+import { buildMessage } from './alertMessage.ts'
 
 let folder = ''
 const servers: Server[] = []
@@ -671,6 +672,24 @@ it('keeps an alert about the size of a backup until the cluster state shows that
   check(0, true, [drop])
   expect(check(5, false, [])).toEqual([['Smaller', false]])
   expect(check(10, true, [])).toEqual([['Smaller', true]])
+})
+
+it('keeps the newest evidence of a failure, and sends it to no channel', () => {
+  const failure = {
+    about: 'deploy shop',
+    what: 'deploy',
+    target: 'shop',
+    text: 'Failed',
+    because: null,
+  } as const
+  for (const evidence of ['old output', 'new output', undefined]) {
+    clusters = [{ ...cluster('a', 'prod', { nodes: nodes([]) }), failures: () => [{ ...failure, evidence }] }]
+    alerts.evaluate(startTime)
+  }
+  const firing = [...createAlertStore(store.database).listFiring('a').values()]
+  expect(firing).toMatchObject([{ alert: { evidence: 'new output' } }])
+  const message = buildMessage('firing', firing, { cluster: { id: 'a', name: 'prod' }, page: '' })
+  expect(JSON.stringify(message)).not.toContain('output')
 })
 
 it('alerts on a failed deploy until a later one succeeds', () => {

@@ -282,7 +282,10 @@ export class Alerts {
       this.#clearedSince.delete(scopedKey(each.key))
       const existing = firingAlerts.get(each.key)?.alert
       if (existing !== undefined) {
-        const isSame = existing.text === each.details.text && existing.because === each.details.because
+        // An operation's evidence is gone after a restart, so the alert keeps its copy.
+        const { text, because, evidence = existing.evidence } = each.details
+        const isSame =
+          existing.text === text && existing.because === because && existing.evidence === evidence
         if (!isSame) alertStore.updateDetails(existing.id, each.details)
         return []
       }

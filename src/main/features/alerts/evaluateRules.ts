@@ -144,7 +144,7 @@ const observeFindings = (
 ): Observation[] =>
   (health?.reasons ?? [])
     .filter(({ kind }) => kinds.includes(kind) || (kind === 'nodeLeft' && kinds.includes('nodeDown')))
-    .map(({ kind, severity, text, because, remedy, link, subject }) => ({
+    .map(({ kind, severity, text, because, evidence, remedy, link, subject }) => ({
       rule,
       key: `${rule.id} ${link?.id ?? subject ?? 'cluster'} ${toAlertTopic(kind)}`,
       finding: kind,
@@ -153,6 +153,7 @@ const observeFindings = (
         severity,
         text: capitalizeUnlessName(text, link),
         because,
+        evidence: evidence ?? undefined,
         remedy,
         link,
       },
@@ -182,6 +183,7 @@ const observeFailures = (
         severity: 'degraded',
         text: failure.text,
         because: failure.because,
+        evidence: failure.evidence,
         concerns: failure.concerns,
         ...getSuggestedFix(failure),
       },

@@ -5,6 +5,7 @@ import type { AlertRule } from '../../../shared/state/alert.ts'
 import type { App, AppCommits } from '../../../shared/model/apps/app.ts'
 import { auditEntryResources, type AuditEntry } from '../../../shared/model/audit.ts'
 import type { StackResources } from '../../../shared/access/stackScope.ts'
+import type { Operation } from '../../../shared/state/operation.ts'
 
 export interface Failure {
   /** Identifies the target, so that repeated failures of the same target share a key. */
@@ -13,6 +14,7 @@ export interface Failure {
   readonly target: string
   readonly text: string
   readonly because: string | null
+  readonly evidence?: string | undefined
   /** The stack whose newest commit is not deployed. The alert links to the stack's deploy plan. */
   readonly stack?: string
   /** Links the alert to the Backups page. */
@@ -50,6 +52,7 @@ export function findFailures(
   entries: readonly AuditEntry[],
   apps: readonly App[],
   commits: readonly AppCommits[],
+  operations: readonly Operation[] = [],
 ): Failure[] {
   const undeployed = apps.flatMap((app): Failure[] => {
     const appCommits = commits.find((each) => each.app === app.name)
@@ -78,6 +81,12 @@ export function findFailures(
         ? `Deploying ${target} failed${outcome === 'rolledBack' ? ' and was rolled back' : ''}`
         : `${target}: could not ${text}`,
       because: detail === '' ? null : detail,
+      evidence: operations.findLast(
+        (each) =>
+          each.connectionId === entry.connectionId &&
+          each.action.kind === what &&
+          each.target.name === target,
+      )?.evidence,
       isBackup,
       concerns: auditEntryResources(entry),
     }

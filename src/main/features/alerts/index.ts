@@ -12,6 +12,7 @@ import { alertsHandlers } from './handlers.ts'
 import type { SelfChecks } from './evaluateRules.ts'
 import { trackUnhealthySince } from './unhealthySince.ts'
 import { alertResources } from '../../../shared/state/alert.ts'
+import type { Operation } from '../../../shared/state/operation.ts'
 
 export type { AlertStore } from './alertStore.ts'
 export { buildDesktopNotification } from './alertMessage.ts'
@@ -29,12 +30,13 @@ interface AlertsFeatureDeps extends Pick<AlertsDeps, 'isSentByHost' | 'isChannel
   readonly commits: AppStore['commits']
   /** Failed automation rules and unusable backup destinations. */
   readonly failedRules: (connectionId: string) => readonly Failure[]
+  readonly operations: () => readonly Operation[]
   readonly selfChecks: () => SelfChecks
 }
 
 export function createAlertsFeature(
   { deps, store, clusters, wake }: Core,
-  { metrics, commits, failedRules, selfChecks, isSentByHost, isChannelOnHost }: AlertsFeatureDeps,
+  { metrics, commits, failedRules, operations, selfChecks, isSentByHost, isChannelOnHost }: AlertsFeatureDeps,
 ) {
   const alertStore = createAlertStore(store.database)
   const alerts = new Alerts({
@@ -58,7 +60,7 @@ export function createAlertsFeature(
             : []
           const since = new Date(Date.now() - FAILURE_ALERT_DURATION_MS).toISOString()
           const entries = store.audit.failed(id, since).filter(({ who }) => who !== RULE_USER)
-          cached = [...findFailures(entries, apps, newest), ...failedRules(id)]
+          cached = [...findFailures(entries, apps, newest, operations()), ...failedRules(id)]
           return cached
         }
         return [

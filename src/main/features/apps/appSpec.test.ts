@@ -196,3 +196,12 @@ it('adds a health check only if the image has a shell and no built-in check', ()
     'no shell',
   )
 })
+
+it('limits the logs of a new app, unless the cluster has its own log driver', () => {
+  expect(first.TaskTemplate['LogDriver']).toMatchObject({ Name: 'json-file', Options: { 'max-size': '10m' } })
+  const shipped = createAppSpec({ app: 'shop', login: '' }, record, {
+    ...resources,
+    hasCustomLogDriver: true,
+  })
+  expect(shipped.TaskTemplate['LogDriver']).toBeUndefined()
+})

@@ -26,6 +26,7 @@ import {
   type Route,
 } from '../../core/proxy/traefikLabels.ts'
 import { localImageName } from './images/distributeImage.ts'
+import { LOG_LIMIT } from '../../../shared/services/logLimit.ts'
 
 export type DeployApp = ActionOf<'app.deploy'>
 
@@ -70,6 +71,8 @@ export interface AppResources {
   /** Null leaves the networks unchanged. */
   readonly networks: ResolvedNetworks | null
   readonly healthTiming: Partial<HealthCheck>
+  /** If true, a new app gets no log limit, because the limit would replace the cluster's log driver. */
+  readonly hasCustomLogDriver?: boolean | undefined
 }
 
 /** Settings shared by `app.deploy` and `app.settings`. Omitted fields stay unchanged. */
@@ -103,6 +106,8 @@ export function createAppSpec(
     },
   })
   const baseSpec = rawSpec.parse(draftToSpec(draft, { image, platforms: null }, []))
+  if (!resources.hasCustomLogDriver)
+    baseSpec.TaskTemplate['LogDriver'] = { Name: LOG_LIMIT.driver, Options: LOG_LIMIT.options }
   const initialSettings = { ...requested, env: requested.env ?? {}, domain: requested.domain ?? '' }
   return withSettings(
     withVersion(baseSpec, requested.app, { image, commit }),

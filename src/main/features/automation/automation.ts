@@ -39,6 +39,7 @@ const ALERT_DELAY_MS: Partial<Record<RuleProblem['code'], number>> = {
 export interface RuleFailure {
   readonly rule: AutomationRule
   readonly because: string
+  readonly evidence?: string | undefined
   /** True if a run failed, false if the rule cannot run. */
   readonly hasRun: boolean
   /** True if the rule still works, but will be disabled soon because its owner's access token expires. */
@@ -182,7 +183,8 @@ export class Automation {
     return this.#deps.ruleStore.rules(connectionId).flatMap(({ rule }): RuleFailure[] => {
       // Ignore skipped and unfinished runs, so that they do not clear the alert for an earlier failure.
       const run = rule.on ? this.#deps.ruleStore.lastResult(rule.id) : null
-      if (run?.outcome === 'failed') return [{ rule, because: run.detail, hasRun: true }]
+      if (run?.outcome === 'failed')
+        return [{ rule, because: run.detail, evidence: run.evidence, hasRun: true }]
       const { problem } = rule
       const isDue =
         problem !== null &&

@@ -176,9 +176,9 @@ export function createAutomationFeature(
   }
 }
 
-function describeFailure({ rule, because, hasRun, isExpiring }: RuleFailure): Failure {
+function describeFailure({ rule, because, evidence, hasRun, isExpiring }: RuleFailure): Failure {
   const { id, name, on, actions, problem } = rule
-  const common = { about: `rule ${id}`, because, rule: { id, name }, concerns: ruleResources(rule) }
+  const common = { about: `rule ${id}`, because, evidence, rule: { id, name }, concerns: ruleResources(rule) }
   if (isExpiring) {
     // This advance warning uses a different alert key (`about`) than a rule failure, so that the user is
     // notified again when the rule is actually disabled.

@@ -2,7 +2,12 @@
 import { getActionLabels } from '../../../shared/actions/index.ts'
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 import type { AutomationRule } from '../../../shared/state/automation.ts'
-import { commandResults, storedResults, type Operation } from '../../../shared/state/operation.ts'
+import {
+  joinEvidence,
+  commandResults,
+  storedResults,
+  type Operation,
+} from '../../../shared/state/operation.ts'
 import { pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { RunOutcome, RunReason } from './ruleStore.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
@@ -280,6 +285,7 @@ export class Runner {
       code: lostRace ? 'conflict' : errorCode === 'timeout' ? 'timeout' : 'actionFailed',
       ...(typeof exitCode === 'number' && { exitCode }),
       detail: `${first.detail}${count}`,
+      evidence: joinEvidence(operations),
       ...output,
       ...(lostRace || isTemporary ? retry : {}),
     }

@@ -16,7 +16,7 @@ export interface StoredRule {
 }
 export type RunOutcome = Pick<
   AutomationRun,
-  'outcome' | 'code' | 'exitCode' | 'detail' | 'log' | 'results' | 'again'
+  'outcome' | 'code' | 'exitCode' | 'detail' | 'log' | 'evidence' | 'results' | 'again'
 >
 export type RunReason = Pick<AutomationRun, 'trigger' | 'why' | 'commit'>
 

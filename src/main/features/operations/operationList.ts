@@ -6,6 +6,7 @@ import type { OperationList as Listed } from './operationChanges.ts'
 import type { StepStatus } from '../../core/actions/acceptedAction.ts'
 import type { PollStatus } from '../../core/actions/progressPoller.ts'
 import { isInStack, outdatesUndo, supersedes } from './supersede.ts'
+import { joinEvidence } from '../../../shared/state/operation.ts'
 
 interface Entry {
   operation: Operation
@@ -82,6 +83,7 @@ export class OperationList implements Listed {
       log,
       steps,
       exitCode,
+      evidence,
       undo,
     }: PollStatus & Partial<Pick<StepStatus, 'steps' | 'undo'>>,
     error: AppError | null = null,
@@ -105,6 +107,7 @@ export class OperationList implements Listed {
       progress,
       detail,
       ...(exitCode !== undefined && { exitCode }),
+      ...(evidence !== undefined && { evidence: joinEvidence([before, { evidence }]) }),
       steps: steps === undefined ? before.steps : [...steps],
       error: error?.toData() ?? before.error,
       endedAt: ended ? at : null,

@@ -228,6 +228,20 @@ describe.skipIf(!hasLab)('the result of a deploy', { timeout: 400_000 }, () => {
     },
   )
 
+  it.concurrent('quotes the log of a crashing task in the failure and its alert', async () => {
+    const command = ['sh', '-c', 'echo cannot read the key; exit 1']
+    const web = service('web:1.0', { entrypoint: command, deploy: onNode(2, { condition: 'any' }) })
+    const evidence = 'keyless_web | cannot read the key'
+    expect(await deploy('keyless', { web })).toMatchObject({
+      status: 502,
+      error: expect.not.stringContaining('the key'),
+      details: { evidence },
+    })
+    const alert = expect.objectContaining({ text: 'Deploying keyless failed', evidence })
+    await waitFor(() => rest.get('/api/alerts'), { data: expect.arrayContaining([alert]) })
+    dockerOn(1, 'stack', 'rm', 'keyless')
+  })
+
   it.concurrent('names exhausted restart attempts, and restarts the service', async () => {
     const web = service('web:1.0', { deploy: onNode(3, { condition: 'any', max_attempts: 1 }) })
     expect(await deploy('spent', { web })).toMatchObject({ status: 200 })

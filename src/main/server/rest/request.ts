@@ -24,8 +24,7 @@ export function parseInput<S extends z.ZodType>(schema: S, input: unknown): z.ou
   rejectUnknownFields(schema, input)
   const parsed = schema.safeParse(input)
   if (parsed.success) return parsed.data
-  const error = AppError.fromZod(parsed.error).toData()
-  throw AppError.fromData({ ...error, hint: error.field ? `Correct the field ${error.field}.` : error.hint })
+  throw AppError.fromZod(parsed.error)
 }
 
 /** Ignores unknown parameters. If a parameter is repeated, the first value is used. */

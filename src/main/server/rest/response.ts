@@ -5,6 +5,7 @@ import { setImmediate } from 'node:timers/promises'
 import type { AppError, ErrorCode } from '../../../shared/errors.ts'
 import type { DownloadItem } from '../../../shared/model/containers/download.ts'
 import type { Json } from '../../../shared/util/json.ts'
+import { hints } from '../../../shared/errors.ts'
 
 export type RestResponse =
   | { readonly kind: 'data'; readonly data: unknown; readonly extra?: Json }
@@ -133,6 +134,12 @@ async function* toJsonChunks(items: readonly unknown[], extra: object): AsyncGen
   yield `],${JSON.stringify({ count: items.length, ...extra }).slice(1)}\n`
 }
 
+/** These default hints refer to highlights in the window. */
+function toRestHint({ hint, field }: AppError): string {
+  if (hint === hints['input.invalid']) return field ? `Correct the field ${field}.` : 'Correct the request.'
+  return hint === hints['compose.invalid'] ? 'Correct the stack file.' : hint
+}
+
 /** Sends an error as JSON. `field`, `details` and `data` are included only if the error has them. */
 export function sendError(
   response: ServerResponse,
@@ -143,7 +150,7 @@ export function sendError(
     success: false,
     error: error.message,
     code: error.code,
-    hint: error.hint,
+    hint: toRestHint(error),
     ...(error.field === undefined ? {} : { field: error.field }),
     ...(error.details === undefined ? {} : { details: error.details }),
     ...(error.data === undefined ? {} : { data: error.data }),

@@ -21,9 +21,10 @@ export class OperationError extends AppError {
 
   constructor(reason: AppError, operation: Operation, data: unknown) {
     const { code, message, hint, field, details } = reason
+    const { evidence } = operation
     super(code, message, {
       hint,
-      details: { ...details, operation: operation.id },
+      details: { ...details, operation: operation.id, ...(evidence !== undefined && { evidence }) },
       ...(field === undefined ? {} : { field }),
     })
     this.operation = operation

@@ -11,6 +11,7 @@ import { getAlertPage } from './alertPage.ts'
 import { MuteMenu } from './MuteMenu.tsx'
 import { useMute } from './useAlerts.ts'
 import classes from './Alerts.module.css'
+import { Evidence } from '../../ui/notice/Evidence.tsx'
 
 const formatMuteStatus = ({ mutedUntil }: Alert): string =>
   mutedUntil === null || mutedUntil === UNTIL_RESOLVED
@@ -30,6 +31,7 @@ export function AlertRow({ alert, onOpen }: { readonly alert: Alert; readonly on
       <div className={classes.text}>
         <strong>{text}</strong>
         {because !== null && <span>{because}</span>}
+        <Evidence text={alert.evidence} />
         {remedy !== null && <span>{remedy}</span>}
         {host !== undefined && <span>Reported by {host}</span>}
         <div className={classes.actions}>

@@ -78,7 +78,8 @@ function OperationRow({ operation, cluster }: OperationRowProps) {
   const client = useClient()
   const act = useActionDialog(operation.connectionId, operation.host && operation.id)
   const isSuperseded = operation.supersededBy !== undefined
-  const [isOpen, setOpen] = useState((operation.error !== null && !isSuperseded) || hasStepsToShow(operation))
+  const hasFailure = operation.error !== null || operation.evidence !== undefined
+  const [isOpen, setOpen] = useState((hasFailure && !isSuperseded) || hasStepsToShow(operation))
   const { status, word } = operationStatus(operation)
   const { undo, error, commands, log } = operation
   const isRunning = operation.state === 'running'

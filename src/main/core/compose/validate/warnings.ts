@@ -44,7 +44,7 @@ export function warnAboutIgnoredKeys(tree: MapTree, problems: Problems): void {
     const restart = value.kind === 'map' ? value.entries.get('restart') : undefined
     if (restart !== undefined) {
       const hasRestartPolicy = at(value, 'deploy', 'restart_policy') !== undefined
-      problems.warning(
+      problems[hasRestartPolicy ? 'warning' : 'note'](
         'ignored',
         ['services', name, 'restart'],
         restart.keySpan,

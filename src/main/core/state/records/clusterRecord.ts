@@ -12,6 +12,7 @@ const infoRecord = z.object({
   ServerVersion: text,
   OperatingSystem: text,
   SystemTime: text,
+  LoggingDriver: text,
   Swarm: z
     .object({
       NodeID: text,
@@ -31,6 +32,7 @@ const swarmRecord = z.object({
   Spec: z
     .object({
       Orchestration: z.object({ TaskHistoryRetentionLimit: numberOrZero }).nullish(),
+      TaskDefaults: z.object({ LogDriver: z.object({ Name: text }).nullish() }).nullish(),
       EncryptionConfig: z.object({ AutoLockManagers: flag }).nullish(),
     })
     .nullish(),
@@ -130,6 +132,8 @@ export function normalizeClusterInfo(
     subnetSize: swarm.SubnetSize,
     dataPathPort: swarm.DataPathPort,
     taskHistory: swarm.Spec?.Orchestration?.TaskHistoryRetentionLimit ?? 0,
+    hasCustomLogDriver:
+      Boolean(swarm.Spec?.TaskDefaults?.LogDriver?.Name) || info.LoggingDriver !== 'json-file',
     clockAhead: secondsAhead(info.SystemTime, readAt),
   }
 }

@@ -26,6 +26,7 @@ const plan = (changes: Record<string, string>) => {
 
 it.each([
   [{ machine: 'armv7l' }, 'it runs Linux on armv7l'],
+  [{ machine: 'aarch64', bits: '32' }, 'its system is 32-bit'],
   [{ system: 'Darwin' }, 'it runs Darwin'],
   [{ systemd: '' }, 'does not use systemd'],
   [{ glibc: '2.9' }, 'glibc 2.28'],

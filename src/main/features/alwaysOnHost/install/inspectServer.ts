@@ -25,6 +25,7 @@ const INSPECT_SCRIPT = `
 echo "name $(uname -n)"
 echo "system $(uname -s)"
 echo "machine $(uname -m)"
+echo "bits $(getconf LONG_BIT 2>/dev/null)"
 [ ! -d /run/systemd/system ] || echo 'systemd yes'
 getconf GNU_LIBC_VERSION 2>/dev/null
 for program in gzip sha256sum useradd runuser ssh-keygen systemd-run; do
@@ -96,6 +97,9 @@ export function planInstallation(server: Pick<Server, 'name' | 'lines'>): Instal
       `it runs ${lines.first('system')} on ${lines.first('machine')}`,
       'Choose a Linux server with an x64 or arm64 processor.',
     )
+  // The 32-bit Raspberry Pi OS boots a 64-bit kernel.
+  if (lines.first('bits') === '32')
+    throw unsupported('its system is 32-bit', 'Install the 64-bit system, or choose another server.')
   if (!lines.has('systemd')) throw unsupported('it does not use systemd')
   if (!(Number(/^2\.(\d+)/.exec(lines.first('glibc'))?.[1]) >= MIN_GLIBC_MINOR))
     throw unsupported(

@@ -87,6 +87,7 @@ export async function resolveAppResources(
   return {
     proxy,
     needsProxySetup: needsSetup,
+    hasCustomLogDriver: state.info?.hasCustomLogDriver,
     network,
     previousNetwork:
       [...state.networks.values()].find(({ name }) => name === previousNetworkName)?.id ?? null,

@@ -8,7 +8,6 @@ import { watchServiceUpdate } from '../../../core/actions/watchServiceUpdate.ts'
 import type { ProgressPoller } from '../../../core/actions/progressPoller.ts'
 import { watch, type StepProgress } from '../../../core/actions/steps.ts'
 import { isPath } from '../healthCheck.ts'
-import { readFailedTaskLog } from './logTail.ts'
 import { diagnosePort, watchPort, type PortProblem } from './watchPort.ts'
 
 export interface NewVersion {
@@ -38,7 +37,7 @@ export async function* watchAppRollout(
   // An empty health check setting means that the app serves no requests, so there is no port to watch.
   const port = check.healthCheck === '' ? null : check.port
   const ports = watchPort({ id: service.id, image, port }, stepTools, tools)
-  const follower = watchServiceUpdate(service.id, false)
+  const follower = watchServiceUpdate(service.id, false, { withEvidence: true })
   const poll: ProgressPoller['poll'] = async (...args) => {
     const status = await follower.poll(...args)
     const { done, total } = status.progress ?? { done: 0, total: 0 }
@@ -59,8 +58,7 @@ export async function* watchAppRollout(
       return { state: 'failed', finding, error }
     }
     const reason = outcome?.detail ?? 'failed to start'
-    const lastLines = await readFailedTaskLog(await stepTools.engine(stopSignal), service.id, stopSignal)
-    yield { detail: reason, log: lastLines }
+    const lastLines = outcome?.evidence?.replaceAll(`${service.name} | `, '').split('\n') ?? []
     const output = lastLines.length === 0 ? '' : `Last output: ${lastLines.join(' ⏎ ').slice(-600)}`
     const error = /its health check fails/.test(reason)
       ? new AppError(

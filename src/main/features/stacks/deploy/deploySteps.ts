@@ -28,6 +28,7 @@ import { getCredentialSource } from './serviceRegistryCredentials.ts'
 import { type LiveService, networkNames, readLiveSwarm } from '../plan/readLiveSwarm.ts'
 import { groupInPortOrder, retryUntilPortFree, findPortOwners } from './movePublishedPort.ts'
 import type { DeployRecorder } from './recordDeploy.ts'
+import { recreateNetworks } from './recreateNetworks.ts'
 import { watchUnchangedServices } from './watchUnchangedServices.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 
@@ -79,16 +80,6 @@ export function runDeploySteps(
       await createNetwork(engine, network, plan.stack, requestSignal)
       return ''
     })
-  /**
-   * Docker keeps listing a removed stack's network for a moment, so the plan may wrongly assume that the
-   * network exists. This step recreates the network if it is gone.
-   */
-  const checkNetworkStep = (network: PendingPlan['networks'][number]): Step =>
-    requests.step(`Check network ${network.name}`, async (engine, requestSignal) =>
-      (await createNetwork(engine, network, plan.stack, requestSignal))
-        ? 'Recreated because the network was removed moments ago'
-        : 'Already exists',
-    )
   const applyObjectStep = (object: DesiredObject): Step => {
     const { kind, name, verb } = object
     const verbLabel = verb === 'create' ? 'Create' : verb === 'update' ? 'Relabel' : 'Check'
@@ -117,13 +108,29 @@ export function runDeploySteps(
       abortsAllOnError: true,
       async *run(context, stop) {
         const credentials = desired.keepsLogin === true ? null : await logins(desired.image)
-        const sent = yield* request.send(context, stop, (engine, requestSignal) => {
-          const readNetworks = (): Promise<NetworkNames> => readNetworkNames(engine, requestSignal)
-          const registryAuth = credentials ?? undefined
-          const apply = () =>
-            applyService(engine, { desired, ids, registryAuth, networks: readNetworks }, requestSignal)
-          return retryUntilPortFree(portOwners.get(name), apply, requestSignal)
-        })
+        const send = () =>
+          request.send(context, stop, (engine, requestSignal) => {
+            const readNetworks = (): Promise<NetworkNames> => readNetworkNames(engine, requestSignal)
+            const registryAuth = credentials ?? undefined
+            const apply = () =>
+              applyService(engine, { desired, ids, registryAuth, networks: readNetworks }, requestSignal)
+            return retryUntilPortFree(portOwners.get(name), apply, requestSignal)
+          })
+        const recreate = (network: PendingPlan['networks'][number]) => {
+          waitReasons.set(name, `Waiting for the network ${network.name}`)
+          return retryRequest(
+            context,
+            stop,
+            (engine, each) => createNetwork(engine, network, plan.stack, each),
+            CONNECTION_TIMEOUT_MS,
+          )
+        }
+        const sent = yield* recreateNetworks(
+          [...networks, ...pendingPlan.listedNetworks],
+          send,
+          recreate,
+          stop,
+        )
         if (sent === null) return stoppedBeforeResponse
         const { id, warnings } = sent.value
         // The service can reuse its stored credentials if the image's registry has not changed.
@@ -134,6 +141,7 @@ export function runDeploySteps(
         yield { detail: 'Accepted by Docker', isAccepted: true, log }
         const poller = watchServiceUpdate(id, false, {
           read: sharedRead,
+          withEvidence: true,
           ...(live !== null && { replacedVersion: live.version }),
           ...(sameSpecNames.has(name) && { unchanged: 'Its tasks are in the requested state' }),
         })
@@ -179,10 +187,7 @@ export function runDeploySteps(
   const isRemovedFirst = ({ name }: LiveService): boolean => pendingPlan.removedFirst.has(name)
   const steps = inPhases([
     removed.filter(isRemovedFirst).map(removeServiceStep),
-    [
-      ...networks.map(createNetworkStep),
-      ...(services.some(({ live }) => live === null) ? pendingPlan.listedNetworks.map(checkNetworkStep) : []),
-    ],
+    networks.map(createNetworkStep),
     pendingPlan.objects.filter(({ verb }) => verb !== 'leave').map(applyObjectStep),
     fills.map(fillVolumeStep),
     ...groupInPortOrder(services).map((group) => group.map(applyServiceStep)),

@@ -7,6 +7,7 @@ import {
   watchServiceUpdate,
 } from '../../../core/actions/watchServiceUpdate.ts'
 import type { DesiredService } from '../plan/pendingPlans.ts'
+import { joinEvidence } from '../../../../shared/state/operation.ts'
 
 /** Polls until all services run or one fails. Returns null if no service needs a check. */
 export function watchUnchangedServices(
@@ -25,7 +26,7 @@ export function watchUnchangedServices(
     }
     const plan = followUnchanged(raw, 'Running', isUnattended)
     if (plan.kind !== 'nothing')
-      pending.set(name, watchServiceUpdate(live.id, plan.rollback, { ...plan, read }))
+      pending.set(name, watchServiceUpdate(live.id, plan.rollback, { ...plan, read, withEvidence: true }))
   }
   if (pending.size === 0) return null
   return {
@@ -47,6 +48,7 @@ export function watchUnchangedServices(
           3,
         ),
         log: open.flatMap(({ name, log }) => log.map((line) => `${name}: ${line}`)),
+        evidence: joinEvidence(failed),
         // Each service's poller has its own timeout.
         timeoutMs: Infinity,
       }

@@ -11,12 +11,28 @@ export const pick = <T>(base: T, ours: T, theirs: T, ifBoth: T = theirs): T =>
 
 /** Keeps the comment lines that either side added, and drops those that either side removed. */
 export function mergeComments(base: string, ours: string, theirs: string): string {
-  const linesOf = (text: string): string[] => text.split(/(?<=\n)/)
-  const has = (text: string, line: string): boolean =>
-    linesOf(text).some((each) => each.trim() === line.trim())
-  const kept = linesOf(theirs).filter((line) => line.trim() === '' || has(ours, line) || !has(base, line))
-  const added = linesOf(ours).filter((line) => line.trim() !== '' && !has(base, line) && !has(theirs, line))
-  return pick(base, ours, theirs, [...kept, ...added].join(''))
+  if (ours === base || theirs === base || ours === theirs) return pick(base, ours, theirs)
+  const [before, mine, other] = [keyLines(base), keyLines(ours), keyLines(theirs)]
+  const keys = [...before.keys()]
+  // A removed line still marks the position of the line that replaced it.
+  const withRemoved = (side: Map<string, string>): string[] => mergeOrder(keys, keys, [...side.keys()])
+  return mergeOrder(keys, withRemoved(mine), withRemoved(other))
+    .filter((key) => !before.has(key) || (mine.has(key) && other.has(key)))
+    .map((key) => other.get(key) ?? mine.get(key) ?? '')
+    .map((line, index, all) => (line.endsWith('\n') || index === all.length - 1 ? line : `${line}\n`))
+    .join('')
+}
+
+/** A line's key includes its occurrence, because a block can repeat a line. */
+function keyLines(text: string): Map<string, string> {
+  const counts = new Map<string, number>()
+  const lines = new Map<string, string>()
+  for (const line of text.match(/[^\n]*\n|[^\n]+/g) ?? []) {
+    const count = counts.get(line.trim()) ?? 0
+    counts.set(line.trim(), count + 1)
+    lines.set(`${count} ${line.trim()}`, line)
+  }
+  return lines
 }
 
 export function isReordered(base: readonly string[], keys: readonly string[]): boolean {

@@ -10,6 +10,7 @@ import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { DesiredService } from './pendingPlans.ts'
 import { getPath, listOf, recordOf, textOf, type Json } from '../../../../shared/util/json.ts'
 import type { LiveRevisions } from '../revisions/runningRevisions.ts'
+import { isSystemPath } from '../../../../shared/storage/classifyMount.ts'
 
 const createFinding = (
   severity: PlanFinding['severity'],
@@ -79,21 +80,21 @@ export function findNameConflicts(services: readonly DesiredService[], stack: st
 }
 
 export function findBindMounts(services: readonly DesiredService[]): PlanFinding[] {
-  return services.flatMap(({ name, spec }) => {
-    const paths = listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts'))
-      .filter((mount) => getPath(mount, 'Type') === 'bind')
-      .map((mount) => textOf(getPath(mount, 'Source')))
-    if (paths.length === 0) return []
-    return [
-      createFinding(
-        'note',
-        'plan.bindMount',
-        name,
-        `${name} mounts ${formatList(paths)} from the node it runs on.`,
-        'The path must exist on every node that can run the service. Swarm does not sync its content.',
-      ),
-    ]
-  })
+  const paths = services
+    .flatMap(({ spec }) => listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts')))
+    .filter((mount) => getPath(mount, 'Type') === 'bind')
+    .map((mount) => textOf(getPath(mount, 'Source')))
+    .filter((path) => !isSystemPath(path))
+  if (paths.length === 0) return []
+  return [
+    createFinding(
+      'note',
+      'plan.bindMount',
+      null,
+      `The stack mounts ${formatList([...new Set(paths)], 5)} from its nodes.`,
+      'A path must exist on every node that can run its service. Swarm does not sync the content.',
+    ),
+  ]
 }
 
 /** Finds network aliases that a service shares with a service of another stack. */
@@ -115,22 +116,27 @@ export function findSharedNames(
       ]),
     ),
   })
-  const shared = findDnsNameConflicts(
-    [
-      ...desired.map(({ name, spec }) => toNamedService(name, stack, spec)),
-      ...live.services.flatMap((each) =>
-        stackServiceNames.has(each.name) ? [] : [toNamedService(each.name, each.stack, each.spec)],
-      ),
-    ],
-    idOf,
+  const all = [
+    ...desired.map(({ name, spec }) => toNamedService(name, stack, spec)),
+    ...live.services.flatMap((each) =>
+      stackServiceNames.has(each.name) ? [] : [toNamedService(each.name, each.stack, each.spec)],
+    ),
+  ]
+  const shared = findDnsNameConflicts(all, idOf)
+  const stackOf = new Map(all.map((each) => [each.name, each.stack]))
+  const peers = Map.groupBy(
+    all.flatMap((each) => Object.keys(each.aliases ?? {}).map((network) => `${each.stack} ${idOf(network)}`)),
+    String,
   )
   return shared.flatMap(({ network, name, services }) => {
     const stackService = services.find((each) => stackServiceNames.has(each))
     const others = services.filter((each) => !stackServiceNames.has(each))
     if (stackService === undefined || others.length === 0) return []
+    // A short name is normally called only by other services of the same stack.
+    const hasCaller = services.some((each) => (peers.get(`${stackOf.get(each)} ${network}`)?.length ?? 0) > 1)
     return [
       createFinding(
-        'warning',
+        hasCaller ? 'warning' : 'note',
         'plan.sharedName',
         stackService,
         `On the network ${network}, the name “${name}” also resolves to ${formatList(others)}, so requests may reach the wrong service.`,

@@ -5,7 +5,7 @@ import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts
 import { findMissingExternals, findOlderObjects } from './createDeployPlan.ts'
 import { sampleState } from '../../../../testing/state/samples.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
-import { findModeChanges, findLongNames, findSharedNames } from './planChecks.ts'
+import { findBindMounts, findModeChanges, findLongNames, findSharedNames } from './planChecks.ts'
 import { findPortsInUse } from './findPortsInUse.ts'
 import {
   getAssignedPorts,
@@ -425,7 +425,7 @@ describe('a planned service', () => {
     image: 'web:9',
   })
 
-  it('gets a warning if it shares a network alias with another stack', () => {
+  it('gets a warning about an alias that another stack shares, if a service can call it', () => {
     const template = (target: string) => ({ Networks: [{ Target: target, Aliases: ['db'] }] })
     const blue = {
       id: 'b',
@@ -440,12 +440,27 @@ describe('a planned service', () => {
     expect(findSharedNames([wanted('db', template('common'))], 'green', live)).toMatchObject([
       {
         item: 'green_db',
+        severity: 'note',
         message:
           'On the network common, the name “db” also resolves to blue_db, so requests may reach the wrong service.',
         hint: expect.stringContaining('Use green_db'),
       },
     ])
     expect(findSharedNames([wanted('db', template('other'))], 'green', live)).toEqual([])
+    const caller = wanted('web', { Networks: [{ Target: 'common', Aliases: ['web'] }] })
+    expect(findSharedNames([wanted('db', template('common')), caller], 'green', live)).toMatchObject([
+      { severity: 'warning' },
+    ])
+  })
+
+  it('shares one note about bind mounts with its stack, without system paths', () => {
+    const mounting = (...paths: string[]) =>
+      wanted('web', { ContainerSpec: { Mounts: paths.map((Source) => ({ Type: 'bind', Source })) } })
+    const system = mounting('/etc/localtime', '/var/run/docker.sock')
+    expect(findBindMounts([system])).toEqual([])
+    expect(findBindMounts([system, mounting('/srv/a'), mounting('/srv/a', '/srv/b')])).toMatchObject([
+      { message: 'The stack mounts /srv/a and /srv/b from its nodes.' },
+    ])
   })
 })
 

@@ -10,6 +10,9 @@ import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import type { TemplateAnswers } from '../../../../shared/model/apps/template.ts'
 import { adaptStack } from '../../../core/compose/adaptToSwarm/adaptStack.ts'
 import { digestOf, type Site, type Template } from './template.ts'
+import { withLogLimits } from './logLimits.ts'
+import { pickReachableAddress, toUrlHost } from '../../../../shared/network/reachableAddress.ts'
+import { orderSiteNodes } from './siteNodes.ts'
 
 export interface TemplateTarget {
   readonly nodes: readonly SwarmNode[]
@@ -17,6 +20,8 @@ export interface TemplateTarget {
   readonly services: readonly Pick<Service, 'ports'>[]
   /** Null if the swarm has no Traefik, or if no domain was entered. */
   readonly proxy: Proxy | null
+  /** If true, the services get no log limit, because the limit would replace the cluster's log driver. */
+  readonly hasCustomLogDriver?: boolean | undefined
 }
 
 interface FillOptions {
@@ -33,7 +38,7 @@ interface FillOptions {
 export async function fillTemplate(
   template: Template,
   { stack, answers, previousValues }: FillOptions,
-  { nodes, services, proxy }: TemplateTarget,
+  { nodes, services, proxy, hasCustomLogDriver }: TemplateTarget,
   signal: AbortSignal,
 ): Promise<StackSource> {
   const { entry } = template
@@ -59,16 +64,21 @@ export async function fillTemplate(
     usedPorts.add(free)
     return free
   }
-  const anyNode = node ?? nodes.find(({ role }) => role === 'manager')
+  const reachable = pickReachableAddress(orderSiteNodes(nodes, answers.node), () => true, true)
   const rendered = await template.render(
-    { answers, previousValues, address: anyNode?.address ?? '', freePort },
+    { answers, previousValues, address: toUrlHost(reachable?.address ?? ''), freePort },
     signal,
   )
   const managers = nodes.filter(({ role }) => role === 'manager').map(({ hostname }) => hostname)
   const adapted = adaptStack(rendered.source, stack, {}, rendered.source.env, [], [answers.node], managers, {
     keepsDatabasePorts: true,
   }).source
-  const source = withSites(adapted, stack, rendered.sites, proxy)
+  const source = withSites(
+    hasCustomLogDriver ? adapted : withLogLimits(adapted),
+    stack,
+    rendered.sites,
+    proxy,
+  )
   const storedFields = entry.fields.filter(({ of }) => of !== 'password').map(({ name }) => name)
   // Do not record the template for a Git-based stack, because that stack is updated from its repository.
   if (source.git !== undefined) return source

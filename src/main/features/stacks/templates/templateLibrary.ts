@@ -77,6 +77,7 @@ export const createTemplateLibrary = ({
     return {
       nodes: [...state.nodes.values()],
       services: [...state.services.values()].filter((service) => service.stack !== stack),
+      hasCustomLogDriver: state.info?.hasCustomLogDriver,
       proxy:
         domain === ''
           ? null

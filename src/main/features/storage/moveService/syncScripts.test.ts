@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { LIST_SCRIPT, parseFileList } from './fileList.ts'
-import { FLUSH_SCRIPT, hasContent, hashScript, listBlocks, parseHashes } from './syncScripts.ts'
+import { probeScript, FLUSH_SCRIPT, hasContent, hashScript, listBlocks, parseHashes } from './syncScripts.ts'
 
 let cwd: string
 beforeEach(() => void (cwd = mkdtempSync(join(tmpdir(), 'swarmdeck-scripts-'))))
@@ -38,4 +38,9 @@ test.each([
   ['everything if sync has no -f option', 'sync() { [ $# = 0 ] && echo sync; }', 'sync\n'],
 ])('flushes %s', (_, setup, output) => {
   expect(sh(`${setup}\n${FLUSH_SCRIPT}`)).toBe(output)
+})
+
+test('an image with uutils is not used as a helper', () => {
+  expect(sh(probeScript([]))).toMatch(/ready\n$/)
+  expect(() => sh(`stat() { echo 'stat (uutils coreutils) 0.8.0'; }\n${probeScript([])}`)).toThrow('failed')
 })

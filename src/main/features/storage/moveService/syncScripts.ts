@@ -62,6 +62,8 @@ export const probeScript = (morePrograms: readonly string[]): string => `set -e
 for each in find stat tar md5sum readlink truncate mkdir rm ln chown chmod touch sync du ${morePrograms.join(' ')}; do command -v $each; done
 ${DD} if=/dev/null
 tar -cf /dev/null --numeric-owner --no-recursion .
+# The stat of uutils alters file names that are not UTF-8.
+case $(stat --version 2>&1) in *uutils*) exit 1 ;; esac
 echo ready`
 
 /** A single file is mounted as `volume`, so it is on another file system than the working directory. */

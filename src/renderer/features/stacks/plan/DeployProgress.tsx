@@ -31,6 +31,7 @@ import { serviceReason } from '../../services/serviceColumns.tsx'
 import { FirstVisitNotice } from '../templates/FirstVisitNotice.tsx'
 import { RenameInFileButton, type EditableFiles } from './RenameInFileButton.tsx'
 import classes from './Plan.module.css'
+import { Evidence } from '../../../ui/notice/Evidence.tsx'
 
 export interface DeployProgressProps {
   readonly connectionId: string
@@ -82,6 +83,7 @@ export function DeployProgress(props: DeployProgressProps) {
         >
           {operation.error !== null && <Failure error={operation.error} files={files} />}
           <OperationSteps operation={operation} />
+          <Evidence text={operation.evidence} />
           {operation.steps.length === 0 && <span className={typography.faint}>Starting…</span>}
           {operation.state === 'converged' && lastLogLine?.startsWith('Open http') === true && (
             <p className={classes.open}>
