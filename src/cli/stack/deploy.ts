@@ -140,6 +140,8 @@ async function waitForDeploy(
   }
   const { state, steps, error } = operation
   if (error?.details?.['notStarted']) throw AppError.fromData(error)
+  const links = operation.log.findLast(({ text }) => text.startsWith('Open http'))
+  if (links !== undefined && !options.quiet) terminal.err(links.text)
   const detail = error === null ? operation.detail : `${error.message} ${error.hint}`
   if (state !== 'stopped') return { state, steps, detail }
   if (wasAccepted && canDetach())

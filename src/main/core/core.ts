@@ -13,6 +13,7 @@ import { WakeDetector } from './jobs/wakeDetector.ts'
 import { Clusters, type ClusterObservers } from './state/clusters.ts'
 import { lateBinding } from './lateBinding.ts'
 import { getSshPool } from './ssh/sshPool.ts'
+import { watchNodeAccess } from './nodeConnections/nodeAccess.ts'
 
 export interface Core {
   readonly deps: AppDeps
@@ -71,6 +72,9 @@ export async function openCore(
     new AllNodeConnections({ clusters, store, openHost: open, transportDeps }),
   )
   const stopConnecting = deps.isOneShot ? () => {} : connectNodes(clusters, nodeConnections)
+  const stopWatchingAccess = watchNodeAccess(clusters, nodeConnections, transportDeps, (id, accessOf) =>
+    clusters.get(id).feed.setNodeAccess(accessOf),
+  )
   return {
     deps,
     self: { via: deps.host, user: deps.user },
@@ -84,6 +88,7 @@ export async function openCore(
     close: () => {
       wake.close()
       stopConnecting()
+      stopWatchingAccess()
       return Promise.all([nodeConnections.close(), clusters.close()]).finally(() =>
         getSshPool(transportDeps).close(),
       )

@@ -14,6 +14,7 @@ import {
 } from '../model/apps/app.ts'
 import type { SwarmNode } from '../model/swarm/node.ts'
 import type { Service } from '../model/swarm/service.ts'
+import type { Task } from '../model/swarm/task.ts'
 import { publishedPortUrl } from '../network/publishedPortUrl.ts'
 import { isDatabasePort } from '../databases/databasePorts.ts'
 import { labelKeyOf } from '../swarm/constraintMatch.ts'
@@ -179,7 +180,12 @@ export function pendingCommits(
   return deployed === -1 ? recent : recent.slice(0, Math.max(deployed, 1))
 }
 
-export function appsOf(serviceList: Iterable<Service>, nodes: Iterable<SwarmNode>): App[] {
+/** @param getTasks needed for the URL of an app whose port is in host mode */
+export function appsOf(
+  serviceList: Iterable<Service>,
+  nodes: Iterable<SwarmNode>,
+  getTasks?: (serviceId: string) => readonly Task[] | undefined,
+): App[] {
   const services = [...serviceList]
   const canaries = new Map(
     services.flatMap((service): [string, { service: Service; record: CanaryRecord }][] => {
@@ -216,12 +222,15 @@ export function appsOf(serviceList: Iterable<Service>, nodes: Iterable<SwarmNode
       const route = readAppAddress(name, labels)
       const isSecure = labels[`traefik.http.routers.${name}.tls`] === 'true'
       const port = ports.find(({ target }) => !isDatabasePort({ image: '', labels }, target))
+      const tasks = port?.mode === 'host' ? getTasks?.(id) : undefined
+      const runsOn =
+        tasks && new Set(tasks.flatMap(({ phase, nodeId }) => (phase === 'running' && nodeId) || []))
       const url =
         route !== null
           ? `${isSecure ? 'https' : 'http'}://${route.domains[0]}${route.path}`
           : port === undefined
             ? null
-            : (publishedPortUrl(port, allNodes)?.url ?? null)
+            : (publishedPortUrl(port, allNodes, runsOn)?.url ?? null)
       const preview = readPreviewMark(labels)
       const live = { serviceId: id, current: image, url, running, desired, next: canaryOf(service) }
       return [{ ...appRecord, ...live, name, ...(preview && { preview }) }]

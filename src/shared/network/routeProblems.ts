@@ -47,6 +47,10 @@ export interface RouteProblem {
   readonly fix: ServiceEdit | null
 }
 
+/** @param router in lowercase */
+export const breaksRouter = ({ routers }: RouteProblem, router: string | null): boolean =>
+  routers.some((name) => name.toLowerCase() === router)
+
 type Networks = ReadonlyMap<string, Pick<Network, 'name' | 'driver'>>
 
 interface Context {

@@ -277,6 +277,10 @@ export class ClusterFeed {
     this.#store.setCheckResults(changes)
   }
 
+  setNodeAccess(accessOf: FeedSnapshot['accessOf']): void {
+    this.#store.setNodeAccess(accessOf)
+  }
+
   setDataFacts(changes: Partial<DataFacts>): void {
     this.#store.setDataFacts(changes)
   }

@@ -38,8 +38,10 @@ export function appsHandlers({
   secrets,
 }: AppsDeps): Handlers['apps'] {
   const list = async (connectionId: string, signal: AbortSignal): Promise<App[]> => {
-    const { services, nodes } = await clusters.get(connectionId).feed.synced(signal)
-    return appsOf(services.values(), nodes.values())
+    const { services, nodes, tasks } = await clusters.get(connectionId).feed.synced(signal)
+    return appsOf(services.values(), nodes.values(), (id) =>
+      [...tasks.values()].filter(({ serviceId }) => serviceId === id),
+    )
   }
   const getApp = async (connectionId: string, name: string, signal: AbortSignal): Promise<App> => {
     const found = (await list(connectionId, signal)).find((each) => each.name === name)

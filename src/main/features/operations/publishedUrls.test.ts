@@ -40,3 +40,23 @@ it('returns null for a service without ports, and for actions other than deploys
     describePublishedUrls({ ...deploy, action: { kind: 'stack.remove', stack: 'shop', volumes: [] } }, state),
   ).toBeNull()
 })
+
+it('omits a route that Traefik ignores', () => {
+  const describeWith = (more: Record<string, string>) => {
+    const labels = { 'traefik.enable': 'true', 'traefik.http.routers.Web.rule': 'Host(`shop.test`)', ...more }
+    const web = sampleService({ id: 'w', name: 'shop_web', stack: 'shop', labels, networks: ['proxy'] })
+    const traefik = sampleService({
+      id: 't',
+      name: 'proxy',
+      stack: null,
+      image: 'traefik:v3.5',
+      ports: [port(8000)],
+      networks: ['proxy'],
+    })
+    return describePublishedUrls(deploy, sampleState({ nodes, services: [web, traefik] }))
+  }
+  expect(describeWith({})).toBeNull()
+  expect(describeWith({ 'traefik.http.services.web.loadbalancer.server.port': '80' })).toBe(
+    'Open http://shop.test:8000',
+  )
+})

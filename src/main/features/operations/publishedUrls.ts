@@ -2,11 +2,11 @@
 import type { Action } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
 import { publishedPortUrl } from '../../../shared/network/publishedPortUrl.ts'
-import { findRoutes } from '../../../shared/network/siteCheckUrls.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { findNodesWithoutMesh } from '../../core/state/health/routingMesh.ts'
 import { isDatabasePort } from '../../../shared/databases/databasePorts.ts'
+import { findRouteUrls } from '../../core/state/findRouteUrls.ts'
 
 const DEPLOY_ACTIONS: ReadonlySet<Action['kind']> = new Set<Action['kind']>([
   'service.create',
@@ -42,6 +42,6 @@ export function describePublishedUrls(
         : `${address.url} (${deployed.length === 1 ? '' : `${name}, `}${address.node})`
     })
   })
-  const urls = [...deployed.flatMap((service) => findRoutes(service).map(({ url }) => url)), ...portUrls]
+  const urls = [...findRouteUrls(deployed, state), ...portUrls]
   return urls.length === 0 ? null : `Open ${formatList(urls, MAX_URLS)}`
 }

@@ -21,8 +21,6 @@ import { isAnsweredByProxy, readRouterOptions } from './routerOptions.ts'
 export interface CheckTools {
   readonly engine: (signal: AbortSignal) => Promise<Engine>
   readonly host: (nodeId: string, signal: AbortSignal) => Promise<Host>
-  /** Returns the IP addresses that Swarmdeck uses for SSH, by node ID. */
-  readonly sshAddresses: () => Promise<ReadonlyMap<string, string>>
   /**
    * Sends a request to the site. If `at` is set, it connects to that address instead of resolving the
    * hostname.
@@ -72,7 +70,7 @@ export async function requestSite(
   const isUnresolved =
     probe.kind === 'noRecord' && (lastAddress ?? UNRESOLVED) === UNRESOLVED && target.proxy !== undefined
   if (isUnresolved) {
-    const { proxy } = describeSite(target, state, await tools.sshAddresses().catch(() => null))
+    const { proxy } = describeSite(target, state)
     const node = pickPublicNode(proxy?.nodes ?? [])
     const direct = node && (await tools.probe(target, signal, getPublicAddress(node) ?? node.address))
     if (direct !== undefined && (hasResponded(direct) || direct.kind === 'stalled')) probe = direct
@@ -103,11 +101,8 @@ export async function checkSite(
   // If the site works while the Traefik service is stopped, another proxy must be serving the site. Ignore
   // Traefik in that case.
   const proxy = works && target.proxy?.running === 0 ? undefined : target.proxy
-  const isKnownAddress =
-    !isUnresolved && (works || [...state.nodes.values()].some(({ address }) => address === response?.address))
-  const sshAddresses = isKnownAddress ? null : await tools.sshAddresses().catch(() => null)
   const site = {
-    ...describeSite({ ...target, proxy }, state, sshAddresses),
+    ...describeSite({ ...target, proxy }, state),
     workingAddress,
     isUnresolved,
     isAnsweredByProxy: isAnsweredByProxy(probe, target, state),
@@ -196,13 +191,9 @@ export function findAppSite(app: App, domain: string | undefined, state: Cluster
   }
 }
 
-function describeSite(
-  target: CheckedSite,
-  { nodes, tasks }: ClusterState,
-  sshAddresses: ReadonlyMap<string, string> | null,
-): Site {
+function describeSite(target: CheckedSite, { nodes, tasks }: ClusterState): Site {
   const { url, router, service, proxy: traefik, problem, appPort } = target
-  const all = [...nodes.values()].map((node) => ({ ...node, sshAddress: sshAddresses?.get(node.id) }))
+  const all = [...nodes.values()].map((node) => ({ ...node, sshAddress: node.access?.address }))
   const traefikNodeIds = findRunningNodes(tasks, traefik?.id)
   // Traefik is reachable on every node if its ports use the routing mesh. Assume the same if Traefik's tasks
   // are not loaded yet, which can happen in a large swarm.

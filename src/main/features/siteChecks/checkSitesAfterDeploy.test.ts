@@ -79,7 +79,6 @@ async function deploy({
         probe: async ({ url }) => (convergedAt === null ? before : respond(seconds(), url)),
         engine: unavailable,
         host: unavailable,
-        sshAddresses: unavailable,
       },
       readRefreshDelayMs: async () => refreshMs,
       isReachable: async () => !isOffline,

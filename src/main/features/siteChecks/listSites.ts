@@ -2,7 +2,7 @@
 import { readCanaryRecord } from '../../../shared/apps/appStateLabels.ts'
 import { isTraefik } from '../../../shared/network/proxyService.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
-import { findRouteProblems, type RouteProblem } from '../../../shared/network/routeProblems.ts'
+import { breaksRouter, findRouteProblems, type RouteProblem } from '../../../shared/network/routeProblems.ts'
 import {
   CHECK_LABEL,
   findSiteTargets,
@@ -45,9 +45,6 @@ export function findProxyOf(service: Service, services: ClusterState['services']
 }
 
 const targetsOf = memoize((service: Service, proxy: Service | undefined) => findSiteTargets(service, proxy))
-
-const breaksRouter = ({ routers }: RouteProblem, router: string | null): boolean =>
-  routers.some((name) => name.toLowerCase() === router)
 
 export const listSites = ({ services, networks }: Pick<ClusterState, 'services' | 'networks'>) =>
   collectSites(services, networks)

@@ -72,7 +72,7 @@ export interface ProbeOptions {
 export const resolveLocally = (host: string) => lookup(host, { order: 'ipv4first' })
 
 /** Returns null if the lookup times out. */
-export const resolveWithTimeout = (host: string, resolve: ProbeOptions['resolve'] = resolveLocally) =>
+const resolveWithTimeout = (host: string, resolve: ProbeOptions['resolve'] = resolveLocally) =>
   Promise.race([resolve(host), once(AbortSignal.timeout(TIMEOUT_MS), 'abort').then(() => null)])
 
 /** Whether the site responded without a server error. */

@@ -6,7 +6,6 @@ import { resolveSshRoute } from '../../core/ssh/sshRoute.ts'
 import type { CheckTools } from './checkSite.ts'
 import { probeSite } from './probeSite.ts'
 import { probeThroughSsh } from './probeThroughSsh.ts'
-import { findSshAddresses } from './findSshAddresses.ts'
 
 export function createCheckTools(core: Core, id: string): CheckTools {
   const { deps, clusters, nodeConnections, transportDeps } = core
@@ -20,7 +19,6 @@ export function createCheckTools(core: Core, id: string): CheckTools {
   return {
     engine: (signal) => clusters.engine(id, signal),
     host: (nodeId, signal) => nodeConnections.hostUnlessRefused(id, nodeId, signal),
-    sshAddresses: () => findSshAddresses(core, id),
     probe: async (site, signal, address) => {
       const { demo, endpoint } = clusters.connection(id)
       if (demo) return probeDemoSite(site, clusters.snapshot(id)?.info?.nodeAddress ?? '')

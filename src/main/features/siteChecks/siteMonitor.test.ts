@@ -70,13 +70,7 @@ function startMonitor(
     workingAddresses: { read: () => ({ ...saved }), write: (next) => void Object.assign(saved, next) },
     isReachable: async () => network.isOnline,
     check: (site, history) =>
-      checkSite(
-        site,
-        state,
-        { probe, engine: unavailable, host: unavailable, sshAddresses: unavailable },
-        signal,
-        history,
-      ),
+      checkSite(site, state, { probe, engine: unavailable, host: unavailable }, signal, history),
   })
   const read = () => ({ ...state, sites: sites.map((site) => monitor.describe(site)) })
   const respond = async (result: ProbeResult, seconds = 120) => {

@@ -29,8 +29,8 @@ import { HealthProblemNotice } from '../actions/HealthProblemNotice.tsx'
 
 export function AppPage() {
   const { app: name = '', tab } = useParams()
-  const { connection, services, nodes } = useCluster()
-  const app = appsOf(services, nodes).find((each) => each.name === name)
+  const { connection, services, nodes, tasksByService } = useCluster()
+  const app = appsOf(services, nodes, (id) => tasksByService.get(id)).find((each) => each.name === name)
   const service = services.find(({ id }) => id === app?.serviceId)
   const builds = useAppBuilds()
   const deploy = useLatestOperation(name, 'app.deploy')

@@ -40,7 +40,7 @@ const facets: readonly Facet<AppRow>[] = [
 ]
 
 export function AppsPage() {
-  const { connection, services, nodes } = useCluster()
+  const { connection, services, nodes, tasksByService } = useCluster()
   const commits = useAppCommits()
   const builds = useAppBuilds()
   const operations = useOperations()
@@ -52,7 +52,10 @@ export function AppsPage() {
       ),
     [operations, connection.id],
   )
-  const apps = useMemo(() => appsOf(services, nodes), [services, nodes])
+  const apps = useMemo(
+    () => appsOf(services, nodes, (id) => tasksByService.get(id)),
+    [services, nodes, tasksByService],
+  )
   const rows = useMemo(() => {
     const byId = new Map(services.map((service) => [service.id, service]))
     const commitsByApp = new Map(commits.map((each) => [each.app, each]))

@@ -34,22 +34,20 @@ it('offers a port forward if the cluster is behind a jump host', async () => {
   const web = service({
     ports: [80, 81].map((target) => ({ published: 8000 + target, target, protocol: 'tcp', mode: 'ingress' })),
   })
-  const login = { user: 'ann', auth: { kind: 'auto' } }
-  const through = (...hosts: string[]) =>
-    connection({
-      endpoint: endpoint.parse({
-        kind: 'ssh',
-        host: 'node1.invalid',
-        ...login,
-        jump: hosts.map((host) => ({ host, ...login })),
-      }),
-    })
+  const ssh = endpoint.parse({ kind: 'ssh', host: 'prod', user: 'ann', auth: { kind: 'auto' } })
+  const createNodes = (isDirect: boolean) => [
+    node({ address: '10.0.0.1', access: { address: '10.0.0.1', isDirect } }),
+  ]
   const view = renderCluster(<PortLinks services={[web]} />, {
-    snapshot: { connection: through(), nodes: [node()], tasksByService: new Map([[web.id, [task()]]]) },
+    snapshot: {
+      connection: connection({ endpoint: ssh }),
+      nodes: createNodes(true),
+      tasksByService: new Map([[web.id, [task()]]]),
+    },
     answers: { 'forwards.ports': () => [] },
   })
   expect(screen.queryByRole('button', { name: /through SSH/ })).toBeNull()
-  view.setSnapshot({ connection: through('bastion.invalid') })
+  view.setSnapshot({ nodes: createNodes(false) })
   await userEvent.click(screen.getByRole('button', { name: /through SSH: port 81/ }))
   expect(await screen.findByRole('combobox', { name: 'Port in the container' })).toHaveValue('81')
 })

@@ -19,9 +19,7 @@ const MAX_PORTS = 6
 
 export function PortLinks({ services, nameOf }: PortLinksProps) {
   const { connection, nodes, tasksByService } = useCluster()
-  const { endpoint } = connection
-  // Offer SSH port forwarding for nodes behind a jump host, which the browser usually cannot reach.
-  const canForwardPort = useDisabledReason() === null && endpoint.kind === 'ssh' && endpoint.jump.length > 0
+  const canForwardPort = useDisabledReason() === null && connection.endpoint.kind === 'ssh'
   const ports = services.flatMap((service) => {
     const running = (tasksByService.get(service.id) ?? []).filter(({ phase }) => phase === 'running')
     const runningNodeIds = new Set(running.flatMap(({ nodeId }) => nodeId ?? []))
@@ -46,7 +44,7 @@ export function PortLinks({ services, nameOf }: PortLinksProps) {
                 {link.node}:{port.published}
               </a>{' '}
               to {port.target}/{port.protocol}, {port.mode}
-              {canForwardPort && running.length > 0 && (
+              {canForwardPort && !link.isReachable && running.length > 0 && (
                 <>
                   {', '}
                   <Anchor

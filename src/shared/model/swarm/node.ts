@@ -5,6 +5,14 @@ export const nodeState = z.enum(['ready', 'down', 'disconnected', 'unknown'])
 export const availability = z.enum(['active', 'pause', 'drain'])
 export type Availability = z.infer<typeof availability>
 
+/** The IP address at which Swarmdeck connects to a node. Behind NAT, Docker does not know this address. */
+const nodeAccess = z.object({
+  address: z.string(),
+  /** False behind a jump host or a proxy command. */
+  isDirect: z.boolean(),
+})
+export type NodeAccess = z.infer<typeof nodeAccess>
+
 export const swarmNode = z.object({
   id: z.string(),
   /**
@@ -18,6 +26,7 @@ export const swarmNode = z.object({
   /** Docker's status message, such as `heartbeat failure`. */
   message: z.string(),
   address: z.string(),
+  access: nodeAccess.optional(),
   manager: z
     .object({
       leader: z.boolean(),

@@ -1,6 +1,6 @@
 // Pure functions that apply a poll result to a snapshot and return the next snapshot.
 import type { Network } from '../../../../shared/model/swarm/network.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import type { NodeAccess, SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { localData, type Service } from '../../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'
 import { clusterTime, countStates, selectRetainedTasks, type ClusterState } from '../clusterState.ts'
@@ -16,10 +16,22 @@ export interface FeedSnapshot {
   readonly tasksOf: ReadonlyMap<string, readonly Task[]>
   /** Unexpected task exits by service id, including tasks that Docker has since pruned. */
   readonly exitsOf: ReadonlyMap<string, Exits>
+  /** The source of `SwarmNode.access`, by node id. */
+  readonly accessOf?: ReadonlyMap<string, NodeAccess> | undefined
 }
 
-export const withNodes = (snapshot: FeedSnapshot, nodes: readonly SwarmNode[]): FeedSnapshot =>
-  withState(snapshot, { nodes: reuseMapById(snapshot.state.nodes, nodes) })
+export function withNodes(snapshot: FeedSnapshot, nodes: readonly SwarmNode[]): FeedSnapshot {
+  const completed = nodes.map(({ access: _, ...node }) => {
+    const access = snapshot.accessOf?.get(node.id)
+    return access === undefined ? node : { ...node, access }
+  })
+  return withState(snapshot, { nodes: reuseMapById(snapshot.state.nodes, completed) })
+}
+
+export const withNodeAccess = (snapshot: FeedSnapshot, accessOf: FeedSnapshot['accessOf']): FeedSnapshot =>
+  snapshot.accessOf === accessOf
+    ? snapshot
+    : withNodes({ ...snapshot, accessOf }, [...snapshot.state.nodes.values()])
 
 export const withNetworks = (snapshot: FeedSnapshot, networks: readonly Network[]): FeedSnapshot =>
   withState(snapshot, { networks: reuseMapById(snapshot.state.networks, networks) })

@@ -5,7 +5,7 @@ import type { ClusterChange } from '../../../../shared/state/cluster.ts'
 import { emptyClusterState, type ClusterState } from '../clusterState.ts'
 import { noDataFacts, type DataFacts } from '../health/dataFacts.ts'
 import { diffStates, toResetChange } from './clusterChanges.ts'
-import { withDataFacts, type FeedSnapshot } from './feedSnapshot.ts'
+import { withDataFacts, withNodeAccess, type FeedSnapshot } from './feedSnapshot.ts'
 
 /** The parts of the state that come from Swarmdeck's own checks instead of from Docker. */
 export type CheckResults = Pick<
@@ -28,6 +28,7 @@ export class SnapshotStore {
     backups: null,
   }
   #dataFacts = noDataFacts
+  #accessOf: FeedSnapshot['accessOf']
 
   constructor(link: LinkState) {
     this.#snapshot = { state: emptyClusterState(link), tasksOf: new Map(), exitsOf: new Map() }
@@ -69,6 +70,11 @@ export class SnapshotStore {
     this.publish(this.#snapshot)
   }
 
+  setNodeAccess(accessOf: FeedSnapshot['accessOf']): void {
+    this.#accessOf = accessOf
+    this.publish(this.#snapshot)
+  }
+
   update(changes: Partial<ClusterState>): void {
     this.publish({ ...this.#snapshot, state: { ...this.state, ...changes } })
   }
@@ -81,7 +87,7 @@ export class SnapshotStore {
   /** @param isReset if true, watchers receive the full state instead of the difference */
   publish(snapshot: FeedSnapshot, isReset = false): void {
     const before = this.#snapshot
-    const next = withDataFacts(snapshot, this.#dataFacts, Date.now())
+    const next = withDataFacts(withNodeAccess(snapshot, this.#accessOf), this.#dataFacts, Date.now())
     this.#snapshot = next
     const change = isReset ? toResetChange(next.state) : diffStates(before.state, next.state)
     if (change === null && before.tasksOf === next.tasksOf) return

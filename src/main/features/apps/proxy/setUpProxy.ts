@@ -32,6 +32,7 @@ import { readService, type RawSpec } from '../../../core/state/read/rawService.t
 import { createNetwork } from '../../networks/index.ts'
 import { updateServiceSpec, createService } from '../../services/index.ts'
 import { inspectNodes } from '../../stacks/index.ts'
+import { pickReachableAddress } from '../../../../shared/network/reachableAddress.ts'
 
 type SetUpProxy = ActionOf<'app.proxy'>
 
@@ -159,7 +160,7 @@ export async function previewProxy(
         ? consequence(
             'busy',
             `${proxyVersion} will start on ${node.hostname} and use ports 80 and 443.`,
-            `Point your domains at ${node.address}, or at the public address that forwards to it.`,
+            `Point your domains at ${(pickReachableAddress([node]) ?? node).address}, or at the public address that forwards to it.`,
           )
         : consequence('busy', 'Traefik will restart, so domains will be unavailable for a few seconds.'),
       ...(isChangingNode

@@ -2,12 +2,13 @@
 import type { Service } from '../../../../shared/model/swarm/service.ts'
 import { UNCHECKED_FIRST_VISIT, type StackFirstVisit } from '../../../../shared/model/apps/template.ts'
 import { publishedPortUrl } from '../../../../shared/network/publishedPortUrl.ts'
-import { findRoutes } from '../../../../shared/network/siteCheckUrls.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
 import type { TemplateOrigin, Template } from './template.ts'
 import { isDatabasePort } from '../../../../shared/databases/databasePorts.ts'
 import { findRunningNodes } from '../../../core/state/findRunningNodes.ts'
+import { findRouteUrls } from '../../../core/state/findRouteUrls.ts'
+import { orderSiteNodes } from './siteNodes.ts'
 
 /**
  * Returns the template settings of the last successful deploy, because a failed deploy may never have applied
@@ -32,23 +33,24 @@ export function describeFirstVisit(
   stack: string,
   origin: TemplateOrigin,
   template: Template | undefined,
-  state: Pick<ClusterState, 'services' | 'nodes' | 'tasks'>,
+  state: Pick<ClusterState, 'services' | 'nodes' | 'tasks' | 'networks'>,
 ): StackFirstVisit {
   const services = [...state.services.values()].filter((service) => service.stack === stack)
   // For a built-in template, link only to the web port, not to ports such as SSH or DNS.
   const isWebPort = ({ name }: Service, target: number): boolean =>
     template === undefined ||
     (name === `${stack}_${template.site?.service}` && target === template.site?.port)
+  const nodes = orderSiteNodes(state.nodes.values(), origin.answers.node)
   const portUrls = services.flatMap((service) =>
     service.ports
       .filter(({ target }) => isWebPort(service, target) && !isDatabasePort(service, target))
       .flatMap((port) => {
         const runsOn = port.mode === 'host' ? findRunningNodes(state.tasks, service.id) : null
-        return publishedPortUrl(port, state.nodes.values(), runsOn)?.url ?? []
+        return publishedPortUrl(port, nodes, runsOn)?.url ?? []
       }),
   )
   return {
     ...(template?.firstVisitOf?.(origin) ?? UNCHECKED_FIRST_VISIT),
-    urls: [...services.flatMap((service) => findRoutes(service).map(({ url }) => url)), ...portUrls],
+    urls: [...findRouteUrls(services, state), ...portUrls],
   }
 }

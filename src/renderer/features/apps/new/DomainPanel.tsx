@@ -15,6 +15,7 @@ import { Panel } from '../../../ui/page/Panel.tsx'
 import { StatusLabel } from '../../../ui/status/StatusLabel.tsx'
 import classes from './NewApp.module.css'
 import type { Edits } from './newAppForm.ts'
+import { pickReachableAddress } from '../../../../shared/network/reachableAddress.ts'
 
 export interface DomainPanelProps {
   readonly domain: string
@@ -142,7 +143,9 @@ export function DnsStatus({ domain, entry }: { readonly domain: string; readonly
   }).data
   if (!isDomain || dns === undefined) return null
   const matchingNodes = nodes.filter(
-    ({ address, hostname }) => dns.addresses.includes(address) && (entry === null || hostname === entry),
+    ({ address, access, hostname }) =>
+      dns.addresses.some((each) => each === address || each === access?.address) &&
+      (entry === null || hostname === entry),
   )
   if (matchingNodes.length > 0)
     return (
@@ -153,14 +156,18 @@ export function DnsStatus({ domain, entry }: { readonly domain: string; readonly
           : formatList(matchingNodes.map(({ hostname }) => hostname))}
       </StatusLabel>
     )
-  const targetNode = nodes.find(({ hostname }) => entry === null || hostname === entry)
-  const record = `${domain} A ${targetNode?.address ?? ''}`
+  const target = pickReachableAddress(
+    nodes,
+    ({ hostname }) => entry === null || hostname === entry,
+    entry === null,
+  )
+  const record = `${domain} ${target?.address.includes(':') ? 'AAAA' : 'A'} ${target?.address ?? ''}`
   return (
     <div>
       <StatusLabel status="warn">
         {dns.addresses.length === 0
           ? 'No DNS record yet'
-          : `DNS points to ${formatList(dns.addresses)}, not directly to ${targetNode?.hostname ?? 'this swarm'}`}
+          : `DNS points to ${formatList(dns.addresses)}, not directly to ${target?.node.hostname ?? 'this swarm'}`}
       </StatusLabel>
       <div className={classes.record}>
         <code>{record}</code>
