@@ -7,11 +7,8 @@ export interface Engine {
   readonly engineVersion: string
   /** The maximum number of concurrent requests and streams. Unlimited if omitted. */
   readonly maxSockets?: number
-  /**
-   * Returns true if opening another terminal would still leave enough sockets for API requests. If this
-   * function is omitted, there is no limit.
-   */
-  readonly hasCapacity?: () => boolean
+  /** Whether this many more terminals would leave enough SSH sessions for other work. Unlimited if omitted. */
+  readonly hasCapacity?: (count: number) => boolean
   /** Called before each request that changes something. It may replace the request, or throw to refuse it. */
   readonly intercept?: (request: EngineRequest, signal: AbortSignal) => Promise<EngineRequest>
 }

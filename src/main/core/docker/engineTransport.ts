@@ -40,6 +40,8 @@ export interface EngineTransport {
   readonly certificateUntil?: () => string | null
   /** The maximum number of open sockets, not counting the ping socket. */
   readonly maxSockets?: number
+  /** With `maxSockets`, the number of terminals that may be open in addition. */
+  readonly maxTerminals?: () => number
   /** With `maxSockets`, registers a function that closes one idle socket. Returns an unsubscribe function. */
   onSocketsScarce?(closeIdle: () => boolean): () => void
   bytesRead(): number
@@ -66,7 +68,8 @@ export async function createEngineLink(transport: EngineTransport, signal: Abort
         apiVersion,
         engineVersion,
         ...(transport.maxSockets === undefined ? {} : { maxSockets: transport.maxSockets }),
-        hasCapacity: () => agent.hasCapacity,
+        hasCapacity: (count) =>
+          !isLimited || agent.upgradedCount + count <= (transport.maxTerminals?.() ?? Infinity),
       },
       via: transport.via,
       certificateUntil: transport.certificateUntil?.() ?? null,

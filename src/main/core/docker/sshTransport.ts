@@ -95,6 +95,11 @@ export class SshLink {
     return () => void this.#group.idleClosers.delete(closeIdle)
   }
 
+  /** See `SessionGroup.maxTerminals`. */
+  get maxTerminals(): number {
+    return this.#group.maxTerminals
+  }
+
   get hostKey(): HostKey {
     return this.#session.hostKey
   }

@@ -23,18 +23,17 @@ function upgrade(agent: TransportAgent): Promise<Duplex> {
   return new Promise((resolve) => request.once('upgrade', (_response, socket) => resolve(socket)))
 }
 
-test('an upgraded socket marks the agent as in use and counts toward the socket limit', async () => {
+test('an upgraded socket marks the agent as in use and leaves all sockets for requests', async () => {
   const server = http.createServer((_request, response) => response.end('ok'))
   server.on('upgrade', (_request, socket) =>
     socket.write('HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n'),
   )
   const agent = await createAgent(server)
   const first = await upgrade(agent)
-  expect([agent.inUse, agent.hasCapacity, agent.maxSockets]).toEqual([true, true, 3])
   await upgrade(agent)
-  expect([agent.hasCapacity, agent.maxSockets]).toEqual([false, 2])
+  expect([agent.inUse, agent.upgradedCount, agent.maxSockets]).toEqual([true, 2, 4])
   first.destroy()
-  await vi.waitFor(() => expect([agent.hasCapacity, agent.maxSockets]).toEqual([true, 3]))
+  await vi.waitFor(() => expect(agent.upgradedCount).toBe(1))
   agent.destroy()
   await vi.waitFor(() => expect(agent.inUse).toBe(false))
   server.close()

@@ -17,8 +17,6 @@ export type Dial = () => Duplex
 const QUEUE_CHECK_INTERVAL_MS = 200
 /** Timeout for a request that is waiting for a free socket. */
 const MAX_QUEUE_WAIT_MS = 8000
-/** The number of sockets reserved for API requests, which terminals cannot use. */
-const RESERVED_REQUEST_SOCKETS = 2
 
 /**
  * All sockets come from `dial`, regardless of the request's host. Requests over the `maxSockets` limit wait
@@ -47,9 +45,9 @@ export class TransportAgent extends http.Agent {
     return this.#upgradedSockets.size > 0 || Object.keys(this.sockets).length > 0
   }
 
-  /** Whether enough sockets would remain for API requests if another terminal were opened. */
-  get hasCapacity(): boolean {
-    return this.maxSockets > RESERVED_REQUEST_SOCKETS
+  /** These sockets do not count toward `maxSockets`. */
+  get upgradedCount(): number {
+    return this.#upgradedSockets.size
   }
 
   // docker-modem does not listen for errors on a response, so it would wait forever for a truncated response
@@ -77,7 +75,6 @@ export class TransportAgent extends http.Agent {
     // After a response ends, Node leaves the socket without an error listener until the socket is back in the
     // pool. Add a permanent listener, so that an abort during that gap does not cause an uncaught exception.
     socket.on('error', () => {})
-    // Node stops counting a socket after an HTTP upgrade. Track it here, so that `maxSockets` is not exceeded.
     socket.once('agentRemove', () => this.#trackUpgraded(socket))
     return socket
   }
@@ -85,11 +82,7 @@ export class TransportAgent extends http.Agent {
   #trackUpgraded(socket: Duplex): void {
     if (socket.destroyed) return
     this.#upgradedSockets.add(socket)
-    this.maxSockets -= 1
-    socket.once('close', () => {
-      this.#upgradedSockets.delete(socket)
-      this.maxSockets += 1
-    })
+    socket.once('close', () => this.#upgradedSockets.delete(socket))
   }
 
   /**
@@ -183,8 +176,9 @@ function destroyThis(this: Duplex): void {
   this.destroy()
 }
 
-const busyHint =
-  'Close a log view or another live view. To remove the limit on open SSH channels, allow stream-local forwarding in sshd_config on the server.'
+export const SESSION_LIMIT_HINT =
+  'The limit does not apply if the SSH user is in the docker group and sshd allows stream-local forwarding.'
+const busyHint = `Close a log view or another live view. ${SESSION_LIMIT_HINT}`
 
 function failRequest(request: http.ClientRequest, error: Error): void {
   request.destroy()

@@ -23,6 +23,7 @@ import type { HostTerminal } from './host.ts'
 /**
  * sshd allows 10 sessions per connection (MaxSessions). Swarmdeck uses up to 5 for scripts, 1 for a
  * long-running script, 3 for Docker requests over `docker system dial-stdio`, and 1 to ping Docker.
+ * Container terminals come on top, and `SessionGroup` adds a connection if they do not fit.
  */
 const MAX_SCRIPTS = 5
 const MAX_LONG_RUNNING_SCRIPTS = 1

@@ -13,6 +13,10 @@ export class CommandSlots {
     this.#limit = limit
   }
 
+  get limit(): number {
+    return this.#limit
+  }
+
   get isFull(): boolean {
     return this.#starting + this.#running >= this.#limit
   }

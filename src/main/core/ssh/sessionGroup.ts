@@ -6,6 +6,9 @@ import type { Channel, HopClient } from './hopClient.ts'
 import type { SshSession } from './sshSession.ts'
 
 const MAX_CONNECTIONS = 4
+const DEFAULT_MAX_SESSIONS = 10
+/** The other sessions are for pings, events, metrics, logs, scripts and requests. */
+const TERMINAL_SHARE = 1 / 4
 const POLL_INTERVAL_MS = 50
 /** Gives a closed command time to exit before another is closed. */
 const CLOSE_IDLE_INTERVAL_MS = 500
@@ -30,6 +33,13 @@ export class SessionGroup {
     this.#name = name
     this.#open = first.interaction === 'prompt' ? null : open
     this.#add(first)
+  }
+
+  /** The number of sessions that container terminals may hold. */
+  get maxTerminals(): number {
+    const perConnection = Math.min(DEFAULT_MAX_SESSIONS, ...this.#sessions.map(({ slots }) => slots.limit))
+    const connections = this.#open === null ? 1 : MAX_CONNECTIONS
+    return Math.max(1, Math.floor(perConnection * connections * TERMINAL_SHARE))
   }
 
   pollCongestion(): number {

@@ -22,7 +22,8 @@ export function createDebugBackend(
     start: async (handshakeToken, shell, size, signal) => {
       try {
         const engine = await (await getHost(signal)).engine(signal)
-        assertCapacity(engine)
+        // One session keeps the container alive, and the other runs the shell.
+        assertCapacity(engine, 2)
         const { id, taskUser, release } = await startDebugContainer(engine, container, logins, signal)
         started = { backend: createContainerBackend(getHost, id, user || taskUser, name), release }
         const pty = await started.backend.start(handshakeToken, shell, size, signal)

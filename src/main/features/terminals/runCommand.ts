@@ -3,7 +3,6 @@
 import { randomBytes } from 'node:crypto'
 import type { Duplex } from 'node:stream'
 import type { ExecAction } from '../../../shared/actions/exec.ts'
-import { AppError } from '../../../shared/errors.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -13,7 +12,7 @@ import { toAppError } from '../../core/docker/toAppError.ts'
 import { createExec } from '../../core/docker/api/containers.ts'
 import { orNull } from '../../core/docker/notFound.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
-import { inspectExec } from './terminalBackend.ts'
+import { assertCapacity, inspectExec } from './terminalBackend.ts'
 import { stopCommandScript } from './shellScripts.ts'
 
 const REQUEST_TIMEOUT_MS = 20_000
@@ -61,8 +60,7 @@ export async function runCommand(options: CommandOptions, signal: AbortSignal): 
   const { getHost, container, command, user, workdir, timeoutMs } = options
   const setupSignal = withTimeout(signal, REQUEST_TIMEOUT_MS)
   const engine = await (await getHost(setupSignal)).engine(setupSignal)
-  if (engine.hasCapacity?.() === false)
-    throw new AppError('terminal.tooMany', 'The node’s SSH server has reached its session limit.')
+  assertCapacity(engine)
   const marker = randomBytes(12).toString('hex')
   const body = {
     AttachStdout: true,

@@ -16,6 +16,7 @@ import {
   getStartArgs,
   type ShellInfo,
 } from './shellScripts.ts'
+import { SESSION_LIMIT_HINT } from '../../core/docker/transportAgent.ts'
 
 export interface Pty {
   /**
@@ -60,15 +61,11 @@ export interface TerminalBackend {
 
 export type HostProvider = (signal: AbortSignal) => Promise<Host>
 
-export function assertCapacity(engine: Engine): void {
-  if (engine.hasCapacity?.() === false)
-    throw new AppError(
-      'terminal.tooMany',
-      'Too many terminals are open on this connection. The node’s SSH server limits the number of sessions.',
-      {
-        hint: 'Close another terminal on this node, or avoid the limit by setting “AllowStreamLocalForwarding yes” in the node’s sshd_config.',
-      },
-    )
+export function assertCapacity(engine: Engine, sessions = 1): void {
+  if (engine.hasCapacity?.(sessions) === false)
+    throw new AppError('terminal.tooMany', 'Too few SSH sessions are free on this node.', {
+      hint: `Each container terminal uses one, and a debug shell uses two. Close a terminal on this node. ${SESSION_LIMIT_HINT}`,
+    })
 }
 
 /** @param user if empty, the container's default user is used */

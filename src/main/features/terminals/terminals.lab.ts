@@ -155,23 +155,6 @@ describe.skipIf(!hasLab)('terminals on the lab', () => {
     await eventually(() => expect(processesIn(2).split('\n')).toHaveLength(1))
   })
 
-  it('are limited in number if sshd denies forwarding, so that other requests still work', async () => {
-    const node = 'node2'
-    await app.handlers.nodes.setLink({ connectionId, node, endpoint: sshTo(2, { port: 2222 }) }, context)
-    const openTask = async (): Promise<Terminal> =>
-      open({ kind: 'task', id: (await running()).find(({ name }) => name.endsWith(node))?.id ?? '' })
-    // Retry, because Swarm may replace the task after the previous test's outage.
-    await eventually(async () => expectResponsive((await openTask()).id))
-    const first = list.find(({ name }) => name.endsWith(node))
-    const second = await openTask()
-    await eventually(() =>
-      expect(stateOf(second.id)).toMatchObject({ state: 'failed', error: { code: 'terminal.tooMany' } }),
-    )
-    await expect(app.handlers.nodes.machine({ connectionId, node }, context)).resolves.toBeDefined()
-    for (const id of [first?.id ?? '', second.id]) await app.handlers.terminals.close({ id }, context)
-    await app.handlers.nodes.clearLink({ connectionId, node }, context)
-  })
-
   it('open a login shell on a node', async () => {
     const nodes = await app.handlers.nodes.list({ connectionId }, context)
     const node = nodes.find(({ hostname }) => hostname === 'node3')

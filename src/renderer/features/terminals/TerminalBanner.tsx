@@ -26,8 +26,17 @@ export function TerminalBanner({ terminal }: { readonly terminal: Terminal }) {
           <b>
             {node} has not responded since {formatClock(state.silentSince)}.
           </b>{' '}
-          Your commands keep running, and your input will be sent once {node} responds.
+          Your commands keep running, and your input will be sent if this connection recovers.
         </span>
+        {/* A restart would stop the commands of this shell. */}
+        <Button
+          size="xs"
+          variant="default"
+          leftSection={<IconTerminal2 size={14} stroke={1.6} aria-hidden />}
+          onClick={() => open(connectionId, target)}
+        >
+          Open a new shell
+        </Button>
       </div>
     )
   if (state.state === 'running' || state.state === 'starting') return null
