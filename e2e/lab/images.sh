@@ -6,6 +6,8 @@ version: 0.1
 storage: { filesystem: { rootdirectory: $LAB/registry }, delete: { enabled: true } }
 http: { addr: "$NET.2:5000" }
 CONFIG
+  # A test makes the registry private by writing this file and restarting the registry.
+  [ ! -e "$LAB/htpasswd" ] || echo "auth: { htpasswd: { realm: lab, path: $LAB/htpasswd } }" >>"$LAB/registry.yml"
   setsid nsenter --net="/run/netns/$SWITCH" docker-registry serve "$LAB/registry.yml" </dev/null >"$LAB/registry.log" 2>&1 9>&- &
   identity $! >"$LAB/registry.pid"; disown
 }

@@ -109,6 +109,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     activity: lateBinding<ReturnType<typeof createActivityFeature>>('activity'),
     stacks: lateBinding<ReturnType<typeof createStacksFeature>>('stacks'),
     metrics: lateBinding<ReturnType<typeof createMetricsFeature>>('metrics'),
+    images: lateBinding<ReturnType<typeof createImagesFeature>>('images'),
     operations: lateBinding<ReturnType<typeof createOperationsFeature>>('operations'),
     automation: lateBinding<ReturnType<typeof createAutomationFeature>>('automation'),
     alwaysOn: lateBinding<ReturnType<typeof createAlwaysOnFeature>>('alwaysOn'),
@@ -151,7 +152,10 @@ export async function createApp(deps: AppDeps): Promise<App> {
     revisionsOf: (id) => lateBindings.stacks.get().revisionsOf(id),
   })
   lateBindings.activity.set(activity)
-  const metrics = createMetricsFeature(core, { activity: activity.activity })
+  const metrics = createMetricsFeature(core, {
+    activity: activity.activity,
+    measurePrune: (...args) => lateBindings.images.get().measurePrune(...args),
+  })
   lateBindings.metrics.set(metrics)
   const registries = createRegistriesFeature(core)
   const cluster = createClusterFeature(core)
@@ -177,6 +181,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     git: stacks.git,
     tools: previewTools,
   })
+  lateBindings.images.set(images)
   const siteChecks = createSiteChecksFeature(core, repeatingTools)
   const apps = createAppsFeature(core, {
     checkApp: siteChecks.checkApp,

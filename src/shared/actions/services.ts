@@ -147,6 +147,8 @@ export const editService = describeAction(
     kind: z.literal('service.edit'),
     service: reference,
     changes: z.array(serviceChange).min(1, 'Change a setting first.').max(2000),
+    /** The ID of a node. The service's json-file logs on that node are deleted before the update. */
+    deleteLogsOn: reference.optional(),
     /**
      * If true, sends registry credentials, like `--with-registry-auth`. Otherwise the service keeps its
      * current credentials.
@@ -157,17 +159,23 @@ export const editService = describeAction(
     acceptOutage,
   }),
   {
-    resources: ({ service, changes }) =>
-      changes.some(movesToOtherStack) ? null : toStackResources('service', service),
+    resources: ({ service, changes, deleteLogsOn }) =>
+      deleteLogsOn !== undefined || changes.some(movesToOtherStack)
+        ? null
+        : toStackResources('service', service),
     isRollout: true,
     checksSitesOf: ({ service }) => service,
     verb: () => 'Update',
-    labels: ({ service, changes }) => {
+    labels: ({ service, changes, deleteLogsOn }) => {
       const fields = [
         ...new Set(changes.map((each) => ('name' in each ? `${each.field}.${each.name}` : each.field))),
       ]
       const summary = fields.length > 4 ? `${fields.length} settings` : fields.join(', ')
-      return onService(service, `Updating ${service}`, `change ${summary}`)
+      return onService(
+        service,
+        `Updating ${service}`,
+        `change ${summary}${deleteLogsOn === undefined ? '' : ' and delete logs'}`,
+      )
     },
     commands: ({ service, changes, withRegistryAuth }) => {
       const authFlags = withRegistryAuth ? ['--with-registry-auth'] : []

@@ -55,7 +55,7 @@ export const nodeDisk = z.object({
       kind: z.enum(['images', 'containers', 'volumes', 'buildCache', 'logs']),
       bytes: z.number(),
       /** The largest item. Null if the category has no named items. */
-      largest: z.object({ name: z.string(), bytes: z.number() }).nullable(),
+      largest: z.object({ name: z.string(), bytes: z.number(), serviceId: z.string().optional() }).nullable(),
     }),
   ),
   /** What could not be counted, and why. */

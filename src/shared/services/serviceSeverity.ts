@@ -2,6 +2,10 @@
 // function, so that they agree.
 import { isJob, type Service } from '../model/swarm/service.ts'
 
+/** Whether a health finding reports a service's `reason`, as opposed to its data, sites or resource usage. */
+export const isTaskProblem = ({ kind }: { readonly kind: string }): boolean =>
+  kind === 'serviceDown' || kind === 'serviceDegraded' || kind === 'crashLooping' || kind === 'updatePaused'
+
 /** Returns null if the service is healthy or is going through an expected change, such as an update. */
 export function serviceSeverity({
   health,

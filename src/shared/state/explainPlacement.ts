@@ -1,16 +1,18 @@
 // Explains why a service's tasks cannot be placed, and suggests fixes. Every node is checked against every
 // placement rule. The nodes that come closest to being eligible are listed first.
 import { byName } from '../text/naturalSort.ts'
-import { labelKeyOf, meetsConstraints } from '../swarm/constraintMatch.ts'
+import { architectureAliases, labelKeyOf, meetsConstraints } from '../swarm/constraintMatch.ts'
 import { findPinnedNodeReference, nodeBoundSources } from '../swarm/lostNode.ts'
 import type { ActionInput } from '../actions/index.ts'
 import type { SwarmNode } from '../model/swarm/node.ts'
-import { writtenLocalData, type Service } from '../model/swarm/service.ts'
+import { isUpdateInProgress, writtenLocalData, type Service } from '../model/swarm/service.ts'
 import type { ServiceChange } from '../services/serviceChange.ts'
 import type { Task } from '../model/swarm/task.ts'
 import {
   emptyLoad,
+  findPlacementFailure,
   loadsOf,
+  removeFromLoad,
   placementRules,
   type Load,
   type Obstacle,
@@ -44,6 +46,8 @@ export interface PlacementRemedy {
 }
 
 export interface PlacementTable {
+  /** Set if the cause is more specific than Docker's message, or contradicts it. */
+  readonly cause: string | null
   readonly rules: readonly string[]
   readonly rows: readonly PlacementRow[]
   readonly remedies: readonly PlacementRemedy[]
@@ -64,8 +68,8 @@ export function explainPlacement(
   nodes: readonly SwarmNode[],
   tasks: Iterable<Task>,
   services: ReadonlyMap<string, Service>,
+  loads: ReadonlyMap<string, Load> = loadsOf(tasks, services),
 ): PlacementTable {
-  const loads = loadsOf(tasks, services)
   const all = placementRules(service)
   const candidates = nodes.map((node): Candidate => {
     const load = loads.get(node.id) ?? emptyLoad()
@@ -82,7 +86,9 @@ export function explainPlacement(
   const sorted = candidates.toSorted(
     (a, b) => distance(a) - distance(b) || byName(a.node.hostname, b.node.hostname),
   )
+  const specific = explainStuckTask(service, sorted) ?? explainPlatform(service, sorted)
   return {
+    cause: specific?.cause ?? null,
     rules: filterColumns(all).map(({ label }) => label),
     rows: sorted.map((candidate) => ({
       node: candidate.node,
@@ -90,7 +96,101 @@ export function explainPlacement(
       verdict: verdictOf(candidate),
       isNear: isNear(candidate),
     })),
-    remedies: suggestRemedies(service, sorted, services, tasks).slice(0, MAX_REMEDIES),
+    remedies: specific?.remedies ?? [
+      ...suggestRemedies(service, sorted, services).slice(0, MAX_REMEDIES),
+      ...suggestRollback(service),
+    ],
+  }
+}
+
+type Explanation = Pick<PlacementTable, 'cause' | 'remedies'>
+
+export const rollbackRemedy = (service: string): PlacementRemedy => ({
+  title: 'Roll back to the previous version',
+  detail: 'The service’s tasks will restart with the settings and image from before the last update.',
+  button: { label: 'Roll back…', does: { kind: 'service.rollback', service } },
+})
+
+/** Suggests a rollback if the last update has not finished. */
+export const suggestRollback = ({ name, canRollBack, update }: Service): PlacementRemedy[] =>
+  canRollBack && (update.state === 'updating' || update.state === 'paused') ? [rollbackRemedy(name)] : []
+
+/** Explains a task that waits for the service's own old task, or for capacity that has since become free. */
+function explainStuckTask(service: Service, candidates: readonly Candidate[]): Explanation | null {
+  const { id, name, reason, update, running, desired, overdue } = service
+  if (!/port already in use|insufficient resources|max replicas/.test(reason?.engine ?? '')) return null
+  if (!isUpdateInProgress(update.state)) return null
+  const free = candidates.find(({ failed }) => failed.length === 0)
+  if (free !== undefined && overdue > 0)
+    return {
+      cause: `${free.node.hostname} can run the pending task now, but Swarm has not scheduled it again`,
+      remedies: [
+        {
+          title: 'Restart the service',
+          detail: 'A restart replaces the pending task.',
+          button: { label: 'Restart…', does: { kind: 'service.restart', service: name } },
+        },
+      ],
+    }
+  // Only start-first keeps every replica running while a new task is pending.
+  if (running < desired) return null
+  const blocked = candidates.find(({ node, load }) => {
+    if (!load.tasks.has(id)) return false
+    const withoutOldTask = structuredClone(load)
+    removeFromLoad(withoutOldTask, service)
+    return findPlacementFailure(node, service, withoutOldTask) === null
+  })
+  if (blocked === undefined) return null
+  const why = findPlacementFailure(blocked.node, service, blocked.load)?.why ?? 'no node has room for both'
+  return {
+    cause: `With start-first, the old and new tasks must run at the same time, but ${why}`,
+    remedies: [
+      {
+        title: 'Set the update order to stop-first',
+        detail: 'Each replica will be down briefly while its task is replaced.',
+        button: {
+          label: 'Use stop-first…',
+          does: {
+            kind: 'service.edit',
+            service: name,
+            changes: [{ field: 'update.order', to: 'stop-first' }],
+          },
+        },
+      },
+      ...suggestRollback(service),
+    ],
+  }
+}
+
+/** Explains an image that runs on none of the nodes that the constraints allow. */
+function explainPlatform(service: Service, candidates: readonly Candidate[]): Explanation | null {
+  const { name, image, needs, constraints } = service
+  const allowed = candidates.filter(({ failed }) =>
+    failed.every(({ obstacle }) => obstacle !== 'constraints'),
+  )
+  if (
+    allowed.length === 0 ||
+    !allowed.every(({ failed }) => failed.some(({ obstacle }) => obstacle === 'platform'))
+  )
+    return null
+  // Nodes report the kernel's name for an architecture, and images use its alias.
+  const needed = [
+    ...new Set(allowed.map(({ node }) => `${node.os}/${architectureAliases(node.architecture).at(-1)}`)),
+  ]
+  const built = needs.platforms.filter((each) => !each.startsWith('unknown/'))
+  return {
+    cause: `The image is built for ${built.join(', ')}, but the ${constraints.length === 0 ? '' : 'eligible '}nodes are ${needed.join(', ')}`,
+    remedies: [
+      ...suggestRollback(service),
+      {
+        title: `Build the image with --platform ${needed.join(',')}`,
+        detail: 'Push the new build, then update the service to it.',
+        button: {
+          label: 'Change image…',
+          does: { kind: 'service.image', service: name, image, from: image },
+        },
+      },
+    ],
   }
 }
 
@@ -138,7 +238,6 @@ function suggestRemedies(
   service: Service,
   candidates: readonly Candidate[],
   services: ReadonlyMap<string, Service>,
-  tasks: Iterable<Task>,
 ): PlacementRemedy[] {
   const first = (obstacle: PlacementRule['obstacle']): Candidate | undefined =>
     candidates.find((each) => onlyFailedRule(each)?.obstacle === obstacle)
@@ -235,13 +334,16 @@ function suggestRemedies(
       },
     })
   }
-  const nodeWithPortConflict = first('hostPort')
+  // A port that another replica of this service uses cannot be freed.
+  const nodeWithPortConflict = candidates.find(
+    (each) => onlyFailedRule(each)?.obstacle === 'hostPort' && !each.load.tasks.has(service.id),
+  )
   if (nodeWithPortConflict !== undefined) {
     const label =
       onlyFailedRule(nodeWithPortConflict)
         ?.label.replace(/ free$/, '')
         .toLowerCase() ?? 'the port'
-    const holders = findServicesUsingPort(service, nodeWithPortConflict.node, services, tasks)
+    const holders = findServicesUsingPort(service, nodeWithPortConflict.load, services)
     remedies.push({
       title: `Free up ${label} on ${nodeWithPortConflict.node.hostname}`,
       detail: `This port is already published on the node by ${holders.length === 0 ? 'another service' : holders.join(', ')}.`,
@@ -393,18 +495,16 @@ function describeReservations(reserved: readonly Reservation[], format: Shortage
 /** The services that already use one of the requested host ports on the node. */
 function findServicesUsingPort(
   service: Service,
-  node: SwarmNode,
+  load: Load,
   services: ReadonlyMap<string, Service>,
-  tasks: Iterable<Task>,
 ): readonly string[] {
   const requested = new Set(
     service.ports.filter(({ mode }) => mode === 'host').map(({ published }) => published),
   )
-  const names = [...tasks].flatMap((task) => {
-    const other = task.nodeId === node.id ? services.get(task.serviceId) : undefined
+  return [...load.tasks.keys()].flatMap((id) => {
+    const other = services.get(id)
     const holds =
       other?.ports.some(({ mode, published }) => mode === 'host' && requested.has(published)) === true
     return holds && other !== undefined ? [other.name] : []
   })
-  return [...new Set(names)]
 }

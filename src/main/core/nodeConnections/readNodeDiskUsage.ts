@@ -3,19 +3,22 @@
 import { z } from 'zod'
 import type { NodeDisk } from '../../../shared/model/nodeConnection.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import { SERVICE_ID_LABEL } from '../../../shared/util/dockerLabels.ts'
 import { readDiskUsage } from '../docker/diskUsage.ts'
-import { list, parseRecord, numberOrZero } from '../docker/fieldSchemas.ts'
+import { labelMap, list, parseRecord, numberOrZero } from '../docker/fieldSchemas.ts'
 import type { Host } from '../hosts/host.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import { readDockerRootDir } from '../docker/readDockerRootDir.ts'
 
 type DiskCategory = NodeDisk['parts'][number]
-interface SizedItem {
-  readonly name: string
-  readonly bytes: number
-}
+type SizedItem = NonNullable<DiskCategory['largest']>
 
-const containerSchema = z.object({ Id: z.string(), Names: list(z.string()), SizeRw: numberOrZero })
+const containerSchema = z.object({
+  Id: z.string(),
+  Names: list(z.string()),
+  SizeRw: numberOrZero,
+  Labels: labelMap,
+})
 const volumeSchema = z.object({
   Name: z.string(),
   UsageData: z.object({ Size: numberOrZero }).nullish(),
@@ -37,7 +40,8 @@ export async function readNodeDiskUsage(host: Host, signal: AbortSignal): Promis
   const volumes = usage.volumes.map((each) => parseRecord(volumeSchema, each, 'a volume'))
   const cache = usage.buildCache.map((each) => parseRecord(buildCacheSchema, each, 'the build cache'))
   const notes: string[] = []
-  const logs = await readLogSizes(host, names, signal).catch((error: unknown): SizedItem[] => {
+  const serviceIds = new Map(containers.map(({ Id, Labels }) => [Id, Labels[SERVICE_ID_LABEL]]))
+  const logs = await readLogSizes(host, names, serviceIds, signal).catch((error: unknown): SizedItem[] => {
     if (signal.aborted) throw error
     notes.push(`Container logs: ${toAppError(error, 'Measuring the logs').message}`)
     return []
@@ -77,6 +81,7 @@ function summarizeCategory(kind: DiskCategory['kind'], all: readonly SizedItem[]
 async function readLogSizes(
   host: Host,
   names: ReadonlyMap<string, string>,
+  serviceIds: ReadonlyMap<string, string | undefined>,
   signal: AbortSignal,
 ): Promise<SizedItem[]> {
   const shell = await host.shell(signal)
@@ -87,6 +92,8 @@ async function readLogSizes(
   })
   return output.split('\n').flatMap((line) => {
     const [, kib, id = ''] = /^(\d+)\s+\.\/(\w+)$/.exec(line) ?? []
-    return kib === undefined ? [] : [{ name: names.get(id) ?? id.slice(0, 12), bytes: Number(kib) * 1024 }]
+    return kib === undefined
+      ? []
+      : [{ name: names.get(id) ?? id.slice(0, 12), bytes: Number(kib) * 1024, serviceId: serviceIds.get(id) }]
   })
 }

@@ -32,6 +32,8 @@ export interface ClusterState {
    * stable services and relies on Docker's replica counts instead.
    */
   readonly partial?: boolean
+  /** True if the state lacks the stacks that the caller's token may not see. */
+  readonly isScoped?: boolean
   /** ISO time of the last complete read. */
   readonly asOf: string | null
   /** Set if the connection is up but the swarm cannot be read. */

@@ -20,6 +20,7 @@ function scopeState(scope: StackScope, state: ClusterState): ClusterState {
   const services = scopeServices(state.services, scope)
   return {
     ...state,
+    isScoped: true,
     services,
     tasks: scopeTasks(services, state.tasks),
     networks: scopeNetworks(services, state.networks, scope),

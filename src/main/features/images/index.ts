@@ -1,5 +1,6 @@
 // Image builds, images on nodes, and update checks.
 import { join } from 'node:path'
+import { defaultPruneOptions, planNodes } from '../../../shared/storage/prunePlan.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'
 import type { ActionTools, GetTools, NewestImageOptions } from '../../core/actions/actionTools.ts'
 import type { Core } from '../../core/core.ts'
@@ -18,6 +19,7 @@ import { bindTools } from '../../core/actions/defineAction.ts'
 import { createRegistryReader } from './registryReader.ts'
 import { recordImageUsage } from './recordImageUsage.ts'
 import type { ImageTools } from './imageTools.ts'
+import { readAllImages } from './pruneNodes.ts'
 import { imageActions } from './actions.ts'
 
 export {
@@ -56,6 +58,15 @@ export function createImagesFeature(
   const previewTags = new Map<string, string[]>()
   return {
     contexts,
+    measurePrune: async (connectionId: string, nodeId: string, signal: AbortSignal): Promise<number> => {
+      const engine = await clusters.engine(connectionId, signal)
+      const state = await clusters.get(connectionId).feed.synced(signal)
+      const node = state.nodes.get(nodeId)
+      if (node === undefined) return 0
+      const readDeps = { engine, state, tools: tools(clusters.connection(connectionId)) }
+      const inventory = await readAllImages(readDeps, [node], false, signal)
+      return planNodes(inventory, defaultPruneOptions, Date.now())[0]?.bytes ?? 0
+    },
     actions: bindTools(imageActions, (tools): ImageTools => ({
       ...tools,
       context: (id) => contexts.get(id),

@@ -16,8 +16,8 @@ const usage: NodeDisk['parts'] = [
 ]
 const grown = (bytes: number) => ({ times: [0, 30 * MINUTE_MS, 60 * MINUTE_MS], used: [0, null, bytes] })
 
-it('adds disk usage details to the full-disk warning, and refreshes them once an hour', async () => {
-  const read = vi.fn(async () => ({ parts: usage, notes: [] }))
+it('adds disk usage details to the full-disk warning, and refreshes them hourly or after a cleanup', async () => {
+  const read = vi.fn(async () => ({ parts: usage, prunableBytes: 20 * GIB }))
   const disks = new DiskAnalyzer({ read, lastHour: async () => grown(3 * GIB) })
   expect(disks.explain([pressure], 0)).toEqual([pressure])
   await vi.waitFor(() => expect(disks.explain([pressure], MINUTE_MS)[0]).toHaveProperty('disk.parts', usage))
@@ -33,11 +33,13 @@ it('adds disk usage details to the full-disk warning, and refreshes them once an
   ])
   disks.explain([pressure], 61 * MINUTE_MS)
   expect(read).toHaveBeenCalledTimes(2)
+  disks.explain([{ ...pressure, left: 7 * GIB }], 67 * MINUTE_MS)
+  expect(read).toHaveBeenCalledTimes(3)
 })
 
 it('gives no estimate if the disk would not fill up within a day', async () => {
   const disks = new DiskAnalyzer({
-    read: async () => ({ parts: usage, notes: [] }),
+    read: async () => ({ parts: usage }),
     lastHour: async () => grown(0.2 * GIB),
   })
   disks.explain([pressure], 0)

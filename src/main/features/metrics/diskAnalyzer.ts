@@ -1,10 +1,11 @@
-// Finds what is using a nearly full disk and estimates when it will be full. Refreshed once an hour.
-import type { NodeDisk } from '../../../shared/model/nodeConnection.ts'
+// Finds what is using a nearly full disk and estimates when it will be full. Refreshed once an hour,
+// and after space was freed.
 import { HOUR_MS } from '../../../shared/util/unitSizes.ts'
+import { minUsefulBytes, type DiskContents } from '../../core/state/health/fullDisk.ts'
 import type { ResourcePressure } from '../../core/state/health/resourcePressure.ts'
 
 export interface DiskAnalyzerDeps {
-  readonly read: (nodeId: string, signal: AbortSignal) => Promise<NodeDisk>
+  readonly read: (nodeId: string, signal: AbortSignal) => Promise<DiskContents>
   /** Used bytes over the last hour, evenly spaced; null for gaps. */
   readonly lastHour: (
     nodeId: string,
@@ -13,7 +14,9 @@ export interface DiskAnalyzerDeps {
 
 interface DiskAnalysis {
   readonly checkedAt: number
-  readonly parts: NodeDisk['parts']
+  /** The free bytes at that time. */
+  readonly left: number
+  readonly contents: DiskContents
   /** Bytes per millisecond. */
   readonly growth: number
 }
@@ -42,34 +45,36 @@ export class DiskAnalyzer {
     return pressures.map((pressure) => {
       if (pressure.kind !== 'diskFull') return pressure
       const analysis = this.#analyses.get(pressure.id)
-      if (analysis === undefined || now - analysis.checkedAt >= HOUR_MS)
-        void this.#analyze(pressure.id, now, analysis)
+      if (analysis === undefined || isStale(analysis, pressure, now))
+        void this.#analyze(pressure, now, analysis)
       if (analysis === undefined) return pressure
       const fullInMs = analysis.growth > 0 ? pressure.left / analysis.growth : Infinity
       return {
         ...pressure,
-        disk: { parts: analysis.parts, fullInMs: fullInMs <= FORECAST_HORIZON_MS ? fullInMs : null },
+        disk: { ...analysis.contents, fullInMs: fullInMs <= FORECAST_HORIZON_MS ? fullInMs : null },
       }
     })
   }
 
   async #analyze(
-    nodeId: string,
+    { id: nodeId, left }: ResourcePressure,
     checkedAt: number,
-    before: DiskAnalysis = { checkedAt, parts: [], growth: 0 },
+    before: DiskAnalysis = { checkedAt, left, contents: { parts: [] }, growth: 0 },
   ): Promise<void> {
     this.#analyses.set(nodeId, { ...before, checkedAt })
     const signal = AbortSignal.timeout(SCAN_TIMEOUT_MS)
     // Ignore errors, because the full-disk warning is still useful without these details.
-    const [growth, parts] = await Promise.all([
+    const [growth, contents] = await Promise.all([
       this.#deps.lastHour(nodeId).then(growthOf, () => 0),
-      this.#deps.read(nodeId, signal).then(
-        (disk) => disk.parts,
-        () => before.parts,
-      ),
+      this.#deps.read(nodeId, signal).catch(() => before.contents),
     ])
-    if (this.#analyses.has(nodeId)) this.#analyses.set(nodeId, { checkedAt, growth, parts })
+    if (this.#analyses.has(nodeId)) this.#analyses.set(nodeId, { checkedAt, left, growth, contents })
   }
+}
+
+function isStale({ checkedAt, left }: DiskAnalysis, pressure: ResourcePressure, now: number): boolean {
+  const wasSpaceFreed = pressure.left - left > minUsefulBytes(pressure)
+  return now - checkedAt >= (wasSpaceFreed ? SCAN_TIMEOUT_MS : HOUR_MS)
 }
 
 /** Bytes per millisecond from the first to the last reading, or 0 if the history is too short. */

@@ -6,7 +6,7 @@ import type { Core } from '../../core/core.ts'
 import type { Lease } from '../../core/store/crossProcessLease.ts'
 import { metricsHandlers } from './handlers.ts'
 import { openHistory } from './history/historyClient.ts'
-import { Metrics } from './metrics.ts'
+import { Metrics, type MetricsDeps } from './metrics.ts'
 import { selectClusters, recordInBackground } from './recordInBackground.ts'
 
 export type { MetricsSnapshot } from './clusterCollector.ts'
@@ -14,13 +14,13 @@ export type { Charts } from './history/buildCharts.ts'
 export type { Metrics } from './metrics.ts'
 export { selectClusters } from './recordInBackground.ts'
 
-interface MetricsFeatureDeps {
+interface MetricsFeatureDeps extends Pick<MetricsDeps, 'measurePrune'> {
   readonly activity: Activity
 }
 
 export function createMetricsFeature(
   { deps, store, clusters, nodeConnections }: Core,
-  { activity }: MetricsFeatureDeps,
+  { activity, measurePrune }: MetricsFeatureDeps,
 ) {
   const history = openHistory(deps.dataDir, deps.log)
   const metrics = new Metrics({
@@ -36,6 +36,7 @@ export function createMetricsFeature(
     nodeConnections,
     audit: store.audit,
     activity,
+    measurePrune,
     history,
     followNode: (...args) => clusters.followNode(...args),
     setPressures: (id, pressures) => clusters.setPressures(id, pressures),

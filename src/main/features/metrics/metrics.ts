@@ -24,6 +24,7 @@ import { toSamples } from './history/toSamples.ts'
 import { DiskAnalyzer } from './diskAnalyzer.ts'
 import { withNodeEvents } from './followNodeEvents.ts'
 import { fullestDisk, type FullestDisk } from './fullestDisk.ts'
+import { findUnlimitedLog } from './findUnlimitedLog.ts'
 import { HostMonitor } from './hostMonitor.ts'
 import { buildMarkers } from './chartMarkers.ts'
 import { openReader } from './nodeMetricsReader.ts'
@@ -44,6 +45,8 @@ export interface MetricsDeps {
    */
   readonly currentState: (connectionId: string) => ClusterState | null
   readonly nodeConnections: Pick<NodeConnections, 'hostUnlessRefused'>
+  /** Returns the bytes that a prune with the default options would free on the node. */
+  readonly measurePrune: (connectionId: string, nodeId: string, signal: AbortSignal) => Promise<number>
   readonly audit: Pick<AuditLog, 'list'>
   readonly activity: Pick<Activity, 'list' | 'exitsSince'>
   readonly history: History
@@ -259,8 +262,16 @@ export class Metrics {
       nodeConnections.hostUnlessRefused(connectionId, nodeId, signal),
     )
     const disks = new DiskAnalyzer({
-      read: async (nodeId, signal) =>
-        readNodeDiskUsage(await nodeConnections.hostUnlessRefused(connectionId, nodeId, signal), signal),
+      read: async (nodeId, signal) => {
+        const host = await nodeConnections.hostUnlessRefused(connectionId, nodeId, signal)
+        const { parts } = await readNodeDiskUsage(host, signal)
+        const engine = await this.#deps.engine(connectionId, signal)
+        const [prunableBytes, unlimitedLog] = await Promise.all([
+          this.#deps.measurePrune(connectionId, nodeId, signal).catch(() => undefined),
+          findUnlimitedLog(engine, parts, signal).catch(() => undefined),
+        ])
+        return { parts, prunableBytes, unlimitedLog }
+      },
       lastHour: async (nodeId) => {
         const { times, disk } = await this.#readCharts(
           connectionId,
@@ -315,7 +326,7 @@ export class Metrics {
       },
     })
     this.#oomHandlers.set(connectionId, (serviceId, at) => {
-      pressures.recordOomKill(serviceId, at)
+      pressures.recordOomKill(serviceId, at, currentState(connectionId)?.services.get(serviceId)?.memoryLimit)
       publishPressures()
       setTimeout(publishPressures, OOM_REPORT_MS).unref()
     })

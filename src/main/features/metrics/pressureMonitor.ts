@@ -1,6 +1,7 @@
 // Detects sustained resource pressure in successive metrics readings. Short peaks are ignored.
 import type { TaskMetrics } from '../../../shared/model/metrics.ts'
 import { MINUTE_MS } from '../../../shared/util/unitSizes.ts'
+import type { DiskDetails } from '../../core/state/health/fullDisk.ts'
 import type { ResourcePressure } from '../../core/state/health/resourcePressure.ts'
 import type { MetricsSnapshot } from './clusterCollector.ts'
 
@@ -30,24 +31,37 @@ export class PressureMonitor {
   #killCounts: ReadonlyMap<string, number> = new Map()
   /** The nodes whose tasks were included in the previous reading. */
   #previousNodeIds: ReadonlySet<string> = new Set()
-  #recentKills: { readonly serviceId: string; readonly at: number; readonly count: number }[] = []
+  #recentKills: {
+    readonly serviceId: string
+    readonly at: number
+    readonly count: number
+    readonly memoryLimit: number | undefined
+  }[] = []
 
   /** Processes a reading, and returns the problems (such as low memory) that have lasted long enough to report. */
   update({ at, nodes, tasks }: Pick<MetricsSnapshot, 'at' | 'nodes' | 'tasks'>): ResourcePressure[] {
     const now = Date.parse(at)
     const found: ResourcePressure[] = []
     const seen = new Set<string>()
-    const check = (kind: keyof typeof rules, id: string, amount: number, left = 0): void => {
+    const check = (
+      kind: keyof typeof rules,
+      id: string,
+      amount: number,
+      left = 0,
+      details: DiskDetails = {},
+    ): void => {
       const key = `${kind} ${id}`
       const { raiseAt, clearBelow, minDurationMs } = rules[kind]
       if (amount < (this.#startTimes.has(key) ? clearBelow : raiseAt)) return
       seen.add(key)
       const since = this.#startTimes.get(key) ?? now
       this.#startTimes.set(key, since)
-      if (now - since >= minDurationMs) found.push({ kind, id, amount: Math.floor(amount), left })
+      if (now - since >= minDurationMs) found.push({ kind, id, amount: Math.floor(amount), left, ...details })
     }
     for (const { nodeId, diskUsed, diskTotal, memoryUsed, memoryTotal } of nodes) {
-      check('diskFull', nodeId, percentUsed(diskUsed, diskTotal), left(diskUsed, diskTotal))
+      check('diskFull', nodeId, percentUsed(diskUsed, diskTotal), left(diskUsed, diskTotal), {
+        usedBytes: diskUsed ?? 0,
+      })
       check('memoryFull', nodeId, percentUsed(memoryUsed, memoryTotal), left(memoryUsed, memoryTotal))
     }
     const worst = { memoryNearLimit: new Map<string, number>(), throttled: new Map<string, number>() }
@@ -75,8 +89,8 @@ export class PressureMonitor {
    * Records an OOM kill of a task's main process. Polling cannot detect such a kill, because the container
    * exits. `at` is in epoch milliseconds.
    */
-  recordOomKill(serviceId: string, at: number): void {
-    this.#recentKills.push({ serviceId, at, count: 1 })
+  recordOomKill(serviceId: string, at: number, memoryLimit?: number): void {
+    this.#recentKills.push({ serviceId, at, count: 1, memoryLimit })
   }
 
   /** Records the OOM kills since the previous reading, and returns the recent kills of each service. */
@@ -86,13 +100,13 @@ export class PressureMonitor {
     now: number,
   ): ResourcePressure[] {
     const kills = new Map<string, number>()
-    for (const { taskId, serviceId, nodeId, oomKills } of tasks) {
+    for (const { taskId, serviceId, nodeId, oomKills, memoryLimit } of tasks) {
       if (oomKills === null) continue
       kills.set(taskId, oomKills)
       const count = oomKills - (this.#killCounts.get(taskId) ?? 0)
       // Ignore kills in a node's first reading, because they may have happened long ago.
       if (count > 0 && this.#previousNodeIds.has(nodeId))
-        this.#recentKills.push({ serviceId, at: now, count })
+        this.#recentKills.push({ serviceId, at: now, count, memoryLimit: memoryLimit ?? undefined })
     }
     this.#killCounts = kills
     this.#previousNodeIds = readNodeIds
@@ -102,6 +116,7 @@ export class PressureMonitor {
       id,
       amount: kills.reduce((sum, { count }) => sum + count, 0),
       left: 0,
+      memoryLimit: kills.at(-1)?.memoryLimit,
     }))
   }
 }

@@ -3,6 +3,7 @@ import type { AppError, ErrorCode } from '../../../shared/errors.ts'
 import type { DataRisk } from '../../../shared/model/data/dataRisk.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { PlanFinding } from '../../../shared/model/swarm/stack.ts'
+import type { AddressPool } from '../../../shared/network/fullNetworks.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { ProposedService } from '../../core/actions/proposal.ts'
 import type { ResolvedImage } from '../../core/images/resolveImage.ts'
@@ -21,6 +22,8 @@ export interface PreflightContext
   readonly lookUpImage: (image: string) => Promise<ResolvedImage | null>
   /** The ports of the other services. Defaults to the ports in `state`. */
   readonly otherPorts?: readonly PublishedPort[]
+  /** The networks that the change creates. */
+  readonly newNetworks?: readonly AddressPool[]
 }
 
 export interface Facts extends PreflightContext {

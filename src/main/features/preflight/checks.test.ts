@@ -41,6 +41,27 @@ it('warns about ingress ports, but not host ports, if a node lacks ip_vs', async
   expect(await warningsFor(spec)).toEqual([])
 })
 
+it('warns if a new network has too few addresses for the tasks, the virtual IP and the node', async () => {
+  const newNetworks = [
+    { id: 'back', name: 'back', driver: 'overlay', subnets: ['10.61.0.0/29'], ingress: false },
+  ]
+  const check = async (Replicas: number, Mode: string) => {
+    const after = specOf(
+      {},
+      { Mode: { Replicated: { Replicas } }, Networks: [{ Target: 'back' }], EndpointSpec: { Mode } },
+    )
+    const services = [{ id: null, name: 'web', before: null, after, restarts: false, lookup: null }]
+    const { problems } = await checkProposal(
+      { services },
+      { state: sampleState({ nodes: [node] }), newNetworks },
+    )
+    return problems.map(({ message }) => message)
+  }
+  expect(await check(4, 'vip')).toEqual([expect.stringContaining('back (10.61.0.0/29) has 5 addresses')])
+  expect(await check(3, 'vip')).toEqual([])
+  expect(await check(4, 'dnsrr')).toEqual([])
+})
+
 it('warns if an old Docker version delays the first health check', async () => {
   const spec = specOf({ Healthcheck: { Test: ['CMD', 'true'], Interval: 300e9, StartInterval: 5e9 } })
   const nodes = new Map([[node.id, { ...node, engineVersion: '20.10.24' }]])

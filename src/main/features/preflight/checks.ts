@@ -1,6 +1,7 @@
 // Every check that runs before a service changes. To catch a new hazard, add its check here and a row to
 // `hazards.test.ts`.
 import type { Check } from './check.ts'
+import { checkAddresses } from './checkAddresses.ts'
 import { checkDatabaseFolder, checkDatabaseMount, checkDatabaseVersion } from './checkDatabases.ts'
 import { checkDataLocation, checkUnmountedData } from './checkData.ts'
 import { checkImage } from './checkImage.ts'
@@ -22,6 +23,7 @@ export const CHECKS: readonly Check[] = [
   checkRoutingMesh,
   checkPlacement,
   checkStartFirst,
+  checkAddresses,
   checkStartInterval,
   checkExposure,
 ]

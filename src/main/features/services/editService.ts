@@ -18,6 +18,7 @@ import { imageOf, rawSpec, readService, replicasOf, type RawSpec } from '../../c
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import { canonicalizeSpec, restartsTasks } from './canonicalizeSpec.ts'
+import { deleteLogs } from './deleteLogs.ts'
 import { diffFields } from './fieldDiff.ts'
 import { MASKED_VALUE, serviceFields } from './serviceFields.ts'
 import { staleValueError } from './updateServiceSpec.ts'
@@ -27,6 +28,7 @@ import { formatPace, describeRollingUpdate } from './describeRollingUpdate.ts'
 import { scalePreview } from './scale.ts'
 import { liveTasks, formatTaskLocation, type ServiceContext } from './servicePreviewContext.ts'
 import { summarizeSpec } from './specSummary.ts'
+import { restartStuckUpdate } from './stuckUpdate.ts'
 import { loadSpecNames } from './referenceResolver.ts'
 
 type EditAction = ActionOf<'service.edit'>
@@ -119,7 +121,7 @@ const isSameSpec = (one: RawSpec, other: RawSpec): boolean => {
 /** Throws the same errors as `applyEdits`. */
 export function editPreview(action: EditAction, context: ServiceContext, names: SpecNames): PreviewBody {
   const { service, raw, nodes } = context
-  const after = applyEdits(raw.Spec, action.changes, names)
+  const after = restartStuckUpdate(raw.Spec, applyEdits(raw.Spec, action.changes, names), context.tasks)
   const nextContext = { ...context, service: normalizeService({ ...raw, Spec: after }) }
   const networks = new Map(names.networks.map(({ id, name }) => [id, name]))
   const [previous, next] = [canonicalizeSpec(raw.Spec, networks), canonicalizeSpec(after, networks)]
@@ -145,11 +147,15 @@ export function editPreview(action: EditAction, context: ServiceContext, names: 
       : restartCount === 0
         ? 'No tasks will restart'
         : `${pluralize(restartCount, 'task will restart', 'tasks will restart')}${batching.replace(',', '')}`
+  const logNode = nodes.get(action.deleteLogsOn ?? '')?.hostname ?? action.deleteLogsOn
   return {
     subject: service.name,
     title: `Update ${service.name}?`,
     intro: `${formatList(fields.map(({ name }) => name))} will change. ${restarts}${time === '' ? '' : `; ${time}`}.`,
     consequences: [
+      ...(logNode === undefined
+        ? []
+        : [consequence('warn', `The logs of ${service.name} on ${logNode} will be permanently deleted.`)]),
       ...(restartCount === 0 ? [] : withoutPace(describeRollingUpdate(nextContext, policy))),
       ...(displacedTasks.length === 0
         ? []
@@ -170,9 +176,9 @@ export function editPreview(action: EditAction, context: ServiceContext, names: 
       changed: fields,
     },
     confirm: `Update ${service.name}`,
-    destructive: replicas === 0 && changesField('replicas'),
+    destructive: logNode !== undefined || (replicas === 0 && changesField('replicas')),
     typedName: null,
-    note: 'Can be undone.',
+    note: logNode === undefined ? 'Can be undone.' : null,
   }
 }
 
@@ -192,7 +198,7 @@ export const edit = defineAction<'service.edit'>({
   },
   run: async (action, context) => {
     const { engine, tools, signal } = context
-    const { changes, withRegistryAuth } = action
+    const { changes, withRegistryAuth, deleteLogsOn } = action
     // Fail early if the service does not exist, before contacting a registry.
     await readService(engine, action.service, signal)
     const names = await loadSpecNames(engine, changes, signal)
@@ -203,6 +209,10 @@ export const edit = defineAction<'service.edit'>({
       apply: (spec) => applyEdits(spec, changes, names),
       image:
         image === null ? null : await prepareImage(engine, { image, withRegistryAuth }, tools.logins, signal),
+      beforeUpdate: async (id) => {
+        if (deleteLogsOn !== undefined)
+          await deleteLogs(await tools.nodeHost(deleteLogsOn, signal), id, signal)
+      },
       undo: (before, after) =>
         createUndoAction({ ...action, changes: withPreviousValues(before) }, before, after, names),
       toRecordedAction: (before) => ({

@@ -10,6 +10,7 @@ import { previewServiceAction, type ServiceContext } from './servicePreviewConte
 import { recordOf, stableStringify } from '../../../shared/util/json.ts'
 import { STACK_IMAGE_LABEL } from '../../../shared/util/dockerLabels.ts'
 import type { PreparedImage } from './changeImage.ts'
+import { restartStuckUpdate, switchesToStopFirst } from './stuckUpdate.ts'
 import { toSpecChange } from './proposals.ts'
 
 type ChangeAction = ActionOf<'service.scale' | 'service.image' | 'service.edit'>
@@ -26,6 +27,8 @@ interface Change {
   readonly toRecordedAction: (before: RawSpec) => Action
   /** Set if the action changes the image. */
   readonly image?: PreparedImage | null
+  /** Runs once the change has passed every check. */
+  readonly beforeUpdate?: (serviceId: string) => Promise<void>
 }
 
 export async function updateServiceAndStackFile(
@@ -58,13 +61,20 @@ export async function updateServiceAndStackFile(
         commands: [],
       }
   }
-  const proposed = { ...toSpecChange(service, buildSpec(service.Spec)), lookup: image?.resolved }
+  const tasks = switchesToStopFirst(service.Spec, buildSpec(service.Spec))
+    ? [...(await context.tools.clusterState(context.signal)).tasks.values()].filter(
+        ({ serviceId }) => serviceId === service.ID,
+      )
+    : []
+  const buildRequest = (spec: RawSpec): RawSpec => restartStuckUpdate(spec, buildSpec(spec), tasks)
+  const proposed = { ...toSpecChange(service, buildRequest(service.Spec)), lookup: image?.resolved }
   await context.tools.preflight({ services: [proposed] }, context)
   const updateFile = await context.tools.stackFile.prepareWrite(context, action, apply)
+  await change.beforeUpdate?.(service.ID)
   const { before, warnings } = await updateServiceSpec(
     context.engine,
     action.service,
-    { registryAuth: image?.registryAuth, apply: ({ Spec }) => buildSpec(Spec) },
+    { registryAuth: image?.registryAuth, apply: ({ Spec }) => buildRequest(Spec) },
     context.signal,
   )
   const after = buildSpec(before.Spec)
@@ -102,6 +112,7 @@ export const previewServiceAndStackFile = (
   previewServiceAction(action, context, async (details) => {
     const specs = [details.raw.Spec, apply(details.raw.Spec)] as const
     const body = preview(details)
-    await context.tools.preflight({ services: [toSpecChange(details.raw, specs[1])] }, context)
+    const after = restartStuckUpdate(...specs, details.tasks)
+    await context.tools.preflight({ services: [toSpecChange(details.raw, after)] }, context)
     return context.tools.stackFile.preview(context, action, specs, body)
   })

@@ -3,10 +3,16 @@
 import { Button, UnstyledButton } from '@mantine/core'
 import { useMemo, useState } from 'react'
 import { Link } from 'react-router'
-import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
-import { explainPlacement, type PlacementRemedy } from '../../../shared/state/explainPlacement.ts'
+import { isTaskProblem, serviceSeverity } from '../../../shared/services/serviceSeverity.ts'
+import type { HealthReason } from '../../../shared/state/cluster.ts'
+import {
+  explainPlacement,
+  rollbackRemedy,
+  suggestRollback,
+  type PlacementRemedy,
+} from '../../../shared/state/explainPlacement.ts'
 import { address } from '../../api/pageUrls.ts'
 import { allTasks } from '../../api/applyClusterChanges.ts'
 import { useCluster, useConnectionId } from '../../api/clusterHooks.ts'
@@ -49,14 +55,12 @@ export function ServiceDiagnosis({ service, tasks, isCollapsed = false }: Servic
   const subnetRemedy = useSubnetConflict(service, tasks)
   if (reason === null) return null
   const { status } = serviceStatus(service)
-  const finding = state.health?.reasons.find(({ link }) => link?.id === service.id)
+  const finding = state.health?.reasons.find((each) => each.link?.id === service.id && isTaskProblem(each))
   const remedies =
-    placement?.remedies ??
-    getSuggestedFixes(service, tasks, finding?.action?.action ?? null, subnetRemedy ?? memory?.remedy)
+    placement?.remedies ?? getSuggestedFixes(service, tasks, finding, subnetRemedy ?? memory?.remedy)
+  const cause = placement?.cause ?? (reason.lacks === 'address' ? finding?.because : null) ?? reason.plain
   const summary =
-    memory === null
-      ? reason.plain
-      : reason.plain.replace('(killed)', `(out of memory, limit ${formatBytes(memory.limit)})`)
+    memory === null ? cause : cause.replace('(killed)', `(out of memory, limit ${formatBytes(memory.limit)})`)
   const isCrashLooping = service.crashLoop !== null
   return (
     <section
@@ -145,12 +149,13 @@ function hrefOf(connectionId: string, { open, name }: RemedyLink): string {
 function getSuggestedFixes(
   service: Service,
   tasks: readonly Task[] | null,
-  action: ActionInput | null,
+  finding: HealthReason | undefined,
   specificRemedy: PlacementRemedy | undefined,
 ): readonly PlacementRemedy[] {
-  const { name, mode, reason, health } = service
-  const isUnhealthy = health === 'crashLooping' || health === 'degraded' || health === 'paused'
-  if (!isUnhealthy) return []
+  if (serviceSeverity(service) === null) return []
+  const { name, mode } = service
+  const action = finding?.action?.action
+  const fix = specificRemedy ?? suggestFix(service, tasks, finding)
   return [
     ...(action?.kind === 'service.restart'
       ? [
@@ -161,21 +166,8 @@ function getSuggestedFixes(
           },
         ]
       : []),
-    ...(specificRemedy !== undefined
-      ? [specificRemedy]
-      : reason?.remedy === undefined
-        ? []
-        : [{ title: 'Fix the cause', detail: reason.remedy, button: getFixButton(name, tasks) }]),
-    ...(action?.kind === 'service.rollback'
-      ? [
-          {
-            title: 'Roll back to the previous version',
-            detail:
-              'The service’s tasks will restart with the settings and image from before the last update.',
-            button: { label: 'Roll back…', does: action },
-          },
-        ]
-      : []),
+    ...(fix === null ? [] : [fix]),
+    ...(action?.kind === 'service.rollback' ? [rollbackRemedy(name)] : suggestRollback(service)),
     ...(mode.kind === 'replicated' && mode.replicas > 0
       ? [
           {
@@ -191,8 +183,20 @@ function getSuggestedFixes(
   ]
 }
 
-/** Links to the logs if the last failed task exited with an error code, and to the settings otherwise. */
-function getFixButton(name: string, tasks: readonly Task[] | null): PlacementRemedy['button'] {
+/** Offers the finding's action. Without one, links to the settings, or to the logs if a task exited with an error. */
+function suggestFix(
+  { name, reason }: Service,
+  tasks: readonly Task[] | null,
+  finding: HealthReason | undefined,
+): PlacementRemedy | null {
+  const title = 'Fix the cause'
+  const detail = finding?.remedy ?? reason?.remedy
+  if (detail !== undefined) {
+    const offer = finding?.action
+    return offer && offer.action.kind !== 'service.restart' && offer.action.kind !== 'service.rollback'
+      ? { title, detail, button: { label: `${offer.label}…`, does: offer.action } }
+      : { title, detail, button: { label: 'Edit settings', does: { open: 'edit', name } } }
+  }
   const lastFailedTask = (tasks ?? [])
     .filter(({ phase }) => phase === 'failed')
     .reduce<Task | null>(
@@ -200,6 +204,10 @@ function getFixButton(name: string, tasks: readonly Task[] | null): PlacementRem
       null,
     )
   return /non-zero exit/.test(lastFailedTask?.error ?? '')
-    ? { label: 'Open logs', does: { open: 'logs', name } }
-    : { label: 'Edit settings', does: { open: 'edit', name } }
+    ? {
+        title: 'Find the cause',
+        detail: 'The logs include the output of stopped tasks.',
+        button: { label: 'Open logs', does: { open: 'logs', name } },
+      }
+    : null
 }

@@ -64,6 +64,10 @@ function Detail({ service, connectionId }: DetailProps) {
     <DetailPage head={<ServiceHeader service={service} connectionId={connectionId} />}>
       <ServiceFacts service={service} connectionId={connectionId} />
       <HealthProblemNotice kind="dataLeft" id={service.id} />
+      <HealthProblemNotice kind="dataNotInVolume" id={service.id} />
+      {service.reason === null && <HealthProblemNotice kind="outOfMemory" id={service.id} />}
+      <HealthProblemNotice kind="memoryNearLimit" id={service.id} />
+      <HealthProblemNotice kind="throttled" id={service.id} />
       <HealthProblemNotice kind="siteDown" id={service.id} />
       <HealthProblemNotice kind="siteCertificate" id={service.id} />
       {service.ports.some(({ mode }) => mode === 'ingress') && (

@@ -203,6 +203,10 @@ export const service = z.object({
   needs: taskNeeds,
   /** The per-task limit in nanoCPUs (one core is 10^9). 0 means no limit. */
   cpuLimit: z.number(),
+  /** The per-task limit in bytes. Absent if there is no limit. */
+  memoryLimit: z.number().optional(),
+  /** True if the service uses DNS round robin, and so has no virtual IP address. */
+  isDnsrr: z.boolean().optional(),
   data: serviceData,
   /** `data` according to the spec alone. Set only if a node reports that one of its host paths is not local. */
   declaredData: serviceData.optional(),
@@ -246,6 +250,10 @@ export const service = z.object({
       plain: z.string(),
       engine: z.string().nullable(),
       remedy: z.string().optional(),
+      /** Set if the tasks lack a suitable node, a network address or, possibly, valid registry credentials. */
+      lacks: z.enum(['node', 'address', 'credentials']).optional(),
+      /** True if an update or a rollback waits for a task that no node accepts. */
+      isUpdateStuck: z.boolean().optional(),
       /** True if the service is a failed job that Docker will not retry. */
       final: z.boolean().optional(),
       /** True if Swarm has given up on a replica, which stays down until the service is restarted. */

@@ -43,7 +43,7 @@ function evaluate(given: Partial<Service>, tasks: readonly Task[], facts: Partia
     exitsOf: new Map(),
   }
   const { state } = withDataFacts(snapshot, { ...noDataFacts, ...facts }, Date.parse(day(9)))
-  const findings = serviceFindings(state.services, state.nodes).filter(({ kind }) => kind === 'dataLeft')
+  const findings = serviceFindings(state).filter(({ kind }) => kind === 'dataLeft')
   return { service: state.services.get(before.id) ?? expect.fail(), findings }
 }
 

@@ -126,11 +126,11 @@ describe('why a service is unhealthy', () => {
 })
 
 it('explains an illegal instruction with missing processor features', () => {
-  expect(remedyFor({ error: 'task: non-zero exit (132)', phase: 'failed', exitCode: 132 })).toContain('AVX')
+  expect(remedyFor({ error: 'task: non-zero exit (132)', phase: 'failed', image: 'web:1' })).toContain('AVX')
 })
 
 it('advises waiting if the pull limit was reached', () => {
-  expect(remedyFor({ error: 'toomanyrequests: Too Many Requests', phase: 'failed', exitCode: null })).toMatch(
+  expect(remedyFor({ error: 'toomanyrequests: Too Many Requests', phase: 'failed', image: 'web:1' })).toMatch(
     /^Wait/,
   )
 })

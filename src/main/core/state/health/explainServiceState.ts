@@ -5,7 +5,14 @@ import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Service } from '../../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'
 import { findAbandonedTasks } from './abandonedTasks.ts'
-import { formatExitCode, describeTaskFailure, isUnhealthy, remedyFor } from './taskFailure.ts'
+import {
+  formatExitCode,
+  describeTaskFailure,
+  isUnhealthy,
+  lacksAddress,
+  mayLackCredentials,
+  remedyFor,
+} from './taskFailure.ts'
 import { describeSchedulingError } from './schedulingError.ts'
 import { getSlotKey } from '../taskOrder.ts'
 
@@ -29,12 +36,13 @@ export function explainServiceState(
       return describePause(service, cause)
     case 'updating':
     case 'rollingBack':
-      return cause
+      if (cause === null) return describeAllocationWait(tasks, now)
+      return cause.lacks === 'node' && isUpdateStuck(tasks, now) ? { ...cause, isUpdateStuck: true } : cause
     case 'crashLooping':
       return describeCrashLoop(service, tasks, now)
     case 'starting':
     case 'degraded':
-      return cause ?? describeWait(service, tasks, now)
+      return cause ?? describeAllocationWait(tasks, now) ?? describeWait(service, tasks)
     case 'running':
     case 'complete':
     case 'stopped':
@@ -43,6 +51,13 @@ export function explainServiceState(
       return assertNever(service.health)
   }
 }
+
+const STUCK_AFTER_MS = 10_000
+
+/** A task that is starting or stopping may still make room for the pending task. */
+const isUpdateStuck = (tasks: readonly Task[], now: number): boolean =>
+  tasks.every(({ phase }) => phase !== 'starting' && phase !== 'stopping') &&
+  tasks.some(({ phase, createdAt }) => phase === 'pending' && now - Date.parse(createdAt) > STUCK_AFTER_MS)
 
 function describePause(service: Service, cause: Reason | null): Reason {
   const isRollback = service.update.state === 'rollback_paused'
@@ -98,7 +113,7 @@ function formatDuration(ms: number): string {
 function causeOf(service: Service, tasks: readonly Task[], nodes: Nodes): Reason | null {
   const stuck = tasks.find((task) => task.phase === 'pending' && task.error !== null)
   if (stuck !== undefined && stuck.error !== null) {
-    return { plain: describeSchedulingError(stuck.error, service), engine: stuck.error }
+    return { plain: describeSchedulingError(stuck.error, service), engine: stuck.error, lacks: 'node' }
   }
   const [newest] = findUnresolvedFailures(tasks, service.restart)
   return newest === undefined ? null : describeFailure(newest, service, nodes)
@@ -110,6 +125,8 @@ function describeFailure(task: Task, { ports }: Service, nodes: Nodes): Reason {
     plain: describeTaskFailure(task, { node, ports }),
     engine: evidenceOf(task),
     remedy: remedyFor(task),
+    ...(lacksAddress(task) && { lacks: 'address' }),
+    ...(mayLackCredentials(task) && { lacks: 'credentials' }),
   }
 }
 
@@ -134,8 +151,8 @@ function describeAbandoned(service: Service, tasks: readonly Task[], nodes: Node
       ]
     : [`will not restart it, because it exited with code 0`, 'set the restart condition to “any”']
   return {
+    ...cause,
     plain: `${cause.plain}; Swarm ${outcome}`,
-    engine: cause.engine,
     remedy: `${cause.remedy ?? ''} To let Swarm keep restarting the service, ${setting}.`.trimStart(),
     needsRestart: true,
   }
@@ -167,7 +184,20 @@ export function findUnresolvedFailures(
 /** Network and port allocation is normally quick, so a task that waits longer than this is stuck. */
 const ALLOCATION_GRACE_MS = 15_000
 
-function describeWait(service: Service, tasks: readonly Task[], now: number): Reason | null {
+function describeAllocationWait(tasks: readonly Task[], now: number): Reason | null {
+  const isWaiting = tasks.some(
+    ({ phase, state, createdAt }) =>
+      phase === 'pending' && state === 'new' && now - Date.parse(createdAt) > ALLOCATION_GRACE_MS,
+  )
+  if (!isWaiting) return null
+  return {
+    plain: 'Swarm cannot allocate the service’s networks or published ports',
+    engine: null,
+    lacks: 'address',
+  }
+}
+
+function describeWait(service: Service, tasks: readonly Task[]): Reason | null {
   const missing = service.desired - service.running
   const starting = tasks.filter((task) => task.phase === 'starting').length
   if (starting > 0) {
@@ -177,9 +207,6 @@ function describeWait(service: Service, tasks: readonly Task[], now: number): Re
   const [first] = pending
   if (first === undefined || missing <= 0) return null
   const engine = first.message === '' ? null : first.message
-  if (first.state === 'new' && now - Date.parse(first.createdAt) > ALLOCATION_GRACE_MS) {
-    return { plain: 'Swarm cannot allocate the service’s networks or published ports', engine }
-  }
   return {
     plain:
       pending.length === 1

@@ -3,6 +3,7 @@
 import { majority } from '../../../../shared/swarm/majority.ts'
 import type { ClusterHealth, HealthReason } from '../../../../shared/state/cluster.ts'
 import { findDnsNameConflicts } from '../../../../shared/network/dnsNameConflicts.ts'
+import { engineBugFindings } from './engineBugFindings.ts'
 import { finding, type Finding } from './finding.ts'
 import { nodeFindings } from './nodeFindings.ts'
 import { serviceFindings } from './serviceFindings.ts'
@@ -31,7 +32,7 @@ export function clusterHealth(state: ClusterState): ClusterHealth {
 function computeHealth(state: ClusterState): ClusterHealth {
   const quorum = quorumOf(state)
   const findings = [
-    ...checkQuorum(quorum, state.problem?.code === 'swarm.noQuorum'),
+    ...checkQuorum(quorum, state),
     ...checkAdvertisedAddress(state),
     ...checkPressures(state),
     ...networkFindings(state).map((description) => finding({ ...description, severity: 'critical' })),
@@ -39,11 +40,12 @@ function computeHealth(state: ClusterState): ClusterHealth {
     ...checkCertificate(state),
     ...checkLocalClock(state),
     ...nodeFindings(state),
+    ...engineBugFindings(state),
     ...checkNameConflicts(state.services, state.networks),
     ...checkRoutingMesh(state),
     ...checkBackups(state),
     ...checkHostAccess(state),
-    ...serviceFindings(state.services, state.nodes),
+    ...serviceFindings(state),
     ...siteFindings(state).map(finding),
   ]
   const bySeverity = (wanted: Finding['severity']): HealthReason[] =>
@@ -66,16 +68,24 @@ function quorumOf(state: ClusterState): ClusterHealth['quorum'] {
   return { managers: managers.length, reachable, needed: majority(managers.length) }
 }
 
-function checkQuorum({ managers, reachable, needed }: ClusterHealth['quorum'], lost: boolean): Finding[] {
+function checkQuorum(
+  { managers, reachable, needed }: ClusterHealth['quorum'],
+  { nodes, problem }: ClusterState,
+): Finding[] {
+  const missing = [...nodes.values()]
+    .flatMap(({ hostname, manager }) =>
+      manager === null || manager.reachability === 'reachable' ? [] : hostname,
+    )
+    .join(' or ')
   const count = `${reachable} of ${managers} managers ${reachable === 1 ? 'is' : 'are'} reachable and ${needed} are needed`
-  if (lost || reachable < needed) {
+  if (problem?.code === 'swarm.noQuorum' || reachable < needed) {
     return [
       finding({
         severity: 'critical',
         kind: 'quorumLost',
         text: managers === 0 || reachable >= needed ? 'the managers cannot agree on a leader' : count,
         remedy:
-          'Start the managers that are down. Tasks keep running, but nothing can be changed or restarted until a majority of the managers is reachable.',
+          'Tasks keep running, but nothing can be changed or restarted until a majority of the managers is reachable. The Recovery page shows the state of each manager and the steps to take.',
       }),
     ]
   }
@@ -86,19 +96,19 @@ function checkQuorum({ managers, reachable, needed }: ClusterHealth['quorum'], l
       kind: 'quorumTight',
       text: 'one more manager failure would break the quorum',
       because: count,
-      remedy:
-        'Bring each unreachable manager back online, or replace it: promote a worker, then demote the unreachable manager.',
+      remedy: `Bring ${missing} back online, or replace it: promote a worker, then demote the unreachable manager.`,
     }),
   ]
 }
 
+/** The address is checked only while all other nodes are down, so this finding is the cause of an outage. */
 function checkAdvertisedAddress({ goneAddress, info }: ClusterState): Finding[] {
   if (!goneAddress) return []
   const { name, old, now, commands } = goneAddress
   const commandLine = commands.filter((line) => !line.startsWith('#')).join('; ')
   return [
     finding({
-      severity: 'degraded',
+      severity: 'critical',
       kind: 'addressGone',
       text: `${name} still advertises its old address, ${old}`,
       remedy: `The other nodes still use that address. Give ${name} its old address back, or advertise ${now} instead by running: ${commandLine}. If you change the advertised address, the other nodes must leave the swarm and rejoin.`,
@@ -201,7 +211,7 @@ function checkRoutingMesh(state: ClusterState): Finding[] {
       : meshServices.map(({ name }) => name).join(', ')
   return [
     finding({
-      severity: 'ongoing',
+      severity: 'degraded',
       kind: 'meshMissing',
       text: `published ports of ${labels} are not responding on ${nodes.length > 3 ? `${nodes.length} nodes` : nodes.join(', ')}`,
       because: meshCause,

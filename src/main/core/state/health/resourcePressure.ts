@@ -1,12 +1,11 @@
 // Describes node and service problems that are detected from metrics, such as a full disk or CPU throttling.
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import type { HealthReason } from '../../../../shared/state/cluster.ts'
-import type { NodeDisk } from '../../../../shared/model/nodeConnection.ts'
-import { defaultPruneOptions } from '../../../../shared/storage/prunePlan.ts'
-import { HOUR_MS } from '../../../../shared/util/unitSizes.ts'
+import type { Service } from '../../../../shared/model/swarm/service.ts'
 import type { ClusterState } from '../clusterState.ts'
+import { describeFullDisk, type DiskDetails } from './fullDisk.ts'
 
-export interface ResourcePressure {
+export interface ResourcePressure extends DiskDetails {
   readonly kind:
     | 'diskFull'
     | 'memoryFull'
@@ -35,66 +34,65 @@ export interface ResourcePressure {
   readonly probeResult?: string
   /** True if an unreachable node is running Docker but is no longer in a swarm. */
   readonly hasLeft?: boolean
-  /** The disk usage by category, once known. `fullInMs` is set if the disk will be full within a day. */
-  readonly disk?: { readonly parts: NodeDisk['parts']; readonly fullInMs: number | null }
+  /** How to bring an unreachable node back, if the diagnosis shows that. */
+  readonly fix?: Partial<Pick<HealthReason, 'remedy' | 'action' | 'evidence'>>
+  /** For `outOfMemory`: the memory limit at the last kill, if known. */
+  readonly memoryLimit?: number | undefined
 }
 
 type Description = Pick<HealthReason, 'text' | 'because' | 'remedy'> & Partial<Pick<HealthReason, 'action'>>
 
-/** Returns text such as `2 h` or `40 min`. */
-const formatDuration = (ms: number): string =>
-  ms >= HOUR_MS ? `${Math.round(ms / HOUR_MS)} h` : `${Math.max(1, Math.round(ms / 60_000))} min`
-
-const diskUsageLabels: Record<NodeDisk['parts'][number]['kind'], string> = {
-  images: 'images',
-  containers: 'container files',
-  volumes: 'volumes',
-  buildCache: 'build cache',
-  logs: 'container logs',
-}
-const MAX_DISK_CATEGORIES = 3
-
-/** Returns a suffix such as `: images 31 GiB, volumes 22 GiB (billing_db 14 GiB)`. */
-function describeDiskUsage(categories: NodeDisk['parts']): string {
-  const labels = categories
-    .filter(({ bytes }) => bytes > 0)
-    .slice(0, MAX_DISK_CATEGORIES)
-    .map(({ kind, bytes, largest }) => {
-      const largestLabel = largest === null ? '' : ` (${largest.name} ${formatPreciseBytes(largest.bytes)})`
-      return `${diskUsageLabels[kind]} ${formatPreciseBytes(bytes)}${largestLabel}`
-    })
-  return labels.length === 0 ? '' : `: ${labels.join(', ')}`
+function suggestDoubling(
+  service: Service | undefined,
+  resource: 'memory' | 'CPU',
+): Pick<Description, 'remedy' | 'action'> {
+  const from = resource === 'CPU' ? service?.cpuLimit : service?.memoryLimit
+  if (service === undefined || !from) return { remedy: null }
+  const to = 2 * from
+  const format = resource === 'CPU' ? (nanoCpus: number) => String(nanoCpus / 1e9) : formatPreciseBytes
+  const field = resource === 'CPU' ? 'limits.nanoCpus' : 'limits.memoryBytes'
+  return {
+    remedy: `Raise the ${resource} limit from ${format(from)} to ${format(to)}.`,
+    action: {
+      label: `Raise ${resource} limit`,
+      action: {
+        kind: 'service.edit',
+        service: service.name,
+        changes: [{ field, from, to }],
+        withRegistryAuth: false,
+      },
+    },
+  }
 }
 
 const descriptions: Record<
   Exclude<ResourcePressure['kind'], 'lost' | 'noMesh'>,
-  (name: string, pressure: ResourcePressure) => Description
+  (
+    name: string,
+    pressure: ResourcePressure,
+    service: Service | undefined,
+    nodes: ClusterState['nodes'],
+  ) => Description
 > = {
-  diskFull: (name, { id, amount, left, disk }) => ({
-    text: `${name} has ${formatPreciseBytes(left)} of disk space left${disk?.fullInMs ? ` and will run out in about ${formatDuration(disk.fullInMs)}` : ''}`,
-    because: `${amount}% of Docker’s data disk is used${disk === undefined ? '' : describeDiskUsage(disk.parts)}`,
-    remedy: 'Free up space by removing Docker data that no service needs.',
-    action: {
-      label: `Free space on ${name}`,
-      action: { kind: 'image.prune', nodes: [id], ...defaultPruneOptions, typedName: '' },
-    },
-  }),
+  diskFull: describeFullDisk,
   memoryFull: (name, { amount, left }) => ({
     text: `${name} has ${formatPreciseBytes(left)} of memory left`,
     because: `${amount}% of its memory is used`,
     remedy:
       'Sort the node’s tasks by memory to find the largest. Limit that service’s memory, or move it to another node.',
   }),
-  memoryNearLimit: (name, { amount }) => ({
+  memoryNearLimit: (name, { amount }, service) => ({
     text: `${name} is close to its memory limit`,
     because: `a task is using ${amount}% of the limit`,
-    remedy:
-      'The kernel kills a task that reaches the limit. Raise the limit, or find out what is using the memory.',
+    ...suggestDoubling(service, 'memory'),
   }),
-  throttled: (name, { amount }) => ({
+  throttled: (name, { amount }, service, nodes) => ({
     text: `${name} is slowed down by its CPU limit`,
     because: `a task is throttled ${amount}% of the time`,
-    remedy: 'Raise the CPU limit, or find out what is using the CPU.',
+    // A node rejects a task whose limit exceeds its cores.
+    ...([...nodes.values()].every(({ nanoCpus }) => nanoCpus >= 2 * (service?.cpuLimit ?? 0))
+      ? suggestDoubling(service, 'CPU')
+      : { remedy: 'Raise or remove the CPU limit.' }),
   }),
   clockApart: (name, { amount }) => ({
     text: `the clock on ${name} is ${Math.abs(amount)} s ${amount > 0 ? 'ahead' : 'behind'}`,
@@ -106,10 +104,10 @@ const descriptions: Record<
     because: 'the node has not renewed it on time',
     remedy: `Check that ${name} can reach the managers on TCP port 2377. Without a valid certificate, the node will drop out of the swarm.`,
   }),
-  outOfMemory: (name, { amount }) => ({
+  outOfMemory: (name, { amount }, service) => ({
     text: `${name} ran out of memory`,
     because: `the kernel killed ${amount === 1 ? 'a process' : `${amount} processes`} when the memory limit was reached`,
-    remedy: 'Raise the memory limit, or find out what is using the memory.',
+    ...suggestDoubling(service, 'memory'),
   }),
 }
 
@@ -130,10 +128,13 @@ export function describePressure(
 ): (Description & Pick<HealthReason, 'kind' | 'link'>) | null {
   const { kind, id } = pressure
   const node = nodes.get(id)
-  const name = node?.hostname ?? services.get(id)?.name
+  const service = services.get(id)
+  // Kills at a limit that has since been raised are no longer a problem.
+  if ((service?.memoryLimit ?? 0) > (pressure.memoryLimit ?? Infinity)) return null
+  const name = node?.hostname ?? service?.name
   if (name === undefined || kind === 'lost' || kind === 'noMesh') return null
   return {
-    ...descriptions[kind](name, pressure),
+    ...descriptions[kind](name, pressure, service, nodes),
     kind,
     link: { kind: node === undefined ? 'service' : 'node', id, name },
   }

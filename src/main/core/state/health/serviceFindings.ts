@@ -1,14 +1,31 @@
 // Reports services and jobs that are not running as requested, or whose data is at risk.
 import { hasKnownLayout } from '../../../../shared/databases/databaseStorage.ts'
 import { isJob, localData, type Service } from '../../../../shared/model/swarm/service.ts'
-import { serviceSeverity } from '../../../../shared/services/serviceSeverity.ts'
+import { isTaskProblem, serviceSeverity } from '../../../../shared/services/serviceSeverity.ts'
 import { isHostPath } from '../../../../shared/storage/hostPaths.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { findStoppedStacks, isCoveredByStop } from '../../../../shared/model/swarm/stoppedService.ts'
+import { diagnoseService } from './diagnoseService.ts'
 import { finding, type Finding } from './finding.ts'
 
-export const serviceFindings = memoize((services: ClusterState['services'], nodes: ClusterState['nodes']) => {
+/** Limits the cost of a snapshot in which many services wait at once. */
+const MAX_SCANS = 20
+
+export function serviceFindings(state: ClusterState): Finding[] {
+  let scans = 0
+  return listFindings(state.services, state.nodes).map((each) => {
+    const service = state.services.get(each.link?.id ?? '')
+    if (service === undefined || each.severity === 'ongoing' || !isTaskProblem(each)) return each
+    const { lacks, final } = service.reason ?? {}
+    // A rollback or a restart would run a job again.
+    if (lacks === undefined && (isJob(service) || final === true)) return each
+    if (lacks !== undefined) scans += 1
+    return { ...each, ...diagnoseService(service, state, scans <= MAX_SCANS) }
+  })
+}
+
+const listFindings = memoize((services: ClusterState['services'], nodes: ClusterState['nodes']) => {
   const stoppedStacks = findStoppedStacks(services.values())
   return [...services.values()].flatMap((service) =>
     stoppedStacks.has(service.stack ?? '') && isCoveredByStop(service)
@@ -89,7 +106,7 @@ const serviceFields = ({ id, name, reason }: Service) => ({
 
 function checkService(service: Service): Finding[] {
   const { name, running, desired, health, update } = service
-  const common = { ...serviceFields(service), action: suggestAction(service) }
+  const common = serviceFields(service)
   const replicas = `${desired} ${desired === 1 ? 'replica' : 'replicas'}`
   const report = (
     severity: Finding['severity'],
@@ -102,15 +119,16 @@ function checkService(service: Service): Finding[] {
   if (health === 'crashLooping') return report('critical', 'crashLooping', `${name} is crash looping`, cause)
   if (serviceSeverity(service) === 'critical')
     return report('critical', 'serviceDown', `${name} is running 0 of ${replicas}`)
+  const what = update.state.startsWith('rollback') ? 'rollback' : 'update'
+  if (service.reason?.isUpdateStuck)
+    return report('degraded', 'updatePaused', `the ${what} of ${name} is stuck`)
   switch (health) {
     case 'updating':
       return report('ongoing', 'serviceUpdating', `${name} is updating`)
     case 'rollingBack':
       return report('ongoing', 'rolledBack', `${name} is rolling back`)
-    case 'paused': {
-      const what = update.state === 'rollback_paused' ? 'rollback' : 'update'
+    case 'paused':
       return report('degraded', 'updatePaused', `the ${what} of ${name} is paused`, cause)
-    }
     case 'starting':
       return report(
         'ongoing',
@@ -122,19 +140,6 @@ function checkService(service: Service): Finding[] {
     default:
       return []
   }
-}
-
-/**
- * Suggests a rollback if the service is unhealthy and its last update has completed or is paused. If that
- * update caused the problem, a rollback is the quickest fix. Suggests a restart if Swarm has given up.
- */
-function suggestAction({ name, canRollBack, update, health, reason }: Service): Finding['action'] {
-  const isUnhealthy = health === 'crashLooping' || health === 'degraded' || health === 'paused'
-  if (!isUnhealthy || reason === null) return null
-  if (canRollBack && (update.state === 'paused' || (update.state === 'completed' && !reason.needsRestart)))
-    return { label: `Roll back ${name}`, action: { kind: 'service.rollback', service: name } }
-  if (!reason.needsRestart) return null
-  return { label: `Restart ${name}`, action: { kind: 'service.restart', service: name } }
 }
 
 function checkJob(service: Service): Finding[] {

@@ -4,6 +4,7 @@ import type { Task } from '../../../../shared/model/swarm/task.ts'
 import { parseMountFailure, mountRemedy } from './mountFailure.ts'
 import { withoutDigest } from '../../../../shared/text/strings.ts'
 import { isPoolOverlapError } from '../../../../shared/network/addresses.ts'
+import { parseImage } from '../../docker/imageReference.ts'
 import { classifyPullFailure, isPullFailure } from '../../images/pullFailure.ts'
 
 export interface FailureContext {
@@ -17,6 +18,21 @@ export const UNHEALTHY = 'unhealthy container'
 export const PROBABLY_UNHEALTHY = `probably an ${UNHEALTHY}`
 
 export const isUnhealthy = ({ error }: Pick<Task, 'error'>): boolean => error?.includes(UNHEALTHY) === true
+
+export const lacksAddress = ({ error }: Pick<Task, 'error'>): boolean =>
+  /ip addresses may be exhausted|could not find an available IP/i.test(error ?? '')
+
+/**
+ * Before Engine 29.6, a task does not say why its pull failed. A digest proves that the registry had the image
+ * at the deploy, which rules out a wrong name. Docker's official images need no credentials.
+ */
+export function mayLackCredentials({ error, image }: Pick<Task, 'error' | 'image'>): boolean {
+  if (error === null || !isPullFailure(error) || !image.includes('@')) return false
+  const kind = classifyPullFailure(error)?.kind
+  if (kind !== undefined) return kind === 'denied'
+  const { registry, path } = parseImage(image)
+  return registry !== 'docker.io' || !path.startsWith('library/')
+}
 
 /** A task that exits this soon after its creation counts as failing at startup. */
 const EARLY_EXIT_MS = 15_000
@@ -35,10 +51,13 @@ export function describeTaskFailure(task: Task, { node, ports }: FailureContext)
   if (isPullFailure(error)) {
     const image = withoutDigest(task.image)
     const cause = classifyPullFailure(error)?.cause
+    if (cause === undefined && mayLackCredentials(task))
+      return `The image ${image} cannot be pulled${onNode}: the service’s registry credentials may be missing or expired`
     return cause === undefined
       ? `The image cannot be pulled: ${image}`
       : `The image ${image} cannot be pulled${onNode}: ${cause}`
   }
+  if (lacksAddress(task)) return 'A network of the service may have no free addresses'
   if (isPoolOverlapError(error)) return `The service’s network overlaps a local Docker network${onNode}`
 
   const path = /bind source path does not exist: (\S+)/.exec(error)?.[1]
@@ -139,21 +158,21 @@ function describeExit(task: Task, error: string, onNode: string): string {
   return task.state === 'rejected' ? `The task was rejected${onNode}` : `The task failed${onNode}`
 }
 
-/** What to do about a failure, in one or two sentences. */
-export function remedyFor(task: Pick<Task, 'error' | 'phase' | 'exitCode'>): string {
+/** What to do about a failure, in one or two sentences. Undefined if the error does not reveal a fix. */
+export function remedyFor(task: Pick<Task, 'error' | 'phase' | 'image'>): string | undefined {
   const error = task.error ?? ''
   if (task.phase === 'complete') {
     return 'Give the service a command that keeps running. If it should run only once, create a job, or set its restart condition to “on-failure”.'
   }
   if (error === PROBABLY_UNHEALTHY)
     return 'Swarmdeck could not inspect the container to confirm this. If the service should run only once, disable its health check.'
-  if (isUnhealthy(task)) return 'Fix the app or its health check, or set a longer start period.'
-  if (isPullFailure(error)) {
+  if (mayLackCredentials(task))
+    return 'The image was in the registry when it was deployed. Swarm keeps using the credentials of that deploy, even after a restart, so send the current ones.'
+  if (isPullFailure(error))
     return (
       classifyPullFailure(error)?.remedy ??
-      'Check the image name and tag. A private registry needs credentials. To see the cause, pull the image on the Images page.'
+      'Docker does not report why the pull failed. To see the cause, pull the image on the Images page.'
     )
-  }
   if (/port is already allocated|address already in use|failed to bind host port/i.test(error)) {
     return 'Publish a different port, or stop the process that uses this port.'
   }
@@ -163,14 +182,8 @@ export function remedyFor(task: Pick<Task, 'error' | 'phase' | 'exitCode'>): str
   if (isPoolOverlapError(error)) {
     return 'Remove the local network on that node (see docker network ls), or recreate one of the two networks with another subnet.'
   }
-  if (/logging driver/i.test(error)) return 'Check the address and options of the log driver.'
   if (/non-zero exit \(132\)/.test(error)) {
     return 'The image needs processor features that this node lacks. MongoDB needs AVX or ARMv8.2. Use another node, or give the virtual machine the host’s processor type.'
   }
-  if (/non-zero exit \(137\)/.test(error)) {
-    return 'The task may have exceeded its memory limit, or the node may have run out of memory. Check the task’s last log lines.'
-  }
-  if (/no such container/i.test(error)) return 'Check the Docker log on that node.'
-  if (/non-zero exit|^$/.test(error)) return 'Check the task’s last log lines to see why it exited.'
-  return mountRemedy(error) ?? 'Correct this setting and update the service.'
+  return mountRemedy(error) ?? undefined
 }

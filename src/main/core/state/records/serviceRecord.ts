@@ -75,7 +75,9 @@ const serviceRecord = z.object({
             Preferences: list(z.object({ Spread: z.object({ SpreadDescriptor: text }).nullish() })),
           })
           .nullish(),
-        Resources: z.object({ Limits: z.object({ NanoCPUs: numberOrZero }).nullish() }).nullish(),
+        Resources: z
+          .object({ Limits: z.object({ NanoCPUs: numberOrZero, MemoryBytes: numberOrZero }).nullish() })
+          .nullish(),
         RestartPolicy: z
           .object({ Condition: oneOf(['any', 'on-failure', 'none'], 'any'), MaxAttempts: numberOrZero })
           .nullish(),
@@ -93,7 +95,7 @@ const serviceRecord = z.object({
       .nullish(),
     /** Before API 1.25, networks were listed here instead of in TaskTemplate. Old services still use this field. */
     Networks: attachments,
-    EndpointSpec: z.object({ Ports: list(portRecord) }).nullish(),
+    EndpointSpec: z.object({ Mode: text, Ports: list(portRecord) }).nullish(),
   }),
   PreviousSpec: z.object({}).nullish(),
   Endpoint: z.object({ Ports: list(portRecord) }).nullish(),
@@ -134,6 +136,7 @@ export function normalizeService(raw: unknown): Service {
   const completed = status?.CompletedTasks ?? 0
   const update = record.UpdateStatus
   const attached = template?.Networks.length ? template.Networks : record.Spec.Networks
+  const memoryLimit = template?.Resources?.Limits?.MemoryBytes ?? 0
   const base = {
     id: record.ID,
     version: record.Version,
@@ -169,6 +172,8 @@ export function normalizeService(raw: unknown): Service {
     constraints: template?.Placement?.Constraints ?? [],
     needs: parseRecord(serviceRequirementsRecord, raw, 'a service').Spec.TaskTemplate,
     cpuLimit: template?.Resources?.Limits?.NanoCPUs ?? 0,
+    ...(memoryLimit > 0 && { memoryLimit }),
+    ...(record.Spec.EndpointSpec?.Mode === 'dnsrr' && { isDnsrr: true }),
     data: getServiceData(template?.ContainerSpec?.Mounts ?? [], getPath(raw, 'Spec', 'Labels')),
     ...parseDatabase(record, raw),
     ...readExposureFacts(recordOf(getPath(raw, 'Spec'))),

@@ -36,7 +36,7 @@ import { getPath, textOf } from '../../../../shared/util/json.ts'
 import type { LiveSwarm } from './readLiveSwarm.ts'
 import type { NodeQuery, NodeInspection } from './inspectNodes.ts'
 import { lookUpImages } from './lookUpImages.ts'
-import { planNetworks } from './planNetworks.ts'
+import { planNetworks, toAddressPool } from './planNetworks.ts'
 import { planObjects } from './planSecretsAndConfigs.ts'
 import { toDockerService, planOrphanedService, planServices, proposeDeploy } from './planServices.ts'
 import { findPortCycles } from '../deploy/movePublishedPort.ts'
@@ -199,6 +199,7 @@ export async function createDeployPlan(
       isUnattended: false,
       readVolumes: async () => inspection.volumes,
       lookUpImage: async () => null,
+      newNetworks: networks.desired.map(toAddressPool),
       otherPorts: [
         ...remaining.flatMap(({ name, spec }) => publishedPorts(name, spec)),
         ...remaining.flatMap(({ name, spec, endpointPorts }) => getAssignedPorts(name, spec, endpointPorts)),

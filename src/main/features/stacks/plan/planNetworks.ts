@@ -1,4 +1,5 @@
 // Plans a stack's networks. Like the Docker CLI, a deploy never updates an existing network.
+import type { AddressPool } from '../../../../shared/network/fullNetworks.ts'
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
 import { findNodeSubnetConflict, validateSubnets } from '../../../../shared/network/networkValidation.ts'
 import type { Json, StackRequests } from '../../../core/compose/buildDeployRequests.ts'
@@ -55,6 +56,14 @@ export function planNetworks(
 
 const subnetsOf = (body: Json): string[] =>
   listOf(getPath(body, 'IPAM', 'Config')).map((each) => textOf(getPath(each, 'Subnet')))
+
+export const toAddressPool = ({ name, body }: StackRequests['networks'][number]): AddressPool => ({
+  id: name,
+  name,
+  driver: textOf(getPath(body, 'Driver')),
+  subnets: subnetsOf(body),
+  ingress: false,
+})
 
 /**
  * Checks the subnets that a network requests. Swarm accepts a subnet that overlaps another network, but never

@@ -1,0 +1,299 @@
+// Causes common troubles on a real swarm, runs the action that each finding offers, and checks that the trouble ends.
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { canStartLab, freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
+import type { Action } from '../../../../shared/actions/index.ts'
+import type { HealthReason } from '../../../../shared/state/cluster.ts'
+import { eventually } from '../../../../testing/lab/eventually.ts'
+import {
+  freshFolder,
+  removeFolder,
+  startLabInstance,
+  type LabInstance,
+} from '../../../../testing/lab/isolatedLabApp.ts'
+
+const REGISTRY = 'registry.lab:5000'
+const WEB = `${REGISTRY}/web:1.0`
+const ON_NODE1 = '--constraint node.hostname==node1'
+const ON_NODE2 = '--constraint node.hostname==node2'
+/** The registry accepts only bcrypt. */
+const PASSWORD_HASHES = {
+  old: '$2b$04$abcdefghijklmnopqrstuu3C6u2sQjFttrT16nmXgxlk/de0mfCmu',
+  new: '$2b$04$abcdefghijklmnopqrstuusf96eeUQLgQWR72RBesvIE8CjOJNM9O',
+}
+const WAIT = { timeout: 75_000, interval: 500 }
+
+let lab: FreshLab
+let home: string
+let instance: LabInstance
+let connectionId: string
+
+const sh = async (script: string, node = 'node1') => (await lab.exec(node, 'sh', '-ec', script)).trim()
+const create = (name: string, args: string) =>
+  sh(
+    `docker service create -d --name ${name} --stop-grace-period 1s --restart-delay 2s --update-monitor 2s ${args}`,
+  )
+const update = (name: string, args: string) => sh(`docker service update -d ${args} ${name}`)
+const waitForTask = (name: string, state: string) =>
+  eventually(async () =>
+    expect(await sh(`docker service ps --format '{{.CurrentState}} {{.Error}}' ${name}`)).toContain(state),
+  )
+
+async function start(name: string, args: string): Promise<void> {
+  await create(name, args)
+  await waitForTask(name, 'Running')
+}
+
+async function blockUpdate(name: string, port: number): Promise<void> {
+  await start(name, `${ON_NODE1} --update-order start-first -p mode=host,published=${port},target=80 ${WEB}`)
+  await update(name, `--image ${REGISTRY}/web:2.0`)
+  await waitForTask(name, 'port already in use')
+}
+
+/** Changes the password at the registry and in this computer's Docker configuration. */
+function setPassword(password: keyof typeof PASSWORD_HASHES): void {
+  writeFileSync(join(lab.folder, 'htpasswd'), `ci:${PASSWORD_HASHES[password]}\n`)
+  mkdirSync(join(home, '.docker'), { recursive: true })
+  writeFileSync(
+    join(home, '.docker/config.json'),
+    JSON.stringify({ auths: { [REGISTRY]: { auth: btoa(`ci:${password}`) } } }),
+  )
+}
+
+/** Shrinks node2's Docker disk to its used space plus this amount. */
+const leaveFree = (mib: number) =>
+  sh(
+    `mount -o remount,size=$(($(df -m --output=used /var/lib/docker | tail -1) + ${mib}))m /var/lib/docker`,
+    'node2',
+  )
+
+interface Trouble {
+  readonly title: string
+  /** The name of the service. */
+  readonly name: string
+  readonly cause: (name: string) => Promise<unknown>
+  readonly kind: HealthReason['kind']
+  readonly because: RegExp
+  readonly offers: Action['kind']
+  /** Set if the trouble affects a node or the registry, and so other services. */
+  readonly runsAlone?: true
+}
+
+const troubles: readonly Trouble[] = [
+  {
+    title: 'an image for another processor',
+    name: 'thumbs',
+    cause: async (name) => {
+      await start(name, WEB)
+      const image = `${REGISTRY}/thumbs:2`
+      await sh(`tar -c /etc/hostname | docker import --platform linux/s390x - ${image}; docker push ${image}`)
+      await update(name, `--image ${image}`)
+    },
+    kind: 'serviceDown',
+    because: /built for linux\/s390x, but the nodes are linux\/(amd|arm)64/,
+    offers: 'service.rollback',
+  },
+  {
+    title: 'a stuck start-first update',
+    name: 'gate',
+    cause: (name) => blockUpdate(name, 8801),
+    kind: 'updatePaused',
+    because: /start-first.*node1 already uses port 8801/,
+    offers: 'service.edit',
+  },
+  {
+    title: 'a pending task that the scheduler has dropped',
+    name: 'dropped',
+    cause: async (name) => {
+      await blockUpdate(name, 8802)
+      // The scheduler drops the task if it runs after the spec has changed, and before the port is free.
+      await update(name, '--update-order stop-first')
+      await sh('for round in $(seq 10); do docker node update --label-add round=$round node1; done')
+    },
+    kind: 'serviceDown',
+    because: /node1 can run the pending task now/,
+    offers: 'service.restart',
+  },
+  {
+    title: 'a network without free addresses',
+    name: 'crowd',
+    cause: async (name) => {
+      await sh('docker network create -d overlay --subnet 10.61.0.0/29 small')
+      await start(name, `--network small ${ON_NODE1} ${WEB}`)
+      const preview = async (replicas: number) =>
+        JSON.stringify(
+          await instance.preview(connectionId, { kind: 'service.scale', service: name, replicas }),
+        )
+      await eventually(async () => expect(await preview(4)).toContain('10.61.0.0/29'))
+      expect(await preview(3)).not.toContain('10.61.0.0/29')
+      await update(name, '--replicas 4')
+    },
+    kind: 'serviceDegraded',
+    because: /small \(10.61.0.0\/29\) has 5 addresses.* need 6/,
+    offers: 'service.scale',
+  },
+  {
+    title: 'used-up restart attempts',
+    name: 'tired',
+    cause: async (name) => {
+      await sh('mkdir /srv/tired')
+      const mount = '--mount type=bind,src=/srv/tired,dst=/data,ro'
+      await create(
+        name,
+        `${ON_NODE1} ${mount} --restart-max-attempts 1 ${WEB} sh -c 'cat /data/ready && sleep 9999'`,
+      )
+      await eventually(async () => expect(await sh(`docker service ps ${name} | grep -c Failed`)).toBe('2'))
+      await sh('touch /srv/tired/ready')
+    },
+    kind: 'serviceDown',
+    because: /gave up after 1 restart attempt/,
+    offers: 'service.restart',
+  },
+  {
+    title: 'a paused update',
+    name: 'paused',
+    cause: async (name) => {
+      await start(name, `--replicas 2 ${WEB}`)
+      await update(name, '--entrypoint /missing --update-monitor 30s')
+    },
+    kind: 'updatePaused',
+    because: /“\/missing” was not found/,
+    offers: 'service.rollback',
+  },
+  {
+    title: 'a reservation that no node can meet',
+    name: 'greedy',
+    cause: (name) => create(name, `--reserve-memory 9000G ${WEB}`),
+    kind: 'serviceDown',
+    because: /enough free resources/,
+    offers: 'service.edit',
+  },
+  {
+    title: 'more replicas than nodes with a free port',
+    name: 'ports',
+    cause: async (name) => {
+      await start(name, `${ON_NODE1} -p mode=host,published=8803,target=80 ${WEB}`)
+      await update(name, '--replicas 2')
+    },
+    kind: 'serviceDegraded',
+    because: /port 8803/,
+    offers: 'service.scale',
+  },
+  {
+    title: 'a memory limit that is too low',
+    name: 'hungry',
+    cause: (name) =>
+      create(
+        name,
+        `${ON_NODE1} --limit-memory 32M --restart-delay 20s ${WEB} sh -c 'sleep 3; busybox dd if=/dev/zero of=/dev/null bs=40M count=1 && sleep 9999'`,
+      ),
+    kind: 'outOfMemory',
+    because: /memory limit was reached/,
+    offers: 'service.edit',
+  },
+  {
+    title: 'a missing node label',
+    name: 'labeled',
+    cause: (name) => create(name, `--constraint node.labels.disk==ssd ${ON_NODE2} ${WEB}`),
+    kind: 'serviceDown',
+    because: /node.labels.disk==ssd/,
+    offers: 'node.labels',
+  },
+  {
+    title: 'a drained node',
+    name: 'pinned',
+    runsAlone: true,
+    cause: async (name) => {
+      await sh('docker node update --availability drain node2')
+      await create(name, `${ON_NODE2} ${WEB}`)
+    },
+    kind: 'serviceDown',
+    because: /drained/,
+    offers: 'node.availability',
+  },
+  {
+    title: 'a log that fills the disk',
+    name: 'noisy',
+    runsAlone: true,
+    cause: async (name) => {
+      await start(name, `${ON_NODE2} ${WEB}`)
+      await leaveFree(30)
+      const print = 'busybox yes $(seq 1000) | head -c 32000000 >/proc/1/fd/1'
+      await sh(`docker exec -d $(docker ps -qf name=${name}) sh -c '${print}'`, 'node2')
+    },
+    kind: 'diskFull',
+    because: /container logs .*noisy\.1/,
+    offers: 'service.edit',
+  },
+  {
+    title: 'an expired registry token',
+    name: 'private',
+    runsAlone: true,
+    cause: async (name) => {
+      setPassword('old')
+      await lab.lab('registry', 'stop')
+      await lab.lab('registry', 'start')
+      await sh(`echo old | docker login -u ci --password-stdin ${REGISTRY}`)
+      await start(name, `--with-registry-auth ${ON_NODE1} ${REGISTRY}/chatty:1.0`)
+      setPassword('new')
+      await update(name, '--constraint-rm node.hostname==node1 --constraint-add node.hostname==node2')
+    },
+    kind: 'serviceDown',
+    because: /on node2: .*(credentials may be missing or expired|denied access)/,
+    offers: 'service.image',
+  },
+]
+
+async function followRemedy({ name, cause, kind, because, offers }: Trouble): Promise<void> {
+  const { app, context } = instance
+  const readFindings = async () => {
+    // Reading the metrics keeps their collection running.
+    await app.handlers.metrics.now({ connectionId, tasksOf: null }, context)
+    const { reasons, ongoing } = await app.handlers.cluster.health({ connectionId }, context)
+    return [...reasons, ...ongoing].filter(
+      ({ link, kind: found }) => link?.name === name || (found === 'diskFull' && link?.name === 'node2'),
+    )
+  }
+  await cause(name)
+  const action = await vi.waitFor(async () => {
+    const findings = await readFindings()
+    const offered = findings.find((each) => each.kind === kind && because.test(each.because ?? ''))?.action
+      ?.action
+    if (offered?.kind !== offers) throw new Error(`Unexpected findings: ${JSON.stringify(findings)}`)
+    return offered
+  }, WAIT)
+
+  await instance.preview(connectionId, action)
+  const { state, detail } = await instance.runToEnd(connectionId, action, WAIT.timeout)
+  expect(state, detail).toBe('converged')
+  await vi.waitFor(async () => {
+    expect(await readFindings()).toEqual([])
+    expect(await sh(`docker service ls -f name=${name} --format '{{.Replicas}}'`)).toMatch(/^([1-9])\/\1$/)
+  }, WAIT)
+  await sh(`docker service rm ${name}`)
+}
+
+describe.skipIf(!canStartLab)('the offered action ends', { timeout: 300_000 }, () => {
+  beforeAll(async () => {
+    lab = await freshLab({ hosts: 2 })
+    await sh(
+      'service docker stop; mount -t tmpfs -o size=500m small /var/lib/docker; service docker start',
+      'node2',
+    )
+    await eventually(async () => void (await sh('docker info', 'node2')))
+    await lab.lab('swarm')
+    home = freshFolder()
+    instance = await startLabInstance(lab, home)
+    connectionId = await instance.connect('node1')
+    await instance.app.handlers.metrics.now({ connectionId, tasksOf: null }, instance.context)
+  }, 300_000)
+  afterAll(async () => {
+    await instance.close()
+    await lab.down()
+    removeFolder(home)
+  })
+
+  it.concurrent.each(troubles.filter(({ runsAlone }) => !runsAlone))('$title', followRemedy)
+  it.each(troubles.filter(({ runsAlone }) => runsAlone))('$title', followRemedy)
+})
