@@ -181,7 +181,7 @@ function distribution({ params }: RouteContext): { json: unknown } {
         digest: requestedDigest ?? digestOf(name),
         size: 1609,
       },
-      Platforms: [{ architecture: 'amd64', os: 'linux' }],
+      Platforms: [{ architecture: /:[^/@]*arm64/.test(name) ? 'arm64' : 'amd64', os: 'linux' }],
     },
   }
 }

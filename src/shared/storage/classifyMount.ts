@@ -29,6 +29,8 @@ export interface HostPathInfo {
   readonly realPath: string
   /** The type as in /proc/mounts, such as `ext4` or `nfs4`. Null if it is unknown. */
   readonly fileSystem: string | null
+  /** True if the folder is known not to be empty. Read only on request. */
+  readonly hasContent?: boolean
   /** `owner` is `UID:GID`, and `mode` is octal. */
   readonly attributes?: { readonly owner: string; readonly mode: string }
 }

@@ -27,7 +27,7 @@ test('waits for a lost connection and logs it once', async () => {
   for await (const status of pollProgress(plan, 'web', deps, new AbortController().signal)) seen.push(status)
   expect(seen.map(({ state }) => state)).toEqual(['running', 'running', 'converged'])
   expect(seen.map(({ log }) => log[0])).toEqual([
-    'Waiting for the cluster: The connection to lab was lost.',
+    'Waiting for the cluster: The connection to lab was lost',
     undefined,
     'Connection restored',
   ])

@@ -17,7 +17,9 @@ export interface ProposedService {
   readonly isRollback?: boolean
   /** True if a temporary placement constraint cannot keep the new tasks on their nodes, or must not. */
   readonly mayMove?: boolean
-  /** Volumes that the action replaces on purpose. */
+  /** True if the action builds the image on a node, so `after` has only a placeholder. */
+  readonly buildsImage?: boolean
+  /** Volumes and host folders that the action replaces on purpose. */
   readonly replacedVolumes?: readonly string[]
   /**
    * The registry's response for the image, or null if the registry must not be asked. If omitted, the

@@ -454,3 +454,12 @@ describe('a service that already has the requested spec', () => {
     })
   })
 })
+
+test('waits for a node to release a removed network, but fails if the overlap stays', () => {
+  const poll = createPoller({ replicas: 1 })
+  const error = 'invalid pool request: Pool overlaps with other one on this address space'
+  const tasks = ['a', 'b', 'c'].map((id) => task(id, 1, 'rejected', { error }))
+  poll([])
+  expect(poll(tasks).state).toBe('running')
+  expect(poll(tasks, { after: 120_000 }).detail).toContain('keep failing')
+})

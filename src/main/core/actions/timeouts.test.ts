@@ -74,12 +74,15 @@ test('a flapping connection pauses the deadline but does not reset it', async ()
   expect(result).toMatchObject({ error: timeout('node3'), minute: 21 })
 })
 
-test('a request is not retried forever', async () => {
+test.each([
+  ['link.lost', 'timeout', 24 * 60],
+  ['swarm.none', 'swarm.none', 7],
+] as const)('a request that fails with %s is not retried forever', async (cause, code, minute) => {
   const result = await timeOut((poll) =>
     retryRequest(tools, signal, async () => {
       poll()
-      throw lost
+      throw new AppError(cause, 'Failed.')
     }),
   )
-  expect(result).toMatchObject({ error: { code: 'timeout' }, minute: 24 * 60 })
+  expect(result).toMatchObject({ error: { code }, minute })
 })

@@ -41,6 +41,15 @@ it('reads paths through the local shell', { tags: 'linux' }, async () => {
   ])
 })
 
+it('tells on request whether a folder has content', { tags: 'linux' }, async () => {
+  const { folder, host } = openLocalHost()
+  for (const path of ['full/.hidden', 'disk/lost+found', 'empty'])
+    mkdirSync(join(folder, path), { recursive: true })
+  const paths = ['full', 'disk', 'empty', 'missing'].map((name) => join(folder, name))
+  const found = await inspectHostPaths(host, paths, never, true)
+  expect(paths.filter((path) => found.get(path)?.hasContent)).toEqual([paths[0]])
+})
+
 it('reports an unknown file system if the node has no shell', async () => {
   const { host } = openLocalHost()
   host.shell = () => Promise.reject(new AppError('host.noShell', 'No shell.'))

@@ -13,15 +13,15 @@ const TIMEOUT_MS = 20_000
 const PATHS_AT_ONCE = 20
 
 /** Prints one line for each path. Accessing `PATH/.` triggers an automount. */
-const INSPECT_PATH = shellQuote(
-  `[ -d "$2/." ]; found=$(stat -L -c '%f %u:%g %a' -- "$2" 2>&1); echo "path $1 \${found##*: }|$(readlink -f -- "$2")"`,
-)
+const INSPECT_PATH = `[ -d "$2/." ]; found=$(stat -L -c '%f %u:%g %a' -- "$2" 2>&1); echo "path $1 \${found##*: }|$(readlink -f -- "$2")"`
+/** A new file system is empty, although it has a lost+found folder. */
+const INSPECT_CONTENT = `${INSPECT_PATH}; [ -d "$2" ] || exit; [ -r "$2" ] || echo "content $1 Permission denied"; ls -A -- "$2/" | grep -qvx lost+found && echo "content $1 found"`
 
-const toScript = (paths: readonly string[]): string =>
+const toScript = (paths: readonly string[], command: string): string =>
   [
     ...paths.map(
       (path, index) =>
-        `timeout -s KILL ${PATH_TIMEOUT_SECONDS} sh -c ${INSPECT_PATH} sh ${index} ${shellQuote(path)} &${(index + 1) % PATHS_AT_ONCE === 0 ? ' wait' : ''}`,
+        `timeout -s KILL ${PATH_TIMEOUT_SECONDS} sh -c ${shellQuote(command)} sh ${index} ${shellQuote(path)} &${(index + 1) % PATHS_AT_ONCE === 0 ? ' wait' : ''}`,
     ),
     'wait',
     "grep -v -e ' - overlay .*containerd' -e ' - nsfs ' /proc/self/mountinfo | cut -c 1-1000",
@@ -35,16 +35,17 @@ export async function inspectHostPaths(
   host: Host,
   paths: readonly string[],
   signal: AbortSignal,
+  withContent = false,
 ): Promise<ReadonlyMap<string, HostPathInfo>> {
   if (paths.length === 0) return new Map()
   if (host.simulated !== undefined)
     return parseHostPaths(paths, listOf(await host.simulated('mounts', signal)).join('\n'))
   const deadline = withTimeout(signal, TIMEOUT_MS)
-  const script = toScript(paths)
+  const script = toScript(paths, withContent ? INSPECT_CONTENT : INSPECT_PATH)
   let output = ''
   try {
     output = (await (await host.shell(deadline)).run(script, { signal: deadline })).stdout
-    if (/^path \d+ Permission denied/m.test(output))
+    if (/^(?:path|content) \d+ Permission denied/m.test(output))
       output = (await runAsRootIfPossible(host, script, deadline))?.stdout ?? output
   } catch {
     signal.throwIfAborted()
@@ -80,7 +81,8 @@ export function parseHostPaths(paths: readonly string[], output: string): Readon
           { ...common, kind: /^(?:No such file|Not a directory)/.test(stat) ? 'missing' : 'unknown' },
         ]
       const kind = KINDS[Number.parseInt(hexMode, 16) >> 12] ?? 'special'
-      return [path, { ...common, kind, attributes: { owner, mode } }]
+      const hasContent = output.includes(`\ncontent ${index} found\n`)
+      return [path, { ...common, kind, attributes: { owner, mode }, ...(hasContent && { hasContent }) }]
     }),
   )
 }

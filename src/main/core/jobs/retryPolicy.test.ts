@@ -37,7 +37,7 @@ it.each<[ErrorCode, string]>([
   ['ssh.hostKeyUnknown', ''],
   ['ssh.hostKeyChanged', ''],
   ['ssh.hostKeyRevoked', ''],
-  ['tls.mismatch', 'default reboot leave'],
+  ['tls.mismatch', ''],
   ['engine.failed', 'default reboot leave role reconnect connect'],
   ['swarm.notManager', 'default reboot leave'],
   ['swarm.quorumAtRisk', 'leave role'],
@@ -54,4 +54,13 @@ it.each<[ErrorCode, string]>([
 it('does not treat a login as rejected if the server only disconnected', () => {
   const hungUp = new AppError('ssh.authFailed', 'x', { details: { undecided: true } })
   expect(listPolicies(hungUp)).toBe('default restart reboot leave reconnect')
+})
+
+it.each([
+  ['network shop_default not found', false],
+  ['rpc error: code = InvalidArgument desc = secret not found: key', false],
+  ['rpc error: code = Unknown desc = raft: raft message is too large and can’t be sent', false],
+  ['rpc error: code = Unknown desc = node lost leader status', true],
+])('retries the server error “%s”: %s', (message, expected) => {
+  expect(isTransientError(new AppError('engine.failed', `Service web: ${message}.`))).toBe(expected)
 })

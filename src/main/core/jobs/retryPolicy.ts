@@ -4,7 +4,7 @@
 import { AppError, type AppErrorData, type ErrorCode } from '../../../shared/errors.ts'
 
 /** An error code, or a group of codes such as `docker.*`. */
-type CodePattern = ErrorCode | `${'docker' | 'tls' | 'swarm' | 'nodeLink'}.*`
+type CodePattern = ErrorCode | `${'docker' | 'swarm' | 'nodeLink'}.*`
 
 const hasCode = (error: unknown, ...patterns: CodePattern[]): boolean =>
   error instanceof AppError &&
@@ -27,15 +27,32 @@ const isSshOutage = (error: unknown): boolean =>
   hasCode(error, 'ssh.unreachable', 'ssh.jumpFailed', 'ssh.forwardRefused', 'ssh.protocol') ||
   (error instanceof AppError && isInconclusiveAuthFailure(error))
 
+/** Docker reports some rejections of the request itself as server errors. Only the message tells them apart. */
+const DOCKER_REJECTION =
+  /\b(?:network|secret|config|plugin) \S+ not found|code = (?:InvalidArgument|NotFound|AlreadyExists|Unimplemented)\b|message larger than max|raft message is too large/
+
 /** The default for a running operation: the connection is down, or the swarm is temporarily unavailable. */
 export const isTransientError = (error: unknown): boolean =>
   error instanceof AppError &&
   !SWARM_REJECTIONS.includes(error.code) &&
-  (error.retryable || isSshOutage(error) || hasCode(error, 'docker.*', 'tls.*', 'swarm.*'))
+  !(error.code === 'engine.failed' && DOCKER_REJECTION.test(error.message)) &&
+  (error.retryable || isSshOutage(error) || hasCode(error, 'docker.*', 'swarm.*'))
+
+/** Transient errors that a restart or an election explains for a few minutes. After that, they are permanent. */
+export const isBrieflyTransient = (error: unknown): boolean =>
+  hasCode(
+    error,
+    'engine.failed',
+    'swarm.none',
+    'swarm.notManager',
+    'docker.permission',
+    'docker.tooOld',
+    'docker.tooNew',
+  )
 
 /**
  * For a node whose Docker daemon restarts. Docker's own responses (`engine.failed`, `swarm.*`) are excluded,
- * because the caller must evaluate them. A restart also cannot explain a TLS error.
+ * because the caller must evaluate them.
  */
 export const isNodeUnreachable = (error: unknown): boolean =>
   isSshOutage(error) ||

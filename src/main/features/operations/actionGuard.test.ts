@@ -123,6 +123,15 @@ it('updates the image over REST, and can roll back twice', async () => {
   expect((await nodesOf(name)).size).toBe(1)
 }, 120_000)
 
+it('says that Docker cannot roll an update back, until the offered constraint is added', async () => {
+  const update = (image: string) => demo.runToEnd({ kind: 'service.image', service: 'notes_wiki', image })
+  expect((await demo.runToEnd({ kind: 'service.restart', service: 'notes_wiki' })).advice).toBeUndefined()
+  const { advice, log } = await update('nginx:1.29')
+  expect(JSON.stringify(log)).toContain('docker service rollback')
+  await runToSuccess(demo, advice?.[0]?.offer?.action ?? expect.unreachable())
+  expect((await update('nginx:1.30')).advice).toBeUndefined()
+}, 120_000)
+
 async function deployOf(app: string) {
   const dockerfile = 'FROM nginx'
   const files = [{ path: 'Dockerfile', text: dockerfile }]

@@ -22,6 +22,7 @@ import {
 import { nodeNames, replicaCount } from '../services/index.ts'
 import { returnToNode, type PinStore } from '../storage/index.ts'
 import type { ActionRegistry } from './actionRegistry.ts'
+import { describeLostRollbacks } from './describeLostRollbacks.ts'
 import { createPreviewLookup } from './previewImageLookup.ts'
 import { ServiceWrites } from './serviceWrites.ts'
 
@@ -45,9 +46,11 @@ export function createActionGuard({ actions, store, journal }: ActionGuardDeps):
   async function preview(action: Action, context: ActionContext): Promise<ActionPreview> {
     const results: PreflightResult[] = []
     const preflight = async (proposal: Proposal): Promise<PreflightPass> => {
-      const lookUpImage = (image: string) => previewLookup(image, context)
+      const lookUpImage = (image: string) => previewLookup.lookUp(image, context)
       const result = await runPreflight(proposal, { ...(await contextOf(context)), lookUpImage })
       for (const { harm } of result.problems) if (harm?.kind === 'dataLoss' && harm.error) throw harm.error
+      if (result.problems.some(({ harm }) => harm?.kind === 'outage' && harm.code === 'image.unresolved'))
+        for (const { lookup } of result.services) previewLookup.expireSoon(lookup)
       results.push(result)
       return { willPin: () => false, pinNow: async () => {} }
     }
@@ -142,6 +145,7 @@ export function createActionGuard({ actions, store, journal }: ActionGuardDeps):
         await accepted.verify?.(steps, signal)
         for (const id of writes.pinned) await runToEnd(returnToNode(id, pins, steps, signal))
       },
+      advice: () => describeLostRollbacks(results, writes.pinned),
       onEnd: (finalState, detail) => {
         for (const id of writes.pinned) pins.releaseLater(id)
         hasEnded = true

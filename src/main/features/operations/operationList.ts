@@ -85,7 +85,8 @@ export class OperationList implements Listed {
       exitCode,
       evidence,
       undo,
-    }: PollStatus & Partial<Pick<StepStatus, 'steps' | 'undo'>>,
+      advice,
+    }: PollStatus & Pick<Operation, 'advice'> & Partial<Pick<StepStatus, 'steps' | 'undo'>>,
     error: AppError | null = null,
   ): void {
     const entry = this.#entries.get(id)
@@ -108,6 +109,7 @@ export class OperationList implements Listed {
       detail,
       ...(exitCode !== undefined && { exitCode }),
       ...(evidence !== undefined && { evidence: joinEvidence([before, { evidence }]) }),
+      ...(advice !== undefined && { advice }),
       steps: steps === undefined ? before.steps : [...steps],
       error: error?.toData() ?? before.error,
       endedAt: ended ? at : null,

@@ -9,8 +9,11 @@ const FOUND_TTL_MS = 10 * 60_000
 const FAILED_TTL_MS = 15_000
 
 export function createPreviewLookup() {
-  const cache = new Map<string, { readonly result: ResolvedImage; readonly expiresAt: number }>()
-  return async (image: string, { engine, tools, signal }: ActionContext): Promise<ResolvedImage | null> => {
+  const cache = new Map<string, { readonly result: ResolvedImage; expiresAt: number }>()
+  const lookUp = async (
+    image: string,
+    { engine, tools, signal }: ActionContext,
+  ): Promise<ResolvedImage | null> => {
     // A viewer must not make the manager contact a host of the viewer's choice.
     if (tools.caller.access?.role === 'viewer') return null
     for (const [key, { expiresAt }] of cache) if (expiresAt <= Date.now()) cache.delete(key)
@@ -21,4 +24,10 @@ export function createPreviewLookup() {
     cache.set(key, { result, expiresAt: Date.now() + (result.failure ? FAILED_TTL_MS : FOUND_TTL_MS) })
     return result
   }
+  /** Call this if the image was refused, because the user may push another build under the same tag. */
+  const expireSoon = (result: ResolvedImage | null | undefined): void => {
+    for (const entry of cache.values())
+      if (entry.result === result) entry.expiresAt = Math.min(entry.expiresAt, Date.now() + FAILED_TTL_MS)
+  }
+  return { lookUp, expireSoon }
 }

@@ -54,7 +54,7 @@ export class ProgressTracker {
             : `Superseded by a later change in Swarmdeck: ${supersedingOperation.title}`
         const reportedStatus = supersedingOperation === null ? status : { ...status, detail, log: [detail] }
         if (reportedStatus.state === 'converged') await this.#verify(connectionId, accepted, signal)
-        this.#update(id, connectionId, reportedStatus)
+        this.#update(id, connectionId, withAdvice(reportedStatus, accepted))
       }
       this.refresh(connectionId, accepted)
     } catch (error) {
@@ -95,7 +95,7 @@ export class ProgressTracker {
       let journaledState = ''
       for await (const status of withSiteGuard(run(clusterAccess, signal), accepted.siteGuard, signal)) {
         if (status.state === 'converged') await this.#verify(connectionId, accepted, signal)
-        this.#update(id, connectionId, status)
+        this.#update(id, connectionId, withAdvice(status, accepted))
         const currentState = [
           ...status.steps.map((step) => step.state),
           ...(getUnrevertableChanges(accepted) ?? []),
@@ -185,6 +185,15 @@ export class ProgressTracker {
       // The connection has been removed, so there is nothing to refresh.
     }
   }
+}
+
+function withAdvice<Status extends PollStatus | StepStatus>(
+  status: Status,
+  accepted: AcceptedAction,
+): Status {
+  const advice = status.state === 'converged' ? (accepted.advice?.() ?? []) : []
+  if (advice.length === 0) return status
+  return { ...status, advice, log: [...advice.map(({ text }) => text), ...status.log] }
 }
 
 /** Describes the temporary changes that would not be reverted automatically if Swarmdeck crashed now. */

@@ -22,6 +22,7 @@ import {
 import { readStoppedLocation } from '../../core/state/read/stoppedSpec.ts'
 import type { PreflightContext } from './check.ts'
 import {
+  canSwitchFolder,
   changesConstraints,
   changesMounts,
   findNodeMoveRisk,
@@ -30,6 +31,7 @@ import {
   startsTasks,
   toSwapRisk,
   type LocationRisk,
+  type MountSwap,
 } from './dataRisk.ts'
 import {
   createHostPathReader,
@@ -129,7 +131,11 @@ async function assess(
   const location =
     found !== null && found.nodes.length > 0 ? found : (locateOnMissingNode(change, deps) ?? found)
   if (location === null) return null
-  const mounts = replicaCount(change.before) === null ? [] : findLocalMounts(change, location)
+  const switched = await findSwitchedFolders(change, location, deps)
+  change.replacedVolumes = [...(change.replacedVolumes ?? []), ...switched.map(({ used }) => used.Source)]
+  // Other nodes may not have the content of the new folders.
+  const kept = [...findLocalMounts(change, location), ...dataMounts(switched.map(({ next }) => next))]
+  const mounts = replicaCount(change.before) === null ? [] : kept
   let data = mounts.map(toLocalData)
   const mayMove = (): boolean =>
     findNodeMoveRisk({ ...change, mayMove: true }, location, data, deps.nodes) !== null
@@ -148,6 +154,21 @@ async function assess(
   }
 }
 
+/** Finds the bind mounts that change to a folder with content, such as that of a new release. */
+async function findSwitchedFolders(
+  change: SpecChange,
+  location: DataLocation,
+  { readHostPath }: AssessmentDeps,
+): Promise<MountSwap[]> {
+  const nodeIds = location.nodes.slice(0, MAX_INSPECTED_NODES)
+  const switched = findSwappedMounts(change, location).map(async (swap) => {
+    if (nodeIds.length === 0 || !canSwitchFolder(change, swap)) return []
+    const folders = await Promise.all(nodeIds.map((id) => readHostPath(id, swap.next.Source, true)))
+    return folders.every((each) => each?.hasContent === true) ? [swap] : []
+  })
+  return (await Promise.all(switched)).flat()
+}
+
 /** A host path counts only if it is certain to hold local data. `checkUnmountedData` warns about the others. */
 async function findSwapRisks(
   change: SpecChange,
@@ -158,7 +179,7 @@ async function findSwapRisks(
     const isCertain =
       used.Type !== 'bind' ||
       (await inspectLocalData([used], change.after, location.nodes, deps)).some(({ doubt }) => !doubt)
-    return isCertain ? [toSwapRisk(change.name, used, next)] : []
+    return isCertain ? [toSwapRisk(change, { used, next })] : []
   })
   return (await Promise.all(risks)).flat()
 }

@@ -21,11 +21,13 @@ export const checkDataLocation: Check = (_, { assessments }) =>
  * Unmounting deletes nothing, and may be intended. It is refused only for a database, which would start
  * empty, and for a rule.
  */
-export const checkUnmountedData = forEachService(({ name, before, after, replacedVolumes = [] }, facts) => {
+export const checkUnmountedData = forEachService((service, facts) => {
+  const { name, before, after } = service
   if (before === null || before === after || facts.managesData) return null
   const remaining = mountsOf(after)
   const { written } = summarizeSpec(before)
   const assessment = facts.assessments.find(({ change }) => change.name === name)
+  const { replacedVolumes = [] } = assessment?.change ?? service
   const swapped = assessment ? findSwappedMounts(assessment.change, assessment.location) : []
   // If another source takes its place, the old source matters only if a task has used it.
   const warnsAboutSwap = (type: string, source: string): boolean =>

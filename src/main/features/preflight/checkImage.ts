@@ -12,11 +12,9 @@ const NODE_TIMEOUT_MS = 4000
 const MAX_NODES = 20
 
 export const checkImage = forEachService(async (service, facts) => {
-  const { name, before, after } = service
+  const { name, before, after, lookup = null } = service
   const image = imageOf(after)
   const isNewImage = before === null || imageOf(before) !== image
-  const lookup =
-    service.lookup === undefined ? (isNewImage ? await facts.lookUpImage(image) : null) : service.lookup
   if (lookup === null || lookup.warning === null) return null
   const { missing, failure } = lookup
   const hasCredentials =

@@ -1,23 +1,66 @@
 // Checks that the nodes can run a service's tasks as specified.
-import { ignoresStartInterval } from '../../../shared/model/swarm/node.ts'
+import { ignoresStartInterval, type SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { findStartFirstObstacles } from '../../../shared/swarm/placement.ts'
 import { formatDuration } from '../../../shared/text/units.ts'
-import { getPath, numberOf } from '../../../shared/util/json.ts'
+import { getPath, numberOf, withPath } from '../../../shared/util/json.ts'
+import { withoutDigest } from '../../../shared/text/strings.ts'
+import { formatList } from '../../core/actions/previewText.ts'
+import type { ProposedService } from '../../core/actions/proposal.ts'
 import {
   findEligibleNodes,
   findUnschedulable,
   formatPlacementFailures,
+  replicaCount,
   summarizeSpec,
   toPlaceable,
 } from '../services/index.ts'
 import { isStoppedSpec } from '../../core/state/read/stoppedSpec.ts'
-import { forEachService, warning, type Check } from './check.ts'
+import { forEachService, warning } from './check.ts'
 
-export const checkPlacement: Check = (services, { state }) =>
-  findUnschedulable(
-    services.flatMap(({ name, after }) => (isStoppedSpec(after) ? [] : { name, spec: after })),
-    [...state.nodes.values()],
-  )
+export const checkPlacement = forEachService(async (service, facts) => {
+  const { name, after, restarts } = service
+  if (isStoppedSpec(after)) return null
+  const nodes = [...facts.state.nodes.values()]
+  const [problem] = findUnschedulable([{ name, spec: after }], nodes)
+  if (problem === undefined) return null
+  const mismatch = describePlatformMismatch(service, nodes)
+  if (mismatch === null) return problem
+  const replacesTasks =
+    restarts && replicaCount(after) !== 0 && (await facts.readRunningTasks(service)).length > 0
+  return {
+    ...problem,
+    ...mismatch,
+    harm: replacesTasks ? { kind: 'outage', code: 'image.unresolved' } : undefined,
+  }
+})
+
+const toBuildPlatform = (platform: string): string =>
+  platform
+    .replace('x86_64', 'amd64')
+    .replace('aarch64', 'arm64')
+    .replace(/arm(v\d)l/, 'arm/$1')
+
+/** For a service that no node can run. Returns null unless an image for another platform would fix that. */
+function describePlatformMismatch(
+  { name, after, buildsImage = false }: ProposedService,
+  nodes: readonly SwarmNode[],
+) {
+  const anyPlatform = withPath(after, ['TaskTemplate', 'Placement', 'Platforms'], undefined)
+  const eligible = findEligibleNodes(name, anyPlatform, nodes)
+  if (eligible.length === 0) return null
+  const needed = [
+    ...new Set(eligible.map(({ os, architecture }) => toBuildPlatform(`${os}/${architecture}`))),
+  ]
+  const { image, needs } = summarizeSpec(after)
+  // BuildKit lists an attestation as the platform unknown/unknown.
+  const built = needs.platforms.filter((each) => each !== 'unknown/unknown').map(toBuildPlatform)
+  return {
+    message: `No node can run ${name}: ${buildsImage ? 'its image would be' : `${withoutDigest(image)} is`} built for ${formatList(built)}, but the eligible nodes are ${formatList(needed)}.`,
+    hint: buildsImage
+      ? 'Choose one of these nodes as the build node.'
+      : `Build the image with --platform ${needed.join(',')} and push it, or choose another tag.`,
+  }
+}
 
 /** A start-first update hangs if the old task holds a port or resources that the new task needs. */
 export const checkStartFirst = forEachService(({ id, name, after, restarts, stopsFirst }, { state }) => {

@@ -4,6 +4,7 @@ import { stableStringify, type Json, recordOf } from '../../../shared/util/json.
 import type { DataRisk } from '../../../shared/model/data/dataRisk.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { classifyMount } from '../../../shared/storage/classifyMount.ts'
+import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 import { cleanPath } from '../../../shared/storage/hostPaths.ts'
 import { shareAddress } from '../../../shared/storage/shareOptions.ts'
 import { formatList } from '../../core/actions/previewText.ts'
@@ -22,6 +23,8 @@ import {
 import { dataMounts, toLocalData, type LocalData } from './inspectLocalData.ts'
 
 type Nodes = ReadonlyMap<string, SwarmNode>
+
+export type MountSwap = Record<'used' | 'next', Mounts[number]>
 
 export interface LocationRisk extends DataRisk {
   /** True if the change may be harmless. It then causes a warning instead of a refusal. */
@@ -55,7 +58,7 @@ const classifyIn = (spec: Json, mount: Mounts[number]) =>
 export function findSwappedMounts(
   { before, after, replacedVolumes = [] }: SpecChange,
   { mounts }: DataLocation,
-): Array<Record<'used' | 'next', Mounts[number]>> {
+): MountSwap[] {
   const [current, nextMounts] = [mountsOf(before), mountsOf(after)]
   return dataMounts(mounts).flatMap((used) => {
     const next = mountAt(nextMounts, used.Target)
@@ -69,12 +72,21 @@ export function findSwappedMounts(
   })
 }
 
-export const toSwapRisk = (service: string, used: Mounts[number], next: Mounts[number]): DataRisk => ({
-  service,
-  volumes: [used.Source],
-  text: `${service} would mount ${next.Type === 'volume' ? 'the volume ' : ''}${next.Source} instead of ${used.Source} at ${used.Target}.`,
-  detail: `The data in ${used.Source} will not be copied, so the service will start with empty or old data. Keep ${used.Source} mounted, or copy the data first.${used.Type === 'volume' ? ' Use “Migrate” on the Storage page for that.' : ''}`,
-})
+/** Whether the swap is harmless if the new folder has content. A database could start with an outdated copy. */
+export const canSwitchFolder = ({ before }: SpecChange, { used, next }: MountSwap): boolean =>
+  used.Type === 'bind' && next.Type === 'bind' && databaseStorage(before) === null
+
+export function toSwapRisk(change: SpecChange, swap: MountSwap): DataRisk {
+  const { used, next } = swap
+  return {
+    service: change.name,
+    volumes: [used.Source],
+    text: `${change.name} would mount ${next.Type === 'volume' ? 'the volume ' : ''}${next.Source} instead of ${used.Source} at ${used.Target}.`,
+    detail: canSwitchFolder(change, swap)
+      ? `${next.Source} is empty, missing or unreadable on a node that runs the service. Copy the files there first. If the service does not need them, list ${used.Target} in the service label swarmdeck.data.disposable.`
+      : `The data in ${used.Source} will not be copied, so the service will start with empty or old data. Keep ${used.Source} mounted, or copy the data and then confirm this change.${used.Type === 'volume' ? ' Use “Migrate” on the Storage page to do both.' : ''}`,
+  }
+}
 
 /** Returns the writable mounts that are local according to the spec, and that the change keeps. */
 export function findLocalMounts(

@@ -71,6 +71,18 @@ const hazards: readonly Hazard[] = [
     error: { code: 'image.unresolved', message: /has no image nginx:missing/ },
   },
   {
+    name: 'an image for another processor',
+    stack: 'platform',
+    service: { image: 'nginx:1.27' },
+    harmful: { image: 'nginx:arm64' },
+    changes: [{ field: 'image', to: 'nginx:arm64' }],
+    actions: { 'Change image': { kind: 'service.image', image: 'nginx:arm64' } },
+    error: {
+      code: 'image.unresolved',
+      message: /nginx:arm64 is built for linux\/arm64, .* are linux\/amd64/,
+    },
+  },
+  {
     name: 'another service’s router name',
     stack: 'router',
     service: { image: 'nginx:1.27', networks: ['edge'], deploy: { labels: route('stage', 'stage.test') } },

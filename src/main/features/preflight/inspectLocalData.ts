@@ -30,7 +30,11 @@ export interface NodeReader {
    */
   readonly readVolumes: (names: readonly string[], nodeIds?: readonly string[]) => Promise<VolumesByNode>
   /** Returns undefined if the node cannot be reached. */
-  readonly readHostPath: (nodeId: string, path: string) => Promise<HostPathInfo | undefined>
+  readonly readHostPath: (
+    nodeId: string,
+    path: string,
+    withContent?: boolean,
+  ) => Promise<HostPathInfo | undefined>
 }
 
 export const MAX_INSPECTED_NODES = 20
@@ -97,17 +101,18 @@ export function createHostPathReader(
 ): NodeReader['readHostPath'] {
   const declared = new Set(mounts.flatMap((mount) => toLocalData(mount).path ?? []))
   const results = new Map<string, Promise<ReadonlyMap<string, HostPathInfo> | null>>()
-  const read = async (nodeId: string, paths: readonly string[]) => {
+  const read = async (nodeId: string, paths: readonly string[], withContent = false) => {
     if (state.nodes.get(nodeId)?.state !== 'ready') return null
     try {
       const host = await nodeHost(nodeId, withTimeout(signal, CONNECT_TIMEOUT_MS))
-      return await inspectHostPaths(host, paths, signal)
+      return await inspectHostPaths(host, paths, signal, withContent)
     } catch {
       signal.throwIfAborted()
       return null
     }
   }
-  return async (nodeId, path) => {
+  return async (nodeId, path, withContent = false) => {
+    if (withContent) return (await read(nodeId, [path], true))?.get(path)
     const key = declared.has(path) ? nodeId : `${nodeId} ${path}`
     const result = results.get(key) ?? read(nodeId, declared.has(path) ? [...declared] : [path])
     results.set(key, result)

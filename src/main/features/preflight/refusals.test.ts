@@ -301,6 +301,60 @@ it.each<[string, string, Partial<ResolvedImage>, ServiceOptions, boolean?]>([
   )
 })
 
+it.each<[string, string, string, ServiceOptions, Partial<ProposedService>?]>([
+  ['no node has', 'everyone', 's390x', {}],
+  ['one node has', 'nobody', 'arm64', {}],
+  ['only an excluded node has', 'everyone', 'arm64', pinned],
+  ['no node has, for a stopped service,', 'nobody', 's390x', { replicas: 0 }],
+  ['no node has, for a new service,', 'nobody', 's390x', {}, { id: null, before: null }],
+  ['a rollback does not record', 'nobody', 's390x', {}, { isRollback: true }],
+])('a platform that %s refuses %s', async (_, expected, Architecture, before, more) => {
+  Object.assign(swarm.node3.raw.Description, { Platform: { OS: 'linux', Architecture: 'aarch64' } })
+  const lookUpImage = async () => ({
+    image: 'web:2',
+    platforms: [{ OS: 'linux', Architecture }],
+    warning: null,
+  })
+  expect(await findRefused(propose(before, { image: 'web:2' }, more), { lookUpImage })).toBe(expected)
+})
+
+it.each([
+  [['node.hostname == x'], 'Change the constraint'],
+  [['node.hostname == x', 'node.labels.disk == ssd'], 'Change the constraint'],
+  [['node.role == manager', 'node.labels.disk == ssd'], 'Add a matching label'],
+])('advises for the unmet constraints %j: %s', async (constraints, hint) => {
+  expect((await check(propose({}, { constraints }))).problems[0]?.hint).toContain(hint)
+})
+
+describe('another host folder at the same path', () => {
+  const switchFolder = (hasContent: boolean, image = 'web:1') => {
+    swarm.node1.paths.set('/srv/42', { hasContent })
+    const mount = (path: string) => ({ image, mounts: [{ ...folder(path), Target: PGDATA }] })
+    return propose(mount('/srv/41'), mount('/srv/42'))
+  }
+
+  it('is allowed without a warning if it has content, and keeps the service on that node', async () => {
+    expect(await check(switchFolder(true), { isUnattended: true })).toMatchObject({
+      problems: [],
+      assessments: [{ needsPin: true }],
+    })
+  })
+
+  it('is refused if it is empty', async () => {
+    expect(await findRefused(switchFolder(false))).toBe('everyone')
+  })
+
+  it('is refused if the node of another replica lacks it', async () => {
+    const proposal = switchFolder(true)
+    swarm.tasks.push(...swarm.tasks.map((task) => ({ ...task, Slot: 2, NodeID: 'id-node2' })))
+    expect(await findRefused(proposal)).toBe('everyone')
+  })
+
+  it('is refused for a database', async () => {
+    expect(await findRefused(switchFolder(true, 'postgres:17'))).toBe('everyone')
+  })
+})
+
 it('does not let a rule start or change a service of a stopped stack', async () => {
   const service = swarm.add('db', { spec: { Labels: { 'com.docker.stack.namespace': 'shop' } } })
   const after = service.Spec

@@ -1,4 +1,6 @@
 // Gathers the facts about a proposed change, and runs every check on it.
+import { withPath } from '../../../shared/util/json.ts'
+import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { isSpecChange, type Proposal, type ProposedService } from '../../core/actions/proposal.ts'
 import { lookUpImage } from '../../core/images/resolveImage.ts'
@@ -20,7 +22,8 @@ export interface PreflightResult extends Pick<Facts, 'assessments' | 'nodes'> {
 const LOOKUP_TIMEOUT_MS = 15_000
 
 export async function runPreflight(proposal: Proposal, context: PreflightContext): Promise<PreflightResult> {
-  const { services, ...location } = await locateData(proposal, context)
+  const proposed = await Promise.all((proposal.services ?? []).map((each) => withLookup(each, context)))
+  const { services, ...location } = await locateData({ ...proposal, services: proposed }, context)
   const facts = {
     ...context,
     ...location,
@@ -57,6 +60,19 @@ export async function createPreflightContext(
     readVolumes: (names, nodeIds) => tools.findVolumes(names, nodeIds, signal),
     lookUpImage: async (image) =>
       lookUpImage(engine, image, await tools.logins(image), LOOKUP_TIMEOUT_MS, signal),
+  }
+}
+
+/** Looks up a changed image. An update will take the image's platforms, but a rollback restores the saved ones. */
+async function withLookup(service: ProposedService, context: PreflightContext): Promise<ProposedService> {
+  const { before, after, isRollback = false } = service
+  if (service.lookup !== undefined || (before !== null && imageOf(before) === imageOf(after))) return service
+  const lookup = await context.lookUpImage(imageOf(after))
+  if (isRollback || !lookup?.platforms) return { ...service, lookup }
+  return {
+    ...service,
+    lookup,
+    after: withPath(after, ['TaskTemplate', 'Placement', 'Platforms'], lookup.platforms),
   }
 }
 

@@ -217,6 +217,13 @@ test('a rollback shows current and resulting values, and masks possible secrets'
   )
 })
 
+test('a rollback of the replicas restarts no tasks', () => {
+  const previous = spec({ Mode: { Replicated: { Replicas: 2 } } })
+  const text = texts(rollbackPreview(createContext({ previous }))).join()
+  expect(text).toMatch(/^1 .*will stop/)
+  expect(text).not.toContain('restart')
+})
+
 test('warns about a rollback to a version with 0 replicas', () => {
   const stopped = spec({ Mode: { Replicated: { Replicas: 0 } } })
   const result = rollbackPreview(createContext({ previous: stopped }))

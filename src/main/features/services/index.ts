@@ -42,6 +42,7 @@ export {
 } from './portConflicts.ts'
 export { prepareImage } from './changeImage.ts'
 export { causesDowntime, formatPace, describeRollingUpdate } from './describeRollingUpdate.ts'
+export { restartStuckUpdate } from './stuckUpdate.ts'
 export { rollbackService } from './rollBack.ts'
 export { estimateCapacity, type CapacityEstimate } from './estimateCapacity.ts'
 export { isLive, liveTasks, loadServiceContext, type ServiceContext } from './servicePreviewContext.ts'

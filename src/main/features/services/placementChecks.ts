@@ -6,6 +6,7 @@ import {
   type Placeable,
   type PlacementFailure,
 } from '../../../shared/swarm/placement.ts'
+import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import type { Json } from '../../core/compose/buildDeployRequests.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { summarizeSpec } from './specSummary.ts'
@@ -39,7 +40,7 @@ export function findUnschedulable(
         severity: 'warning' as const,
         code: 'plan.noNodeFits',
         message: `No node can run ${name}: ${formatPlacementFailures(rejections)}.`,
-        hint: hintOf(rejections),
+        hint: hintOf(rejections, service.constraints),
         item: name,
         place: null,
       },
@@ -58,7 +59,14 @@ export function formatPlacementFailures(rejections: readonly PlacementFailure[])
   )
 }
 
-const hintOf = (rejections: readonly PlacementFailure[]): string =>
-  rejections.some(({ obstacle }) => obstacle === 'constraints')
-    ? 'Add a matching label to a node, or change the constraint. The tasks will stay pending until then.'
-    : 'The tasks will stay pending until a node is eligible.'
+function hintOf(rejections: readonly PlacementFailure[], constraints: readonly string[]): string {
+  const excluded = rejections.filter(({ obstacle }) => obstacle === 'constraints')
+  if (excluded.length === 0) return 'The tasks will stay pending until a node is eligible.'
+  const others = constraints.filter((each) => !/^\s*node\.labels\.[^!=]+==/i.test(each))
+  const remedy = excluded.some(({ node }) => meetsConstraints(node, others))
+    ? 'Add a matching label to a node, or change the constraint.'
+    : excluded.length < rejections.length
+      ? 'Make a matching node available, or change the constraint.'
+      : 'Change the constraint to match a node.'
+  return `${remedy} The tasks will stay pending until then.`
+}

@@ -1,12 +1,13 @@
 // Finds the version that a rollback restores. Removing a temporary placement constraint is an update, so it
 // overwrites Docker's previous spec. Such a constraint therefore includes the ID of a task that ran before.
-import { getPath, recordOf } from '../../../shared/util/json.ts'
+import { getPath, recordOf, stableStringify } from '../../../shared/util/json.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'
 import { STACK_IMAGE_LABEL } from '../../../shared/util/dockerLabels.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { inspectTask } from '../../core/docker/api/services.ts'
 import { orNull } from '../../core/docker/notFound.ts'
 import { imageOf, rawSpec, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
+import { canonicalizeSpec } from './canonicalizeSpec.ts'
 
 /** No node has this label, so the constraint is always met. */
 const PREFIX = 'node.labels.swarmdeck.previous-task!='
@@ -27,20 +28,38 @@ export function splitUpdatePin(constraints: readonly string[]): [own: string[], 
 const findTaskId = (spec: RawSpec): string | undefined =>
   spec.TaskTemplate.Placement?.Constraints?.find(isPreviousTaskConstraint)?.slice(PREFIX.length)
 
+export function withoutUpdatePin(spec: RawSpec): RawSpec {
+  const { TaskTemplate: template } = spec
+  const [Constraints, pin] = splitUpdatePin(template.Placement?.Constraints ?? [])
+  if (pin.length === 0) return spec
+  return { ...spec, TaskTemplate: { ...template, Placement: { ...template.Placement, Constraints } } }
+}
+
+/** Ignores temporary constraints. */
+export function isSameVersion(one: RawSpec, other: RawSpec): boolean {
+  const [a, b] = [one, other].map((spec) =>
+    stableStringify(canonicalizeSpec(withoutUpdatePin(spec), new Map())),
+  )
+  return a === b
+}
+
 /** Returns `service.PreviousSpec` itself if Docker's own rollback restores the right version. */
 export async function readPreviousSpec(
   engine: Engine,
   { Spec: spec, PreviousSpec: previous }: RawService,
   signal: AbortSignal,
 ): Promise<RawSpec | null> {
-  const taskId = previous && findTaskId(spec) === undefined ? findTaskId(previous) : undefined
-  if (taskId === undefined) return previous ?? null
+  if (!previous) return null
+  // `docker service rollback` swaps the two specs, so either can have the constraint.
+  const taskId = findTaskId(previous) ?? findTaskId(spec)
+  if (taskId === undefined || !isSameVersion(spec, previous))
+    return findTaskId(spec) === undefined ? withoutUpdatePin(previous) : previous
   const task = await orNull(inspectTask(engine, taskId, signal, { about: 'a task', noTimeout: true }))
   if (task === null) return null
   const template = recordOf(getPath(task, 'Spec'))
   const Placement = {
     ...recordOf(template['Placement']),
-    Constraints: spec.TaskTemplate.Placement?.Constraints,
+    Constraints: withoutUpdatePin(spec).TaskTemplate.Placement?.Constraints,
   }
   const restored = rawSpec.parse({ ...spec, TaskTemplate: { ...template, Placement } })
   const labels = recordOf(spec['Labels'])

@@ -2,6 +2,9 @@ import { z } from 'zod'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ObjectKind } from '../../../shared/model/swarm/secretOrConfig.ts'
+import { isJob } from '../../../shared/model/swarm/service.ts'
+import type { Consequence } from '../../../shared/state/operation.ts'
+import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { StackFileRequest } from '../../core/actions/actionTools.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -13,12 +16,13 @@ import { consequence, pluralize, formatList } from '../../core/actions/previewTe
 import { canonicalizeSpec, type NetworkNames } from './canonicalizeSpec.ts'
 import { diffFields } from './fieldDiff.ts'
 import { serviceFields } from './serviceFields.ts'
-import { previewServiceAction, type ServiceContext } from './servicePreviewContext.ts'
+import { liveTasks, previewServiceAction, type ServiceContext } from './servicePreviewContext.ts'
 import { describeRollingUpdate } from './describeRollingUpdate.ts'
-import { summarizeSpec, type ChangePolicy } from './specSummary.ts'
+import { summarizeSpec } from './specSummary.ts'
 import { readService, replicasOf, type RawSpec, type RawService } from '../../core/state/read/rawService.ts'
 import type { Proposal } from '../../core/actions/proposal.ts'
-import { readPreviousSpec } from './previousSpec.ts'
+import { isSameVersion, readPreviousSpec, withoutUpdatePin } from './previousSpec.ts'
+import { scalePreview } from './scale.ts'
 import { toSpecChange } from './proposals.ts'
 
 export type RollbackAction = ActionOf<'service.rollback'>
@@ -26,12 +30,24 @@ export type RollbackAction = ActionOf<'service.rollback'>
 /** Throws AppError `input.invalid` if the service has no previous version. */
 async function readTarget(engine: Engine, service: RawService, signal: AbortSignal): Promise<RawSpec> {
   const previous = await readPreviousSpec(engine, service, signal)
-  if (previous === null) throw noPreviousSpecError(service.Spec.Name)
-  return previous
+  if (previous !== null && !isSameVersion(service.Spec, previous)) return previous
+  const { Name: name } = service.Spec
+  if (!service.PreviousSpec) throw noPreviousSpecError(name)
+  const reason = previous === null ? 'is no longer in Docker’s task history' : 'has the same settings'
+  throw new AppError('input.invalid', `${name} cannot be rolled back: its previous version ${reason}.`, {
+    field: 'service',
+    hint: 'Choose an earlier image, or roll the stack back to a revision.',
+  })
 }
 
+/** Dropping a temporary constraint is not a change of placement. The preflight adds it again if needed. */
+const currentSpecOf = (service: RawService, previous: RawSpec): RawSpec =>
+  previous === service.PreviousSpec ? service.Spec : withoutUpdatePin(service.Spec)
+
 const proposeRollback = (service: RawService, previous: RawSpec): Proposal => ({
-  services: [{ ...toSpecChange(service, previous), isRollback: true }],
+  services: [
+    { ...toSpecChange({ ...service, Spec: currentSpecOf(service, previous) }, previous), isRollback: true },
+  ],
 })
 
 /** @param willPin true if the rollback needs a temporary placement constraint */
@@ -124,7 +140,7 @@ export function rollbackPreview(
   const { Spec: current, PreviousSpec: previous } = context.raw
   if (!previous) throw noPreviousSpecError(name)
   const [currentFields, previousFields] = [current, previous].map((spec) =>
-    serviceFields(canonicalizeSpec(spec, networks)),
+    serviceFields(canonicalizeSpec(withoutUpdatePin(spec), networks)),
   )
   const changed =
     currentFields === undefined || previousFields === undefined
@@ -139,7 +155,6 @@ export function rollbackPreview(
     intro: '',
     settings: { headline: pluralize(changed.length, 'field changes', 'fields change'), detail: '', changed },
     consequences: [
-      ...(changed.length === 0 ? [consequence('idle', 'The previous version has the same settings.')] : []),
       ...(missing.length === 0
         ? []
         : [
@@ -157,10 +172,7 @@ export function rollbackPreview(
               'The previous version was scaled to 0, for example during a volume backup. Scale the service up after the rollback.',
             ),
           ]
-        : describeRollingUpdate(
-            { ...context, raw: { ...context.raw, Spec: previous } },
-            rollbackPolicy(current),
-          )),
+        : describeTaskChanges(context, previous)),
     ],
     confirm: `Roll ${name} back`,
     destructive: scalesToZero,
@@ -169,7 +181,26 @@ export function rollbackPreview(
   }
 }
 
-const rollbackPolicy = (spec: RawSpec): ChangePolicy => summarizeSpec(spec).rollback
+function describeTaskChanges(context: ServiceContext, previous: RawSpec): Consequence[] {
+  const { raw, service, tasks, nodes } = context
+  const { rollback: policy } = summarizeSpec(raw.Spec)
+  if (toSpecChange(raw, previous).restarts || isJob(service)) return describeRollingUpdate(context, policy)
+  const { constraints } = summarizeSpec(previous)
+  const displaced = liveTasks(tasks).filter(({ nodeId }) => {
+    const node = nodes.get(nodeId ?? '')
+    return node !== undefined && !meetsConstraints(node, constraints)
+  })
+  const replicas = replicasOf(previous)
+  const changes = [
+    ...(displaced.length === 0
+      ? []
+      : [consequence('busy', `${pluralize(displaced.length, 'task')} will move to another node.`)]),
+    ...(replicas === null || replicas === replicasOf(raw.Spec)
+      ? []
+      : scalePreview({ kind: 'service.scale', service: service.name, replicas }, context).consequences),
+  ]
+  return changes.length > 0 ? changes : [consequence('idle', 'No tasks will restart.')]
+}
 
 const toFileRequest = ({ service, stackFile = true }: RollbackAction): StackFileRequest => ({
   service,
@@ -193,7 +224,7 @@ export const rollBack = defineAction<'service.rollback'>({
       return context.tools.stackFile.preview(
         context,
         toFileRequest(action),
-        [details.raw.Spec, previous],
+        [currentSpecOf(details.raw, previous), previous],
         body,
       )
     }),
@@ -202,10 +233,11 @@ export const rollBack = defineAction<'service.rollback'>({
     const service = await readService(engine, action.service, signal)
     const previous = await readTarget(engine, service, signal)
     const pass = await tools.preflight(proposeRollback(service, previous), context)
-    const request = { ...toFileRequest(action), before: service.Spec }
+    const before = currentSpecOf(service, previous)
+    const request = { ...toFileRequest(action), before }
     const saveFile = await tools.stackFile.prepareWrite(context, request, () => previous)
     const accepted = await rollbackService(engine, action, signal, pass.willPin(service.ID))
-    const saved = await saveFile([service.Spec, previous])
+    const saved = await saveFile([before, previous])
     return {
       ...accepted,
       ...saved,

@@ -18,6 +18,7 @@ import { notifyError } from '../../ui/notice/notifyError.ts'
 import { CommandOutput } from './CommandOutput.tsx'
 import { getRetryAction, wasInterrupted } from './retryAction.ts'
 import { OperationSteps } from './OperationSteps.tsx'
+import { OperationAdvice } from './OperationAdvice.tsx'
 import { OperationProgress } from './OperationProgress.tsx'
 import { byRelevance, needsAttention, operationStatus } from './operationStatus.ts'
 import classes from './Operations.module.css'
@@ -116,6 +117,7 @@ function OperationRow({ operation, cluster }: OperationRowProps) {
               ? operation.detail
               : `${word}${operation.detail === '' ? '' : `: ${operation.detail}`}`}
           </div>
+          {cluster !== null && <OperationAdvice operation={operation} />}
         </div>
         <OperationProgress operation={operation} />
         <Button

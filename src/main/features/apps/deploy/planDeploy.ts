@@ -10,6 +10,7 @@ import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Service } from '../../../../shared/model/swarm/service.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
+import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { readService } from '../../../core/state/read/rawService.ts'
 import { findPortConflicts, listPublishedPorts } from '../../services/index.ts'
 import { variablesOf, type AppResources, type DeployApp } from '../appSpec.ts'
@@ -144,12 +145,7 @@ export async function planDeploy(
     dockerfile,
     ...(existing === undefined ? { volumes, replicas, domain } : {}),
   }
-  const builder = chooseBuildNode(state.nodes.values(), {
-    buildOn: action.buildOn ?? currentRecord?.buildOn ?? '',
-    builtOn: currentRecord?.builtOn ?? '',
-    connected: state.info?.nodeId,
-    metrics: tools.nodeMetrics(),
-  })
+  const builder = chooseBuilder(action, currentRecord, state, tools)
   const { node } = builder
   const others = [...state.nodes.values()].filter(
     ({ id, state: condition, availability, os, architecture }) =>
@@ -196,3 +192,16 @@ function getParentLabels(parent: string, services: readonly Service[]): Service[
   if (service === undefined) throw new AppError('engine.notFound', `There is no app named ${parent}.`)
   return service.labels
 }
+
+export const chooseBuilder = (
+  { buildOn }: { readonly buildOn?: string | undefined },
+  record: AppRecord | null,
+  state: ClusterState,
+  tools: Pick<AppTools, 'nodeMetrics'>,
+) =>
+  chooseBuildNode(state.nodes.values(), {
+    buildOn: buildOn ?? record?.buildOn ?? '',
+    builtOn: record?.builtOn ?? '',
+    connected: state.info?.nodeId,
+    metrics: tools.nodeMetrics(),
+  })

@@ -11,6 +11,8 @@ import { readPreviewMark } from '../../../../shared/apps/appPreviews.ts'
 import { readAppRecord } from '../../../../shared/apps/appStateLabels.ts'
 import type { Proposal } from '../../../core/actions/proposal.ts'
 import { toSpecChange } from '../../services/index.ts'
+import { chooseBuilder } from './planDeploy.ts'
+import { restrictToPlatform } from './serviceSpecForVersion.ts'
 
 type AppAction = ActionOf<'app.deploy' | 'app.switch' | 'app.beside' | 'app.settle' | 'app.settings'>
 
@@ -29,7 +31,7 @@ export async function proposeAppChange(action: AppAction, context: ActionContext
     (action.kind === 'app.deploy' && (action.blueGreen ?? record.blueGreen ?? false))
   const change = toSpecChange(service, await predictAppSpec(action, service.Spec, context))
   // Swarmdeck copies an app's image to the nodes itself, so the registry's response does not matter.
-  const services = [{ ...change, lookup: null, mayMove: isCanary }]
+  const services = [{ ...change, lookup: null, mayMove: isCanary, buildsImage: action.kind === 'app.deploy' }]
   // The data of a preview deployment is disposable.
   return { services, managesData: readPreviewMark(labels) !== null }
 }
@@ -51,7 +53,13 @@ async function predictAppSpec(
     return withVersion(spec, app, (await findBuiltVersion(engine, app, action.image, signal)).version)
   const { volumes, replicas, commit } = action
   const mounted = volumes === undefined ? spec : await applySettings({ kind: 'app.settings', app, volumes })
-  // Use a placeholder, because the image is not built yet. Assume that it will be available on every node.
-  const updated = withVersion(mounted, app, { image: 'not-built-yet', commit })
+  const { node } = chooseBuilder(
+    action,
+    readAppRecord(labelsOf(spec)),
+    await tools.clusterState(signal),
+    tools,
+  )
+  // The image is not built yet. Assume that it will be available on every node with the build node's platform.
+  const updated = restrictToPlatform(withVersion(mounted, app, { image: 'not-built-yet', commit }), node)
   return replicas === undefined ? updated : scaledTo(updated, replicas)
 }

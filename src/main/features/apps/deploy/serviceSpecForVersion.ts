@@ -96,7 +96,7 @@ function assertSchedulable(
   })
 }
 
-const restrictToPlatform = (spec: RawSpec, { architecture, os }: SwarmNode): RawSpec => ({
+export const restrictToPlatform = (spec: RawSpec, { architecture, os }: SwarmNode): RawSpec => ({
   ...spec,
   TaskTemplate: {
     ...spec.TaskTemplate,

@@ -53,7 +53,7 @@ describe('creating a network whose name is taken', () => {
   }
 
   it('succeeds if an earlier attempt created it but lost the response', async () => {
-    expect(await tryCreate({ Name: 'shop_report', Labels: labels })).toBe(false)
+    expect(await tryCreate({ Name: 'shop_report', Labels: labels })).toBeUndefined()
   })
 
   it('fails with Docker’s message if no swarm network has that name', async () => {

@@ -27,7 +27,7 @@ import { MAX_UPDATE_ATTEMPTS, isOutOfSequence } from '../../../core/docker/retry
 const createResponse = z.looseObject({ ID: z.string().nullish(), Id: z.string().nullish() })
 
 /**
- * Returns true if the network was created, and false if this stack already has it. Throws AppError
+ * Succeeds if this stack already has the network. Throws AppError
  * `engine.conflict` if a network outside the stack has the same name. Docker errors are passed on.
  */
 export async function createNetwork(
@@ -35,10 +35,9 @@ export async function createNetwork(
   { name, body }: { readonly name: string; readonly body: Json },
   stack: string,
   signal: AbortSignal,
-): Promise<boolean> {
+): Promise<void> {
   try {
     await createDockerNetwork(engine, { ...body, Name: name }, signal)
-    return true
   } catch (error) {
     if (!isNameTaken(error)) throw await explainOverlayError(engine, error, signal)
     const existing = await orNull(
@@ -46,7 +45,7 @@ export async function createNetwork(
     )
     // If no swarm network has the name, the conflict is with a local network on the manager.
     if (existing === null) throw error
-    if (getPath(existing, 'Labels', STACK_LABEL) === stack) return false
+    if (getPath(existing, 'Labels', STACK_LABEL) === stack) return
     throw new AppError(
       'engine.conflict',
       `The network ${name} was created by someone else during the deploy.`,

@@ -84,7 +84,7 @@ async function deploy(
     if (request.method === 'POST') return handlePost(request)
     if (request.path === '/services')
       return { body: services.map(({ name }) => ({ ...raw(name, null, replicas), Version: { Index: 2 } })) }
-    return { body: [] }
+    return request.path.startsWith('/networks/') ? undefined : { body: [] }
   })
   open.push(fake)
   const tools: StepTools = {
@@ -215,17 +215,35 @@ it('clears a service’s credentials if its image moves to another registry', as
   expect(logins).toEqual([['id-web', '']])
 })
 
-it('recreates a network that was just removed but is still listed', async () => {
-  const network = { name: 'shop_default', key: 'default', body: { Driver: 'overlay' } }
-  const { fake, error } = await deploy(
-    [wanted('web', null)],
-    ({ path }) => ({ status: 201, body: { ID: path === '/networks/create' ? 'new' : 'id-web' } }),
-    0,
-    [network],
-  )
-  expect(error).toBeNull()
-  const sent = fake.requests.filter(({ method }) => method === 'POST').map(({ path }) => path)
-  expect(sent).toEqual(['/networks/create', '/services/create'])
+it.each([404, 500])(
+  'waits for a removed network that is still listed, and recreates it (%i)',
+  async (status) => {
+    const network = { name: 'shop_default', key: 'default', body: { Driver: 'overlay' } }
+    let attempts = 0
+    const { last, error } = await deploy(
+      [wanted('web', null)],
+      ({ path }) => {
+        if (path === '/networks/create')
+          return ++attempts < 2
+            ? { status: 409, body: { message: 'network with name shop_default already exists' } }
+            : { body: {} }
+        return attempts < 2
+          ? { status, body: { message: 'network shop_default not found' } }
+          : { body: { ID: 'id-web' } }
+      },
+      0,
+      [network],
+    )
+    expect([error, last.state]).toEqual([null, 'converged'])
+  },
+)
+
+it('fails at once if an external network is gone', async () => {
+  const { error } = await deploy([wanted('web', null)], () => ({
+    status: 500,
+    body: { message: 'network edge not found' },
+  }))
+  expect(String(error)).toContain('network edge not found. Nothing was applied.')
 })
 
 it('reports a failed job while another service is stuck, and fails the deploy with the job’s exit code', async () => {

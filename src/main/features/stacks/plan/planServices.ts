@@ -12,6 +12,7 @@ import {
   diffFields,
   findEligibleNodes,
   restartsTasks,
+  restartStuckUpdate,
   serviceFields,
   type FieldDigests,
   type NetworkNames,
@@ -42,11 +43,13 @@ export function planServices(
   isUnattended = false,
   imagesToRenew: ReadonlySet<string> = new Set(),
 ): { readonly items: PlanItem[]; readonly desired: DesiredService[]; readonly digests: FieldDigests } {
-  const tasks = new Map<string, number>()
-  for (const { serviceId, phase } of state.tasks.values()) {
-    if (phase !== 'running' && phase !== 'starting' && phase !== 'pending') continue
-    tasks.set(serviceId, (tasks.get(serviceId) ?? 0) + 1)
-  }
+  const liveTasks = Map.groupBy(
+    [...state.tasks.values()].filter(
+      ({ phase }) => phase === 'running' || phase === 'starting' || phase === 'pending',
+    ),
+    ({ serviceId }) => serviceId,
+  )
+  const tasks = new Map([...liveTasks].map(([id, { length }]) => [id, length]))
   const idsOf = (objects: LiveSwarm['secrets']): Record<string, string> =>
     Object.fromEntries(objects.map(({ name, id }) => [name, id]))
   const ids = { secrets: idsOf(live.secrets), configs: idsOf(live.configs) }
@@ -60,7 +63,9 @@ export function planServices(
     const imageLookup = shouldResolveImage(toDockerService(existing), requested, resolveImage)
       ? (imageLookups.get(image) ?? null)
       : null
-    const { body: spec } = serviceRequest(toDockerService(existing), requested, resolveImage, imageLookup)
+    const { body } = serviceRequest(toDockerService(existing), requested, resolveImage, imageLookup)
+    const spec =
+      existing === null ? body : restartStuckUpdate(existing.spec, body, liveTasks.get(existing.id) ?? [])
     const context = {
       networks: networkNames(live.networks),
       tasks,

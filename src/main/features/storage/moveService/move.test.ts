@@ -70,7 +70,7 @@ it('updates stack files, rules and backups after each move, and rejects outdated
     expect(await client.backups.newest({ connectionId })).toMatchObject([
       { dataId: `volume:${volume}@${node}` },
     ])
-    expect(JSON.stringify(await demo.preview({ kind: 'service.rollback', service: 'm_app' }))).toContain(
+    await expect(demo.preview({ kind: 'service.rollback', service: 'm_app' })).rejects.toThrow(
       'has the same settings',
     )
     await expect(demo.preview(move)).rejects.toMatchObject({ field: 'node' })

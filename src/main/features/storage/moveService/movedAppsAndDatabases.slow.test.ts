@@ -56,7 +56,7 @@ it('an app stays on its new node', async () => {
     await expectLocation(app, 'demo-node3', 'notes')
   }
   await run({ kind: 'service.move', service: app, node: 'demo-node2' })
-  await run({ kind: 'service.rollback', service: app })
+  await expect(run({ kind: 'service.rollback', service: app })).rejects.toThrow('has the same settings')
   await expectLocation(app, 'demo-node2', 'notes')
 }, 120_000)
 

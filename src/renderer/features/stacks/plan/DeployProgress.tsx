@@ -24,6 +24,7 @@ import { StatusGlyph } from '../../../ui/status/StatusGlyph.tsx'
 import { StatusLabel } from '../../../ui/status/StatusLabel.tsx'
 import typography from '../../../ui/typography.module.css'
 import { notifyError } from '../../../ui/notice/notifyError.ts'
+import { OperationAdvice } from '../../operations/OperationAdvice.tsx'
 import { OperationProgress } from '../../operations/OperationProgress.tsx'
 import { operationStatus } from '../../operations/operationStatus.ts'
 import { OperationSteps } from '../../operations/OperationSteps.tsx'
@@ -84,6 +85,7 @@ export function DeployProgress(props: DeployProgressProps) {
           {operation.error !== null && <Failure error={operation.error} files={files} />}
           <OperationSteps operation={operation} />
           <Evidence text={operation.evidence} />
+          <OperationAdvice operation={operation} />
           {operation.steps.length === 0 && <span className={typography.faint}>Starting…</span>}
           {operation.state === 'converged' && lastLogLine?.startsWith('Open http') === true && (
             <p className={classes.open}>

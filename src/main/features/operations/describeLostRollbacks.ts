@@ -1,0 +1,33 @@
+// Removing a temporary placement constraint overwrites the previous version that Docker keeps. The result of the
+// update says so, and offers a permanent constraint, with which later updates need no temporary one.
+import type { Advice } from '../../../shared/state/operation.ts'
+import type { PreflightResult } from '../preflight/index.ts'
+import { constraintFor, splitUpdatePin, summarizeSpec } from '../services/index.ts'
+
+/** @param pinned the IDs of the services that had a temporary constraint */
+export function describeLostRollbacks(
+  results: readonly PreflightResult[],
+  pinned: ReadonlySet<string>,
+): Advice[] {
+  const advice = new Map<string, Advice>()
+  for (const { assessments, nodes } of results)
+    for (const { change, location } of assessments) {
+      const { id, name, before, after, restarts } = change
+      if (!pinned.has(id) || !restarts || before === after) continue
+      const text = `“docker service rollback” cannot undo this update of ${name}, because a temporary constraint kept the service with its data. Roll back with Swarmdeck instead.`
+      advice.set(id, { text })
+      const node = location.nodes.length === 1 ? nodes.get(location.nodes[0] ?? '') : undefined
+      if (node === undefined) continue
+      const constraint = constraintFor(node, nodes)
+      const [from] = splitUpdatePin(summarizeSpec(after).constraints)
+      const changes = [{ field: 'constraints' as const, from, to: [...from, constraint] }]
+      advice.set(id, {
+        text: `${text} Once you no longer need the previous version, add the constraint ${constraint} to avoid this.`,
+        offer: {
+          label: `Pin ${name} to ${node.hostname}`,
+          action: { kind: 'service.edit', service: name, changes, withRegistryAuth: false },
+        },
+      })
+    }
+  return [...advice.values()]
+}
