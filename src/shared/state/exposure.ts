@@ -13,6 +13,7 @@ export const exposureFinding = z.object({
     'databasePort',
     'traefikApi',
     'swarmPorts',
+    'ipv6Ports',
     'dockerSocket',
     'unencryptedOverlay',
     'outdatedRules',

@@ -2,6 +2,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import { z } from 'zod'
 import type { Engine } from '../docker/engine.ts'
+import { redactSwarmSecrets } from '../docker/redactSecrets.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { Host } from '../hosts/host.ts'
 import { parseRecord, text } from '../docker/fieldSchemas.ts'
@@ -20,7 +21,7 @@ export type NodeInspection =
 
 const infoSchema = z.object({
   Name: text,
-  Swarm: z.object({ NodeID: text, LocalNodeState: text }).nullish(),
+  Swarm: z.object({ NodeID: text, LocalNodeState: text, Error: text }).nullish(),
 })
 
 /**
@@ -84,7 +85,14 @@ export async function confirmNode(
     reportedNodeId === ''
       ? `${host.address} connects to ${serverName}, which is not in this swarm.`
       : `${host.address} connects to ${serverName}, which is a different node.`,
-    { details: { name, nodeId: reportedNodeId, state: swarm?.LocalNodeState ?? '' } },
+    {
+      details: {
+        name,
+        nodeId: reportedNodeId,
+        state: swarm?.LocalNodeState ?? '',
+        error: redactSwarmSecrets(swarm?.Error ?? ''),
+      },
+    },
   )
 }
 

@@ -48,6 +48,7 @@ export const defaultAlertRules: AlertRule[] = [
   rule('host', 'Always-on host unreachable', { kind: 'self', what: 'host' }, 2),
   rule('heartbeat', 'Heartbeat failing', { kind: 'self', what: 'heartbeat' }, 5),
   rule('downtime', 'Swarmdeck was down', { kind: 'self', what: 'downtime' }, 0),
+  rule('engineBug', 'Incompatible Docker versions', onFindings('engineBug'), 1),
 ]
 
 /**

@@ -3,9 +3,11 @@
 import { isIP } from 'node:net'
 import type { ExposureFinding, ExposureReview } from '../../../shared/state/exposure.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import type { PublishedPort } from '../../../shared/model/swarm/service.ts'
 import { isLoopbackOrUnspecified, isNonPublicAddress, isWithin } from '../../../shared/network/addresses.ts'
 import type { Exposure } from '../../../shared/state/serviceExposure.ts'
 import { formatList } from '../../core/actions/previewText.ts'
+import { hasEngineBug } from '../../core/docker/engineBugs.ts'
 import { getNodeAddress } from '../../core/nodeConnections/knownNodes.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { listExtraAddresses } from '../firewall/index.ts'
@@ -15,9 +17,15 @@ export type Finding = Omit<ExposureFinding, 'dismissed'> & Pick<Exposure, 'subje
 
 export const toNodeRef = ({ id, hostname }: SwarmNode) => ({ id, name: hostname || id })
 
+interface RuleContext {
+  readonly node: SwarmNode
+  readonly nodes: readonly SwarmNode[]
+  readonly publishedPorts: readonly PublishedPort[]
+}
+
 interface NodeRule extends Pick<Finding, 'kind' | 'serious' | 'reason'> {
   /** Returns the affected ports or addresses. An empty list means that the rule does not apply. */
-  readonly find: (result: NodeResult, nodes: readonly SwarmNode[]) => readonly string[]
+  readonly find: (result: NodeResult, context: RuleContext) => readonly string[]
   readonly title: (nodes: string, values: string) => string
   /** @param keylessIds the affected nodes to which Swarmdeck does not log in with an SSH key */
   readonly remedy: (keylessIds: string[]) => Pick<Finding, 'fix' | 'action'>
@@ -56,9 +64,28 @@ const NODE_RULES: readonly NodeRule[] = [
     }),
   },
   {
+    kind: 'ipv6Ports',
+    serious: true,
+    find: ({ ports }, { node, publishedPorts }) =>
+      publishedPorts.flatMap(({ published: port, target, protocol: proto, mode }) => {
+        if (port === null || proto === 'sctp') return []
+        // Older versions also listen on IPv6, but never respond there.
+        if (mode === 'ingress' && !hasEngineBug('meshOnIpv6', node.engineVersion)) return []
+        const containerPort = mode === 'ingress' ? port : target
+        return ports?.isOpenOnlyOnIpv6?.({ port, proto, containerPort }) === true ? `${port}/${proto}` : []
+      }),
+    title: (nodes, ports) => `Published ports are open to everyone over IPv6 on ${nodes}: ${ports}`,
+    reason:
+      'The firewall restricts these ports only for IPv4, but Docker also accepts connections on the node’s public IPv6 address.',
+    remedy: () => ({
+      fix: 'Block the ports in the INPUT chain of ip6tables. Rules in DOCKER-USER do not apply to these connections.',
+      action: null,
+    }),
+  },
+  {
     kind: 'outdatedRules',
     serious: true,
-    find: ({ ports }, nodes) => {
+    find: ({ ports }, { nodes }) => {
       if (!ports?.allowed) return []
       const allowed = new Set(ports.allowed)
       const subnets = ports.allowed.filter((each) => each.includes('/'))
@@ -99,11 +126,12 @@ const NODE_RULES: readonly NodeRule[] = [
 export function findNodeExposures(
   nodes: readonly SwarmNode[],
   results: ReadonlyMap<string, NodeResult>,
+  publishedPorts: readonly PublishedPort[] = [],
 ): Finding[] {
   return NODE_RULES.flatMap(({ find, title, remedy, ...rule }) => {
     const affected = nodes.flatMap((node) => {
       const result = results.get(node.id)
-      const values = result === undefined ? [] : find(result, nodes)
+      const values = result === undefined ? [] : find(result, { node, nodes, publishedPorts })
       return values.length === 0 ? [] : { node: toNodeRef(node), values, usesKey: result?.usesKey }
     })
     if (affected.length === 0) return []

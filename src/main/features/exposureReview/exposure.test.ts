@@ -67,6 +67,22 @@ test('reports a node that the port rules do not cover', () => {
   ).toMatchObject([{ kind: 'outdatedRules', subjects: ['10.0.0.1 10.0.2.3'] }])
 })
 
+test.each([
+  ['28.5.2', 'host', ['ipv6Ports']],
+  ['29.7.2', 'ingress', []],
+  ['29.8.0', 'ingress', ['ipv6Ports']],
+] as const)('reviews IPv6 on Docker %s for a port in %s mode', (engineVersion, mode, expected) => {
+  const result = {
+    ports: { open: [], allowed: null, isOpenOnlyOnIpv6: () => true },
+    access: null,
+    problem: null,
+  }
+  const found = findNodeExposures([sampleNode({ id: 'n', engineVersion })], new Map([['n', result]]), [
+    { published: 8080, target: 80, protocol: 'tcp', mode },
+  ])
+  expect(found.map(({ kind }) => kind)).toEqual(expected)
+})
+
 test('offers to install an SSH key only on nodes where Swarmdeck does not use one', () => {
   const access = { acceptsPasswords: true, plainTcp: [] }
   const findAction = (...usesKeys: boolean[]) =>

@@ -94,7 +94,11 @@ export function exposureHandlers(
     return {
       findings: [
         ...serviceFindings,
-        ...findNodeExposures(nodes, checks.results),
+        ...findNodeExposures(
+          nodes,
+          checks.results,
+          [...state.services.values()].flatMap(({ ports }) => ports),
+        ),
         ...findUnencryptedOverlays(state),
       ].sort(bySeverity),
       unchecked: nodes.flatMap((node) => {

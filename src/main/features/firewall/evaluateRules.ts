@@ -10,6 +10,8 @@ export interface Packet extends Traffic {
   readonly source?: string
   /** The interface that receives the packet. Empty if unknown. */
   readonly device: string
+  /** Set if Docker forwards the packet to a container, so that it passes DOCKER-USER instead of INPUT. */
+  readonly containerPort?: number
 }
 
 /** Whether the packet matches a rule's condition. Null if the condition cannot be evaluated. */
@@ -73,7 +75,7 @@ function matchCondition(key: string, isNegated: boolean, list: string, packet: P
   if (/^(--ctdir|direction|--dst-type|--pol)$/.test(key))
     return some((each) => /^(original|local|none)$/i.test(each))
   if (key === 'nfproto') return some((each) => each === `ipv${packet.family}`)
-  if (/^(--dports?|dport)$/.test(key))
+  if (/^(--dports?|dport|--ctorigdstport)$/.test(key))
     return some((range) => {
       const [from = 0, to = from] = range.split(/[:-]/).map(Number)
       return packet.port >= from && packet.port <= to
@@ -94,15 +96,19 @@ export function listBlockingIptablesChains(
 ): { table: string; chain: string }[] {
   return saved.split(/^\*/m).flatMap((text) => {
     const table: Table = new Map()
+    const containerPort = text.startsWith('filter') ? packet.containerPort : undefined
+    const entryChains = ['PREROUTING', packet.containerPort === undefined ? 'INPUT' : 'DOCKER-USER']
+    const translated = { ...packet, port: containerPort ?? packet.port }
     for (const [, name = '', policy = ''] of text.matchAll(/^:(\S+) (\S+)/gm))
       table.set(name, {
         rules: [],
-        ...(/^(INPUT|PREROUTING)$/.test(name) ? { policy: policy.toLowerCase() } : {}),
+        ...(entryChains.includes(name) ? { policy: policy === '-' ? 'accept' : policy.toLowerCase() } : {}),
       })
     const rules = text.replaceAll(/"(?:\\.|[^"\\\n])*"/g, 'text').matchAll(/-A (\S+)(.*) -([jg]) (\S+)/g)
     for (const [, name = '', options = '', flag, target = ''] of rules) {
       const conditions = [...options.matchAll(/(! )?(-\S+)((?: [^-!\s]\S*)*)/g)].map(
-        ([, not, key = '', list = '']) => matchCondition(key, not !== undefined, list, packet),
+        ([, not, key = '', list = '']) =>
+          matchCondition(key, not !== undefined, list, key === '--ctorigdstport' ? packet : translated),
       )
       const isFinal = /^(ACCEPT|DROP|REJECT|RETURN)$/.test(target)
       const verdict = isFinal ? target.toLowerCase() : flag === 'g' ? 'goto' : 'jump'

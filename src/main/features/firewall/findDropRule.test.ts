@@ -9,7 +9,7 @@ const read = (sections: Readonly<Record<string, string>>): FirewallRules => {
   if (rules === null) throw new Error('could not parse the rules')
   return rules
 }
-const lost: DroppedPackets = { port: 4789, peer: '10.0.0.15', count: 50, direction: 'in' }
+const lost: DroppedPackets = { proto: 'udp', port: 4789, peer: '10.0.0.15', count: 50, direction: 'in' }
 /**
  * @param getOutput builds a fake firewall listing in which the rule has dropped the given number of packets
  */
@@ -35,6 +35,17 @@ describe('findDropRule', () => {
     const policy = (packets: number) => ({ iptables: `*filter\n:INPUT DROP [${packets}:99]\nCOMMIT` })
     expect(findRule(policy)?.rule).toBe('-P INPUT DROP')
     expect(findRule(() => iptables(`[7:1] ${rule}`))).toBeNull()
+  })
+
+  it.each(['tcp', 'udp'] as const)('finds the %s rule if both protocols of a port are dropped', (proto) => {
+    const both = ['tcp', 'udp']
+    const dropped = { ...lost, proto, port: 7946 }
+    const counted = (packets: number) =>
+      iptables(...both.map((each) => `[${packets}:9] -A INPUT -p ${each} --dport 7946 -j DROP`))
+    expect(findRule(counted, dropped)?.rule).toContain(proto)
+    expect(findRule(() => nft(...both.map((each) => `${each} dport 7946 drop`)), dropped)?.rule).toContain(
+      proto,
+    )
   })
 
   it('finds nftables rules by counter, then by port, then by policy', () => {

@@ -1,9 +1,9 @@
 // Finds the firewall rule that dropped the test packets.
 import type { DropRule, RuleLocation, FirewallRules } from './readRules.ts'
+import type { Traffic } from './swarmRules.ts'
 
 /** The test packets, from the point of view of the node with the firewall. */
-export interface DroppedPackets {
-  readonly port: number
+export interface DroppedPackets extends Traffic {
   /** The address of the other node. */
   readonly peer: string
   readonly count: number
@@ -64,11 +64,16 @@ export function findDropRule(
   }
 }
 
+/** Matches a rule that is limited to one protocol, in the syntax of iptables or nftables. */
+const PROTOCOL_PATTERN = /(?:(?<!! )-p|l4proto|protocol|nexthdr) (tcp|udp|esp|icmp)\b|\b(tcp|udp) [sd]port/
+
 /**
  * Scores how well a firewall rule matches the dropped packets. It gets one point if it names the port and
  * one if it names the peer. Returns null if the rule applies to other traffic.
  */
-function scoreRule(rule: string, { port, peer, direction }: DroppedPackets): number | null {
+function scoreRule(rule: string, { proto, port, peer, direction }: DroppedPackets): number | null {
+  const ruleProto = PROTOCOL_PATTERN.exec(rule)?.slice(1).find(Boolean)
+  if (ruleProto !== undefined && ruleProto !== proto) return null
   const ports = [...rule.matchAll(/dports? (?:\{ )?(\d[\d:-]*(?:, ?\d[\d:-]*)*)/g)].flatMap(([, list = '']) =>
     list.split(','),
   )

@@ -55,3 +55,29 @@ test.each([
 test('returns null for truncated output', () => {
   expect(parseSwarmPorts('=== iptables\n*filter\n:INPUT DROP\n', 4789)).toBeNull()
 })
+
+const dockerUser = (rule: string) => `*filter\n:INPUT DROP\n:DOCKER-USER -\n-A DOCKER-USER ${rule}`
+
+test.each([
+  [{}, true],
+  [{ iptables: dockerUser('-p tcp -m conntrack --ctorigdstport 8080 -j DROP') }, true],
+  [{ iptables: dockerUser('-p tcp --dport 8080 -j DROP') }, false],
+  [{ iptables: dockerUser('-j RETURN') }, false],
+  [{ ip6tables: '*filter\n:INPUT DROP' }, false],
+  [{ listeners6: 'tcp LISTEN 0 4096 [::1]:8080 [::]:*' }, false],
+  [{ ipv6: '2: eth0 inet6 fd00::1/64' }, undefined],
+])('finds a published port that is restricted only on IPv4, with %j', (overrides, expected) => {
+  const sections = {
+    ipv6: '2: eth0 inet6 2001:db8::1/64',
+    listeners6: 'tcp LISTEN 0 4096 [::]:8080 [::]:*',
+    iptables: dockerUser('! -s 10.0.0.0/24 -p tcp --dport 80 -j DROP'),
+    ...overrides,
+    end: '',
+  }
+  const output = Object.entries(sections)
+    .map(([name, text]) => `=== ${name}\n${text}\n`)
+    .join('')
+  expect(
+    parseSwarmPorts(output, 4789)?.isOpenOnlyOnIpv6?.({ port: 8080, proto: 'tcp', containerPort: 80 }),
+  ).toBe(expected)
+})

@@ -1,4 +1,4 @@
-import { expect, it, vi } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import type { Host } from '../../core/hosts/host.ts'
@@ -10,40 +10,41 @@ import { HostMonitor } from './hostMonitor.ts'
 const ready = (id: string) => sampleNode({ id })
 const down = (id: string) => sampleNode({ id, hostname: id, state: 'down', message: 'heartbeat failure' })
 
-it('reports whether SSH and Docker respond on a down node', async () => {
-  const engine = await fakeEngine()
-  const hosts: Record<string, () => Promise<Host>> = {
-    off: async () => {
-      throw new AppError('ssh.unreachable', 'The host is not responding.')
-    },
-    stopped: async () => fakeHost({ engine: new AppError('docker.notRunning', 'It is not running.') }),
-    apart: async () => fakeHost({ engine: engine.engine }),
-    left: async () => {
-      const details = { name: 'left', nodeId: '', state: 'inactive' }
-      throw new AppError('nodeLink.otherMachine', 'It is not in this swarm.', { details })
-    },
-    strange: async () => {
-      throw new AppError('ssh.authFailed', 'root was refused.')
-    },
-  }
-  const nodes = Object.keys(hosts).map(down)
-  const monitor = new HostMonitor((id) => hosts[id]!())
-  expect(monitor.check(nodes, 0)).toEqual([])
-  await vi.waitFor(() => expect(monitor.check(nodes, 1)).toHaveLength(5))
-  const { reasons } = clusterHealth({ ...sampleState({ nodes }), pressures: monitor.check(nodes, 2) })
-  expect(reasons.find(({ kind }) => kind === 'nodeLeft')).toMatchObject({
-    text: 'left left the swarm; its old entry can be removed',
-    action: { label: 'Remove left', action: { kind: 'node.remove', node: 'left' } },
-  })
-  expect(
-    reasons.filter(({ kind }) => kind === 'nodeDown').map(({ because, evidence }) => [because, evidence]),
-  ).toEqual([
-    ['SSH is not responding either', 'heartbeat failure'],
-    ['SSH is responding, but Docker is not running', 'heartbeat failure'],
-    ['SSH and Docker are responding, but the node has dropped out of the swarm', 'heartbeat failure'],
-    ['Swarmdeck cannot log in to the host to find the cause', 'heartbeat failure'],
-  ])
-  await engine.close()
+async function diagnose(getHost: () => Promise<Host>) {
+  const nodes = [down('w1')]
+  const monitor = new HostMonitor(getHost)
+  await vi.waitFor(() => expect(monitor.check(nodes, 0)).toHaveLength(1), { interval: 5 })
+  const { reasons } = clusterHealth({ ...sampleState({ nodes }), pressures: monitor.check(nodes, 1) })
+  const { text, because, remedy, action } = reasons.find(({ link }) => link?.id === 'w1')!
+  return `${text}; ${because}; ${remedy}; ${action?.action.kind ?? 'no action'}`
+}
+
+const expired =
+  'certificate (1 - w1) not valid after Sat, 31 Jan 2026 10:00:00 UTC, and it is currently Sun, 01 Feb 2026 10:00:00 UTC: x509'
+
+it.each([
+  ['ssh.unreachable', {}, /not responding.*power.*no action/],
+  ['docker.notRunning', {}, /Docker is not running.*swarm.startEngine/],
+  ['docker.permission', {}, /cannot connect.*The reason.*no action/],
+  ['nodeLink.otherMachine', { name: 'w1', nodeId: '', state: 'inactive' }, /left the swarm.*node.remove/],
+  ['nodeLink.otherMachine', { name: 'other', nodeId: '', state: 'inactive' }, /different node.*no action/],
+  ['nodeLink.otherMachine', { name: 'w1', nodeId: '', state: 'error', error: expired }, /expired.*no action/],
+] as const)('explains a down node whose connection fails with %s %j', async (code, details, expected) => {
+  expect(await diagnose(() => Promise.reject(new AppError(code, 'The reason.', { details })))).toMatch(
+    expected,
+  )
+})
+
+it.each([
+  [{ LocalNodeState: 'error', Error: expired }, /expired on 2026-01-31.*swarm leave --force/],
+  [{ LocalNodeState: 'error', Error: 'no space left' }, /failed: no space left; null/],
+  [{ LocalNodeState: 'locked' }, /swarm unlock/],
+  [{ LocalNodeState: 'active', NodeID: 'w1', RemoteManagers: [{ Addr: 'm1:2377' }] }, /can reach m1:2377/],
+  [{ LocalNodeState: 'active', NodeID: 'other' }, /different node/],
+])('explains a down node whose Docker reports %j', async (Swarm, expected) => {
+  const fake = await fakeEngine(bodiesByPath({ '/info': { Name: 'w1', Swarm } }))
+  onTestFinished(() => fake.close())
+  expect(await diagnose(async () => fakeHost({ engine: fake.engine }))).toMatch(expected)
 })
 
 it('finds the node with the wrong clock, even if the local clock is wrong too', async () => {
@@ -83,12 +84,13 @@ it('reports a missing ip_vs module only if a service uses the routing mesh', asy
   const port = { published: 80, target: 80, protocol: 'tcp', mode: 'ingress' } as const
   const services = [sampleService({ name: 'web', ports: [port] })]
   const health = clusterHealth({ ...sampleState({ nodes, services }), pressures })
-  expect(health.ongoing.find(({ kind }) => kind === 'meshMissing')).toMatchObject({
+  expect(health.reasons.find(({ kind }) => kind === 'meshMissing')).toMatchObject({
+    severity: 'degraded',
     text: 'published ports of web are not responding on node1',
     remedy: expect.stringContaining('host mode'),
   })
   const quiet = clusterHealth({ ...sampleState({ nodes, services: [sampleService()] }), pressures })
-  expect(quiet.ongoing).toEqual([])
+  expect(quiet.reasons.map(({ kind }) => kind)).not.toContain('meshMissing')
   await engine.close()
 })
 

@@ -1,12 +1,12 @@
-// Checks each node's clock and certificate once an hour. If a node is not ready, checks whether SSH and Docker respond.
+// Checks each node's clock and certificate once an hour. If a node is not ready, looks for the cause.
 import type { NodeMachine } from '../../../shared/model/nodeConnection.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { DAY_MS, HOUR_MS } from '../../../shared/util/unitSizes.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { Semaphore } from '../../core/jobs/semaphore.ts'
 import { readSystemDetails } from '../../core/nodeConnections/readSystemDetails.ts'
-import { toAppError } from '../../core/docker/toAppError.ts'
 import type { ResourcePressure } from '../../core/state/health/resourcePressure.ts'
+import { describeProbeError, probeLostNode, type LostNodeDiagnosis } from './probeLostNode.ts'
 
 interface HostCheck {
   readonly checkedAt: number
@@ -14,11 +14,13 @@ interface HostCheck {
   readonly clockOffsetMs: number | null
   readonly certificate: NodeMachine['certificate']
   readonly ipvs: boolean | null
-  readonly lost: Pick<ResourcePressure, 'probeResult' | 'hasLeft'> | null
+  readonly lost: LostNodeDiagnosis | null
 }
 
 /** Nodes that are down are checked more often, because they may recover at any time. */
 const LOST_NODE_INTERVAL_MS = 60_000
+/** A missing kernel module degrades the cluster, so its installation must be noticed soon. */
+const NO_MESH_INTERVAL_MS = 5 * 60_000
 const CHECK_TIMEOUT_MS = 30_000
 /** Limits concurrency, because each check runs several commands on the host. */
 const MAX_PARALLEL_CHECKS = 4
@@ -46,8 +48,10 @@ export class HostMonitor {
     for (const { id, hostname, state } of nodes) {
       const ready = state === 'ready'
       const lastCheck = this.#lastChecks.get(id)
+      const readyIntervalMs = lastCheck?.ipvs === false ? NO_MESH_INTERVAL_MS : HOUR_MS
       const isDue =
-        lastCheck === undefined || now - lastCheck.checkedAt >= (ready ? HOUR_MS : LOST_NODE_INTERVAL_MS)
+        lastCheck === undefined ||
+        now - lastCheck.checkedAt >= (ready ? readyIntervalMs : LOST_NODE_INTERVAL_MS)
       if (isDue || lastCheck.ready !== ready) void this.#checkHost(id, hostname, ready, now)
     }
     const medianOffsetMs = median(
@@ -81,11 +85,11 @@ export class HostMonitor {
       if (host.simulated !== undefined) return
       const found = ready
         ? await readSystemDetails(host, signal)
-        : { lost: await probeLostNode(host, signal) }
+        : { lost: await probeLostNode({ id, hostname }, host, signal) }
       if (this.#lastChecks.has(id)) this.#lastChecks.set(id, { ...empty, ...found })
     } catch (error) {
       if (!ready && this.#lastChecks.has(id))
-        this.#lastChecks.set(id, { ...empty, lost: describeProbeError(error, hostname) })
+        this.#lastChecks.set(id, { ...empty, lost: describeProbeError({ id, hostname }, error) })
     } finally {
       release()
     }
@@ -109,30 +113,4 @@ function checkCertificate(id: string, { certificate }: HostCheck, now: number): 
 /** Each node's clock is compared with the median of all node clocks, because this computer's clock may be wrong. */
 function median(values: readonly number[]): number {
   return values.toSorted((one, other) => one - other)[Math.floor((values.length - 1) / 2)] ?? 0
-}
-
-async function probeLostNode(host: Host, signal: AbortSignal): Promise<HostCheck['lost']> {
-  try {
-    await host.engine(signal)
-    return { probeResult: 'SSH and Docker are responding, but the node has dropped out of the swarm' }
-  } catch (error) {
-    return describeProbeError(error)
-  }
-}
-
-function describeProbeError(thrown: unknown, hostname = ''): HostCheck['lost'] {
-  const { code, details } = toAppError(thrown, 'Reaching the node')
-  if (code === 'nodeLink.otherMachine') {
-    const isOutsideSwarm = details?.['nodeId'] === ''
-    return {
-      probeResult: isOutsideSwarm
-        ? 'its host is running, but has left the swarm'
-        : 'its address now belongs to a different node',
-      hasLeft: isOutsideSwarm && details['name'] === hostname,
-    }
-  }
-  if (code.startsWith('docker.')) return { probeResult: 'SSH is responding, but Docker is not running' }
-  if (['ssh.unreachable', 'ssh.jumpFailed', 'timeout', 'link.lost'].includes(code))
-    return { probeResult: 'SSH is not responding either' }
-  return { probeResult: 'Swarmdeck cannot log in to the host to find the cause' }
 }

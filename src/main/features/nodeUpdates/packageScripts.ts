@@ -57,7 +57,7 @@ else
   query --security --queryformat 'security %{name}\n'
 fi`
 
-const ENGINE_PACKAGE = /^(?:docker(?:-ce|-ee|\.io|-engine)?|moby-engine)$/
+export const ENGINE_PACKAGE = /^(?:docker(?:-ce|-ee|\.io|-engine)?|moby-engine)$/
 /** These packages depend on each other, so they are held back together. */
 const DOCKER_PACKAGE = /^(?:docker|moby|containerd|runc)(?:$|[.-])/
 

@@ -11,6 +11,8 @@ import {
   startFakeSwarm,
 } from '../../../testing/nodes/nodeActionFixture.ts'
 import { nodeOf } from '../../../testing/services/swarmFixtures.ts'
+import { sampleNetwork } from '../../../testing/shared/samples.ts'
+import { sampleNode, sampleService, sampleState } from '../../../testing/state/samples.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import { nodeUpdateActions } from './actions.ts'
 import { createDemoServer } from './demoPackageManager.ts'
@@ -117,6 +119,7 @@ async function setUp({
     swarm,
     worker,
     workerEngine: own,
+    tools,
     server,
     run: async (stopAt?: string) =>
       runSteps(swarm, await start(), ({ detail }, stop) => {
@@ -275,3 +278,26 @@ test('a node whose Docker has dropped out of the swarm is not drained', async ()
   await expect(run()).rejects.toThrow('certificate has expired')
   expect(worker).toEqual(rawNode('node2'))
 })
+
+test.each([
+  [['29.1.3', '29.1.3'], true, /no traffic between Docker 29.1.3 and 29.8.0/],
+  [['29.1.3', '29.1.3'], false, /mirror/],
+  [['29.8.0', '29.1.3'], true, /mirror/],
+  [['29.2.1', '29.2.1'], true, /mirror/],
+])(
+  'a rule stops before the download only if it would break a network (%j, encrypted: %s)',
+  async (versions, encrypted, error) => {
+    const { run, server, tools } = await setUp({ isRule: true, failsDownload: true })
+    const packages = [{ name: 'docker-ce', version: '5:29.8.0-1~debian.12', security: false }]
+    const pending = await server.inspect('root', signal)
+    vi.spyOn(server, 'inspect').mockResolvedValue(pending && { ...pending, packages })
+    vi.spyOn(tools, 'clusterState').mockResolvedValue(
+      sampleState({
+        nodes: versions.map((engineVersion, index) => sampleNode({ id: `n${index}`, engineVersion })),
+        networks: [sampleNetwork({ id: 'net', encrypted })],
+        services: [sampleService({ networks: ['net'] })],
+      }),
+    )
+    await expect(run()).rejects.toThrow(error)
+  },
+)

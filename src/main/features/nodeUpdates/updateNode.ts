@@ -21,6 +21,7 @@ import {
 } from './maintenance.ts'
 import { recordBrokenRoutes, rejoin, repairOverlays, verifyNetwork, waitForQuorum } from './restartChecks.ts'
 import { logProgress, request, type NodeContext } from './nodeUpdateContext.ts'
+import { predictEncryptionConflict } from './encryptionConflict.ts'
 import { selectPackages } from './packageScripts.ts'
 import { poll, type Work } from './poll.ts'
 import {
@@ -64,6 +65,13 @@ export async function* updateNode(initial: NodeContext): Work<Outcome> {
     noteRemaining(context, pending)
     return { state: 'skipped', detail: 'Nothing to install' }
   }
+  const conflict = isRule
+    ? predictEncryptionConflict(await tools.clusterState(signal), [{ pending }], action)
+    : null
+  if (conflict !== null)
+    throw new AppError('engine.conflict', `${hostname} was not updated, because ${conflict}.`, {
+      hint: 'Update all nodes manually in one run, at a time when these networks may be interrupted.',
+    })
   // Download the packages before stopping any service. An unreachable mirror, a full disk or a locked dpkg
   // then fails the update without downtime.
   const { install, held: heldPackages } = selectPackages(pending, action.dockerMajor)

@@ -12,6 +12,7 @@ import { collectFromServices } from '../../core/state/read/rawServices.ts'
 import { isAutolocked, readSwarm } from '../cluster/index.ts'
 import { buildPlacementIndex, planMoves, quorumOf, type ServiceMove } from '../nodes/index.ts'
 import { mountsOf } from '../services/index.ts'
+import { predictEncryptionConflict } from './encryptionConflict.ts'
 import { selectPackages } from './packageScripts.ts'
 import {
   assertDrainable,
@@ -63,6 +64,7 @@ export async function previewUpdate(
         hint: 'Bring the other managers back online first.',
       })
   }
+  const conflict = predictEncryptionConflict(state, checks, action)
   const subject =
     action.nodes === undefined
       ? 'all nodes'
@@ -74,6 +76,15 @@ export async function previewUpdate(
     title: `Update ${subject}?`,
     intro: 'One node at a time will be drained, upgraded and rebooted if required.',
     consequences: [
+      ...(conflict === null
+        ? []
+        : [
+            consequence(
+              'bad',
+              'Encrypted networks will be interrupted until every node is updated.',
+              `Because of a Docker bug, ${conflict}.`,
+            ),
+          ]),
       ...describeDowntime(moves),
       ...(nodes.some(({ manager }) => manager !== null)
         ? describeQuorum(all, isAutolocked(await readSwarm(engine, signal)))

@@ -11,6 +11,8 @@ export const FINDING_LABELS: Partial<Record<Finding, string>> = {
   addressGone: 'a manager’s address has changed',
   nodeDown: 'a node is down',
   networkBroken: 'packets between nodes are lost',
+  meshMissing: 'a node lacks the routing mesh for a published port',
+  engineBug: 'a known Docker bug breaks a network',
   serviceDown: 'a service has no running tasks',
   crashLooping: 'a service is crash looping',
   serviceDegraded: 'a service runs too few replicas',

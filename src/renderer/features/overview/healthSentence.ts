@@ -90,12 +90,14 @@ export function reasonAddress(
 }
 
 /** Advice is listed under "Suggestions", and never in the headline or among the problems. */
-export const isAdvice = ({ kind }: HealthReason): boolean =>
-  kind === 'versionsApart' || kind === 'namesShared' || kind === 'notBackedUp'
+export const isAdvice = ({ kind, severity }: HealthReason): boolean =>
+  kind === 'versionsApart' ||
+  kind === 'namesShared' ||
+  kind === 'notBackedUp' ||
+  (kind === 'engineBug' && severity !== 'critical')
 
 /** Conditions that are intentional or long-lived are not shown as warnings. */
 const mutedTones: Readonly<Partial<Record<HealthReason['kind'], Tone>>> = {
-  meshMissing: 'hold',
   nodeDraining: 'hold',
   nodePaused: 'hold',
   serviceUpdating: 'busy',

@@ -117,3 +117,7 @@ export function countDirections(test: Pick<NetworkTest, 'ways' | 'broken'>): {
   // A direction stays broken if its latest result is unclear.
   return { tried: Math.max(tried, broken), broken }
 }
+
+/** A firewall rule is saved by default, unless that requires installing a package. */
+export const isSavedByDefault = ({ keep = [] }: BrokenRoute['remedies'][number]): boolean =>
+  keep.length > 0 && !keep.join().includes('install')

@@ -26,9 +26,10 @@ export function summarizeCluster(connectionId: string, state: ClusterState): Liv
     ...base,
     overall: health.overall,
     summary: joinFindings(
-      [...health.reasons, ...health.ongoing].flatMap(({ kind, text }) =>
-        kind === 'notBackedUp' ? [] : text,
-      ),
+      [
+        ...health.reasons,
+        ...health.ongoing.filter(({ kind }) => kind !== 'notBackedUp' && kind !== 'engineBug'),
+      ].map(({ text }) => text),
     ),
     worst: health.reasons[0] ?? null,
     figures: {

@@ -82,6 +82,15 @@ describe('the health of a cluster', () => {
     })
   })
 
+  it('reports a manager’s changed address first, and as the cause of the down nodes', () => {
+    const state = sampleState({ nodes: [sampleManager('m1'), sampleNode({ id: 'w1', state: 'down' })] })
+    const goneAddress = { name: 'm1', old: '10.0.0.1', now: '10.0.0.9', commands: [] }
+    expect(clusterHealth({ ...state, goneAddress }).reasons).toMatchObject([
+      { kind: 'addressGone', severity: 'critical' },
+      { kind: 'nodeDown', because: 'the address of the manager m1 has changed' },
+    ])
+  })
+
   it('offers to remove the old entry of a rejoined node, and stays healthy', () => {
     const machine = { hostname: 'node3', address: '10.0.0.3' }
     const old = sampleNode({ ...machine, id: 'old', state: 'down', createdAt: '2026-01-01T00:00:00Z' })

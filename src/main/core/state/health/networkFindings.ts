@@ -1,7 +1,11 @@
 // Reports packet loss between nodes. Broken paths to or from the same node are grouped, so that one blocked
 // port is reported once instead of once per peer.
 import type { HealthReason } from '../../../../shared/state/cluster.ts'
-import { formatTraffic, type BrokenRoute } from '../../../../shared/model/setup/networkTest.ts'
+import {
+  formatTraffic,
+  isSavedByDefault,
+  type BrokenRoute,
+} from '../../../../shared/model/setup/networkTest.ts'
 import { findUnreachableServices } from '../../../../shared/network/unreachableServices.ts'
 import type { ClusterState } from '../clusterState.ts'
 
@@ -52,7 +56,7 @@ export function networkFindings({
       affected.length === 0
         ? ''
         : `; this breaks ${affectedNames}${affected.length > MAX_NAMES ? ` and ${affected.length - MAX_NAMES} more` : ''}`
-    const [cause = ''] = first.reason.split('. ', 1)
+    const [cause = '', ...explanation] = first.reason.split('. ')
     const remedy = first.remedies[0]
     return [
       {
@@ -64,9 +68,20 @@ export function networkFindings({
         evidence: first.rule === '' ? null : first.rule,
         remedy:
           remedy === undefined
-            ? `Open ${portLabel} between these nodes. See Nodes ▸ Network test for details.`
+            ? explanation.join('. ') || null
             : `${remedy.label}: ${remedy.commands.join('; ')}`,
-        action: null,
+        action:
+          remedy === undefined
+            ? null
+            : {
+                label: `${remedy.label}…`,
+                action: {
+                  kind: 'node.openPort',
+                  node: remedy.machineId,
+                  port: first.label,
+                  lasting: isSavedByDefault(remedy),
+                },
+              },
         link: { kind: 'node', id, name: nameOf(id) },
       },
     ]

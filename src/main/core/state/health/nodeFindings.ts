@@ -11,7 +11,9 @@ export function nodeFindings(state: ClusterState): Finding[] {
   const nodes = [...state.nodes.values()]
   const replaced = findReplacedNodes(nodes)
   return [
-    ...nodes.flatMap((node) => checkNode(node, replaced.has(node.id), probes.get(node.id))),
+    ...nodes.flatMap((node) =>
+      checkNode(node, replaced.has(node.id), probes.get(node.id), state.goneAddress),
+    ),
     ...checkVersions(nodes),
   ]
 }
@@ -36,7 +38,6 @@ function checkVersions(nodes: readonly SwarmNode[]): Finding[] {
       kind: 'versionsApart',
       text: 'nodes run different Docker versions',
       because: labels.join('; '),
-      remedy: 'Mixed versions are fine during an upgrade. Upgrade one node at a time.',
     }),
   ]
 }
@@ -63,7 +64,12 @@ function findReplacedNodes(nodes: readonly SwarmNode[]): ReadonlySet<string> {
  * @param isReplaced whether the host has rejoined as a new node
  * @param probe the diagnosis of an unreachable node, for example "SSH responds but Docker is not running"
  */
-function checkNode(node: SwarmNode, isReplaced: boolean, probe: ResourcePressure | undefined): Finding[] {
+function checkNode(
+  node: SwarmNode,
+  isReplaced: boolean,
+  probe: ResourcePressure | undefined,
+  goneAddress: ClusterState['goneAddress'],
+): Finding[] {
   const name = node.hostname === '' ? node.id.slice(0, 12) : node.hostname
   const link = { kind: 'node' as const, id: node.id, name }
   const because = node.message === '' ? null : node.message
@@ -112,7 +118,13 @@ function checkNode(node: SwarmNode, isReplaced: boolean, probe: ResourcePressure
         text: node.manager === null ? `${name} ${what}` : `${name}, a manager, ${what}`,
         because: probe?.probeResult ?? because,
         evidence: probe === undefined ? null : because,
-        remedy: `Start the node or its Docker Engine, and check that it can reach the managers. If it is gone permanently, remove ${name} from the swarm.`,
+        ...probe?.fix,
+        // Alerts are raised for the down nodes, so these findings must also name the cause.
+        ...(goneAddress && {
+          because: `the address of the manager ${goneAddress.name} has changed`,
+          remedy: `Give ${goneAddress.name} its old address, ${goneAddress.old}, back. The Cluster page shows how to use the new address instead.`,
+          action: null,
+        }),
         link,
       }),
     )
@@ -123,7 +135,7 @@ function checkNode(node: SwarmNode, isReplaced: boolean, probe: ResourcePressure
         kind: 'managerUnreachable',
         text: `${name} is unreachable as a manager`,
         because,
-        remedy: `Check that the other managers can reach ${name} on TCP port 2377.`,
+        remedy: `The other managers must reach ${node.manager.address}. To find a firewall rule that blocks it, select “Test again” under Nodes ▸ Network test.`,
         link,
       }),
     )

@@ -1,4 +1,4 @@
-// Starts or restarts Docker on a manager. This uses a direct connection to the node, so it needs no quorum.
+// Starts or restarts Docker on a node. This uses a direct connection to the node, so it needs no quorum.
 import { AppError } from '../../../../shared/errors.ts'
 import type { ActionOf } from '../../../../shared/actions/index.ts'
 import type { Host, Shell } from '../../../core/hosts/host.ts'
@@ -14,7 +14,7 @@ import { consequence } from '../../../core/actions/previewText.ts'
 import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { runSteps, type StepsSummary, type Step } from '../../../core/actions/steps.ts'
-import { isActiveManager, stopOnAbort, waitForMembership } from './restartChecks.ts'
+import { stopOnAbort, waitForMembership } from './restartChecks.ts'
 import { checkRestartable, createRestartStep, restartPreview, type StartStep } from './restartEngine.ts'
 import type { PreviewBody } from '../../../core/actions/defineAction.ts'
 import { pause } from '../../../../shared/util/pause.ts'
@@ -57,7 +57,7 @@ export async function startEnginePreview(
       consequence(
         'ok',
         'No data will be lost.',
-        'The node will keep its swarm state. As soon as it rejoins, it will count toward quorum again.',
+        'The node will keep its swarm state. A manager counts toward the quorum again as soon as it rejoins.',
       ),
     ],
     confirm: `Start Docker on ${name}`,
@@ -162,7 +162,7 @@ function withWaitStep(
 
 function describeMembership(membership: SwarmMembership): string {
   const { state, manager, error } = membership
-  if (isActiveManager(membership)) return 'The node has rejoined the swarm'
+  if (state === 'active' && error === '') return 'The node has rejoined the swarm'
   if (state === 'locked') return 'The node is waiting for the unlock key'
   if (state === 'inactive') return 'The node is no longer in a swarm'
   if (error === '') return 'The node has not rejoined the swarm yet'

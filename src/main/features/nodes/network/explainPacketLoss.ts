@@ -90,7 +90,13 @@ function findBlockingRule(
     const [at, peer] = direction === 'in' ? [to, from.address] : [from, to.address]
     const snapshots = rules.get(at.id) ?? null
     if (snapshots === null) return []
-    const drop = findDropRule(snapshots.before, snapshots.after, { port, peer, count: sent, direction })
+    const drop = findDropRule(snapshots.before, snapshots.after, {
+      proto,
+      port,
+      peer,
+      count: sent,
+      direction,
+    })
     return drop === null ? [] : [{ at, peer, direction, proto, port, drop, rules: snapshots.after }]
   })
   return found.find(({ drop }) => drop.isConfirmed) ?? found[0] ?? null

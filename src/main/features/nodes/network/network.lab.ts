@@ -9,7 +9,7 @@ import { dockerOn, labApp, type LabApp } from '../../../../testing/lab/labApp.ts
 
 const TIMEOUT_MS = 5 * 60_000
 
-describe.skipIf(!hasLab)('a firewall that drops the data path port on node3', () => {
+describe.skipIf(!hasLab)('a blocked port on node3', () => {
   let lab: LabApp
   let host: WebHost
   const rule = ['INPUT', '-p', 'udp', '-s', addressOfNode(2), '--dport', '4789', '-j', 'DROP']
@@ -51,6 +51,31 @@ describe.skipIf(!hasLab)('a firewall that drops the data path port on node3', ()
       expect(dockerOn(1, 'network', 'ls', '-q', '-f', 'name=swarmdeck-network-test')).toBe(''),
     )
     labScript('exec', 'node3', 'iptables', '-F', 'INPUT')
+  })
+
+  it('is found on port 7946, with the rule for each protocol and an action that opens it', async () => {
+    const { connectionId, context, app } = lab
+    const readReasons = async () => (await app.handlers.cluster.health({ connectionId }, context)).reasons
+    for (const proto of ['tcp', 'udp'])
+      labScript('exec', 'node3', 'iptables', '-A', 'INPUT', '-p', proto, '--dport', '7946', '-j', 'DROP')
+    for (const proto of ['tcp', 'udp']) {
+      const evidence = `-A INPUT -p ${proto} -m ${proto} --dport 7946 -j DROP`
+      await eventually(async () => expect(await readReasons()).toMatchObject([{ evidence }]), TIMEOUT_MS)
+      const opened = await lab.runToEnd((await readReasons())[0]!.action!.action)
+      expect(opened.state, opened.detail).toBe('converged')
+    }
+    await eventually(async () => expect(await readReasons()).toEqual([]))
+    labScript('exec', 'node3', 'iptables', '-F', 'INPUT')
+  })
+
+  it('ends the overlay test with an MTU problem if it drops only large packets', async () => {
+    labScript('exec', 'node3', 'iptables', '-I', ...rule, '-m', 'length', '--length', '1000:65535')
+    const test = await lab.runToEnd(
+      { kind: 'cluster.testOverlay', image: 'registry.lab:5000/web:1.0' },
+      TIMEOUT_MS,
+    )
+    labScript('exec', 'node3', 'iptables', '-F', 'INPUT')
+    expect(test).toMatchObject({ state: 'failed', error: { hint: expect.stringContaining('MTU') } })
   })
 
   it('is detected automatically and reported in health, metrics and alerts until it is fixed', async () => {

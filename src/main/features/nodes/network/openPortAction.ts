@@ -48,7 +48,7 @@ export const openPort = defineAction<'node.openPort', NodeTools>({
     const { name, remedy, commands } = await resolveFix(action, context)
     return {
       title: `${remedy.label}?`,
-      intro: `The firewall on ${name} will allow this traffic between the nodes.`,
+      intro: `The firewall on ${name} will allow this traffic between the nodes${action.lasting || remedy.keep === undefined ? '' : ` until ${name} restarts`}.`,
       consequences: [consequence('ok', remedy.note)],
       commands: [...commands],
       confirm: remedy.label,

@@ -17,6 +17,7 @@ async function runTest(
   let received = 0
   const respond = (command: string): string => {
     if (command.startsWith('count')) return `Udp: InDatagrams NoPorts InErrors\nUdp: ${received} 0 0`
+    if (command.startsWith('connect') && packets === 'open') return 'open 127.0.0.1 500'
     if (packets === 'open') received += 50
     return packets === 'unable' ? 'unable' : 'sent'
   }
@@ -37,7 +38,7 @@ async function runTest(
 
 test('a broken route stays broken until a test shows that it works', async () => {
   const first = await runTest('lost', null)
-  expect(first.broken).toHaveLength(2)
+  expect(first.broken.map(({ label }) => label)).toEqual(['4789/udp', '7946/tcp', '4789/udp', '7946/tcp'])
   const unclear = await runTest('unable', first)
   expect(unclear).toMatchObject({ ways: { data: '-??-' }, broken: first.broken })
   expect((await runTest('open', unclear)).broken).toEqual([])

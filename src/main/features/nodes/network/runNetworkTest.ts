@@ -22,7 +22,7 @@ export interface NetworkTestOptions {
   /** If true, ESP is tested along with the data path port. */
   readonly hasEncryptedNetwork?: boolean
   /**
-   * If true, all ports are tested between all node pairs. If false, only the data path port is tested, and
+   * If true, all ports are tested between all node pairs. If false, only `AUTOMATIC_PORTS` are tested, and
    * large swarms use a sample of the pairs.
    */
   readonly isFull: boolean
@@ -32,6 +32,7 @@ export interface NetworkTestOptions {
   readonly round: number
 }
 
+const AUTOMATIC_PORTS: ReadonlySet<ReachPort> = new Set(['gossipTcp', 'data', 'esp'])
 const MAX_PEERS_PER_NODE = 8
 /** Only a few test packets go to the gossip port, because Docker logs each one as invalid. */
 const GOSSIP_PACKET_COUNT = 6
@@ -135,7 +136,7 @@ function planRoutes(
     })
   }
   for (const each of ports) {
-    if (!isFull && each.name !== 'data' && each.name !== 'esp') continue
+    if (!isFull && !AUTOMATIC_PORTS.has(each.name)) continue
     for (const distance of sampledDistances)
       for (const [index, from] of all.entries()) {
         const to = all[(index + distance) % all.length]
@@ -154,7 +155,7 @@ const keyOf = (from: string, to: string, port: ReachPort): string => `${from} ${
 
 /** Builds the node-by-node result tables. A route that was not tested this time keeps its previous result. */
 function buildMatrices(
-  { nodes, isFull, hasEncryptedNetwork = false }: NetworkTestOptions,
+  { nodes, hasEncryptedNetwork = false }: NetworkTestOptions,
   results: ReadonlyMap<NamedRoute, ProbeResult>,
   previous: NetworkTest | null,
 ): Pick<NetworkTest, 'ways' | 'latencies'> {
@@ -179,10 +180,7 @@ function buildMatrices(
         carryOver((cell) => letters.charAt(cell), '-'),
       )
   }
-  const latencies =
-    isFull || (previous?.latencies.length ?? 0) > 0
-      ? carryOver((cell) => previous?.latencies[cell] ?? null, null)
-      : []
+  const latencies = carryOver((cell) => previous?.latencies[cell] ?? null, null)
   for (const [route, { state, latencyMs }] of results) {
     const cell = (indexes.get(route.from) ?? 0) * size + (indexes.get(route.to) ?? 0)
     const letters = routes.get(route.name) ?? Array.from({ length: size * size }, () => '-')

@@ -210,9 +210,7 @@ function Result({ state, test }: ResultProps) {
                 priority.
               </span>
             )}
-            {testedPorts.length === 1 && (
-              <span>Only one port was tested. Select “Test again” to test all ports.</span>
-            )}
+            {test.ways.gossipUdp === undefined && <span>Select “Test again” to test all ports.</span>}
           </p>
           <UntestedNodes test={test} />
         </Panel>

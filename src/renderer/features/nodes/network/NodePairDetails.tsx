@@ -7,6 +7,7 @@ import {
   formatTraffic,
   type BrokenRoute,
   type NetworkTest,
+  isSavedByDefault,
 } from '../../../../shared/model/setup/networkTest.ts'
 import type { Remedy } from '../../../../shared/model/setup/machineCheck.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
@@ -135,10 +136,7 @@ function OpenPortForm({ remedy, port, name }: OpenPortFormProps) {
   const connectionId = useConnectionId()
   const blocked = useDisabledReason()
   const { keep } = remedy
-  // Persist the firewall rule by default, unless that requires installing a package.
-  const [isPersistent, setPersistent] = useState(
-    keep !== undefined && keep.length > 0 && !keep.join().includes('install'),
-  )
+  const [isPersistent, setPersistent] = useState(isSavedByDefault(remedy))
   const run = useMutation({
     mutationFn: () =>
       client.actions.run({

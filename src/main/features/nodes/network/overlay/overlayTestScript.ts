@@ -29,7 +29,9 @@ export interface FetchResult {
  */
 export function buildFetchScript(addresses: readonly string[], attempts: number): string {
   return [
-    `get() { printf 'GET /%s HTTP/1.0\\r\\n\\r\\n' "$2" | nc -w 2 "$1" ${HTTP_PORT} 2>/dev/null | wc -c; }`,
+    // In some builds of nc, -w limits only the time to connect.
+    `limit='timeout 3'; $limit true 2>/dev/null || limit=`,
+    `get() { printf 'GET /%s HTTP/1.0\\r\\n\\r\\n' "$2" | $limit nc -w 2 "$1" ${HTTP_PORT} 2>/dev/null | wc -c; }`,
     `large() { [ "$(get "$1" index.html)" -ge ${LARGE_PAGE_BYTES} ]; }`,
     'try() {',
     '  n=0; r=nothing',

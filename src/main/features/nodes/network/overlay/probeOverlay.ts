@@ -1,6 +1,7 @@
 // Starts a container on each node in a temporary overlay network. Each container sends HTTP requests to all
 // the others. Failed routes are retried until the Docker daemons have had time to discover each other.
 import { AppError } from '../../../../../shared/errors.ts'
+import { runWithTimeout } from '../../../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../../../core/docker/engine.ts'
 import { execInContainer } from '../../../../core/docker/containerExec.ts'
 import { waitUntil } from '../../../../core/jobs/waitUntil.ts'
@@ -16,6 +17,8 @@ import { explainPullFailure } from './explainPullFailure.ts'
 
 /** Each attempt takes about half a second. */
 const ATTEMPTS_PER_ROUND = 12
+/** A round in which every request times out takes about 50 s. */
+const ROUND_TIMEOUT_MS = 75_000
 const ROUND_INTERVAL_MS = 1000
 /** Includes pulling the image. */
 const START_TIMEOUT_MS = 120_000
@@ -134,7 +137,7 @@ async function probeFromTask(
   const getUnreached = (): TestTask[] =>
     others.filter(({ address }) => (results.get(address) ?? 'nothing') === 'nothing')
   const nameOf = ({ nodeId }: TestTask): string => names.get(nodeId) ?? nodeId
-  const probe = async (): Promise<TestTask[] | null> => {
+  const probe = async (deadline: AbortSignal): Promise<TestTask[] | null> => {
     const script = buildFetchScript(
       getUnreached().map(({ address }) => address),
       ATTEMPTS_PER_ROUND,
@@ -144,19 +147,23 @@ async function probeFromTask(
         await getNodeEngine(source.nodeId),
         source.containerId,
         ['sh', '-c', script],
-        {
-          signal,
-        },
+        { signal: deadline },
       )
       for (const { address, result } of parseFetchResults(stdout.toString())) results.set(address, result)
     } catch (error) {
-      if (signal.aborted || !canSkipNode(source.nodeId)) throw error
+      if (deadline.aborted || !canSkipNode(source.nodeId)) throw error
       return null
     }
     return getUnreached()
   }
   const unreachable = await waitUntil({
-    read: probe,
+    read: () =>
+      runWithTimeout(signal, ROUND_TIMEOUT_MS, probe, () => {
+        throw new AppError(
+          'timeout',
+          `The test container on ${nameOf(source)} gave no result within ${ROUND_TIMEOUT_MS / 1000} s.`,
+        )
+      }),
     isDone: (missing) => missing === null || missing.length === 0,
     onWait: () =>
       report(

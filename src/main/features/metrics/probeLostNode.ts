@@ -1,0 +1,97 @@
+// Finds out why a node is down by connecting to it and reading its own `docker info`.
+import { z } from 'zod'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import { readMembership, type SwarmMembership } from '../../core/docker/swarmMembership.ts'
+import { toAppError } from '../../core/docker/toAppError.ts'
+import type { Host } from '../../core/hosts/host.ts'
+import { describeExpiredCertificate } from '../../core/state/expiredCertificate.ts'
+import type { ResourcePressure } from '../../core/state/health/resourcePressure.ts'
+
+export type LostNodeDiagnosis = Pick<ResourcePressure, 'probeResult' | 'hasLeft' | 'fix'>
+type LostNode = Pick<SwarmNode, 'id' | 'hostname'>
+
+const NO_RESPONSE_CODES = new Set([
+  'ssh.unreachable',
+  'ssh.jumpFailed',
+  'docker.unreachable',
+  'timeout',
+  'link.lost',
+])
+const otherMachineDetails = z.object({
+  name: z.string(),
+  nodeId: z.string(),
+  state: z.string(),
+  error: z.string().default(''),
+})
+
+/** Pass errors to `describeProbeError`. */
+export async function probeLostNode(
+  node: LostNode,
+  host: Host,
+  signal: AbortSignal,
+): Promise<LostNodeDiagnosis> {
+  return describeMembership(node, await readMembership(await host.engine(signal), signal))
+}
+
+export function describeProbeError(node: LostNode, thrown: unknown): LostNodeDiagnosis {
+  const { code, message, details } = toAppError(thrown, 'Reaching the node')
+  const { id, hostname: name } = node
+  const found = code === 'nodeLink.otherMachine' ? otherMachineDetails.safeParse(details).data : undefined
+  if (found !== undefined) return describeMembership(node, { ...found, managers: [] })
+  if (code === 'docker.notRunning')
+    return {
+      probeResult: 'SSH is responding, but Docker is not running',
+      fix: {
+        remedy: `Start Docker on ${name}.`,
+        action: { label: 'Start Docker…', action: { kind: 'swarm.startEngine', node: id, name: name || id } },
+      },
+    }
+  if (NO_RESPONSE_CODES.has(code))
+    return {
+      probeResult: 'it is not responding to Swarmdeck either',
+      fix: {
+        remedy: `Check the server’s power and network. If it is gone permanently, remove ${name} from the swarm.`,
+      },
+    }
+  return { probeResult: 'Swarmdeck cannot connect to it to find the cause', fix: { remedy: message } }
+}
+
+function describeMembership(
+  { id, hostname }: LostNode,
+  {
+    name,
+    nodeId,
+    state,
+    error,
+    managers,
+  }: Pick<SwarmMembership, 'name' | 'nodeId' | 'error' | 'managers'> & { readonly state: string },
+): LostNodeDiagnosis {
+  // Docker reports no node ID unless its swarm component is running.
+  if (nodeId ? nodeId !== id : name !== hostname)
+    return { probeResult: 'its address now belongs to a different node' }
+  if (state === 'inactive')
+    return { probeResult: 'its host is running, but has left the swarm', hasLeft: true }
+  if (state === 'locked')
+    return {
+      probeResult: 'it is locked because Docker restarted',
+      fix: { remedy: `Run “docker swarm unlock” on ${hostname}, and enter the unlock key.` },
+    }
+  const expired = describeExpiredCertificate(error)
+  if (expired !== null)
+    return {
+      probeResult: 'its swarm certificate has expired',
+      fix: {
+        remedy: `${expired}. If that time is wrong, correct the clock and restart Docker. Otherwise, run “docker swarm leave --force” on ${hostname}, and add it to the swarm again.`,
+      },
+    }
+  if (state === 'error')
+    return { probeResult: `Docker is running, but swarm mode has failed${error === '' ? '' : `: ${error}`}` }
+  const addresses = managers.flatMap((manager) => (manager.nodeId === id ? [] : manager.address)).sort()
+  return {
+    probeResult: 'Docker is running, but is not connected to the managers',
+    fix: {
+      remedy: `Check that ${hostname} can reach ${addresses.join(', ') || 'the managers on 2377/tcp'}.`,
+      ...(error !== '' && { evidence: error }),
+    },
+  }
+}
