@@ -38,6 +38,7 @@ export const hints = {
     'Use an ed25519, ECDSA or RSA key. Certificates and FIDO keys require the ssh command on Linux or macOS.',
   'ssh.passphraseNeeded': 'Enter the key’s passphrase, or add the key to your SSH agent.',
   'ssh.passwordExpired': 'Log in once with ssh in a terminal and change the password. Then try again.',
+  'ssh.wrongUser': 'Change the SSH user name, and keep the same key.',
   'ssh.secretNeeded': 'Enter the password. It was not saved from the last session.',
   'ssh.hostKeyUnknown':
     'Compare the fingerprint with the one on the server, and trust the host key only if they match.',

@@ -11,6 +11,7 @@ import { SshLink } from './sshTransport.ts'
 import { isPasswordExpired, passwordExpiredError } from '../ssh/expiredPassword.ts'
 import type { Channel } from '../ssh/hopClient.ts'
 import { isSessionLimitError } from '../ssh/sessionGroup.ts'
+import { findWrongUserError } from '../ssh/wrongUser.ts'
 
 /** The maximum number of dial-stdio processes for API requests. Each uses one of sshd's sessions. */
 const MAX_SESSIONS = 8
@@ -86,6 +87,7 @@ export async function connectEngineOverSsh(
           ...method,
           dial: () => new ChannelSocket(open, (bytes) => (bytesRead += bytes)),
           bytesRead: () => bytesRead + ssh.pollCongestion(),
+          maxTerminals: () => ssh.maxTerminals,
           onSocketsScarce: (closeIdle) => ssh.onSessionsFull(closeIdle),
           onLost: (listener) => ssh.onLost(listener),
           close: () => {},
@@ -93,6 +95,12 @@ export async function connectEngineOverSsh(
         attempt.signal,
       )
     } catch (error) {
+      const wrongUser = findWrongUserError(getNonHttpResponse(error))
+      if (wrongUser !== null) {
+        // sshd reads a key's forced command only at login.
+        ssh.stopSharing()
+        throw wrongUser
+      }
       if (attempt.signal.aborted || (error instanceof AppError && !isSessionLimitError(error))) throw error
       deps.log('debug', 'route to Docker failed', { host: endpoint.host, via: method.via })
       failures.push(error)
@@ -104,6 +112,12 @@ export async function connectEngineOverSsh(
   // The fixes for these errors take effect only in a new login.
   if (error.code === 'docker.permission' || error.code === 'ssh.passwordExpired') ssh.stopSharing()
   throw error
+}
+
+/** node:http attaches the bytes that it could not parse to its error. */
+function getNonHttpResponse(error: unknown): string {
+  const cause = error instanceof AppError ? error.cause : null
+  return cause instanceof Error && 'rawPacket' in cause ? String(cause.rawPacket) : ''
 }
 
 interface ConnectionMethod {

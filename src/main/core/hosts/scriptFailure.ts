@@ -3,6 +3,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ScriptOutput } from './skipShellStartupOutput.ts'
 import { classifySudoError } from './sudoPassword.ts'
 import { isPasswordExpired, passwordExpiredError } from '../ssh/expiredPassword.ts'
+import { findWrongUserError } from '../ssh/wrongUser.ts'
 
 export function createNotStartedError(
   userAtHost: string,
@@ -11,6 +12,8 @@ export function createNotStartedError(
   stderr: ScriptOutput,
 ): AppError {
   if (!stdout.reachedShell() && isPasswordExpired(stderr.preamble())) return passwordExpiredError(userAtHost)
+  const wrongUser = findWrongUserError(stdout.preamble())
+  if (wrongUser !== null) return wrongUser
   // Use only the last paragraph, because sudo may print a first-use warning before it prompts.
   const errorOutput = (stderr.preamble().trim().split('\n\n').at(-1) ?? '').slice(-500)
   if (stdout.reachedShell() && asRoot) {

@@ -43,6 +43,7 @@ const authErrorCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'ssh.keyUnsupported',
   'ssh.passphraseNeeded',
   'ssh.passwordExpired',
+  'ssh.wrongUser',
   'ssh.secretNeeded',
   'docker.permission',
 ])
