@@ -74,8 +74,12 @@ export function parseTarget(input: string): ParsedHop | string {
 /**
  * Parses the arguments as ssh does. Options can come before or after the host. If an option is repeated, its
  * first value wins. The first positional argument after the host starts the remote command, which is ignored.
+ * @param onOtherOption receives the options with a value that the result omits, such as `-F` or `ProxyCommand`
  */
-function parseSshCommand(words: readonly string[]): ParsedAddress | string {
+export function parseSshCommand(
+  words: readonly string[],
+  onOtherOption?: (option: string, value: string) => void,
+): ParsedAddress | string {
   let host: string | null = null
   let user: string | null = null
   let port: number | null = null
@@ -102,6 +106,7 @@ function parseSshCommand(words: readonly string[]): ParsedAddress | string {
         return error === undefined ? null : `Invalid jump host: ${error}`
       }
       default:
+        onOtherOption?.(option, value)
         return null
     }
   }
@@ -132,7 +137,7 @@ function parseSshCommand(words: readonly string[]): ParsedAddress | string {
     const value = inlineValue === '' ? words[index] : inlineValue
     if (value === undefined) return `-${letter} requires a value.`
     const [option = '', setting = ''] =
-      letter === 'o' ? value.split(/\s*=\s*|\s+/, 2) : [optionNames[letter] ?? '', value]
+      letter === 'o' ? value.trim().split(/[\s=]+(.*)/s, 2) : [optionNames[letter] ?? `-${letter}`, value]
     const problem = set(option, setting)
     if (problem !== null) return problem
   }

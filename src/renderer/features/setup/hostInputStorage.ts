@@ -1,6 +1,9 @@
 // Saves the text of the server address field in localStorage, so that the text survives a reload or restart.
 // The saved text is deleted once the user adds those servers to the setup.
 
+/** An inventory can contain credentials, and localStorage is not encrypted. */
+const SECRET_VARIABLE = /(pass|secret|token)\w*["']?\s*(=|:\s)|PRIVATE KEY/i
+
 const getStorageKey = (setupId: string): string => `swarmdeck.setup.${setupId}.typed`
 
 export function loadHostInput(setupId: string): string {
@@ -13,7 +16,7 @@ export function loadHostInput(setupId: string): string {
 
 export function saveHostInput(setupId: string, text: string): void {
   try {
-    if (text === '') localStorage.removeItem(getStorageKey(setupId))
+    if (text === '' || SECRET_VARIABLE.test(text)) localStorage.removeItem(getStorageKey(setupId))
     else localStorage.setItem(getStorageKey(setupId), text)
   } catch {
     // Without browser storage, the input lasts only while the page is open.

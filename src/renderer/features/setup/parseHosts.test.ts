@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest'
 import { parseHosts, type ParsedHost } from './parseHosts.ts'
 
 const host = (part: Partial<ParsedHost> & { readonly host: string }): ParsedHost => ({
-  line: 1,
   user: null,
   port: null,
   keyPath: null,
@@ -41,7 +40,7 @@ describe('one server per line', () => {
 
   it('skips blank lines and comments but counts them in line numbers', () => {
     const { hosts, errors } = parseHosts('# Frankfurt\r\n\r\nfra-1\r\n// and\r\nfra-2:x\r\n')
-    expect(hosts).toEqual([host({ host: 'fra-1', line: 3 })])
+    expect(hosts).toEqual([host({ host: 'fra-1' })])
     expect(errors).toEqual([{ line: 5, text: 'fra-2:x', reason: 'Enter a port number.' }])
   })
 
@@ -56,25 +55,103 @@ describe('one server per line', () => {
 })
 
 describe('an Ansible inventory', () => {
-  it('returns hosts with their logins and ignores groups and variables', () => {
-    const { hosts, errors } = parseHosts(
-      [
-        '[managers]',
-        'fra-1 ansible_host=10.40.0.11 ansible_user=deploy',
-        'fra-2 ansible_port=2222 ansible_ssh_private_key_file=~/.ssh/fra disk=ssd',
-        '[workers]',
-        'fra-3',
-        '[fra:children]',
-        'managers',
-        '[all:vars]',
-        'ansible_python_interpreter=/usr/bin/python3',
-      ].join('\n'),
+  it.each([
+    [
+      'comments',
+      '[m] # x\n;m0 ansible_host=old\n; old manager\nm1 note="a # b" ansible_port=23 # x',
+      { port: 23 },
+    ],
+    [
+      'a repeated name',
+      '[all]\nm1 ansible_host=real\n[a]\nm1\n[b]\nm1 ansible_user=u',
+      { host: 'real', user: 'u' },
+    ],
+    [
+      'variables of all',
+      'm1\n[all:vars]\nansible_user = "u"\nansible_port=23 # x\nansible_ssh_private_key_file=~/my key',
+      { user: 'u', port: 23, keyPath: '~/my key' },
+    ],
+    ['a host over its group', '[a]\nm1:23\n[a:vars]\nansible_port=24', { port: 23 }],
+    [
+      'a child over its parent',
+      '[z:children]\na\n[a]\nm1\n[a:vars]\nansible_user=a\n[z:vars]\nansible_user=z\nansible_port=23',
+      { user: 'a', port: 23 },
+    ],
+    [
+      'the later group name',
+      '[b]\nm1\n[a]\nm1\n[b:vars]\nansible_user=b\n[a:vars]\nansible_user=a',
+      { user: 'b' },
+    ],
+    [
+      'group priority',
+      '[b]\nm1\n[a]\nm1\n[b:vars]\nansible_user=b\n[a:vars]\nansible_user=a\nansible_group_priority=2',
+      { user: 'a' },
+    ],
+    ['IPv6 with ansible_port', 'm1 ansible_host=::1 ansible_port=23', { host: '::1', port: 23 }],
+    ['IPv6 in brackets', '[a]\n[::1]:23', { host: '::1', port: 23 }],
+    ['a variable reference', 'm1 ansible_host="{{ inventory_hostname }}.test"', { host: 'm1.test' }],
+    [
+      'a jump host',
+      `m1 ansible_ssh_common_args='-o ProxyJump=u@gate:23'`,
+      { jump: [{ host: 'gate', user: 'u', port: 23 }] },
+    ],
+    ['text from a chat', '```yaml\nall:\n  hosts:\u00a0m1\n```', {}],
+    [
+      'YAML',
+      'all:\n  vars: &v {ansible_port: 23, ansible_user: all}\n  children:\n    a:\n      vars: {<<: *v, ansible_user: a}\n      hosts:\n        m1:',
+      { user: 'a', port: 23 },
+    ],
+  ])('reads %s', (_, text, expected) => expect(only(text)).toEqual(host({ host: 'm1', ...expected })))
+
+  it.each([
+    ['n[08:10].test', 'n08.test n09.test n10.test'],
+    ['[a:b]-[1:4:2]:23', 'a-1 a-3 b-1 b-3'],
+    ['[a]\nm1\nssh m2\nm3, m4', 'm1 m2 m3 m4'],
+  ])('lists the hosts of %j', (text, expected) =>
+    expect(
+      parseHosts(text)
+        .hosts.map((each) => each.host)
+        .join(' '),
+    ).toBe(expected),
+  )
+
+  it.each([
+    ['n[1:99999999999]', 'at most 200'],
+    ['a[1:150]\nb[1:150]', 'at most 200'],
+    ['m1 ansible_port=ssh', 'ansible_port is not valid'],
+    ['n[3:1]', 'ascending range'],
+    ['[a]\nm1:23\nm1:24', 'another port'],
+    ['[a:children]\nb\n[b:children]\na', 'cannot contain itself'],
+    ['[a:children]\nb', 'no group “b”'],
+    ['[a:vars]\nansible_user=u', 'no group “a”'],
+    ['[a:var]', 'Use [NAME]'],
+    ['[all:vars]\nm1', 'name=value'],
+    ['[a]\nansible_password=hunter2', 'after a host name'],
+    ['m1 ansible_password=hunter2 m2', 'one server per line'],
+    ['m[1:9] ansible_private_key_file="{{ unknown }}"', 'cannot evaluate ansible_private_key_file'],
+    ['m1 ansible_ssh_common_args="-C gate"', 'only ssh options'],
+    [`m1 ansible_ssh_common_args='-o "ProxyCommand nc %h %p"'`, '~/.ssh/config'],
+    ['all:\n  hosts:\n    - m1', 'without a dash'],
+    ['all:\n  hosts:\n  m1:', 'only hosts, children and vars'],
+    ['all:\n  vars:\n    ansible_password: "hunter2', 'quote'],
+    ['all:\n  children:\n    b: *a', 'alias'],
+    ['plugin: hcloud', 'dynamic inventory'],
+  ])('rejects %j', (text, expected) => {
+    const { errors } = parseHosts(text)
+    expect(errors.map((each) => each.reason)).toEqual([expect.stringContaining(expected)])
+    expect(JSON.stringify(errors)).not.toContain('hunter2')
+  })
+
+  it('lists the login settings that it ignores', () => {
+    const { hosts, notes } = parseHosts(
+      'localhost ansible_connection=local\n[managers]\nm[1:4] disk=ssd Ansible_User=u ansible_ssh_args="-F cfg -o ControlMaster=auto"',
     )
-    expect(errors).toEqual([])
-    expect(hosts).toEqual([
-      host({ host: '10.40.0.11', user: 'deploy', line: 2 }),
-      host({ host: 'fra-2', port: 2222, keyPath: '~/.ssh/fra', line: 3 }),
-      host({ host: 'fra-3', line: 5 }),
+    expect(hosts).toHaveLength(4)
+    expect(notes.map((each) => `${each.text}: ${each.reason}`)).toEqual([
+      'managers: Groups do not set roles. Choose the roles on the next page.',
+      'localhost: Skipped, because ansible_connection is local, not ssh.',
+      'm1 and 3 more: Ansible_User is ignored. Write it in lowercase.',
+      'm1 and 3 more: The ssh option -F is ignored.',
     ])
   })
 })
@@ -130,6 +207,6 @@ describe('invalid input', () => {
   ])('%s', (text, expected) => expect(reason(text)).toBe(expected))
 
   it('returns no hosts or errors for blank input', () => {
-    expect(parseHosts(' \n\t\n')).toEqual({ hosts: [], errors: [] })
+    expect(parseHosts(' \n\t\n')).toEqual({ hosts: [], errors: [], notes: [] })
   })
 })

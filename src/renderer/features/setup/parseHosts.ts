@@ -1,119 +1,92 @@
-// Parses a pasted list of servers, separated by line breaks or commas. The list may contain ssh commands and
-// comments.
-import {
-  parseAddress,
-  parseTarget,
-  type ParsedAddress,
-  type ParsedHop,
-} from '../../../shared/text/sshAddress.ts'
+// Parses a pasted list of servers: addresses separated by line breaks or commas, ssh commands, or an Ansible
+// inventory.
+import { parseAddress } from '../../../shared/text/sshAddress.ts'
+import { type InputProblem, Inventory } from './inventory/inventory.ts'
+import { type InputLine, isIniSyntax, readIniInventory } from './inventory/readIniInventory.ts'
+import { isYamlSyntax, readYamlInventory } from './inventory/readYamlInventory.ts'
+import { type ParsedHost, toSshLogin } from './inventory/toSshLogin.ts'
 
-export type { ParsedHop }
-export interface ParsedHost extends ParsedAddress {
-  /** The line number in the pasted text, starting at 1. */
-  readonly line: number
-}
-interface HostError {
-  readonly line: number
-  readonly text: string
-  readonly reason: string
-}
+export type { InputProblem, ParsedHost }
 export interface ParsedHosts {
   readonly hosts: readonly ParsedHost[]
-  readonly errors: readonly HostError[]
+  readonly errors: readonly InputProblem[]
+  /** The parts of an inventory that are ignored. Unlike errors, they do not stop the user. */
+  readonly notes: readonly InputProblem[]
+}
+
+export function parseHosts(input: string): ParsedHosts {
+  // Text that is copied from a web page or a chat can contain no-break spaces and code fences.
+  const rawLines = input
+    .replaceAll('\u00a0', ' ')
+    .replaceAll(/^```\w*/gm, '')
+    .split(/\r\n|\r|\n/)
+  const lines = rawLines
+    // Strips list bullets and the shell prompt of a copied command.
+    .map((raw, index) => ({ line: index + 1, text: raw.trim().replace(/^[-*•$]\s+/, '') }))
+    .filter(({ text }) => !/^($|[#;]|\/\/)/.test(text))
+  const inventory = new Inventory()
+  if (lines.some(({ text }) => isYamlSyntax(text)))
+    return resolveInventory(inventory, readYamlInventory(rawLines.join('\n'), inventory))
+  if (!lines.some(({ text }) => isIniSyntax(text))) return parseList(lines)
+  // An INI inventory can be mixed with ssh commands and comma-separated addresses.
+  const isListLine = ({ text }: InputLine) => /^(ssh\s|[^\s=]+,[^=]*$)/.test(text)
+  const list = parseList(lines.filter(isListLine))
+  const errors = readIniInventory(
+    lines.filter((each) => !isListLine(each)),
+    inventory,
+  )
+  const resolved = resolveInventory(inventory, [...errors, ...list.errors])
+  return { ...resolved, hosts: [...resolved.hosts, ...list.hosts] }
 }
 
 /** If any entry on a line is invalid, the whole line is skipped and reported as an error. */
-export function parseHosts(text: string): ParsedHosts {
+function parseList(lines: readonly InputLine[]): ParsedHosts {
   const hosts: ParsedHost[] = []
-  const errors: HostError[] = []
-  let section: ReturnType<typeof parseSectionHeader> = null
-  for (const [index, raw] of text.split(/\r\n|\r|\n/).entries()) {
-    const line = index + 1
-    const content = cleanLine(raw)
-    if (content === '') continue
-    const newSection = parseSectionHeader(content)
-    section = newSection ?? section
-    if (newSection !== null || section === 'other') continue
-    const parsed = parseLine(content, line)
-    if (typeof parsed === 'string') errors.push({ line, text: raw.trim(), reason: parsed })
-    else hosts.push(...parsed)
+  const errors: InputProblem[] = []
+  for (const { line, text } of lines) {
+    const entries = parseLine(
+      text
+        .replace(/\s(#|\/\/).*$/, '')
+        .trim()
+        .replace(/[,;]+$/, ''),
+    )
+    const reason = entries.find((each) => typeof each === 'string')
+    if (reason === undefined) hosts.push(...entries.filter((each) => typeof each !== 'string'))
+    else errors.push({ line, text, reason })
   }
-  return { hosts, errors }
+  return { hosts, errors, notes: [] }
 }
 
-/** Strips comments, list bullets and the shell prompt of a copied command. */
-const cleanLine = (raw: string): string =>
-  raw
-    .replace(/(^|\s)(#|\/\/).*$/, '')
-    .trim()
-    .replace(/^([-*•]|\$)\s+/, '')
-    .replace(/[,;]+$/, '')
-    .trim()
-
-function parseLine(content: string, line: number): readonly ParsedHost[] | string {
-  if (/^ssh\s/.test(content)) {
-    const host = parseAddress(content)
-    return typeof host === 'string' ? host : [{ ...host, line }]
-  }
-  const inventory = parseInventoryHost(content)
-  if (inventory !== null) {
-    const { name, settings } = inventory
-    const port = settings.get('port')
-    const hostText = settings.get('host') ?? name
-    const target = parseTarget(
-      port === undefined || hostText.includes(':') ? hostText : `${hostText}:${port}`,
-    )
-    if (typeof target === 'string') return target
-    const user = target.user ?? settings.get('user') ?? null
-    return [{ ...target, user, line, keyPath: settings.get('private_key_file') ?? null, jump: [] }]
-  }
-  const items = content
+function parseLine(content: string): readonly (ParsedHost | string)[] {
+  if (/^ssh\s/.test(content)) return [parseAddress(content)]
+  return content
     .split(/[,;]/)
     .map((each) => each.trim().replace(/^(["'])(.*)\1$/, '$2'))
     .filter((each) => each !== '')
-  const parsed: ParsedHost[] = []
-  for (const item of items) {
-    if (/\s/.test(item)) return 'Enter one server per line, or separate them with commas.'
-    const target = parseTarget(item)
-    if (typeof target === 'string') return target
-    parsed.push({ ...target, line, keyPath: null, jump: [] })
+    .map((each) =>
+      /\s/.test(each) ? 'Enter one server per line, or separate them with commas.' : parseAddress(each),
+    )
+}
+
+function resolveInventory(inventory: Inventory, syntaxErrors: readonly InputProblem[]): ParsedHosts {
+  const resolved = inventory.resolve()
+  if ('reason' in resolved) return { hosts: [], errors: [...syntaxErrors, resolved], notes: [] }
+  const hosts: ParsedHost[] = []
+  const errors: InputProblem[] = []
+  const notes: InputProblem[] = [...inventory.groups.keys()]
+    .filter((name) => /manager|master|worker/i.test(name))
+    .map((text) => ({ text, reason: 'Groups do not set roles. Choose the roles on the next page.' }))
+  for (const [text, variables] of resolved) {
+    const login = toSshLogin(text, variables, (reason) => notes.push({ text, reason }))
+    if (typeof login === 'string') errors.push({ text, reason: login })
+    else if (login !== null) hosts.push(login)
   }
-  return parsed
+  return { hosts, errors: [...syntaxErrors, ...mergeByReason(errors)], notes: mergeByReason(notes) }
 }
 
-// Many users already have their servers in an Ansible inventory, so that format is accepted too.
-
-/**
- * Classifies an Ansible section header. `[managers]` lists hosts, but `[all:vars]` and `[web:children]` do not.
- * Returns null if the line is not a header.
- */
-function parseSectionHeader(line: string): 'hosts' | 'other' | null {
-  const [, name = '', kind] = /^\[([\w.-]+)(?::(vars|children|hosts))?\]$/.exec(line) ?? []
-  if (name === '') return null
-  return kind === undefined || kind === 'hosts' ? 'hosts' : 'other'
-}
-
-interface InventoryHost {
-  readonly name: string
-  /** The host's Ansible variables, without the `ansible_` or `ansible_ssh_` prefix. */
-  readonly settings: ReadonlyMap<string, string>
-}
-
-/** Parses `fra-1 ansible_host=10.40.0.11 ansible_user=deploy`. Returns null for any other format. */
-function parseInventoryHost(line: string): InventoryHost | null {
-  const [, name = '', settings = ''] = /^([^\s=]+)((?:\s+\w+=\S+)+)$/.exec(line) ?? []
-  if (name === '') return null
-  return {
-    name,
-    settings: new Map(
-      settings
-        .trim()
-        .split(/\s+/)
-        .map((each) => {
-          const separatorIndex = each.indexOf('=')
-          const value = each.slice(separatorIndex + 1).replace(/^(["'])(.*)\1$/, '$2')
-          return [each.slice(0, separatorIndex).replace(/^ansible_(ssh_)?/, ''), value] as const
-        }),
-    ),
-  }
-}
+/** A group variable causes the same problem for every host in the group. */
+const mergeByReason = (problems: readonly InputProblem[]): InputProblem[] =>
+  [...new Set(problems.map(({ reason }) => reason))].map((reason) => {
+    const names = [...new Set(problems.filter((each) => each.reason === reason).map(({ text }) => text))]
+    return { text: names.length > 3 ? `${names[0]} and ${names.length - 1} more` : names.join(', '), reason }
+  })

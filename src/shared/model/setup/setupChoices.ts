@@ -93,11 +93,14 @@ const image = z.string().trim().min(1, 'Enter an image.').max(512)
 /** BusyBox is small and has the tools that the network test needs. */
 export const defaultVerifyImage = pinnedImage('busybox')
 
+export const MAX_SETUP_SERVERS = 200
+export const TOO_MANY_SERVERS = `You can add at most ${MAX_SETUP_SERVERS} servers at once.`
+
 export const setupChoices = z.object({
   /** The name of the connection that will be saved. */
   name: z.string().trim().min(1, 'Give the swarm a name.').max(60, 'The name must be at most 60 characters.'),
   shared: sharedLogin,
-  machines: z.array(setupMachine).max(200, 'You can add at most 200 servers at once.'),
+  machines: z.array(setupMachine).max(MAX_SETUP_SERVERS, TOO_MANY_SERVERS),
   /**
    * The role and advertise address of each server, by server ID. A server that is not listed gets the
    * recommended values.

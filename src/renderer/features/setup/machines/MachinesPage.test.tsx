@@ -39,6 +39,22 @@ it('reports invalid lines, adds no servers and keeps the input', async () => {
   expect(localStorage.getItem('swarmdeck.setup.s1.typed')).toBe('fra-1\nfra 2')
 })
 
+it('adds an inventory with its jump host, and neither uses nor stores its password', async () => {
+  const page = renderSetup(draft(), 'machines', { ...answers, 'connections.configuredUsers': () => ({}) })
+  await userEvent.click(await screen.findByRole('textbox', { name: 'Addresses' }))
+  await userEvent.paste(
+    `m1 ansible_password=hunter2 ansible_ssh_common_args='-o ProxyCommand="ssh -i /gate -W %h:%p gate"'`,
+  )
+  expect(screen.getByText(/ansible_password is ignored/)).toBeVisible()
+  expect(localStorage.getItem('swarmdeck.setup.s1.typed')).toBeNull()
+  await userEvent.click(screen.getByRole('button', { name: 'Check 1 server' }))
+  await waitFor(() =>
+    expect(page.getSetup().choices.machines[0]?.way).toMatchObject({
+      endpoint: { jump: [{ host: 'gate', auth: { path: '/gate' } }] },
+    }),
+  )
+})
+
 it('adds and removes a discovered host with its checkbox', async () => {
   const endpoint = {
     kind: 'ssh',

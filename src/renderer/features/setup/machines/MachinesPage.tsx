@@ -1,7 +1,7 @@
 // The first page of the setup wizard. The user enters or selects servers and provides their SSH credentials.
 import { ActionIcon, Button, Textarea, Tooltip } from '@mantine/core'
 import { IconArrowRight, IconTrash, IconUserCog } from '@tabler/icons-react'
-import { type FormEvent, type KeyboardEvent, useCallback, useState } from 'react'
+import { type FormEvent, type KeyboardEvent, useCallback, useMemo, useState } from 'react'
 import { useNavigate } from 'react-router'
 import { address } from '../../../api/pageUrls.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
@@ -12,7 +12,7 @@ import { formatPlural } from '../../../ui/format.ts'
 import { Panel } from '../../../ui/page/Panel.tsx'
 import { StatusLabel } from '../../../ui/status/StatusLabel.tsx'
 import { findDuplicates, machineHost, formatSshAddress } from '../machineNames.ts'
-import { type ParsedHost, parseHosts } from '../parseHosts.ts'
+import { type InputProblem, type ParsedHost, parseHosts } from '../parseHosts.ts'
 import { PageLayout } from '../SetupFrame.tsx'
 import { useSetup } from '../setupContext.ts'
 import { saveHostInput, loadHostInput } from '../hostInputStorage.ts'
@@ -30,13 +30,13 @@ export function MachinesPage() {
   const form = useFormState({ initial: { hostInput: loadHostInput(setup.id) } })
   const { hostInput } = form.values
   const { machines, shared } = setup.choices
-  const { hosts, errors } = parseHosts(hostInput)
+  const { hosts, errors, notes } = useMemo(() => parseHosts(hostInput), [hostInput])
   // Invalid lines are listed after the user submits, and hidden again as soon as the user edits the text.
   const lineErrors = form.errors['hostInput'] === undefined ? [] : errors
   const count = machines.length + addHosts(setup.choices, hosts).added.length
   const hasDuplicates = findDuplicates(machines, shared).size > 0
   const disabledReason =
-    machines.length === 0 && hostInput.trim() === ''
+    count === 0 && errors.length === 0
       ? 'Enter a server to continue'
       : hasDuplicates
         ? 'Remove the duplicate server'
@@ -98,7 +98,7 @@ export function MachinesPage() {
             >
               <Textarea
                 label={machines.length === 0 ? 'Addresses' : 'More addresses'}
-                description="One per line: a hostname, IP address, user@host:port or full ssh command. Press Ctrl+Enter to continue."
+                description="One per line: a hostname, IP address, user@host:port or full ssh command. You can also paste an Ansible inventory. Press Ctrl+Enter to continue."
                 placeholder={'10.40.0.11\n10.40.0.12\ndeploy@fra-3:2222'}
                 value={hostInput}
                 rows={Math.min(16, Math.max(4, hostInput.split('\n').length + 1))}
@@ -114,15 +114,8 @@ export function MachinesPage() {
                 spellCheck={false}
                 autoFocus
               />
-              {lineErrors.length > 0 && (
-                <ul className={classes.errors} role="alert">
-                  {lineErrors.map((each) => (
-                    <li key={each.line}>
-                      <b>Line {each.line}</b> <code>{each.text}</code>: {each.reason}
-                    </li>
-                  ))}
-                </ul>
-              )}
+              <ProblemList problems={lineErrors} />
+              <ProblemList problems={notes} isNote />
             </form>
             <MachineList />
           </Panel>
@@ -133,6 +126,27 @@ export function MachinesPage() {
         </div>
       </div>
     </PageLayout>
+  )
+}
+
+function ProblemList({
+  problems,
+  isNote = false,
+}: {
+  readonly problems: readonly InputProblem[]
+  readonly isNote?: boolean
+}) {
+  if (problems.length === 0) return null
+  return (
+    <div role={isNote ? 'status' : 'alert'}>
+      <ul className={classes.errors} data-note={isNote || undefined}>
+        {problems.map(({ line, text, reason }) => (
+          <li key={`${line} ${text} ${reason}`}>
+            {line !== undefined && <b>Line {line}</b>} <code>{text}</code>: {reason}
+          </li>
+        ))}
+      </ul>
+    </div>
   )
 }
 

@@ -1,8 +1,9 @@
 // Adds, updates and removes the servers in a setup. Servers that are already listed are not added again.
 import type { Endpoint, DiscoveredEndpoint, SshEndpoint } from '../../../../shared/model/connection.ts'
 import type { SetupChoices, SetupMachine, SharedLogin } from '../../../../shared/model/setup/setup.ts'
+import type { ParsedHop } from '../../../../shared/text/sshAddress.ts'
 import { machineHost, machineKey } from '../machineNames.ts'
-import type { ParsedHop, ParsedHost } from '../parseHosts.ts'
+import type { ParsedHost } from '../parseHosts.ts'
 
 export interface AddResult {
   readonly choices: Pick<SetupChoices, 'machines' | 'shared'>
@@ -73,13 +74,13 @@ function toRoute(host: ParsedHost, shared: SharedLogin): Route {
     return { kind: 'shared', host: host.host, ...port }
   }
   const user = host.user ?? shared.user
-  const auth: SharedLogin['auth'] =
-    host.keyPath === null ? shared.auth : { kind: 'key', path: host.keyPath, passphrase: null }
-  const hop = (each: ParsedHop) => ({
+  const authOf = (path: string | null = null): SharedLogin['auth'] =>
+    path === null ? shared.auth : { kind: 'key', path, passphrase: null }
+  const hop = (each: ParsedHost['jump'][number]) => ({
     host: each.host,
     port: each.port ?? 22,
     user: each.user ?? user,
-    auth: shared.auth,
+    auth: authOf(each.keyPath),
   })
   return {
     kind: 'own',
@@ -88,7 +89,7 @@ function toRoute(host: ParsedHost, shared: SharedLogin): Route {
       host: host.host,
       port: host.port ?? shared.port,
       user,
-      auth,
+      auth: authOf(host.keyPath),
       jump: host.jump.length === 0 ? shared.jump : host.jump.map(hop),
       socket: '/var/run/docker.sock',
     },
