@@ -47,6 +47,8 @@ export interface FakeMachine {
   overlayFailures: number
   /** Simulates a server that did not discover the other nodes when it joined, so all its overlay traffic fails. */
   isolated: boolean
+  /** Loses large packets on overlay networks that have Docker's default MTU. */
+  dropsFragments?: boolean
   /** Simulates the Docker bug that prevents a node from creating overlay networks. */
   lacksOverlays: boolean
   /** Returns the output of a shell script. */
@@ -430,8 +432,10 @@ export class MachinesApi {
     const up = [...(machine.swarm?.nodes.values() ?? [])].filter((node) => this.#isUp(node))
     const isIsolated = (address = ''): boolean =>
       this.machine(up[Number(address.split('.').at(-1)) - 1]?.machine ?? '').isolated
+    const hasLowerMtu = JSON.stringify([...(machine.swarm?.networks.values() ?? [])]).includes('driver.mtu')
+    const received = machine.dropsFragments === true && !hasLowerMtu ? 'small' : 'whole'
     return [...script.matchAll(/^try (\S+) &$/gm)]
-      .map(([, address]) => `overlay ${address} ${fails || isIsolated(address) ? 'nothing' : 'whole'}\r\n`)
+      .map(([, address]) => `overlay ${address} ${fails || isIsolated(address) ? 'nothing' : received}\r\n`)
       .join('')
   }
 }

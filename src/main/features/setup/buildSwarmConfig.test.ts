@@ -140,10 +140,9 @@ describe('the plan', () => {
     )
   })
 
-  describe('the test network', () => {
+  describe('the fallback MTU of the network test', () => {
     type Addresses = MachineFacts['addresses']
     const eth0 = (own: Addresses, mtu: number): Addresses => own.map((each) => ({ ...each, mtu }))
-    /** Returns the network's MTU option, or null if it uses Docker's default. */
     const mtu = (
       addressesOf: (id: string, own: Addresses) => Addresses,
       overrides: Partial<RunSpecInput> = {},
@@ -157,17 +156,12 @@ describe('the plan', () => {
         },
       }))
       const own = checks.filter(({ machineId }) => ids.includes(machineId))
-      const createCommand = commandsOf({ ...input, checks, localChecks: own }).find((line) =>
-        line.includes('network create'),
-      )
-      return (
-        /--opt com\.docker\.network\.driver\.mtu=(\d+) /.exec(createCommand ?? expect.fail())?.[1] ?? null
-      )
+      return buildRunSpec({ ...input, checks, localChecks: own }).mtu
     }
 
     it('uses the smallest MTU among the servers if it is below 1500', () => {
       const second = (other: number) => mtu((id, own) => eth0(own, id === 'fra2' ? other : 9000))
-      expect([second(1450), second(1500)]).toEqual(['1450', null])
+      expect([second(1450), second(1500)]).toEqual([1450, null])
     })
 
     it('uses the MTU of the advertised interface, not of the default route', () => {
@@ -175,14 +169,14 @@ describe('the plan', () => {
         { address: `203.0.${id.slice(-1)}.9`, interface: 'eth0', mtu: 1500, defaultRoute: true },
         ...own.map((each) => ({ ...each, interface: 'wg0', mtu: 1420, defaultRoute: false })),
       ]
-      expect(mtu(publicAndWireGuard)).toBe('1420')
+      expect(mtu(publicAndWireGuard)).toBe(1420)
     })
 
     it('includes the MTU of existing nodes', () => {
       const [first] = createInput().checks
       const checks = [...createInput().checks, { ...(first ?? expect.fail()), machineId: 'node:old' }]
       const joining: Partial<RunSpecInput> = { kind: 'join', existing: { managers: 1, workers: 0 }, checks }
-      expect(mtu((id, own) => eth0(own, id === 'node:old' ? 1450 : 1500), joining)).toBe('1450')
+      expect(mtu((id, own) => eth0(own, id === 'node:old' ? 1450 : 1500), joining)).toBe(1450)
     })
   })
 })

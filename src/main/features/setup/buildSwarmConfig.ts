@@ -9,7 +9,7 @@ import type {
 } from '../../../shared/model/setup/setup.ts'
 import { getNetworkAddress, isLanAddress } from '../../../shared/network/addresses.ts'
 import { planFirewall } from './firewallPlan.ts'
-import { findReducedMtu } from './overlayOptions.ts'
+import { DEFAULT_MTU_BYTES, findReducedMtu } from './overlayOptions.ts'
 import { hostOf, notReadyError, validateAssignments, assertReady, type ReadinessInput } from './readiness.ts'
 import { recommendManagers } from './recommendManagers.ts'
 import type { RunSpec, MachineSpec } from './setupDocument.ts'
@@ -68,7 +68,11 @@ export function addressesOf(input: AddressInput): ReadonlyMap<string, string> {
   const { choices, localChecks, nodeAddresses } = input
   const retainedAddresses = previousAddresses(input)
   const recommended = recommendAddresses(
-    choices.machines.map(({ id }) => ({ id, addresses: factsOf(localChecks, id)?.addresses ?? [] })),
+    choices.machines.map((machine) => ({
+      id: machine.id,
+      host: hostOf(machine),
+      addresses: factsOf(localChecks, machine.id)?.addresses ?? [],
+    })),
     [...nodeAddresses, ...retainedAddresses.values()],
   )
   return new Map(
@@ -182,6 +186,8 @@ type Addresses = MachineFacts['addresses']
 type Address = Addresses[number]
 interface Machine {
   readonly id: string
+  /** The host name or address that the user entered. */
+  readonly host?: string
   readonly addresses: Addresses
 }
 
@@ -201,10 +207,14 @@ export function recommendAddresses(
   machines: readonly Machine[],
   fixed: readonly string[] = [],
 ): ReadonlyMap<string, string> {
-  const input = selectIpFamily(
-    withoutDuplicateAddresses(machines.filter(({ addresses }) => addresses.length > 0)),
-    fixed,
-  )
+  const known = withoutDuplicateAddresses(machines.filter(({ addresses }) => addresses.length > 0))
+  // Two sites can use the same private range, so a VPN that the user entered is better evidence than prefixes.
+  const entered = known.flatMap(({ id, host, addresses }) => {
+    const vpn = addresses.find((each) => each.address === host && isOnVpn(each))
+    return vpn === undefined ? [] : [[id, vpn.address] as const]
+  })
+  if (fixed.length === 0 && entered.length === known.length) return new Map(entered)
+  const input = selectIpFamily(known, fixed)
   const isShared = fixed.length > 0 ? () => true : createNetworkFilter(input)
   const proximity = createProximityScore(fixed)
   return new Map(
@@ -221,6 +231,16 @@ export function recommendAddresses(
     }),
   )
 }
+
+/** A WireGuard interface can have any name, but its MTU is reduced. */
+const isOnVpn = ({ interface: name, mtu, defaultRoute }: Address): boolean =>
+  /^(tailscale|wg|zt|tun|tap)/.test(name) || (!defaultRoute && mtu < DEFAULT_MTU_BYTES)
+
+/** Home routers each use a /24 in 192.168.0.0/16, and do not route to each other. */
+const isOnHomeNetwork = (candidate: Address, addresses: Addresses): boolean =>
+  candidate.defaultRoute &&
+  candidate.address.startsWith('192.168.') &&
+  !isOnPublicInterface(candidate, addresses)
 
 /**
  * Drops any address that more than one server has, such as 10.0.2.15 on every VirtualBox VM. The servers
@@ -268,9 +288,15 @@ function createNetworkFilter(machines: readonly Machine[]): (address: string) =>
   const publicOf = (addresses: Addresses): Addresses =>
     addresses.filter((each) => !isLanAddress(each.address))
   const kinds = [
+    { candidates: machines.map(({ addresses }) => privateOf(addresses)), minWidth: 3 },
     // Private addresses count as one network only if at least their first two octets match, because many
     // unrelated cloud networks use 10.0.0.0/8.
-    { candidates: machines.map(({ addresses }) => privateOf(addresses)), minWidth: 2 },
+    {
+      candidates: machines.map(({ addresses }) =>
+        privateOf(addresses).filter((each) => !isOnHomeNetwork(each, addresses)),
+      ),
+      minWidth: 2,
+    },
     // If the servers are unlikely to reach each other at their private addresses, also look for a shared
     // network with non-private addresses, such as a VPN.
     ...(arePrivateNetworksRouted(machines)
@@ -297,7 +323,9 @@ function arePrivateNetworksRouted(machines: readonly Machine[]): boolean {
     const defaultAddress = addresses.find(
       (each) => each.defaultRoute && isLanAddress(each.address) && !isOnPublicInterface(each, addresses),
     )
-    return defaultAddress === undefined ? null : networkOf(defaultAddress.address, 1)
+    return defaultAddress === undefined || isOnHomeNetwork(defaultAddress, addresses)
+      ? null
+      : networkOf(defaultAddress.address, 1)
   })
   return !blocks.includes(null) && new Set(blocks).size === 1
 }

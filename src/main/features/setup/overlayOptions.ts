@@ -1,9 +1,8 @@
-// Chooses the MTU for the setup's overlay networks, based on the MTU of the servers' network interfaces.
+// Finds the MTU that overlay networks need if they lose large packets with Docker's default.
 import type { MachineCheck } from '../../../shared/model/setup/setup.ts'
 import { getInterfaceMtu } from './probe/findings/network.ts'
-import type { RunSpec } from './setupDocument.ts'
 
-const DEFAULT_MTU_BYTES = 1500
+export const DEFAULT_MTU_BYTES = 1500
 
 /**
  * Returns the smallest MTU among the servers, or null if all servers support Docker's default of 1500.
@@ -22,6 +21,5 @@ export function findReducedMtu(
   return minMtu < DEFAULT_MTU_BYTES ? minMtu : null
 }
 
-/** Driver options for POST /networks/create. The overlay driver subtracts its overhead from this MTU. */
-export const overlayOptions = ({ mtu }: Pick<RunSpec, 'mtu'>): Readonly<Record<string, string>> =>
-  mtu === null ? {} : { 'com.docker.network.driver.mtu': String(mtu) }
+/** The overlay driver subtracts its overhead from this option's value. */
+export const MTU_OPTION = 'com.docker.network.driver.mtu'

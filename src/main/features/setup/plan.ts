@@ -11,7 +11,6 @@ import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { DEFAULT_DATA_PATH_PORT } from '../../../shared/model/swarm/swarm.ts'
 import { joinHostPort } from '../../core/docker/savedSwarmAddresses.ts'
 import { allowCommand, restrictCommands } from './firewallPlan.ts'
-import { overlayOptions } from './overlayOptions.ts'
 import type { RunSpec, MachineSpec } from './setupDocument.ts'
 import { DEFAULT_POOL } from './addressPools.ts'
 
@@ -203,10 +202,9 @@ function verifyCommands(spec: RunSpec): string[] {
   const { verifyImage } = spec
   if (verifyImage === null) return ['docker node ls']
   const name = testResourceName(spec)
-  const options = Object.entries(overlayOptions(spec)).flatMap(([key, value]) => ['--opt', `${key}=${value}`])
   return [
     'docker node ls',
-    shellLine(['docker', 'network', 'create', '--driver', 'overlay', ...options, name]),
+    shellLine(['docker', 'network', 'create', '--driver', 'overlay', name]),
     `docker service create --name ${name} --mode global --endpoint-mode dnsrr --network ${name} ${shellLine([verifyImage])} httpd -f -p 8080 -h /tmp/w`,
     shellLine(['docker', 'service', 'rm', name]),
     shellLine(['docker', 'network', 'rm', name]),

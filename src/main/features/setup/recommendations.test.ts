@@ -210,6 +210,46 @@ describe('recommendAddresses', () => {
     })
   })
 
+  describe('at two homes', () => {
+    it('uses the VPN if the home networks differ', () => {
+      expect(
+        recommended(
+          machine('a', '192.168.1.21', '100.73.7.1'),
+          machine('b', '192.168.178.22', '100.82.14.2'),
+        ),
+      ).toEqual(['100.73.7.1', '100.82.14.2'])
+    })
+
+    it('does not mistake a cloud network in 192.168.0.0/16 for home networks', () => {
+      expect(
+        recommended(
+          machine('a', '203.0.113.5', '192.168.140.5'),
+          machine('b', '203.0.113.9', '192.168.201.9'),
+        ),
+      ).toEqual(['192.168.140.5', '192.168.201.9'])
+    })
+
+    const lan = ['192.168.1.21', '192.168.1.22']
+    const vpn = ['100.73.7.1', '100.82.14.2']
+    it.each([
+      ['ZeroTier addresses were entered', 'ztabc', 2800, vpn, [], vpn],
+      ['WireGuard addresses were entered', 'homes', 1420, vpn, [], vpn],
+      ['only one VPN address was entered', 'tailscale0', 1280, ['100.73.7.1', 'nas'], [], lan],
+      ['the entered addresses are not on a VPN', 'eth1', 1500, vpn, [], lan],
+      ['the existing nodes use the LAN', 'tailscale0', 1280, vpn, ['192.168.1.20'], lan],
+    ])('picks the network if the ranges are equal and %s', (_, name, mtu, hosts, fixed, expected) => {
+      const machines = hosts.map((host, n) => ({
+        id: host,
+        host,
+        addresses: [
+          ...machine(host, lan[n] ?? '').addresses,
+          { address: vpn[n] ?? '', interface: name, mtu, defaultRoute: false },
+        ],
+      }))
+      expect([...recommendAddresses(machines, fixed).values()]).toEqual(expected)
+    })
+  })
+
   describe('with existing nodes', () => {
     const recommendWith = (fixed: readonly string[], ...machines: ReturnType<typeof machine>[]) => [
       ...recommendAddresses(machines, fixed).values(),

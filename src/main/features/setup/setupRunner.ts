@@ -123,12 +123,12 @@ export class SetupRunner implements MachineSetup {
     const rootAccess = new Map(
       this.#checks.checker.localChecks.map(({ machineId, facts }) => [machineId, facts?.root ?? 'sudo']),
     )
-    const run = this.#createRunState(spec, { skippedIds, mayStopTasks })
-    const steps = buildAddSteps(run, repairs, rootAccess)
     const warnings: string[] = []
+    const run = this.#createRunState(spec, warnings, { skippedIds, mayStopTasks })
+    const steps = buildAddSteps(run, repairs, rootAccess)
     const grantStep = this.#findHostAccess()?.grantStep(
       () => run.spec.machines.flatMap(({ id }) => run.spec.nodeIds[id] ?? []),
-      (text) => warnings.push(text),
+      run.warn,
     )
     if (grantStep) steps.push({ ...grantStep, needs: steps.flatMap(({ id }) => id ?? []) })
     const machines = spec.machines.map(({ name, address, role }) => ({ name, address, role }))
@@ -148,11 +148,11 @@ export class SetupRunner implements MachineSetup {
     this.#assertMachinesAvailable(spec)
     const machines = this.#startedMachines().map(({ name, address, role }) => ({ name, address, role }))
     this.#start({ isUndoing: true })
-    const run = this.#createRunState(spec, { skippedIds: [], mayStopTasks: false })
     const warnings: string[] = []
+    const run = this.#createRunState(spec, warnings, { skippedIds: [], mayStopTasks: false })
     const revokeSteps = this.#startedMachines().flatMap(({ id, name, address }) => {
       const server = { nodeId: spec.nodeIds[id], name, address, open: async () => run.tools.host(id) }
-      const step = this.#findHostAccess()?.revokeStep(server, (text) => warnings.push(text))
+      const step = this.#findHostAccess()?.revokeStep(server, run.warn)
       return step ? { ...step, needs: [`out:${id}`] } : []
     })
     return {
@@ -252,6 +252,7 @@ export class SetupRunner implements MachineSetup {
 
   #createRunState(
     initialSpec: RunSpec,
+    warnings: string[],
     { skippedIds, mayStopTasks }: { readonly skippedIds: readonly string[]; readonly mayStopTasks: boolean },
   ): RunState {
     let spec = initialSpec
@@ -277,6 +278,7 @@ export class SetupRunner implements MachineSetup {
       },
       mayStopTasks,
       updateSpec,
+      warn: (text) => void warnings.push(text),
     }
   }
 

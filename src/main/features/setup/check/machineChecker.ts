@@ -56,10 +56,7 @@ export class MachineChecker {
    */
   checks(machineIds: readonly string[]): MachineCheck[] {
     const members = this.#crossChecker.members.map(toMemberCheck)
-    const names = new Map(
-      [...this.localChecks, ...members].map(({ machineId, facts }) => [machineId, facts?.hostname]),
-    )
-    const reachByMachine = connectivityFindings(machineIds, this.reach, (id) => names.get(id) ?? id)
+    const reachByMachine = connectivityFindings(machineIds, this.reach, (id) => this.#crossChecker.nameOf(id))
     const draftChecks = machineIds.flatMap((id): MachineCheck[] => {
       const check = this.#results.get(id)
       if (check?.state !== 'done') return check === undefined ? [] : [check]
@@ -123,11 +120,10 @@ export class MachineChecker {
     this.#jobs.get(machineId)?.abort(stoppedError())
     const job = new AbortController()
     this.#jobs.set(machineId, job)
-    // An expired password requires a new login. Even after the user changes the password, sshd refuses
-    // commands on the existing connection.
-    const wasExpired =
-      this.#results.get(machineId)?.findings.some(({ error }) => error?.code === 'ssh.passwordExpired') ===
-      true
+    // Even after the user fixes these problems on the server, sshd refuses commands on the existing connection.
+    const wasRefused = (this.#results.get(machineId)?.findings ?? []).some(
+      ({ error }) => error?.code === 'ssh.passwordExpired' || error?.code === 'ssh.wrongUser',
+    )
     const previousFacts = this.#results.get(machineId)?.facts ?? null
     const step = 'Queued'
     let current: MachineCheck = {
@@ -151,7 +147,7 @@ export class MachineChecker {
       release = await this.#slots.acquire(job.signal)
       update({ state: 'checking', step: 'Logging in' })
       // Log in again, in case the user was added to the docker or sudo group since the last check.
-      if (wasExpired || previousFacts?.docker.permitted === false || previousFacts?.root === 'none')
+      if (wasRefused || previousFacts?.docker.permitted === false || previousFacts?.root === 'none')
         this.#deps.resetConnection(machineId)
       const host = this.#deps.host(machineId)
       const onStep = (step: string): void => update({ step })

@@ -7,11 +7,11 @@ import { MultiServerChecker } from './multiServerChecker.ts'
 
 const states: ReadonlyArray<MachineFacts['swarm']['state']> = ['inactive', 'pending', 'active']
 
-it('treats a partially joined server as a member, so that probes do not bind its ports', async () => {
+async function probeServers(hostnames: readonly string[]) {
   const probes = fakeProbes(async () => ({ facts: null, findings: [] }))
   const address = (index: number) => `10.0.0.${index + 1}`
   const found = states.map((state, index): MachineCheck => {
-    const facts = healthyFacts(state, address(index))
+    const facts = healthyFacts(hostnames[index] ?? '', address(index))
     return {
       machineId: state,
       state: 'done',
@@ -36,7 +36,16 @@ it('treats a partially joined server as a member, so that probes do not bind its
     onChange: () => {},
   })
   await checker.start(found)
-  expect(probes.lastProbed().map(({ id, member }) => [id, member])).toEqual([
+  return probes.lastProbed()
+}
+
+it('adds the address to the names of clones', async () => {
+  const servers = await probeServers(['debian', 'debian', 'nas'])
+  expect(servers.map(({ name }) => name)).toEqual(['debian (10.0.0.1)', 'debian (10.0.0.2)', 'nas'])
+})
+
+it('treats a partially joined server as a member, so that probes do not bind its ports', async () => {
+  expect((await probeServers(states)).map(({ id, member }) => [id, member])).toEqual([
     ['inactive', false],
     ['pending', true],
     ['active', true],

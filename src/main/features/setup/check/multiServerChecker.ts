@@ -5,7 +5,6 @@ import type { Finding, MachineCheck, ReachProbe } from '../../../../shared/model
 import type { Log } from '../../../core/deps.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import type { Host } from '../../../core/hosts/host.ts'
-import { getInterfaceMtu } from '../probe/findings/network.ts'
 import type { Probes } from '../probe/probes.ts'
 import type { ProbeServer } from '../../nodes/index.ts'
 import type { RunSpec } from '../setupDocument.ts'
@@ -40,6 +39,7 @@ export class MultiServerChecker {
   readonly #deps: CrossCheckerDeps
   #findings: ReadonlyMap<string, readonly Finding[]> = new Map()
   #probes: ReadonlyMap<string, ReachProbe> = new Map()
+  #names: ReadonlyMap<string, string> = new Map()
   #existingSwarm: ExistingSwarm | null = null
   /**
    * The addresses, roles and port used in the latest connectivity test, as JSON. Empty if there is no test.
@@ -80,6 +80,11 @@ export class MultiServerChecker {
    */
   findings(machineId: string): readonly Finding[] {
     return this.#findings.get(machineId) ?? []
+  }
+
+  /** Returns the name that the latest connectivity test used for a server. */
+  nameOf(machineId: string): string {
+    return this.#names.get(machineId) ?? machineId
   }
 
   /**
@@ -129,7 +134,8 @@ export class MultiServerChecker {
     const current = getContext()
     this.#probeKey = toProbeKey(current)
     this.#probes = new Map()
-    const machines = this.#machines(current, checks)
+    const machines = withDistinctNames(this.#machines(current, checks))
+    this.#names = new Map(machines.map(({ id, name }) => [id, name]))
     this.#isAlone = machines.length === 1
     this.#compare(checks)
     if (machines.length < 2) return
@@ -153,7 +159,6 @@ export class MultiServerChecker {
       subnetSize: current.options.subnetSize,
       ...this.#existingSwarm?.pools,
       addresses: current.addresses,
-      memberMtus: this.members.flatMap(({ facts, address }) => getInterfaceMtu(facts, address) ?? []),
     })
     if (this.#isAlone && this.#existingSwarm !== null) this.#addToAll(untestedFinding)
   }
@@ -195,6 +200,14 @@ export class MultiServerChecker {
     )
   }
 }
+
+/** Clones share a hostname until the setup renames them. */
+const withDistinctNames = (servers: readonly ProbeServer[]): ProbeServer[] =>
+  servers.map((server) =>
+    servers.some((other) => other !== server && other.name === server.name)
+      ? { ...server, name: `${server.name} (${server.address})` }
+      : server,
+  )
 
 const untestedFinding: Finding = {
   about: 'reachability',

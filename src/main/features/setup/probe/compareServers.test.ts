@@ -164,18 +164,7 @@ describe('comparing servers', () => {
     ).toBe('fine')
   })
 
-  it('reports the smallest MTU among the servers', () => {
-    const small = { address: '192.168.7.2', interface: 'wg0', mtu: 1420, defaultRoute: true }
-    const checks = [check('m1'), check('m2', {}, { addresses: [small] })]
-    expect(findingFor(checks, 'm1', 'mtu')?.text).toBe(
-      'This server has MTU 1500, but another server has 1420. The lower MTU leaves 1370 bytes for overlay networks',
-    )
-    expect(findingFor(checks, 'm2', 'mtu')?.text).toBe(
-      'MTU 1420, which leaves 1370 bytes for overlay networks',
-    )
-  })
-
-  it('uses the MTU of the advertised interface and of the existing nodes', () => {
+  it('reports the MTU of the advertised interface without a warning', () => {
     const two = (id: string): MachineCheck => {
       const number = id.slice(1)
       const eth0 = { address: `203.0.113.${number}`, interface: 'eth0', mtu: 1500, defaultRoute: true }
@@ -187,13 +176,7 @@ describe('comparing servers', () => {
       ['m2', '10.8.0.2'],
     ])
     const found = findingFor([two('m1'), two('m2')], 'm1', 'mtu', { targetSwarmId: null, addresses })
-    expect(found).toMatchObject({
-      severity: 'warning',
-      text: 'MTU 1420, which leaves 1370 bytes for overlay networks',
-    })
-    expect(findingFor([check('m1')], 'm1', 'mtu', { targetSwarmId: 'c1', memberMtus: [1450] })?.text).toBe(
-      'This server has MTU 1500, but another server has 1450. The lower MTU leaves 1400 bytes for overlay networks',
-    )
+    expect(found).toMatchObject({ severity: 'fine', text: 'MTU 1420' })
   })
 
   it('warns about mixed architectures and mentions old Docker versions', () => {

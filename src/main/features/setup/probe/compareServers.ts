@@ -6,7 +6,7 @@ import { formatDockerVersion } from './findings/docker.ts'
 import { passed, warning, type FindingTopic, type RemedyTarget } from './findings/finding.ts'
 import { compareAddresses, subnetFindings, uniqueAddresses } from './findings/addressConflicts.ts'
 import { identityFinding } from './findings/duplicateServers.ts'
-import { hostnameFinding, getInterfaceMtu, mtuFinding, renameRemedy } from './findings/network.ts'
+import { hostnameFinding, mtuFinding, renameRemedy } from './findings/network.ts'
 import { swarmFinding, extractSwarmError } from './findings/swarmMembership.ts'
 import { compareVersions, releaseIndex } from './findings/compareVersions.ts'
 import type { ComparisonContext } from './probes.ts'
@@ -27,11 +27,6 @@ export function compareMachines(
   const reference = findReferenceClock(peers.map(({ facts }) => facts))
   const advertised = (peer: Peer): string | undefined =>
     context.addresses?.get(peer.machineId) ?? uniqueAddresses(peer, peers)[0]?.address
-  const mtus = [
-    ...peers.flatMap((peer) => getInterfaceMtu(peer.facts, advertised(peer)) ?? []),
-    ...(context.memberMtus ?? []),
-  ]
-  const smallest = mtus.length > 1 ? Math.min(...mtus) : null
   return new Map(
     peers.map((peer) => {
       const others = peers.filter((each) => each !== peer)
@@ -46,7 +41,7 @@ export function compareMachines(
           clockFinding(peer, peer.facts, reference),
           compareAddresses(peer, peers, context),
           ...subnetFindings(peer, context),
-          mtuFinding(peer, peer.facts, smallest, advertised(peer)),
+          mtuFinding(peer.facts, advertised(peer)),
         ],
       ] as const
     }),

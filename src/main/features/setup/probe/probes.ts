@@ -23,8 +23,6 @@ export interface ComparisonContext {
   readonly subnetSize?: number
   /** The chosen or recommended advertise address, by server ID. */
   readonly addresses?: ReadonlyMap<string, string>
-  /** The MTU of each existing node's advertised interface. */
-  readonly memberMtus?: readonly number[]
 }
 
 export interface Probes {

@@ -1,6 +1,7 @@
 // Uses servers with systemd and a sudo user to reproduce the problems that the server checks detect, and runs the suggested fixes.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
+import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import { readSystemDetails } from '../../../core/nodeConnections/readSystemDetails.ts'
 import { inspectRaftNode } from '../../../core/dockerRestart/inspectNode.ts'
@@ -55,6 +56,23 @@ describe.skipIf(!canStartLab)('server checks, on the lab', () => {
     await expect(engine).rejects.toMatchObject({ code: 'ssh.passwordExpired' })
   })
 
+  it('name the user to log in as if a cloud image disables root', async () => {
+    const options = String.raw`no-port-forwarding,command="echo 'Please login as the user \"admin\" rather than the user \"root\".';echo;sleep 10;exit 142"`
+    await sh(
+      'node2',
+      'cd /root/.ssh; cp -p authorized_keys saved',
+      `printf '%s ' ${shellQuote(options)} | cat - saved >authorized_keys`,
+    )
+    try {
+      const text = 'This server does not allow root. Log in as admin'
+      expect(await openProbes().finding('node2', 'ssh', 'root')).toMatchObject({ severity: 'blocking', text })
+      await expect(probes.host('node2', 'root').engine(neverAborted)).rejects.toThrow(text)
+      expect(await probes.finding('node2', 'ssh', 'admin')).toMatchObject({ severity: 'fine' })
+    } finally {
+      await sh('node2', 'cd /root/.ssh; mv saved authorized_keys')
+    }
+  })
+
   it('use the SSH password for sudo', async () => {
     expect(await openProbes().finding('node3', 'root', 'guest')).toMatchObject({
       severity: 'warning',
@@ -69,7 +87,8 @@ describe.skipIf(!canStartLab)('server checks, on the lab', () => {
     expect(await shell.runOrThrow('id -un; cat', root)).toBe('root\nfed')
   })
 
-  it('install Docker and its CLI, even if recommended packages are turned off', async () => {
+  it('install Docker with its CLI and a log limit, even if recommended packages are turned off', async () => {
+    await sh('node3', 'rm /etc/docker/daemon.json')
     await sh('node3', `echo 'APT::Install-Recommends "false";' >/etc/apt/apt.conf.d/99provider`)
     const found = await openProbes().finding('node3', 'docker')
     expect(found).toMatchObject({ severity: 'blocking' })
@@ -83,6 +102,23 @@ describe.skipIf(!canStartLab)('server checks, on the lab', () => {
     expect((await lab.exec('node3', 'docker', 'version', '-f', '{{.Server.Version}}')).trim()).toMatch(
       /^\d+\./,
     )
+
+    // The service writes 45 MB, so its log rotates four times.
+    await sh(
+      'node3',
+      `tar -ch /bin/sh $(ldd /bin/sh | grep -o '/[^ ]*') | docker import - shell`,
+      `docker swarm init --advertise-addr ${lab.address('node3')}`,
+      `docker service create -d --name noisy --no-resolve-image --restart-condition none shell /bin/sh -c 'i=0; while [ $i -lt 4500 ]; do printf "%10000d\\n" $i; i=$((i+1)); done; echo finished'`,
+    )
+    await eventually(
+      async () =>
+        expect(
+          await sh('node3', 'timeout 20 docker service logs --raw noisy >/tmp/log; tail -n 1 /tmp/log'),
+        ).toBe('finished\n'),
+      TIMEOUT_MS,
+    )
+    expect(Number(await sh('node3', 'cat /var/lib/docker/containers/*/*.log* | wc -c'))).toBeLessThan(30e6)
+    await sh('node3', 'docker swarm leave --force')
   })
 
   it('turn off live-restore without changing other settings', async () => {

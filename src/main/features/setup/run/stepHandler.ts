@@ -64,6 +64,8 @@ export interface RunContext {
   readonly stop: AbortSignal
   /** Updates `spec` and saves it immediately. */
   readonly updateSpec: (changes: Partial<RunSpec>) => void
+  /** Adds a sentence, without a final period, to the result of the run. */
+  readonly warn: (text: string) => void
   /** Reports a short progress message and optional log lines. */
   readonly report: ReportProgress
 }

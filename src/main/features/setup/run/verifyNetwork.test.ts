@@ -8,6 +8,7 @@ import {
   findStep,
   type SetupTestEnv,
 } from '../../../../testing/setup/appFixture.ts'
+import { fakeProbes, healthyFacts } from '../../../../testing/setup/probesFixture.ts'
 import { describeReadiness } from './verifyNetwork.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 
@@ -32,6 +33,21 @@ describe('the network test', () => {
     expect(await runNetworkTest({ gossipMs: 60_000 })).toBe(
       'All 4 nodes are ready; 12 of 12 overlay routes work',
     )
+  })
+
+  it.each([
+    [false, /; 12 of 12 overlay routes work$/],
+    [true, /with MTU 1280, 12 of 12 .*lose large packets.*driver\.mtu=1280/],
+  ])('warns about a small MTU only if large packets are lost: %s', async (dropsFragments, expected) => {
+    machine('m2').dropsFragments = dropsFragments
+    const probes = fakeProbes(async (id) => {
+      const facts = healthyFacts(id, machine(id).address)
+      return {
+        facts: { ...facts, addresses: facts.addresses.map((each) => ({ ...each, mtu: 1280 })) },
+        findings: [],
+      }
+    })
+    expect(await runNetworkTest({ probes })).toMatch(expected)
   })
 
   it('restarts Docker on an isolated node', async () => {

@@ -3,7 +3,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
-import { overlayOptions } from '../overlayOptions.ts'
+import { MTU_OPTION } from '../overlayOptions.ts'
 import { testResourceName } from '../plan.ts'
 import type { RunSpec, MachineSpec } from '../setupDocument.ts'
 import { selectManager } from './selectManager.ts'
@@ -117,6 +117,10 @@ function selectTestNodes({ nodeIds }: RunSpec, nodes: readonly SwarmNode[]): Rea
   )
 }
 
+/** Whether at least small packets arrive on every route. */
+const isConnected = ({ pairs }: OverlayProbeResult): boolean =>
+  pairs.every((pair) => isWorking(pair) || isMtuProblem(pair))
+
 /** If the first test fails, restarts Docker on isolated nodes and tests once more. */
 async function verifyOverlay(
   context: RunContext,
@@ -124,13 +128,16 @@ async function verifyOverlay(
 ): Promise<string> {
   const { spec, tools, signal } = context
   const machineOf = new Map(Object.entries(spec.nodeIds).map(([machineId, nodeId]) => [nodeId, machineId]))
-  const test = (timeoutMs: number): Promise<OverlayProbeResult> =>
+  const test = (
+    timeoutMs: number,
+    options: OverlayProbeOptions['options'] = {},
+  ): Promise<OverlayProbeResult> =>
     probeOverlay(
       {
         ...plan,
         name: testResourceName(spec),
         id: spec.setupId,
-        options: overlayOptions(spec),
+        options,
         getNodeEngine: async (nodeId) => {
           const machineId = machineOf.get(nodeId)
           const host =
@@ -144,9 +151,18 @@ async function verifyOverlay(
       },
       signal,
     )
+  // The user's networks get Docker's default MTU, so a lower MTU is tried only if the default fails.
+  const evaluate = async (result: OverlayProbeResult, hints: readonly string[] = []): Promise<string> => {
+    const { mtu } = spec
+    if (mtu === null || !isConnected(result) || result.pairs.every(isWorking))
+      return checkOverlayResult(result, plan.names, hints)
+    const summary = checkOverlayResult(await test(tools.gossipMs, { [MTU_OPTION]: String(mtu) }), plan.names)
+    const warning = `Overlay networks lose large packets with Docker’s default MTU. Create each overlay network, including ingress, with the driver option ${MTU_OPTION}=${mtu}. See “Small MTU” in the manual`
+    context.warn(warning)
+    return `with MTU ${mtu}, ${summary}. ${warning}`
+  }
   const firstAttempt = await test(tools.gossipMs / 5)
-  if (firstAttempt.pairs.every((pair) => isWorking(pair) || isMtuProblem(pair)))
-    return checkOverlayResult(firstAttempt, plan.names)
+  if (isConnected(firstAttempt)) return evaluate(firstAttempt)
   const restartHints: string[] = []
   const restarted: string[] = []
   for (const machine of findIsolatedMachines(firstAttempt.pairs, spec)) {
@@ -161,7 +177,7 @@ async function verifyOverlay(
         `Restart Docker on ${name}. That server may not have discovered the other nodes when it joined`,
       )
   }
-  const note = checkOverlayResult(await test(tools.gossipMs), plan.names, restartHints)
+  const note = await evaluate(await test(tools.gossipMs), restartHints)
   return restarted.length === 0
     ? note
     : `${note}; restarted Docker on ${restarted.join(', ')} because it had not discovered the other nodes`

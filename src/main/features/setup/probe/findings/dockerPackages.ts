@@ -13,6 +13,7 @@ import {
 import { getDockerServiceCommands } from './dockerServiceCommands.ts'
 import { getDockerModuleCommands } from './kernelModules.ts'
 import { isVersionBelow } from './compareVersions.ts'
+import { LOG_LIMIT } from '../../../../../shared/services/logLimit.ts'
 import { shellLine } from '../../../../../shared/text/shellQuote.ts'
 
 const officialInstallCommand = 'curl -fsSL https://get.docker.com | sh'
@@ -56,6 +57,18 @@ const packages: Readonly<Record<OsFamily, readonly string[]>> = {
   other: [officialInstallCommand],
 }
 
+/**
+ * Runs before the installation, which may start Docker. dockerd refuses to start if a flag and daemon.json set
+ * the same option, so existing log flags also count as settings.
+ */
+export const limitLogsCommand = [
+  `if [ -e /etc/docker/daemon.json ] || grep -Eqrs '^[^#]*--log-(driver|opt)' /etc/systemd/system/docker.service* /etc/default/docker /etc/sysconfig/docker /etc/conf.d/docker`,
+  `then echo 'Kept the existing Docker settings, and added no log limit'`,
+  'else mkdir -p /etc/docker',
+  `echo '${JSON.stringify({ 'log-driver': LOG_LIMIT.driver, 'log-opts': LOG_LIMIT.options })}' >/etc/docker/daemon.json`,
+  'fi',
+].join('; ')
+
 /** The earliest release of each distribution whose packages include Docker Engine 20.10 or later. */
 const minOsVersions: Readonly<Record<string, string>> = { debian: '11', ubuntu: '18.04', alpine: '3.13' }
 
@@ -71,6 +84,7 @@ export function installDockerRemedy(target: RemedyTarget, facts: MachineFacts): 
     label: 'Install Docker',
     commands: [
       ...getDockerModuleCommands(facts),
+      limitLogsCommand,
       ...(isOld || os.id === 'centos' ? [officialInstallCommand] : packages[family]),
       ...(root === 'root' ? [] : [addToGroup]),
       ...getDockerServiceCommands(facts).start,
@@ -83,7 +97,10 @@ export function installDockerRemedy(target: RemedyTarget, facts: MachineFacts): 
     family === 'fedora' || family === 'rhel'
       ? 'Docker’s official repository'
       : `the package repository of ${name}`
-  return rootRemedy(target, { ...remedy, note: `Installs from ${from}. To undo this, remove the package.` })
+  return rootRemedy(target, {
+    ...remedy,
+    note: `Installs from ${from}. Limits each container’s logs to 30 MB, unless the server already has Docker settings. To undo the installation, remove the package.`,
+  })
 }
 
 export const upgradeDockerRemedy = (target: RemedyTarget): Remedy =>

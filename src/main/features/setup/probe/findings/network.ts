@@ -1,10 +1,6 @@
 // Checks a server's hostname, addresses and MTU. These checks run again when servers are compared.
-import { ingressCommands } from '../../../../../shared/network/ingressCommands.ts'
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
-import { rootRemedy, blocking, manualRemedy, passed, warning, type RemedyTarget } from './finding.ts'
-
-const VXLAN_OVERHEAD_BYTES = 50
-const DEFAULT_MTU_BYTES = 1500
+import { rootRemedy, blocking, passed, warning, type RemedyTarget } from './finding.ts'
 
 export function hostnameFinding(
   target: RemedyTarget,
@@ -61,41 +57,11 @@ export const getInterfaceMtu = (
   advertised: string | undefined,
 ): number | undefined => (addresses.find(({ address }) => address === advertised) ?? addresses[0])?.mtu
 
-/** @param smallest the smallest MTU among all servers, if known */
-export function mtuFinding(
-  target: RemedyTarget,
-  facts: Pick<MachineFacts, 'addresses'>,
-  smallest: number | null = null,
-  advertised?: string,
-): Finding {
-  const serverMtu = getInterfaceMtu(facts, advertised)
-  if (serverMtu === undefined)
-    return passed('mtu', 'The MTU is unknown because the server has no usable IP address')
-  const minMtu = Math.min(serverMtu, smallest ?? serverMtu)
-  const differs = smallest !== null && smallest !== serverMtu
-  if (minMtu >= DEFAULT_MTU_BYTES)
-    return passed(
-      'mtu',
-      differs
-        ? `MTU ${serverMtu}; the lowest MTU of any server is ${minMtu}, which is sufficient`
-        : `MTU ${serverMtu}`,
-    )
-  return warning(
+/** A small MTU is usually harmless, because the kernel adapts, so only the overlay test warns about it. */
+export function mtuFinding(facts: Pick<MachineFacts, 'addresses'>, advertised?: string): Finding {
+  const mtu = getInterfaceMtu(facts, advertised)
+  return passed(
     'mtu',
-    serverMtu === minMtu
-      ? `MTU ${serverMtu}, which leaves ${minMtu - VXLAN_OVERHEAD_BYTES} bytes for overlay networks`
-      : `This server has MTU ${serverMtu}, but another server has ${minMtu}. The lower MTU leaves ${minMtu - VXLAN_OVERHEAD_BYTES} bytes for overlay networks`,
-    `Docker assumes an MTU of 1500, and overlay networks add ${VXLAN_OVERHEAD_BYTES} bytes of overhead. Large packets will be silently dropped unless you create networks with MTU ${minMtu}.`,
-    [
-      manualRemedy(target, {
-        id: 'mtu.networks',
-        label: `Create overlay networks with MTU ${minMtu}`,
-        commands: [
-          `docker network create --driver overlay --opt com.docker.network.driver.mtu=${minMtu} NAME`,
-          ...ingressCommands(minMtu),
-        ],
-        note: `After the setup, run these commands on a manager. Repeat the first command for each overlay network. The rest recreate the ingress network, so run them before any service publishes a port. Docker subtracts the overlay overhead from ${minMtu}, so containers get an MTU of ${minMtu - VXLAN_OVERHEAD_BYTES}.`,
-      }),
-    ],
+    mtu === undefined ? 'The MTU is unknown because the server has no usable IP address' : `MTU ${mtu}`,
   )
 }

@@ -107,7 +107,7 @@ export function findingsOf(inspection: Inspection): Finding[] {
     hostnameFinding(target, facts),
     clockFinding(target, facts),
     addressFinding(facts),
-    mtuFinding(target, facts),
+    mtuFinding(facts),
     diskFinding(inspection),
     memoryFinding(inspection),
     kernelFinding(inspection),

@@ -70,6 +70,7 @@ describe('server findings', () => {
       label: 'Install Docker',
       runnable: false,
       commands: [
+        expect.stringContaining('max-size'),
         'dnf install -y dnf-plugins-core',
         expect.stringContaining('/linux/rhel/docker-ce.repo'),
         expect.stringContaining('dnf install -y docker-ce '),
@@ -205,7 +206,7 @@ describe('server findings', () => {
     })
   })
 
-  it('checks disk space, memory, MTU and hostname', () => {
+  it('checks disk space, memory and hostname', () => {
     const alpine = loadInspection('alpine320', respondingEngine())
     expect(findingFor(alpine, 'disk')).toMatchObject({
       severity: 'blocking',
@@ -220,13 +221,6 @@ describe('server findings', () => {
       'hostname node-7',
       'echo node-7 > /etc/hostname',
     ])
-    const leap = loadInspection('leap156')
-    expect(findingFor(leap, 'mtu')).toMatchObject({
-      severity: 'warning',
-      text: 'MTU 1400, which leaves 1350 bytes for overlay networks',
-    })
-    expect(findingFor(leap, 'mtu').remedies[0]?.commands[0]).toContain('com.docker.network.driver.mtu=1400')
-    expect(findingFor(leap, 'mtu').remedies[0]?.runnable).toBe(false)
   })
 
   it('warns if the kernel lacks IPVS and blocks if it lacks VXLAN', () => {
