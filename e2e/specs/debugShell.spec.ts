@@ -1,6 +1,6 @@
 // A debug shell for a task whose image has no shell.
 import { pinnedImage } from '../../src/shared/imageTags.ts'
-import { expect, test } from '../fixtures/cluster.ts'
+import { expect, test } from '../fixtures/sudoServer.ts'
 import { waitUntilRunning } from '../fixtures/docker.ts'
 
 const image = 'registry.lab:5000/bare:1.0'
@@ -10,10 +10,13 @@ tar -c www httpd | docker import -c 'CMD ["/httpd","-f","-p","8080","-h","/www"]
 docker pull -q ${tools}; docker tag ${tools} ${pinnedImage('busybox')}`
 const timeout = { timeout: 60_000 }
 
+// The lowest limit at which a debug shell fits.
+test.use({ maxSessions: 2 })
+
 test(
   'a debug shell reaches the task’s processes, network and files, and never outlives its tab',
   { tag: '@lab' },
-  async ({ cluster, desktop, docker, lab }) => {
+  async ({ cluster, desktop, cli: docker, machines: lab }) => {
     await lab.exec('node1', 'sh', '-c', prepareImages)
     const options = ['--constraint=node.hostname==node1', '--user=1234:99', '--cap-drop=NET_RAW']
     await docker.run('bare', image, ...options, '--mount=type=volume,source=bare,target=/data')
