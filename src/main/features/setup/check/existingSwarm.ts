@@ -5,8 +5,9 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { getNodeAddress } from '../../../core/nodeConnections/knownNodes.ts'
 import { readClusterInfo } from '../../../core/state/read/clusterInfo.ts'
+import { listNetworks } from '../../../core/state/read/networks.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
-import type { Probes } from '../probe/probes.ts'
+import type { ComparisonContext, Probes } from '../probe/probes.ts'
 import type { PoolOptions } from '../addressPools.ts'
 
 /** A node that is already in the swarm. */
@@ -22,7 +23,7 @@ export interface Member {
   readonly facts: MachineFacts
 }
 
-export interface ExistingSwarm {
+export interface ExistingSwarm extends Pick<ComparisonContext, 'encryptingVersions'> {
   readonly swarmId: string
   readonly dataPathPort: number
   readonly pools?: PoolOptions
@@ -46,7 +47,7 @@ export const memberId = (nodeId: string): string => `node:${nodeId}`
 export const memberNodeId = (id: string): string | null => (id.startsWith('node:') ? id.slice(5) : null)
 
 /**
- * Reads /info, /swarm and /nodes from the connected manager, then inspects each node that Swarmdeck can
+ * Reads the swarm's objects from the connected manager, then inspects each node that Swarmdeck can
  * connect to. Throws connection errors and `swarm.*` errors.
  * @param excludedNodeIds the nodes to skip because this setup added them
  */
@@ -59,7 +60,11 @@ export async function readExistingSwarm(
   },
   signal: AbortSignal,
 ): Promise<ExistingSwarm> {
-  const [info, nodes] = await Promise.all([readClusterInfo(engine, signal), listNodes(engine, signal)])
+  const [info, nodes, networks] = await Promise.all([
+    readClusterInfo(engine, signal),
+    listNodes(engine, signal),
+    listNetworks(engine, signal),
+  ])
   const others = nodes.filter(({ id, state }) => state === 'ready' && !excludedNodeIds.has(id))
   const members = await Promise.all(
     others.slice(0, MAX_PROBED_MEMBERS).map(async (node): Promise<Member | null> => {
@@ -80,6 +85,9 @@ export async function readExistingSwarm(
     swarmId: info.swarmId,
     dataPathPort: info.dataPathPort || DEFAULT_DATA_PATH_PORT,
     pools: { addressPools: info.defaultAddressPool, subnetSize: info.subnetSize || 24 },
+    ...(networks.some(({ encrypted }) => encrypted) && {
+      encryptingVersions: others.map(({ engineVersion }) => engineVersion),
+    }),
     nodeIds: nodes.map(({ id }) => id),
     addresses: others.map(getNodeAddress).filter((address) => address !== ''),
     members: members.filter((member) => member !== null),

@@ -159,6 +159,7 @@ export class MultiServerChecker {
       subnetSize: current.options.subnetSize,
       ...this.#existingSwarm?.pools,
       addresses: current.addresses,
+      encryptingVersions: this.#existingSwarm?.encryptingVersions,
     })
     if (this.#isAlone && this.#existingSwarm !== null) this.#addToAll(untestedFinding)
   }

@@ -188,6 +188,17 @@ describe('comparing servers', () => {
     })
   })
 
+  it.each([
+    [['28.5.2'], 'warning'],
+    [['29.0.0'], 'fine'],
+    [undefined, 'fine'],
+  ])('rates Docker 29.1.3 beside encrypted networks on %j as %s', (encryptingVersions, severity) => {
+    const checks = [check('m1', { version: '29.1.3' })]
+    expect(
+      findingFor(checks, 'm1', 'dockerVersion', { targetSwarmId: 's', encryptingVersions })?.severity,
+    ).toBe(severity)
+  })
+
   const member = (state: 'active' | 'locked', cluster: string | null): EngineOptions => ({
     swarm: {
       LocalNodeState: state,

@@ -1,5 +1,6 @@
 // Finds problems by comparing servers with each other. The comparison is idempotent.
 import type { Finding, MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
+import { describeEncryptionConflict } from '../../../core/docker/engineBugs.ts'
 import { clockFinding, findReferenceClock } from './findings/clock.ts'
 import { formatSystem } from './findings/login.ts'
 import { formatDockerVersion } from './findings/docker.ts'
@@ -34,7 +35,7 @@ export function compareMachines(
         peer.machineId,
         [
           ...unlessBlocked(peer, compareArchitectures(peer, others)),
-          ...unlessBlocked(peer, compareDockerVersions(peer, others)),
+          ...unlessBlocked(peer, checkEncryption(peer, context) ?? compareDockerVersions(peer, others)),
           swarmFinding(peer, peer.facts, context, extractSwarmError(peer.getFinding('swarm'))),
           ...identityFinding(peer, others),
           compareHostnames(peer, others),
@@ -76,6 +77,16 @@ function compareArchitectures(peer: Peer, others: readonly Peer[]): Finding {
     'system',
     `${formatSystem(peer.facts)}; other servers use ${different.join(', ')}`,
     'An image runs only on the architectures it was built for. Use multi-platform images or placement constraints on node.platform.arch.',
+  )
+}
+
+function checkEncryption({ facts }: Peer, { encryptingVersions = [] }: ComparisonContext): Finding | null {
+  const conflict = describeEncryptionConflict([facts.docker.version ?? '', ...encryptingVersions])
+  if (facts.docker.version === null || conflict === null) return null
+  return warning(
+    'dockerVersion',
+    `Docker ${facts.docker.version} cannot reach every node on this swarm’s encrypted networks`,
+    `Because of a Docker bug, ${conflict}. Use Docker 29.2.1 or later on all nodes.`,
   )
 }
 

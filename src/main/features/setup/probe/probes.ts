@@ -23,6 +23,8 @@ export interface ComparisonContext {
   readonly subnetSize?: number
   /** The chosen or recommended advertise address, by server ID. */
   readonly addresses?: ReadonlyMap<string, string>
+  /** The Docker versions of the existing nodes. Set only if the swarm has an encrypted network. */
+  readonly encryptingVersions?: readonly string[] | undefined
 }
 
 export interface Probes {
