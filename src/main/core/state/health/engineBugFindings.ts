@@ -2,7 +2,6 @@
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Service } from '../../../../shared/model/swarm/service.ts'
 import type { Network } from '../../../../shared/model/swarm/network.ts'
-import { formatList } from '../../actions/previewText.ts'
 import { describeEncryptionConflict, hasEngineBug, type EngineBug } from '../../docker/engineBugs.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { finding, type Finding } from './finding.ts'
@@ -18,10 +17,7 @@ type Check = (
 ) => Pick<Finding, 'severity' | 'text' | 'because' | 'remedy'> | null
 
 const formatNodes = (nodes: readonly SwarmNode[]): string =>
-  formatList(
-    nodes.map(({ hostname }) => hostname),
-    3,
-  )
+  nodes.length > 3 ? `${nodes.length} nodes` : nodes.map(({ hostname }) => hostname).join(', ')
 
 const checkEncryption: Check = (affected, state) => {
   const byNetwork = groupNodesByOverlay(state)
@@ -36,10 +32,7 @@ const checkEncryption: Check = (affected, state) => {
   if (broken[0] === undefined) return null
   return {
     severity: 'critical',
-    text: `some tasks on ${formatList(
-      broken.map(({ name }) => name),
-      3,
-    )} cannot reach each other`,
+    text: `some tasks on ${broken.length === 1 ? `the network ${broken[0].name}` : `${broken.length} networks`} cannot reach each other`,
     because: broken[0].conflict,
     remedy: `Upgrade Docker on ${formatNodes(affected)} to 29.2.1 or later.`,
   }
