@@ -1,8 +1,13 @@
 // Removing a temporary placement constraint overwrites the previous version that Docker keeps. The result of the
 // update says so, and offers a permanent constraint, with which later updates need no temporary one.
+import { isDeepStrictEqual } from 'node:util'
+import { withPath, type Json } from '../../../shared/util/json.ts'
 import type { Advice } from '../../../shared/state/operation.ts'
 import type { PreflightResult } from '../preflight/index.ts'
 import { constraintFor, splitUpdatePin, summarizeSpec } from '../services/index.ts'
+
+/** A restart changes no setting, so it leaves nothing to roll back. */
+const settingsOf = (spec: Json): Json => withPath(spec, ['TaskTemplate', 'ForceUpdate'], 0)
 
 /** @param pinned the IDs of the services that had a temporary constraint */
 export function describeLostRollbacks(
@@ -13,7 +18,7 @@ export function describeLostRollbacks(
   for (const { assessments, nodes } of results)
     for (const { change, location } of assessments) {
       const { id, name, before, after, restarts } = change
-      if (!pinned.has(id) || !restarts || before === after) continue
+      if (!pinned.has(id) || !restarts || isDeepStrictEqual(settingsOf(before), settingsOf(after))) continue
       const text = `“docker service rollback” cannot undo this update of ${name}, because a temporary constraint kept the service with its data. Roll back with Swarmdeck instead.`
       advice.set(id, { text })
       const node = location.nodes.length === 1 ? nodes.get(location.nodes[0] ?? '') : undefined

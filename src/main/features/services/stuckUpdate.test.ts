@@ -9,7 +9,7 @@ it.each([
   ['leaves a stuck update alone if its order stays', 'start-first', 1, 3],
   ['ignores a pending task that replaces no running task', 'stop-first', 2, 3],
 ])('%s', (_, order, slot, expected) => {
-  const tasks = [sampleTask({ slot: 1, phase: 'running' }), sampleTask({ slot, phase: 'pending' })]
+  const tasks = [sampleTask({ slot: 1, state: 'running' }), sampleTask({ slot, state: 'pending' })]
   expect(restartStuckUpdate(specOf('start-first'), specOf(order), tasks).TaskTemplate.ForceUpdate).toBe(
     expected,
   )
