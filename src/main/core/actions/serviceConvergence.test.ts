@@ -461,5 +461,6 @@ test('waits for a node to release a removed network, but fails if the overlap st
   const tasks = ['a', 'b', 'c'].map((id) => task(id, 1, 'rejected', { error }))
   poll([])
   expect(poll(tasks).state).toBe('running')
-  expect(poll(tasks, { after: 120_000 }).detail).toContain('keep failing')
+  expect(poll(tasks, { after: 60_000 }).state).toBe('running')
+  expect(poll(tasks, { after: 60_000 }).detail).toContain('keep failing')
 })

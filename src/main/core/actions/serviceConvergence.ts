@@ -252,10 +252,9 @@ export class ServiceConvergence {
       (task) => !counts.completedSlots.has(getSlotKey(task)),
     )
     const mayBeReleased = snapshot.nowMs - this.#startedMs < NETWORK_RELEASE_GRACE_MS
-    const perSlot = Map.groupBy(
-      unresolvedFailures.filter((task) => !mayBeReleased || !isNetworkConflict(task)),
-      getSlotKey,
-    )
+    const failures = snapshot.tasks.filter((task) => isUnexpectedExit(snapshot.service, task))
+    if (mayBeReleased && failures.length > 0 && failures.every(isNetworkConflict)) return null
+    const perSlot = Map.groupBy(unresolvedFailures, getSlotKey)
     const maxSlotFailures = Math.max(0, ...[...perSlot.values()].map((tasks) => tasks.length))
     if (maxSlotFailures >= MAX_FAILURES_PER_SLOT) return `The service’s tasks keep failing: ${why}`
     const waiting = snapshot.tasks.filter(({ phase }) => phase === 'starting' || phase === 'pending')

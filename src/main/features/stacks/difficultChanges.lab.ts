@@ -21,14 +21,14 @@ const listTasks = (service: string): string =>
   )
 const on = (node: number) => ({ placement: { constraints: [`node.hostname==node${node}`] } })
 
-function sourceOf(tag: string, deploy: object = {}, more: object = {}) {
+function sourceOf(tag: string, deploy: object = {}, more: object = {}, networks: object = {}) {
   const app = {
     image: `${WEB}:${tag}`,
     stop_grace_period: '100ms',
     deploy: { update_config: { monitor: '1s' }, ...deploy },
     ...more,
   }
-  const text = JSON.stringify({ services: { app }, volumes: { data: {} } })
+  const text = JSON.stringify({ services: { app }, volumes: { data: {} }, networks })
   return { files: [{ path: 'stack.yml', text }], compose: ['stack.yml'] }
 }
 
@@ -51,6 +51,11 @@ describe.skipIf(!hasLab)('difficult changes', { timeout: 240_000 }, () => {
       1,
       `tar -c /etc/passwd | docker import --platform linux/s390x - ${WEB}:other && docker push -q ${WEB}:other`,
     )
+    // Docker reports no platform for a single OCI manifest, so publish a list, as BuildKit does.
+    shell(
+      1,
+      `docker manifest create --insecure ${WEB}:other ${WEB}:other && docker manifest push --insecure --purge ${WEB}:other`,
+    )
     const stack = open('cpu')
     await converge(stack.deploy(sourceOf('1.0')))
     const update = { kind: 'service.image', service: 'cpu_app', image: `${WEB}:other` } as const
@@ -61,15 +66,15 @@ describe.skipIf(!hasLab)('difficult changes', { timeout: 240_000 }, () => {
     expect(listTasks('cpu_app')).toContain(':1.0 Running')
   })
 
-  it.each([1, 2])('deploys right after docker stack rm, while a task stops on node%i', async (node) => {
-    const stack = open(`again${node}`)
-    const source = sourceOf('1.0', on(node), { stop_grace_period: '30s' })
-    await converge(stack.deploy(source))
-    dockerOn(1, 'stack', 'rm', `again${node}`)
-    const ended = await converge(stack.deploy(source))
-    expect(formatOperation(ended)).toMatch(
-      node === 1 ? /removing the old network/ : /(rejected|failed) on node2/,
-    )
+  it.each([
+    ['the same stack', 1, 'old1', /removing the old network/],
+    ['another stack with the same subnet', 2, 'new', /Pool overlaps/],
+  ])('deploys %s right after docker stack rm', async (_, node, next, obstacle) => {
+    const networks = { default: { ipam: { config: [{ subnet: `10.61.${node}.0/24` }] } } }
+    const source = sourceOf('1.0', on(node), { stop_grace_period: '30s' }, networks)
+    await converge(open(`old${node}`).deploy(source))
+    dockerOn(1, 'stack', 'rm', `old${node}`)
+    expect(formatOperation(await converge(open(next).deploy(source)))).toMatch(obstacle)
   })
 
   it.each([
