@@ -119,7 +119,6 @@ export const suggestRollback = ({ name, canRollBack, update }: Service): Placeme
 function explainStuckTask(service: Service, candidates: readonly Candidate[]): Explanation | null {
   const { id, name, reason, update, running, desired, overdue } = service
   if (!/port already in use|insufficient resources|max replicas/.test(reason?.engine ?? '')) return null
-  if (!isUpdateInProgress(update.state)) return null
   const free = candidates.find(({ failed }) => failed.length === 0)
   if (free !== undefined && overdue > 0)
     return {
@@ -133,7 +132,7 @@ function explainStuckTask(service: Service, candidates: readonly Candidate[]): E
       ],
     }
   // Only start-first keeps every replica running while a new task is pending.
-  if (running < desired) return null
+  if (!isUpdateInProgress(update.state) || running < desired) return null
   const blocked = candidates.find(({ node, load }) => {
     if (!load.tasks.has(id)) return false
     const withoutOldTask = structuredClone(load)

@@ -22,7 +22,7 @@ const PASSWORD_HASHES = {
   old: '$2b$04$abcdefghijklmnopqrstuu3C6u2sQjFttrT16nmXgxlk/de0mfCmu',
   new: '$2b$04$abcdefghijklmnopqrstuusf96eeUQLgQWR72RBesvIE8CjOJNM9O',
 }
-const WAIT = { timeout: 75_000, interval: 500 }
+const WAIT = { timeout: 120_000, interval: 500 }
 
 let lab: FreshLab
 let home: string
@@ -37,7 +37,9 @@ const create = (name: string, args: string) =>
 const update = (name: string, args: string) => sh(`docker service update -d ${args} ${name}`)
 const waitForTask = (name: string, state: string) =>
   eventually(async () =>
-    expect(await sh(`docker service ps --format '{{.CurrentState}} {{.Error}}' ${name}`)).toContain(state),
+    expect(
+      await sh(`docker service ps --no-trunc --format '{{.CurrentState}} {{.Error}}' ${name}`),
+    ).toContain(state),
   )
 
 async function start(name: string, args: string): Promise<void> {
@@ -46,7 +48,10 @@ async function start(name: string, args: string): Promise<void> {
 }
 
 async function blockUpdate(name: string, port: number): Promise<void> {
-  await start(name, `${ON_NODE1} --update-order start-first -p mode=host,published=${port},target=80 ${WEB}`)
+  await start(
+    name,
+    `${ON_NODE1} --stop-grace-period 5s --update-order start-first -p mode=host,published=${port},target=80 ${WEB}`,
+  )
   await update(name, `--image ${REGISTRY}/web:2.0`)
   await waitForTask(name, 'port already in use')
 }
@@ -221,10 +226,33 @@ const troubles: readonly Trouble[] = [
       await leaveFree(30)
       const print = 'busybox yes $(seq 1000) | head -c 32000000 >/proc/1/fd/1'
       await sh(`docker exec -d $(docker ps -qf name=${name}) sh -c '${print}'`, 'node2')
+      await eventually(async () => expect(await sh('df /var/lib/docker', 'node2')).toContain('100%'))
     },
     kind: 'diskFull',
     because: /container logs .*noisy\.1/,
     offers: 'service.edit',
+  },
+  {
+    title: 'an old build that fills the disk',
+    name: 'quiet',
+    runsAlone: true,
+    cause: async (name) => {
+      await leaveFree(300)
+      await start(name, `${ON_NODE2} ${WEB}`)
+      const config =
+        '{"created":"2020-01-01T00:00:00Z","os":"linux","rootfs":{"type":"layers","diff_ids":["sha256:%s"]}}'
+      await sh(
+        `cd $(mktemp -d); head -c 30000000 /dev/zero >big; tar -cf layer big
+        printf '${config}' $(sha256sum layer | cut -c-64) >config
+        echo '[{"Config":"config","Layers":["layer"]}]' >manifest.json
+        tar -c layer config manifest.json | docker load`,
+        'node2',
+      )
+      await leaveFree(1)
+    },
+    kind: 'diskFull',
+    because: /used: images/,
+    offers: 'image.prune',
   },
   {
     title: 'an expired registry token',
@@ -276,7 +304,8 @@ async function followRemedy({ name, cause, kind, because, offers }: Trouble): Pr
 
 describe.skipIf(!canStartLab)('the offered action ends', { timeout: 300_000 }, () => {
   beforeAll(async () => {
-    lab = await freshLab({ hosts: 2 })
+    // overlay2 keeps images on the small disk, and pushes manifests whose platform Docker reports.
+    lab = await freshLab({ hosts: 2, system: 'sid-overlay2' })
     await sh(
       'service docker stop; mount -t tmpfs -o size=500m small /var/lib/docker; service docker start',
       'node2',
