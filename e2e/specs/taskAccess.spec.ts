@@ -47,6 +47,7 @@ for (const { maxSessions, maxTerminals } of [
           }
           await openTerminal()
           await expect(dock.getByRole('status')).toContainText('docker group', timeout)
+          await expect(dock.getByRole('button', { name: /^web\.1/ }).last()).toBeInViewport()
           await tabs.last().click()
         })
 
@@ -98,7 +99,7 @@ for (const { maxSessions, maxTerminals } of [
 test(
   'the command line prints a link with the address of an SSH alias',
   { tag: '@lab' },
-  async ({ cluster: _, machines, swarmdeck: { home } }) => {
+  async ({ machines, swarmdeck: { home } }) => {
     const address = machines.address('node1')
     const web = { image: 'registry.lab:5000/web:1.0', ports: [{ published: 8080, target: 80, mode: 'host' }] }
     writeFileSync(join(home, 'stack.yml'), JSON.stringify({ services: { web } }))

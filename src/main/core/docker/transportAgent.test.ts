@@ -9,6 +9,7 @@ import { createDockerClient } from './dockerClient.ts'
 import { engineRequest } from './engineRequest.ts'
 import { TransportAgent } from './transportAgent.ts'
 import { pause } from '../../../shared/util/pause.ts'
+import { createEngineLink } from './engineTransport.ts'
 
 async function createAgent(server: http.Server): Promise<TransportAgent> {
   server.listen(0, '127.0.0.1')
@@ -100,5 +101,34 @@ test('aborting a request just as its response ends causes no uncaught exception'
   process.setUncaughtExceptionCaptureCallback(null)
   expect(thrown).not.toHaveBeenCalled()
   agent.destroy()
+  server.close()
+})
+
+test('an open terminal counts toward the terminal limit', async () => {
+  const version = JSON.stringify({ ApiVersion: '1.45', Version: '26.1.0' })
+  const server = http.createServer((_request, response) =>
+    response.setHeader('Api-Version', '1.45').end(version),
+  )
+  server.on('upgrade', (_request, socket) =>
+    socket.write('HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n'),
+  )
+  const agent = await createAgent(server)
+  const link = await createEngineLink(
+    {
+      via: 'ssh-sudo-dial-stdio',
+      dial: () => agent.createConnection(),
+      maxSockets: 3,
+      maxTerminals: () => 2,
+      bytesRead: () => 0,
+      onLost: () => {},
+      close: () => agent.destroy(),
+    },
+    new AbortController().signal,
+  )
+  const { docker, hasCapacity } = link.engine
+  expect(hasCapacity?.(2)).toBe(true)
+  await docker.getExec('id').start({ hijack: true, stdin: true })
+  expect([hasCapacity?.(1), hasCapacity?.(2)]).toEqual([true, false])
+  link.close()
   server.close()
 })

@@ -81,7 +81,12 @@ function Dock({ terminals, connectionId }: DockProps) {
             const { id, name } = terminal
             const isShown = isOpen && shown.includes(terminal)
             return (
-              <li key={id} className={classes.tab} data-shown={isShown || undefined}>
+              <li
+                key={id}
+                ref={id === current?.id ? revealTab : undefined}
+                className={classes.tab}
+                data-shown={isShown || undefined}
+              >
                 <button
                   type="button"
                   aria-pressed={isShown}
@@ -280,3 +285,7 @@ function useDockKeys(terminals: readonly Terminal[]): void {
 }
 
 const focusPage = (): void => document.querySelector<HTMLElement>('#content > [tabindex]')?.focus()
+
+function revealTab(tab: HTMLElement | null): void {
+  tab?.scrollIntoView({ block: 'nearest', inline: 'nearest' })
+}

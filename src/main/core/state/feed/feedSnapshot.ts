@@ -21,9 +21,9 @@ export interface FeedSnapshot {
 }
 
 export function withNodes(snapshot: FeedSnapshot, nodes: readonly SwarmNode[]): FeedSnapshot {
-  const completed = nodes.map(({ access: _, ...node }) => {
+  const completed = nodes.map((node) => {
     const access = snapshot.accessOf?.get(node.id)
-    return access === undefined ? node : { ...node, access }
+    return access === node.access ? node : { ...node, access }
   })
   return withState(snapshot, { nodes: reuseMapById(snapshot.state.nodes, completed) })
 }
