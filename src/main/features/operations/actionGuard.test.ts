@@ -128,7 +128,9 @@ it('says that Docker cannot roll an update back, until the offered constraint is
   expect((await demo.runToEnd({ kind: 'service.restart', service: 'notes_wiki' })).advice).toBeUndefined()
   const { advice, log } = await update('nginx:1.29')
   expect(JSON.stringify(log)).toContain('docker service rollback')
-  await runToSuccess(demo, advice?.[0]?.offer?.action ?? expect.unreachable())
+  const pin = advice?.[0]?.offer?.action ?? expect.unreachable()
+  expect(JSON.stringify(await demo.preview(pin))).toContain('will keep this change')
+  await runToSuccess(demo, pin)
   expect((await update('nginx:1.30')).advice).toBeUndefined()
 }, 120_000)
 

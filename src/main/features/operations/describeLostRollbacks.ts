@@ -30,7 +30,7 @@ export function describeLostRollbacks(
         text: `${text} Once you no longer need the previous version, add the constraint ${constraint} to avoid this.`,
         offer: {
           label: `Pin ${name} to ${node.hostname}`,
-          action: { kind: 'service.edit', service: name, changes, withRegistryAuth: false },
+          action: { kind: 'service.edit', service: name, changes, withRegistryAuth: false, stackFile: true },
         },
       })
     }
