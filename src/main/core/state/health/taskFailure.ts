@@ -167,7 +167,7 @@ export function remedyFor(task: Pick<Task, 'error' | 'phase' | 'image'>): string
   if (error === PROBABLY_UNHEALTHY)
     return 'Swarmdeck could not inspect the container to confirm this. If the service should run only once, disable its health check.'
   if (mayLackCredentials(task))
-    return 'The image was in the registry when it was deployed. Swarm keeps using the credentials of that deploy, even after a restart, so send the current ones.'
+    return 'Swarm keeps the credentials of the last deploy, even after a restart. If the image is private, send the current ones. To see the registry’s error, pull the image on the Images page.'
   if (isPullFailure(error))
     return (
       classifyPullFailure(error)?.remedy ??
