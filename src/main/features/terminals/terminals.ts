@@ -215,7 +215,12 @@ export class Terminals {
     const { feed } = this.#deps.clusters.get(options.connectionId)
     // Retry briefly, because a task that has just started may not be in the cluster state yet.
     for (let waited = 0; ; waited += RETRY_INTERVAL_MS) {
-      const state = await feed.synced(deadline)
+      const state = await feed.synced(deadline).catch((error: unknown) => {
+        // A terminal needs only its node, which may respond before the cluster has reconnected.
+        const { synced, link } = feed.state
+        if (signal.aborted || !synced || link.state === 'idle' || link.state === 'failed') throw error
+        return feed.state
+      })
       try {
         return this.#resolveTargetInState(state, options, previousTask)
       } catch (error) {
