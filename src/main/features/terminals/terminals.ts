@@ -23,7 +23,9 @@ import { withTimeout } from '../../../shared/util/withTimeout.ts'
 
 export interface TerminalsDeps extends SessionRegistryDeps {
   readonly clusters: SessionRegistryDeps['clusters'] & {
-    get(id: string): { readonly feed: { synced(signal: AbortSignal): Promise<ClusterState> } }
+    get(id: string): {
+      readonly feed: { readonly state: ClusterState; synced(signal: AbortSignal): Promise<ClusterState> }
+    }
   }
   readonly nodeConnections: Pick<NodeConnections, 'host'>
   readonly logins: RegistryAuthProvider
