@@ -1,7 +1,7 @@
 // Explains why a service's tasks cannot be placed, and suggests fixes. Every node is checked against every
 // placement rule. The nodes that come closest to being eligible are listed first.
 import { byName } from '../text/naturalSort.ts'
-import { architectureAliases, labelKeyOf, meetsConstraints } from '../swarm/constraintMatch.ts'
+import { labelKeyOf, meetsConstraints } from '../swarm/constraintMatch.ts'
 import { findPinnedNodeReference, nodeBoundSources } from '../swarm/lostNode.ts'
 import type { ActionInput } from '../actions/index.ts'
 import type { SwarmNode } from '../model/swarm/node.ts'
@@ -19,6 +19,7 @@ import {
   type PlacementRule,
 } from '../swarm/placement.ts'
 import { formatPreciseBytes } from '../text/units.ts'
+import { comparePlatforms } from '../swarm/platforms.ts'
 
 export interface PlacementRow {
   readonly node: SwarmNode
@@ -172,11 +173,10 @@ function explainPlatform(service: Service, candidates: readonly Candidate[]): Ex
     !allowed.every(({ failed }) => failed.some(({ obstacle }) => obstacle === 'platform'))
   )
     return null
-  // Nodes report the kernel's name for an architecture, and images use its alias.
-  const needed = [
-    ...new Set(allowed.map(({ node }) => `${node.os}/${architectureAliases(node.architecture).at(-1)}`)),
-  ]
-  const built = needs.platforms.filter((each) => !each.startsWith('unknown/'))
+  const { built, needed } = comparePlatforms(
+    needs.platforms,
+    allowed.map(({ node }) => node),
+  )
   return {
     cause: `The image is built for ${built.join(', ')}, but the ${constraints.length === 0 ? '' : 'eligible '}nodes are ${needed.join(', ')}`,
     remedies: [

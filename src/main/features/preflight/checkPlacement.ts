@@ -16,6 +16,7 @@ import {
 } from '../services/index.ts'
 import { isStoppedSpec } from '../../core/state/read/stoppedSpec.ts'
 import { forEachService, warning } from './check.ts'
+import { comparePlatforms } from '../../../shared/swarm/platforms.ts'
 
 export const checkPlacement = forEachService(async (service, facts) => {
   const { name, after, restarts } = service
@@ -34,12 +35,6 @@ export const checkPlacement = forEachService(async (service, facts) => {
   }
 })
 
-const toBuildPlatform = (platform: string): string =>
-  platform
-    .replace('x86_64', 'amd64')
-    .replace('aarch64', 'arm64')
-    .replace(/arm(v\d)l/, 'arm/$1')
-
 /** For a service that no node can run. Returns null unless an image for another platform would fix that. */
 function describePlatformMismatch(
   { name, after, buildsImage = false }: ProposedService,
@@ -48,12 +43,8 @@ function describePlatformMismatch(
   const anyPlatform = withPath(after, ['TaskTemplate', 'Placement', 'Platforms'], undefined)
   const eligible = findEligibleNodes(name, anyPlatform, nodes)
   if (eligible.length === 0) return null
-  const needed = [
-    ...new Set(eligible.map(({ os, architecture }) => toBuildPlatform(`${os}/${architecture}`))),
-  ]
   const { image, needs } = summarizeSpec(after)
-  // BuildKit lists an attestation as the platform unknown/unknown.
-  const built = needs.platforms.filter((each) => each !== 'unknown/unknown').map(toBuildPlatform)
+  const { built, needed } = comparePlatforms(needs.platforms, eligible)
   return {
     message: `No node can run ${name}: ${buildsImage ? 'its image would be' : `${withoutDigest(image)} is`} built for ${formatList(built)}, but the eligible nodes are ${formatList(needed)}.`,
     hint: buildsImage

@@ -181,6 +181,14 @@ test('notes that an image from a different registry is pulled without credential
   )
 })
 
+test('a pending task does not hide downtime, and a service that is down gets no such warning', () => {
+  const pending = { ...task('web.1', 'node1'), id: 'new', phase: 'pending' } as const
+  const preview = (...tasks: ServiceContext['tasks']) =>
+    texts(restartPreview(createContext({ tasks }))).join()
+  expect(preview(task('web.1', 'node1'), pending)).toMatch(/1 task will restart.*unavailable/)
+  expect(preview(pending)).not.toContain('unavailable')
+})
+
 test('warns about downtime if all tasks stop at once', () => {
   const all = spec({ UpdateConfig: { Parallelism: 0, FailureAction: 'continue' } })
   expect(texts(restartPreview(createContext({ spec: all })))).toEqual([

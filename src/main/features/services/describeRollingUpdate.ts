@@ -5,10 +5,15 @@ import type { Consequence } from '../../../shared/state/operation.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import { liveTasks, formatPublishedPorts, type ServiceContext } from './servicePreviewContext.ts'
 import type { ChangePolicy } from './specSummary.ts'
+import { getSlotKey } from '../../core/state/taskOrder.ts'
+
+/** During a start-first update, one replica has two tasks. */
+export const countRestarts = (tasks: ServiceContext['tasks']): number =>
+  new Set(liveTasks(tasks).map(getSlotKey)).size
 
 export function describeRollingUpdate(context: ServiceContext, policy: ChangePolicy): Consequence[] {
   const { service, tasks } = context
-  const count = liveTasks(tasks).length
+  const count = countRestarts(tasks)
   if (isJob(service)) {
     return [consequence('busy', 'The job will run again from the start.')]
   }
@@ -20,7 +25,7 @@ export function describeRollingUpdate(context: ServiceContext, policy: ChangePol
       `${pluralize(count, 'task')} will restart${formatPace(count, policy)}.`,
       describeOrder(),
     ),
-    ...(causesDowntime(count, policy)
+    ...(causesDowntime(count, policy) && tasks.some(({ phase }) => phase === 'running')
       ? [consequence('warn', 'The service will be unavailable during the update.', describeDowntime())]
       : []),
     describeFailureAction(policy),

@@ -24,7 +24,7 @@ import { MASKED_VALUE, serviceFields } from './serviceFields.ts'
 import { staleValueError } from './updateServiceSpec.ts'
 import { updateServiceAndStackFile, previewServiceAndStackFile } from './updateServiceAndStackFile.ts'
 import { prepareImage } from './changeImage.ts'
-import { formatPace, describeRollingUpdate } from './describeRollingUpdate.ts'
+import { countRestarts, formatPace, describeRollingUpdate } from './describeRollingUpdate.ts'
 import { scalePreview } from './scale.ts'
 import { liveTasks, formatTaskLocation, type ServiceContext } from './servicePreviewContext.ts'
 import { summarizeSpec } from './specSummary.ts'
@@ -127,7 +127,7 @@ export function editPreview(action: EditAction, context: ServiceContext, names: 
   const [previous, next] = [canonicalizeSpec(raw.Spec, networks), canonicalizeSpec(after, networks)]
   const { fields, count } = diffFields(serviceFields(previous), serviceFields(next), undefined)
   const policy = summarizeSpec(after).update
-  const restartCount = restartsTasks(previous, next) ? liveTasks(context.tasks).length : 0
+  const restartCount = restartsTasks(previous, next) ? countRestarts(context.tasks) : 0
   const [batching = '', time = ''] = restartCount === 0 ? [] : formatPace(restartCount, policy).split('; ')
   const change = pluralize(fields.length, 'field will change', 'fields will change')
   const unchanged = pluralize(count - fields.length, 'other field is unchanged', 'other fields are unchanged')
