@@ -151,6 +151,12 @@ async function callMethods(caller: string, client: Client, target: Target): Prom
 }
 
 async function previewActions(caller: string, client: Client, target: Target): Promise<void> {
+  // Gives the preview of a rollback a version to return to.
+  await app.run({
+    kind: 'service.edit',
+    service: 'shop_web',
+    changes: [{ field: 'labels', name: 'walk', to: String(seen.length) }],
+  })
   const table = await getActionInputs(app, target)
   for (const { shape } of action.options) {
     const kind = shape.kind.value
