@@ -14,6 +14,8 @@ import { StackScreen } from '../pages/stackScreen.ts'
 const NODES = ['node1', 'node2', 'node3']
 /** Alert rules are evaluated every 5 seconds. */
 const ALERT_DELAY_MS = 15_000
+/** The cluster's badge names the problem without its cause. A second problem would follow after a semicolon. */
+const NO_IPVS_PATTERN = /ip_vs|^My swarm: published ports of shop_web are not responding on [^;]+$/i
 const REGISTRY = 'registry.lab:5000'
 
 /** The servers cannot reach Docker Hub, so their registry mirrors it with substitutes for the guide's images. */
@@ -49,12 +51,12 @@ test(
     const expectNoWarning = async (place: string) => {
       await waitUntilLoaded(page)
       const texts = await warnings.evaluateAll((all) =>
-        all.map((each) => each.parentElement?.innerText ?? ''),
+        all.map((each) => each.parentElement?.innerText || (each.closest('a')?.textContent ?? '')),
       )
       // The lab shares this computer's kernel. If that kernel has no IPVS, the warnings about it are correct.
       expect
         .soft(
-          texts.filter((text) => !text.includes('ip_vs')),
+          texts.filter((text) => !NO_IPVS_PATTERN.test(text)),
           `warnings on ${place}`,
         )
         .toEqual([])
