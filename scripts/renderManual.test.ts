@@ -54,7 +54,7 @@ describe('links', () => {
 
   it.each([
     ['/settings', 'install.html#settings'],
-    ['/c/id/storage/+backups', 'backups.html'],
+    ['/c/id/backups', 'backups.html'],
     ['/c/id/services/web/logs', 'monitoring.html#logs'],
     ['/c/id/nodes/node1?tab=metrics', 'monitoring.html#metrics'],
     ['/c/id/services/logs', 'services.html#change-a-service'],

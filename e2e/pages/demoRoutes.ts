@@ -23,7 +23,7 @@ export const demoRoutes = [
   'apps/+new',
   'storage',
   'storage/+new',
-  'storage/+backups',
+  'backups',
   'storage/+shares',
   'secrets',
   'secrets/config/monitoring_prometheus-yml',

@@ -80,7 +80,7 @@ for (const { colorScheme, ...size } of windows) {
     await page.getByRole('textbox', { name: 'Export' }).fill('/srv/site')
     await expect(screen.region('Test the share')).toBeVisible()
     await scan('new volume')
-    await screen.goTo('storage/+backups')
+    await screen.goTo('backups')
     await expect(screen.table('Backups').rows.first()).toBeVisible()
     await screen.main.getByText('Advanced', { exact: true }).click()
     await scan('backups')

@@ -18,9 +18,9 @@ const routes = [
   'nodes/demo-node5',
   'secrets/secret/auth_db-password',
   'storage/auth_db-data',
-  'storage/+backups?open=advanced',
+  'backups?open=advanced',
 ]
-const dialogRoutes = ['storage/+backups?open=setup', 'nodes?add=command']
+const dialogRoutes = ['backups?open=setup', 'nodes?add=command']
 
 async function waitForPreview(dialog: Locator): Promise<void> {
   await expect(dialog).toBeVisible()
@@ -158,8 +158,8 @@ test('the ten most common dialogs have a median of at most 50 words', async ({ d
     await demo.button('Rotate…').click()
     await dialog.root.getByText('Random').click()
   })
-  await count('Back up all', 'storage/+backups', () => demo.button('Back up all…').click())
-  await count('Backup schedule', 'storage/+backups', async () => {
+  await count('Back up all', 'backups', () => demo.button('Back up all…').click())
+  await count('Backup schedule', 'backups', async () => {
     await demo.button('Back up all…').click()
     await dialog.schedule()
   })

@@ -105,7 +105,7 @@ test(
       'services',
       'stacks/shop',
       'storage',
-      'storage/+backups',
+      'backups',
       'automation',
       'cluster',
       'alerts',

@@ -11,7 +11,7 @@ const lists = [
   'stacks/shop',
   'apps',
   'storage',
-  'storage/+backups',
+  'backups',
   'secrets',
   'networks',
   'images',

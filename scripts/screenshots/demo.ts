@@ -104,7 +104,7 @@ const screenshots: readonly Screenshot[] = [
     act: (page) => page.getByRole('switch', { name: 'Autolock' }).press('Space'),
   },
   { name: 'swarm-settings', path: 'cluster', act: press('Edit the settings…') },
-  { name: 'back-up', path: 'storage/+backups?open=advanced', act: press('Back up Raft state…') },
+  { name: 'back-up', path: 'backups?open=advanced', act: press('Back up Raft state…') },
   { name: 'leave', path: 'cluster', act: press('Leave swarm…') },
   { name: 'palette', path: 'overview', act: (page) => page.keyboard.press('Control+K') },
   { name: 'not-found', path: 'services/nothing' },

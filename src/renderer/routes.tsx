@@ -109,7 +109,7 @@ export const clusterRoutes: RouteObject[] = [
     lazy: async () => ({ Component: (await import('./features/storage/SharesPage.tsx')).SharesPage }),
   },
   {
-    path: 'storage/+backups',
+    path: 'backups',
     lazy: async () => ({ Component: (await import('./features/backupsPage/BackupsPage.tsx')).BackupsPage }),
   },
   {
@@ -141,7 +141,7 @@ export const clusterRoutes: RouteObject[] = [
     lazy: async () => ({ Component: (await import('./features/images/ImagesPage.tsx')).ImagesPage }),
   },
   {
-    path: 'alerts',
+    path: 'automation/alerts',
     lazy: async () => ({ Component: (await import('./features/alerts/AlertsPage.tsx')).AlertsPage }),
   },
   {

@@ -37,7 +37,7 @@ test(
     await machines.exec('node1', 'install', '-d', '-o', 'ops', '/home/ops/vault')
     trustHosts(swarmdeck, machines, 'node1')
     const saved = await swarmdeck.save({ name: 'lab', endpoint: machines.ssh('node1', 'admin') })
-    const screen = await new Cluster(swarmdeck, saved).open('storage/%2Bbackups')
+    const screen = await new Cluster(swarmdeck, saved).open('backups')
     const { page, dialog } = screen
     const form = new AddressDialog(dialog)
     const button = (name: string) => page.getByRole('button', { name, exact: true })

@@ -134,7 +134,7 @@ test(
 
     await test.step('create a backup rule', async () => {
       const form = new AddressDialog(screen.dialog)
-      await screen.goTo('storage/%2Bbackups')
+      await screen.goTo('backups')
       await button('Set up backups…').click()
       await screen.dialog.getByText('SSH host', { exact: true }).click()
       await form.ssh(login('node1', 'ops'))
@@ -190,7 +190,7 @@ test(
         await expect(header()).toContainText('Connected · node3 is unreachable', SLOW)
         await expect(button('Alerts: none')).toBeHidden()
         await expect(screen.page.getByRole('link', { name: 'lab: No problems' })).toBeHidden()
-        for (const route of ['overview', 'automation', 'storage/%2Bbackups', 'alerts']) {
+        for (const route of ['overview', 'automation', 'backups', 'alerts']) {
           await screen.goTo(route)
           await expect(screen.main).toContainText(/node3 is unreachable/)
           await expect(screen.main).not.toContainText(

@@ -37,7 +37,7 @@ test(
       await inVolume(`mkdir -p photos/2026 invoices; echo hello >notes.txt; ln -s notes.txt latest
     head -c 5M /dev/urandom | tee 'photos/2026/my cat.jpg' | sha256sum`)
 
-    const screen = await cluster.open('storage/+backups')
+    const screen = await cluster.open('backups')
     const { page } = screen
     const dialog = new ActionDialog(page)
     await screen.button('Set up backups…').click()

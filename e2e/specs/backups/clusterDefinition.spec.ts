@@ -3,7 +3,7 @@ import { expect, test } from '../../fixtures/cluster.ts'
 
 test('testing a backup reports whether it is complete and what is missing', async ({ demo }) => {
   const { dialog, page } = demo
-  await demo.goTo('storage/+backups')
+  await demo.goTo('backups')
   await demo.main.getByText('Advanced', { exact: true }).click()
   const definitions = demo.main.getByRole('table', { name: 'Cluster definitions' })
   await expect(definitions).toContainText('Without secret values', { timeout: 60_000 })

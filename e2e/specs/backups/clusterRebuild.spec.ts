@@ -43,7 +43,7 @@ test(
     const checksum = await readChecksum('node2')
 
     await test.step('back up everything', async () => {
-      const screen = await cluster.open('storage/+backups')
+      const screen = await cluster.open('backups')
       const dialog = new ActionDialog(screen.page)
       await screen.button('Back up all…').click()
       await enterS3Destination(dialog, s3)

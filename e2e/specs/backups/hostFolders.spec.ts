@@ -26,7 +26,7 @@ test(
     await docker.run('library', 'registry.lab:5000/web:1.0', ...flags.split(' '))
     await waitUntilRunning(docker, 'library')
 
-    const screen = await cluster.open('storage/+backups')
+    const screen = await cluster.open('backups')
     const dialog = new ActionDialog(screen.page)
     const row = screen.main.getByRole('row', { name: /\/srv\/library/ })
     await expect(row).toContainText('No backup', slow)

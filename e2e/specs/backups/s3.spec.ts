@@ -29,7 +29,7 @@ test(
     const original = await checksums('uploads')
     expect(original).toContain('./photos/large')
 
-    const screen = await cluster.open('storage/+backups')
+    const screen = await cluster.open('backups')
     const dialog = new ActionDialog(screen.page)
     await screen.button('Back up uploads').click()
     await enterS3Destination(dialog, s3)

@@ -24,7 +24,7 @@ test('the page shows backups that need attention, and what to do about them', as
     '--constraint',
     'node.hostname==node1',
   )
-  const screen = await cluster.open('storage/+backups')
+  const screen = await cluster.open('backups')
   const dialog = new ActionDialog(screen.page)
   await expect(screen.region('Mounts that cannot be backed up')).toContainText('/srv/docs')
 
@@ -57,7 +57,7 @@ test('the page shows backups that need attention, and what to do about them', as
   addOlder('2026-01-01', { bytes: 50_000_000 })
   addOlder('2026-01-02', { swarmId: 'another' })
   await screen.goTo('overview')
-  await screen.goTo('storage/+backups?restore=shop_db')
+  await screen.goTo('backups?restore=shop_db')
   await expect(dialog.root).toContainText('Restore shop_db')
   await screen.page.keyboard.press('Escape')
   await expect(screen.main.getByRole('row', { name: /Size dropped shop_db/ })).toBeVisible()

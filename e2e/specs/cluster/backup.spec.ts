@@ -37,7 +37,7 @@ test(
     const id = await swarmdeck.save({ name: 'prod', endpoint: machines.ssh('node1') })
     const spare = await swarmdeck.save({ name: 'spare', endpoint: machines.ssh('node4') })
 
-    const screen = await new Cluster(swarmdeck, id).open('storage/+backups?open=advanced')
+    const screen = await new Cluster(swarmdeck, id).open('backups?open=advanced')
     const page = new ClusterPage(screen)
     await screen.main.getByRole('button', { name: 'Back up Raft state…' }).click()
     await expect(page.dialog.consequences.first()).toBeVisible(longTimeout)

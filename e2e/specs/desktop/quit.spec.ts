@@ -56,7 +56,7 @@ for (const { title, tag, usesSignal } of [
     mkdirSync(folder)
     const { stalled } = await stallDownloads(socketOf(swarm), socket)
     const id = await swarmdeck.save({ name: 'prod', endpoint: { kind: 'local', socket } })
-    const screen = await new Cluster(swarmdeck, id).open('storage/+backups')
+    const screen = await new Cluster(swarmdeck, id).open('backups')
     const app = await desktop.launch()
     const native = await NativeUi.attach(app)
     // Electron assigns power save blocker IDs starting at 0, so the app's first blocker has ID 0.

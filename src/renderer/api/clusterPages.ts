@@ -2,7 +2,7 @@
 // tokens all read this table.
 import {
   IconApps,
-  IconBell,
+  IconArchive,
   IconBox,
   IconClockPlay,
   IconDatabase,
@@ -14,7 +14,6 @@ import {
   IconPhoto,
   IconServer2,
   IconStack2,
-  IconTopologyStar3,
   type TablerIcon,
 } from '@tabler/icons-react'
 import { matchPath } from 'react-router'
@@ -30,6 +29,8 @@ export interface ClusterPage {
   readonly manualByTab?: Readonly<Record<string, string>>
   /** Lists the page in the sidebar. */
   readonly icon?: TablerIcon
+  /** The path of the sidebar page that contains this page, if `path` does not start with it. */
+  readonly parent?: string
   /** Adds a gap above the page in the sidebar. */
   readonly startsGroup?: true
   /** Lists the page in the command palette, with these synonyms, the most common first. */
@@ -58,24 +59,34 @@ export const clusterPages: readonly ClusterPage[] = [
     path: 'topology',
     title: 'Topology',
     manual: 'clusters#topology',
-    icon: IconTopologyStar3,
+    parent: 'overview',
     keywords: 'map graph diagram visualizer',
   },
+  { path: 'stacks', title: 'Stacks', manual: 'stacks', icon: IconStack2, keywords: 'projects', ...scoped },
   {
-    path: 'nodes',
-    title: 'Nodes',
-    manual: 'nodes',
-    icon: IconServer2,
-    startsGroup: true,
-    keywords: 'servers machines hosts workers',
+    path: 'stacks/+new',
+    title: 'New stack',
+    manual: 'stacks',
+    keywords: 'create add deploy docker compose file yaml import',
+    ...form,
+    ...scoped,
   },
   {
-    path: 'nodes/network-test',
-    title: 'Network test',
-    manual: 'clusters#network-test',
-    keywords: 'overlay connectivity ping packets open blocked ports firewall mtu',
+    path: 'stacks/+templates',
+    title: 'Templates',
+    manual: 'stacks#templates',
+    keywords: 'catalog marketplace store install',
+    ...scoped,
   },
-  { path: 'nodes/:node', title: ':name', manual: 'nodes#manage-nodes', manualByTab: monitoringTabs },
+  { path: 'stacks/:stack/edit', title: 'Edit :name', manual: 'stacks#change-a-stack', ...scoped },
+  { path: 'stacks/:stack/history/:revision', title: ':name', manual: 'stacks#roll-back-a-stack', ...scoped },
+  {
+    path: 'stacks/:stack/:tab?',
+    title: ':name',
+    manual: 'stacks#change-a-stack',
+    manualByTab: { ...monitoringTabs, history: 'stacks#roll-back-a-stack' },
+    ...scoped,
+  },
   {
     path: 'services',
     title: 'Services',
@@ -106,32 +117,7 @@ export const clusterPages: readonly ClusterPage[] = [
     manualByTab: { ...monitoringTabs, history: 'monitoring#activity', database: 'databases' },
     ...scoped,
   },
-  { path: 'logs', title: 'Logs', manual: 'monitoring#logs', ...scoped },
-  { path: 'stacks', title: 'Stacks', manual: 'stacks', icon: IconStack2, keywords: 'projects', ...scoped },
-  {
-    path: 'stacks/+new',
-    title: 'New stack',
-    manual: 'stacks',
-    keywords: 'create add deploy docker compose file yaml import',
-    ...form,
-    ...scoped,
-  },
-  {
-    path: 'stacks/+templates',
-    title: 'Templates',
-    manual: 'stacks#templates',
-    keywords: 'catalog marketplace store install',
-    ...scoped,
-  },
-  { path: 'stacks/:stack/edit', title: 'Edit :name', manual: 'stacks#change-a-stack', ...scoped },
-  { path: 'stacks/:stack/history/:revision', title: ':name', manual: 'stacks#roll-back-a-stack', ...scoped },
-  {
-    path: 'stacks/:stack/:tab?',
-    title: ':name',
-    manual: 'stacks#change-a-stack',
-    manualByTab: { ...monitoringTabs, history: 'stacks#roll-back-a-stack' },
-    ...scoped,
-  },
+  { path: 'logs', title: 'Logs', parent: 'services', manual: 'monitoring#logs', ...scoped },
   { path: 'apps', title: 'Apps', manual: 'apps', icon: IconApps, keywords: 'applications builds' },
   {
     path: 'apps/+new',
@@ -147,10 +133,25 @@ export const clusterPages: readonly ClusterPage[] = [
     manualByTab: monitoringTabs,
   },
   {
+    path: 'nodes',
+    title: 'Nodes',
+    manual: 'nodes',
+    icon: IconServer2,
+    keywords: 'servers machines hosts workers',
+  },
+  {
+    path: 'nodes/network-test',
+    title: 'Network test',
+    manual: 'clusters#network-test',
+    keywords: 'overlay connectivity ping packets open blocked ports firewall mtu',
+  },
+  { path: 'nodes/:node', title: ':name', manual: 'nodes#manage-nodes', manualByTab: monitoringTabs },
+  {
     path: 'storage',
     title: 'Storage',
     manual: 'storage',
     icon: IconDatabase,
+    startsGroup: true,
     keywords: 'volumes data',
     ...scoped,
   },
@@ -162,18 +163,28 @@ export const clusterPages: readonly ClusterPage[] = [
     ...form,
   },
   {
-    path: 'storage/+backups',
-    title: 'Backups',
-    manual: 'backups',
-    keywords: 'restore snapshots retention test verify delete',
-  },
-  {
     path: 'storage/+shares',
     title: 'Shares',
     manual: 'storage#nfs-and-cifs-shares',
     keywords: 'nfs cifs smb samba nas',
   },
   { path: 'storage/:volume', title: ':name', manual: 'storage', ...scoped },
+  {
+    path: 'backups',
+    title: 'Backups',
+    manual: 'backups',
+    icon: IconArchive,
+    keywords: 'restore snapshots retention test verify delete',
+  },
+  {
+    path: 'networks',
+    title: 'Networks',
+    manual: 'clusters#networks',
+    icon: IconNetwork,
+    keywords: 'overlay subnets ingress',
+    ...scoped,
+  },
+  { path: 'networks/:network', title: ':name', manual: 'clusters#networks', ...scoped },
   {
     path: 'secrets',
     title: 'Secrets & configs',
@@ -185,15 +196,6 @@ export const clusterPages: readonly ClusterPage[] = [
   { path: 'secrets/secret/:name', title: ':name', manual: 'services#secrets-and-configs', ...scoped },
   { path: 'secrets/config/:name', title: ':name', manual: 'services#secrets-and-configs', ...scoped },
   {
-    path: 'networks',
-    title: 'Networks',
-    manual: 'clusters#networks',
-    icon: IconNetwork,
-    keywords: 'overlay subnets ingress',
-    ...scoped,
-  },
-  { path: 'networks/:network', title: ':name', manual: 'clusters#networks', ...scoped },
-  {
     path: 'images',
     title: 'Images',
     manual: 'images',
@@ -201,28 +203,27 @@ export const clusterPages: readonly ClusterPage[] = [
     keywords: 'tags outdated remove delete',
   },
   {
-    path: 'activity',
-    title: 'Activity',
-    manual: 'monitoring#activity',
-    icon: IconHistory,
-    startsGroup: true,
-    keywords: 'events audit history timeline changes',
-    ...scoped,
-  },
-  {
-    path: 'alerts',
-    title: 'Alerts',
-    manual: 'alerts',
-    icon: IconBell,
-    keywords: 'alarms warnings monitoring',
-    ...scoped,
-  },
-  {
     path: 'automation',
     title: 'Automation',
     manual: 'automation',
     icon: IconClockPlay,
+    startsGroup: true,
     keywords: 'rules schedules cron jobs autoscale autoscaling',
+    ...scoped,
+  },
+  {
+    path: 'automation/alerts',
+    title: 'Alerts',
+    manual: 'alerts',
+    keywords: 'alarms warnings monitoring',
+    ...scoped,
+  },
+  {
+    path: 'activity',
+    title: 'Activity',
+    manual: 'monitoring#activity',
+    icon: IconHistory,
+    keywords: 'events audit history timeline changes',
     ...scoped,
   },
   {
@@ -245,8 +246,10 @@ export const getPageUrl = (connectionId: string, { path }: ClusterPage): string 
   `/c/${[connectionId, ...path.split('/')].map(encodeURIComponent).join('/')}`
 
 /** Returns the sidebar page that contains `page`, or undefined if no sidebar page does. */
-export const findParentPage = ({ path }: ClusterPage): ClusterPage | undefined =>
-  clusterPages.find((each) => each.icon !== undefined && path.startsWith(`${each.path}/`))
+export const findParentPage = ({ path, parent }: ClusterPage): ClusterPage | undefined =>
+  clusterPages.find(
+    (each) => each.icon !== undefined && (each.path === parent || path.startsWith(`${each.path}/`)),
+  )
 
 /** Returns the page that a URL opens, the value of its first parameter, and its tab. */
 export function matchClusterPage(

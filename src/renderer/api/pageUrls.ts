@@ -7,6 +7,7 @@ export const address = {
   setup: (setupId: string, page?: 'machines' | 'check') =>
     `/setup/${encodeURIComponent(setupId)}${page === undefined ? '' : `/${page}`}`,
   overview: (connectionId: string) => clusterPath(connectionId, 'overview'),
+  deploy: (connectionId: string) => clusterPath(connectionId, 'deploy'),
   topology: (connectionId: string) => clusterPath(connectionId, 'topology'),
   nodes: (connectionId: string) => clusterPath(connectionId, 'nodes'),
   /** Opens the Add a node dialog. `command` skips the choice between SSH and a join command. */
@@ -78,10 +79,10 @@ export const address = {
   /** Volume names cannot start with a plus sign, so `+new` never collides with a volume's URL. */
   newVolume: (connectionId: string) => clusterPath(connectionId, 'storage', '+new'),
   shares: (connectionId: string) => clusterPath(connectionId, 'storage', '+shares'),
-  backups: (connectionId: string) => clusterPath(connectionId, 'storage', '+backups'),
+  backups: (connectionId: string) => clusterPath(connectionId, 'backups'),
   /** The Backups page with a dialog or its Advanced section open. */
   openOnBackups: (connectionId: string, open: 'setup' | 'backUpAll' | 'destinations' | 'advanced') =>
-    `${clusterPath(connectionId, 'storage', '+backups')}?open=${open}`,
+    `${clusterPath(connectionId, 'backups')}?open=${open}`,
   volume: (connectionId: string, volume: string) => clusterPath(connectionId, 'storage', volume),
   /** Secrets and configs. */
   secrets: (connectionId: string) => clusterPath(connectionId, 'secrets'),
@@ -94,7 +95,8 @@ export const address = {
   /** The activity page, filtered by object name and focused on one event. */
   activityAt: (connectionId: string, name: string, at: number) =>
     `${clusterPath(connectionId, 'activity')}?${new URLSearchParams({ filter: name, at: String(at) }).toString()}`,
-  alerts: (connectionId: string) => clusterPath(connectionId, 'alerts'),
+  /** Alert rules, channels and history. Open alerts are on Overview. */
+  alerts: (connectionId: string) => clusterPath(connectionId, 'automation', 'alerts'),
   automation: (connectionId: string) => clusterPath(connectionId, 'automation'),
   rule: (connectionId: string, id: string) =>
     `${clusterPath(connectionId, 'automation')}?rule=${encodeURIComponent(id)}`,

@@ -228,7 +228,7 @@ function dataFindings(
             `Data on ${host} has no backup.`,
             `${formatList(unprotected, 6)}. If the node’s disk fails, this data will be lost.`,
             {
-              remedies: ['Back up the data under Storage ▸ Backups.'],
+              remedies: ['Back up the data on the Backups page.'],
             },
           ),
         ]),

@@ -2,7 +2,8 @@
 // why.
 import { Button } from '@mantine/core'
 import { useContext } from 'react'
-import { Link, Outlet, useLocation } from 'react-router'
+import { Link, Navigate, Outlet, useLocation } from 'react-router'
+import { findMovedUrl } from '../../api/movedPages.ts'
 import { address } from '../../api/pageUrls.ts'
 import { ClusterContext, useConnections, useLiveValue, useTransportStatus } from '../../api/clusterHooks.ts'
 import type { ClusterStore } from '../../api/clusterStore.ts'
@@ -20,6 +21,9 @@ import classes from './Frame.module.css'
 export function ClusterPages() {
   const store = useContext(ClusterContext)
   const { list } = useConnections()
+  const { pathname, search } = useLocation()
+  const movedUrl = findMovedUrl(pathname + search)
+  if (movedUrl !== null) return <Navigate to={movedUrl} replace />
   if (store !== null) return <Pages store={store} />
   if (list !== null) return <ConnectionMissing />
   return (

@@ -1,15 +1,20 @@
 // Navigation for the current cluster, with an object count and the worst status next to each page.
-import { Tooltip } from '@mantine/core'
-import { shallowEqual, useMediaQuery } from '@mantine/hooks'
+import { shallowEqual } from '@mantine/hooks'
 import type { TablerIcon } from '@tabler/icons-react'
-import { NavLink } from 'react-router'
-import { clusterPages, getPageUrl, type ClusterPage } from '../../api/clusterPages.ts'
+import { memo } from 'react'
+import { Link, useLocation } from 'react-router'
+import {
+  clusterPages,
+  findParentPage,
+  getPageUrl,
+  matchClusterPage,
+  type ClusterPage,
+} from '../../api/clusterPages.ts'
 import { useClusterSelect, useConnectionId, type ClusterSnapshot } from '../../api/clusterHooks.ts'
 import { formatCount } from '../../ui/format.ts'
 import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import {
   summarizeApps,
-  summarizeNetworks,
   summarizeNodes,
   summarizeServices,
   summarizeStacks,
@@ -24,7 +29,6 @@ const summarizers: Readonly<Record<string, (state: ClusterSnapshot) => SidebarSu
   services: summarizeServices,
   stacks: summarizeStacks,
   apps: summarizeApps,
-  networks: summarizeNetworks,
 }
 
 const emptySummary = (): SidebarSummary => ({ count: 0, worst: null, word: null })
@@ -32,7 +36,8 @@ const emptySummary = (): SidebarSummary => ({ count: 0, worst: null, word: null 
 export function Sidebar() {
   const isLive = useClusterSelect((state) => state.live)
   const connection = useClusterSelect((state) => state.connection)
-  const isNarrow = useMediaQuery('(max-width: 1119px)', false, { getInitialValueInEffect: false })
+  const openPage = matchClusterPage(useLocation().pathname)?.page
+  const current = openPage && (findParentPage(openPage) ?? openPage)
   const allowed = clusterPages.filter((page) => canOpenPage(connection, getPageUrl(connection.id, page)))
   return (
     <nav className={classes.sidebar} aria-label="Cluster pages" data-stale={!isLive || undefined}>
@@ -41,7 +46,7 @@ export function Sidebar() {
           (page) =>
             page.icon !== undefined && (
               <li key={page.path} data-apart={page.startsGroup}>
-                <NavItemLink page={page} icon={page.icon} isNarrow={isNarrow} />
+                <NavItemLink page={page} icon={page.icon} isCurrent={page === current} />
               </li>
             ),
         )}
@@ -53,16 +58,20 @@ export function Sidebar() {
 interface NavItemLinkProps {
   readonly page: ClusterPage
   readonly icon: TablerIcon
-  readonly isNarrow: boolean
+  readonly isCurrent: boolean
 }
 
-function NavItemLink({ page, icon: Icon, isNarrow }: NavItemLinkProps) {
+const NavItemLink = memo(function NavItemLink({ page, icon: Icon, isCurrent }: NavItemLinkProps) {
   const summarize = summarizers[page.path]
   const connectionId = useConnectionId()
   const { count, worst, word } = useClusterSelect(summarize ?? emptySummary, shallowEqual)
   const isKnown = useClusterSelect((state) => state.synced && state.problem === null)
-  const link = (
-    <NavLink to={getPageUrl(connectionId, page)} className={classes.item ?? ''}>
+  return (
+    <Link
+      to={getPageUrl(connectionId, page)}
+      className={classes.item}
+      aria-current={isCurrent ? 'page' : undefined}
+    >
       <Icon size={16} stroke={1.6} aria-hidden />
       <span className={classes.name}>{page.title}</span>
       {isKnown && worst !== null && (
@@ -71,14 +80,6 @@ function NavItemLink({ page, icon: Icon, isNarrow }: NavItemLinkProps) {
         </span>
       )}
       {isKnown && summarize !== undefined && <span className={classes.count}>{formatCount(count)}</span>}
-    </NavLink>
+    </Link>
   )
-  // A wide sidebar needs no tooltip. Omit the Tooltip component, because it is slow to render even if
-  // disabled.
-  if (!isNarrow) return link
-  return (
-    <Tooltip label={page.title} position="right">
-      {link}
-    </Tooltip>
-  )
-}
+})

@@ -24,8 +24,6 @@ export const summarizeServices = ({ services }: ClusterObjects): SidebarSummary 
   cachedServiceSummary(services)
 export const summarizeStacks = ({ services }: ClusterObjects): SidebarSummary => cachedStackSummary(services)
 export const summarizeApps = ({ services }: ClusterObjects): SidebarSummary => cachedAppSummary(services)
-export const summarizeNetworks = ({ networks }: ClusterObjects): SidebarSummary =>
-  toSummary(networks.length, [])
 
 const cachedNodeSummary = memoize(
   (

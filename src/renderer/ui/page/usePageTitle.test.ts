@@ -6,7 +6,7 @@ const titleOf = (path: string) => clusterPageTitle(path, (id) => (id === 'n1' ? 
 
 it.each([
   [address.newStack('c1'), 'New stack · Stacks'],
-  [address.backups('c1'), 'Backups · Storage'],
+  [address.topology('c1'), 'Topology · Overview'],
   [address.node('c1', 'n1'), 'node1 · Nodes'],
   [address.networkTest('c1'), 'Network test · Nodes'],
   [address.service('c1', 'n1', 'logs'), 'n1 · Services'],

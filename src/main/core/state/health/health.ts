@@ -143,7 +143,7 @@ function checkBackups({ backups, services }: ClusterState): Finding[] {
       kind: 'notBackedUp',
       text: `there is no data backup for ${subject}`,
       remedy:
-        'Back up the data under Storage ▸ Backups. To exclude the service from this check, add the label “swarmdeck.backup=false”.',
+        'Back up the data on the Backups page. To exclude the service from this check, add the label “swarmdeck.backup=false”.',
     }),
   ]
 }

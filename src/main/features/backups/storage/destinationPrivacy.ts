@@ -33,7 +33,7 @@ function maskLocation(storage: BackupLocation): BackupLocation {
 
 export function maskError(error: AppError, { name, place: storage }: BackupDestination): AppError {
   if (storage.kind === 'folder' || error.code === 'cancelled') return error
-  const seeDetails = 'An admin can see the details under Storage ▸ Backups ▸ Destinations, or in the log.'
+  const seeDetails = 'An admin can see the details under Backups ▸ Destinations, or in the log.'
   // Replace the whole message, because an SSH error can name any IP address, jump host or key file.
   if (!error.code.startsWith('backup.')) {
     // Callers take `host.commandFailed` to mean that the backup is damaged. This error comes from the
