@@ -16,6 +16,7 @@ import { LoadingRows } from '../../../ui/page/LoadingRows.tsx'
 import { StatusLabel } from '../../../ui/status/StatusLabel.tsx'
 import { useActionDialog } from '../../actions/useActionDialog.tsx'
 import { ConnectMissingNodesButton } from '../../nodeConnections/ConnectNodesButton.tsx'
+import { GoneAddressWarning } from './JoinAddressWarnings.tsx'
 import { JoinCommand } from './JoinCommand.tsx'
 import dialog from '../../../ui/form/DialogForm.module.css'
 import classes from './AddNode.module.css'
@@ -54,12 +55,7 @@ export function JoinInstructions({ role, allowedAddress, onBack, onClose, childr
         <ErrorNotice error={error} title="The join token could not be read." onRetry={retry} />
       )}
       {details === null && error === null && <LoadingRows label="Loading the join token" rows={2} />}
-      {details?.goneAddress && (
-        <StatusLabel status="bad" wrap>
-          Nodes cannot join through the old address {details.goneAddress.old}. Update the address of{' '}
-          {details.goneAddress.name} on the Cluster page first.
-        </StatusLabel>
-      )}
+      <GoneAddressWarning details={details} />
       {details !== null && !details.goneAddress && (
         <ol className={classes.steps}>
           <li>

@@ -20,6 +20,7 @@ import { StatusLabel } from '../../../ui/status/StatusLabel.tsx'
 import { useDisabledReason } from '../../actions/useDisabledReason.ts'
 import { validateAction } from '../../actions/validateAction.ts'
 import { ConnectNodesButton } from '../../nodeConnections/ConnectNodesButton.tsx'
+import { OldAddressWarning } from './JoinAddressWarnings.tsx'
 import { JoinInstructions } from './JoinInstructions.tsx'
 import { describeExtraManager } from './managerAdvice.ts'
 import dialog from '../../../ui/form/DialogForm.module.css'
@@ -151,7 +152,7 @@ function RoleField({
   readonly onChange: (role: JoinRole) => void
 }) {
   const managers = useClusterSelect(({ nodes }) => nodes.filter(({ manager }) => manager !== null).length)
-  const oldAddress = useSwarmDetails(useConnectionId()).details?.oldAddress ?? null
+  const { details } = useSwarmDetails(useConnectionId())
   return (
     <>
       <Group gap="sm" wrap="nowrap">
@@ -169,12 +170,7 @@ function RoleField({
           {role === 'worker' ? 'Runs tasks.' : `Also controls the swarm. ${describeExtraManager(managers)}`}
         </span>
       </Group>
-      {role === 'manager' && oldAddress !== null && (
-        <AttentionNotice tone="warn" title="Do not add a manager yet">
-          It could not reach {oldAddress.name}, and the swarm would lose quorum. First update that node’s
-          address on the Cluster page.
-        </AttentionNotice>
-      )}
+      {role === 'manager' && <OldAddressWarning details={details} />}
     </>
   )
 }

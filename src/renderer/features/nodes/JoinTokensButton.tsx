@@ -1,0 +1,29 @@
+import { Button } from '@mantine/core'
+import { useDisclosure } from '@mantine/hooks'
+import { lazy, Suspense } from 'react'
+import { DisabledReason } from '../../ui/DisabledReason.tsx'
+import { useDisabledReason } from '../actions/useDisabledReason.ts'
+
+const JoinTokensDialog = lazy(async () => ({
+  default: (await import('./addNode/JoinTokensDialog.tsx')).JoinTokensDialog,
+}))
+
+export function JoinTokensButton({
+  size,
+  variant = 'default',
+}: {
+  readonly size?: 'xs'
+  readonly variant?: 'default' | 'subtle'
+}) {
+  const [isOpen, { open, close }] = useDisclosure(false)
+  return (
+    <>
+      <DisabledReason reason={useDisabledReason('admin')}>
+        <Button variant={variant} size={size ?? 'sm'} onClick={open}>
+          Join tokens
+        </Button>
+      </DisabledReason>
+      <Suspense>{isOpen && <JoinTokensDialog onClose={close} />}</Suspense>
+    </>
+  )
+}
