@@ -102,8 +102,11 @@ const steps: readonly Step[] = [
   { name: 'open nodes', before: navigateAway, act: (page) => openFromSidebar(page, 'Nodes'), watched: rows },
   {
     name: 'open the topology',
-    before: navigateAway,
-    act: (page) => openFromSidebar(page, 'Topology'),
+    before: async (page) => {
+      await openFromSidebar(page, 'Overview')
+      await page.getByRole('heading', { name: /^Nodes/ }).waitFor()
+    },
+    act: (page) => page.getByRole('link', { name: 'Topology' }).click(),
     watched: { selector: '[role=listbox][aria-label=Services]', attribute: 'aria-label' },
   },
   {

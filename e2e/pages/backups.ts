@@ -18,10 +18,9 @@ export async function setUpBackups(
   screen: Screen,
   { folder, passphrase, click = (target) => target.click(), timeout = 600_000 }: BackupSetup,
 ): Promise<void> {
-  const { page, main } = screen
+  const { page } = screen
   const dialog = new ActionDialog(page)
-  await click(page.getByRole('navigation', { name: 'Cluster pages' }).getByRole('link', { name: 'Storage' }))
-  await click(main.getByRole('navigation', { name: 'Storage pages' }).getByRole('link', { name: 'Backups' }))
+  await click(page.getByRole('navigation', { name: 'Cluster pages' }).getByRole('link', { name: 'Backups' }))
   await expect(screen.button('Set up backups…')).toBeVisible({ timeout })
   await click(screen.button('Set up backups…'))
   await dialog.field('Folder').fill(folder)

@@ -6,7 +6,6 @@ import { Table } from './table.ts'
 
 export type SidebarPage =
   | 'Overview'
-  | 'Topology'
   | 'Nodes'
   | 'Services'
   | 'Stacks'
@@ -91,6 +90,13 @@ export class Screen {
 
   button(name: string): Locator {
     return this.main.getByRole('button', { name, exact: true })
+  }
+
+  /** Chooses an item of the page header's menu, or of a row's menu. */
+  async chooseAction(item: string, row?: string): Promise<void> {
+    const name = row === undefined ? /^More actions for / : `Actions for ${row}`
+    await this.main.getByRole('button', { name, exact: true }).click()
+    await this.page.getByRole('menuitem', { name: item }).click()
   }
 
   /** A value in the summary row below the title, such as `Replicas`. */

@@ -13,7 +13,7 @@ export class ConnectionStatus {
     return this.page.getByRole('banner').first()
   }
 
-  /** The status in the header, such as `Connected 3 ms`. */
+  /** The status in the header, such as `Connected`. */
   get status(): Locator {
     return this.header.getByRole('status')
   }
@@ -34,7 +34,7 @@ export class ConnectionStatus {
   /** Waits until the cluster is connected and its state has loaded. */
   async expectConnected(): Promise<void> {
     await expect(this.status).toContainText('Connected', { timeout: 60_000 })
-    await expect(this.page.getByRole('region', { name: 'Nodes and their tasks' })).toBeVisible()
+    await expect(this.page.getByRole('region', { name: 'Nodes', exact: true })).toBeVisible()
   }
 
   async expectError(code: ErrorCode): Promise<void> {

@@ -47,7 +47,7 @@ for (const { colorScheme, ...size } of windows) {
     await scan('add by address')
     await page.keyboard.press('Escape')
     const screen = await new Welcome(page).openDemo()
-    await expect(screen.region('Nodes and their tasks')).toBeVisible()
+    await expect(screen.region('Nodes')).toBeVisible()
     await scan('overview')
     await screen.goTo('topology')
     await expect(screen.main.getByRole('option', { name: /^shop_api/ })).toBeVisible()
@@ -97,7 +97,7 @@ for (const { colorScheme, ...size } of windows) {
     await screen.goTo('secrets')
     await expect(screen.table('Secrets & configs').rows.first()).toBeVisible()
     await scan('secrets')
-    await screen.button('New secret').click()
+    await screen.button('New secret…').click()
     await expect(screen.dialog).toBeVisible()
     await scan('create secret')
     await page.keyboard.press('Escape')
@@ -113,19 +113,17 @@ for (const { colorScheme, ...size } of windows) {
     await screen.goTo('nodes')
     const nodes = screen.table('Nodes')
     await nodes.rows.nth(1).getByRole('checkbox').click()
-    await nodes.bulkAction('Drain').click()
+    await nodes.bulkAction('Drain…').click()
     await expect(screen.dialog.getByText('Details', { exact: true })).toBeVisible()
     await scan('drain')
     await page.keyboard.press('Escape')
     await expect(screen.dialog).toBeHidden()
     await nodes.rows.first().getByRole('link').first().click()
-    await expect(screen.tab('Labels')).toBeVisible()
+    await expect(screen.tab('Details')).toBeVisible()
     await scan('node')
-    await screen.tab('Labels').click()
-    await scan('node labels')
-    await screen.tab('Machine').click()
+    await screen.tab('Details').click()
     await expect(screen.region('Connection to this node')).toBeVisible()
-    await scan('node machine')
+    await scan('node details')
     await screen.button('Set custom route…').click()
     await expect(screen.dialog.getByRole('button', { name: 'Test and save' })).toBeVisible()
     await scan('custom node connection')
@@ -175,11 +173,11 @@ for (const { colorScheme, ...size } of windows) {
     await services.rows.first().getByRole('checkbox').click()
     await scan('services, one selected')
     await services.rows.first().getByRole('link').first().click()
-    await expect(screen.button('Scale')).toBeVisible()
+    await expect(screen.button('Scale…')).toBeVisible()
     await scan('service')
     for (const [button, field] of [
-      ['Scale', 'Replicas'],
-      ['Change image', 'Image'],
+      ['Scale…', 'Replicas'],
+      ['Change image…', 'Image'],
     ] as const) {
       if (await screen.button(button).isDisabled()) continue
       await screen.button(button).click()
@@ -193,7 +191,7 @@ for (const { colorScheme, ...size } of windows) {
       await expect(screen.main.getByRole('tabpanel', { name: tab })).not.toBeEmpty()
       await scan(`service, ${tab}`)
     }
-    await screen.button('Restart').click()
+    await screen.button('Restart…').click()
     await screen.dialog.getByRole('button', { name: /^Restart / }).click()
     await expect(screen.dialog).toBeHidden()
     await screen.operations.expand()

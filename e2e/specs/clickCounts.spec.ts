@@ -109,7 +109,7 @@ test('everyday tasks stay within their click limits', { tag: '@core' }, async ({
   await task('roll back', 4, async (mouse) => {
     await mouse.click(sidebarLink('Services'))
     await mouse.click(row('Services', 'shop_web'))
-    await mouse.click(button('Roll back'))
+    await mouse.click(button('Roll back…'))
     await mouse.click(button('Roll shop_web back', dialog))
     await expect(tray).toContainText('Rolling back shop_web')
   })

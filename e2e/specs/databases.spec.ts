@@ -34,7 +34,7 @@ test(
     await expect(panel).toContainText('shop-web-postgres has no backup rule')
     await expect(screen.main.getByRole('region', { name: 'Settings' })).toContainText('DATABASE_URL••••••')
     await panel.getByRole('link', { name: 'shop-web-postgres' }).click()
-    await screen.button('Change image').click()
+    await screen.button('Change image…').click()
     await dialog.getByRole('textbox', { name: 'Image' }).fill('postgres:18.1')
     await dialog.getByRole('button', { name: 'Upgrade…' }).click()
     await expect(page.getByRole('dialog', { name: /shop-web-postgres.*PostgreSQL 18/ })).toContainText(

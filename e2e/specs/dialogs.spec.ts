@@ -141,14 +141,14 @@ test('the ten most common dialogs have a median of at most 50 words', async ({ d
   }
   await page.setViewportSize({ width: 1024, height: 740 })
 
-  await count('Roll back', 'services/shop_web', () => demo.button('Roll back').click())
-  await count('Restart', 'services/auth_db', () => demo.button('Restart').click())
+  await count('Roll back', 'services/shop_web', () => demo.button('Roll back…').click())
+  await count('Restart', 'services/auth_db', () => demo.button('Restart…').click())
   await count('Scale', 'services/shop_api', async () => {
-    await demo.button('Scale').click()
+    await demo.button('Scale…').click()
     await dialog.field('Replicas').fill('5')
   })
   await count('Change image', 'services/auth_db', async () => {
-    await demo.button('Change image').click()
+    await demo.button('Change image…').click()
     await dialog.field('Image').fill('postgres:16.6-alpine')
     await expect(dialog.title).toContainText('16.6')
   })

@@ -86,7 +86,7 @@ test(
 
     await test.step('promote the worker', async () => {
       await screen.goTo('nodes/node2')
-      await screen.button('Promote').click()
+      await screen.button('Promote…').click()
       await dialog.confirm('Promote node2')
       await screen.operations.expectDone('Promoting node2')
       expect(await listNodes()).toMatch(twoManagers)

@@ -8,7 +8,7 @@ test('selecting a service shows its network and nodes', { tag: '@core' }, async 
   await docker.run('api', image, '--network', 'back', '--replicas', '3')
   await docker.run('db', image, '--network', 'back', '--constraint', 'node.hostname==node2')
   const screen = await cluster.open()
-  await screen.go('Topology')
+  await screen.goTo('topology')
   const item = (name: RegExp) => screen.main.getByRole('option', { name })
   await item(/^db, running, 1 task on 1 node$/).click()
   const selected = screen.region('Selected')

@@ -65,7 +65,7 @@ const screenshots: readonly Screenshot[] = [
   { name: 'task', path: 'services/shop_api/tasks/1/files' },
   { name: 'logs', path: 'services/shop_api/logs', act: searchLog, narrow: true },
   { name: 'service-settings', path: 'services/shop_web/settings' },
-  { name: 'service-spec', path: 'services/shop_web/spec' },
+  { name: 'service-spec', path: 'services/shop_web/settings?view=json' },
   { name: 'scale', path: 'services/shop_web', act: press('Scale') },
   { name: 'remove', path: 'services/shop_web', act: chooseFromMenu(/More/, /Remove/) },
   { name: 'edit-service', path: 'services/shop_web/edit', act: editSettings, narrow: true },
@@ -77,7 +77,7 @@ const screenshots: readonly Screenshot[] = [
   { name: 'stack-error', path: 'stacks/auth/edit', act: typeUnknownKey },
   { name: 'stack-plan', path: 'stacks/shop/edit', act: planUpdate, narrow: true },
   { name: 'stack-history', path: 'stacks/shop/history' },
-  { name: 'stack-remove', path: 'stacks/shop', act: press('Remove…') },
+  { name: 'stack-remove', path: 'stacks/shop', act: chooseFromMenu(/^More actions/, /^Remove/) },
   { name: 'apps', path: 'apps' },
   { name: 'app', path: 'apps/shop_web', narrow: true },
   { name: 'new-app', path: 'apps/+new' },
@@ -158,11 +158,11 @@ async function reset(page: Page, path: string): Promise<void> {
 async function seedActivity(screen: Screen): Promise<void> {
   const dialog = new ActionDialog(screen.page)
   await screen.goTo('services/shop_web')
-  await screen.button('Scale').click()
+  await screen.button('Scale…').click()
   await dialog.field('Replicas').fill('8')
   await dialog.confirm('Scale shop_web to 8')
   await screen.goTo('services/monitoring_grafana')
-  await screen.button('Change image').click()
+  await screen.button('Change image…').click()
   await dialog.field('Image').fill('grafana/grafana:11.4.0')
   await dialog.confirm('Update monitoring_grafana')
 }

@@ -24,7 +24,7 @@ async function cancelDialog(page: Page): Promise<void> {
 }
 
 /**
- * Captures the cluster's certificates and a node's Machine tab. These screenshots need a real swarm, because
+ * Captures the cluster's certificates and a node's Details tab. These screenshots need a real swarm, because
  * the demo has no data for them.
  */
 async function captureHostDetails(page: Page, clusterPath: string, camera: Camera): Promise<void> {
@@ -35,7 +35,7 @@ async function captureHostDetails(page: Page, clusterPath: string, camera: Camer
   await goTo(page, `${clusterPath}/nodes`)
   const nodes = page.getByRole('grid', { name: 'Nodes', exact: true })
   await nodes.getByRole('link', { name: 'node2', exact: true }).click()
-  await page.getByRole('tab', { name: 'Machine' }).click()
+  await page.getByRole('tab', { name: 'Details' }).click()
   await page
     .getByText(/^overlay/)
     .first()

@@ -45,12 +45,6 @@ export const clusterRoutes: RouteObject[] = [
     lazy: async () => ({ Component: (await import('./features/tasks/TaskPage.tsx')).TaskPage }),
   },
   {
-    path: 'services/:service/edit',
-    lazy: async () => ({
-      Component: (await import('./features/services/form/EditServicePage.tsx')).EditServicePage,
-    }),
-  },
-  {
     path: 'services/:service/:tab?',
     lazy: async () => ({ Component: (await import('./features/services/ServicePage.tsx')).ServicePage }),
   },
@@ -63,9 +57,9 @@ export const clusterRoutes: RouteObject[] = [
     lazy: async () => ({ Component: (await import('./features/stacks/StacksPage.tsx')).StacksPage }),
   },
   {
-    path: 'stacks/+templates',
+    path: 'deploy',
     lazy: async () => ({
-      Component: (await import('./features/stacks/templates/TemplatesPage.tsx')).TemplatesPage,
+      Component: (await import('./features/deploy/DeployPage.tsx')).DeployPage,
     }),
   },
   ...['stacks/+new', 'stacks/:stack/edit'].map((path) => ({

@@ -12,7 +12,7 @@ test(
     const screen = await cluster.open('services/web')
     await expect(screen.fact('Replicas')).toHaveText('2/2')
     const dialog = new ActionDialog(screen.page)
-    await screen.button('Restart').click()
+    await screen.button('Restart…').click()
     await dialog.confirm('Restart web')
     await expect(screen.operations.item('Restarting web')).toContainText('of 2')
     await screen.page.reload()
@@ -22,7 +22,7 @@ test(
     await expect(screen.operations.entry('Restarting web')).toContainText('Done', { timeout: 90_000 })
     await screen.operations.collapse()
 
-    await screen.button('Scale').click()
+    await screen.button('Scale…').click()
     await dialog.field('Replicas').fill('1')
     await dialog.confirm('Scale web to 1')
     await screen.operations.expectDone('Scaling web to 1')
@@ -46,7 +46,7 @@ test(
 test('reports a concurrent change before applying an action', async ({ cluster, docker }) => {
   await docker.run('web', web)
   const screen = await cluster.open('services/web')
-  await screen.button('Scale').click()
+  await screen.button('Scale…').click()
   const dialog = new ActionDialog(screen.page)
   await dialog.field('Replicas').fill('3')
   await expect(dialog.title).toHaveText(/web.*1.*3/)

@@ -45,7 +45,7 @@ test(
     await test.step('back up everything', async () => {
       const screen = await cluster.open('backups')
       const dialog = new ActionDialog(screen.page)
-      await screen.button('Back up all…').click()
+      await screen.goTo('backups?open=backUpAll')
       await enterS3Destination(dialog, s3)
       await dialog.root.getByRole('switch', { name: /^Encrypt backups/ }).press('Space')
       for (const label of ['Passphrase', 'Repeat the passphrase'])

@@ -17,7 +17,7 @@ test(
     await screen.main.getByRole('link', { name: 'Show backups' }).click()
     await expect(screen.main.getByRole('row', { name: /No backup shop_db/ })).toBeVisible()
     await expect(screen.region('Backup status')).toContainText('No backups yet')
-    await screen.button('Back up shop_db').click()
+    await screen.chooseAction('Back up…', 'shop_db')
 
     const dialog = screen.page.getByRole('dialog')
     await dialog.getByRole('textbox', { name: 'Name' }).fill('disk')

@@ -30,7 +30,7 @@ test(
     const dialog = new ActionDialog(screen.page)
     const row = screen.main.getByRole('row', { name: /\/srv\/library/ })
     await expect(row).toContainText('No backup', slow)
-    await screen.button('Back up all…').click()
+    await screen.goTo('backups?open=backUpAll')
     await dialog.field('Name').fill('disk')
     await dialog.field('Folder').fill(folder)
     await dialog.button('Add destination').click()

@@ -19,7 +19,7 @@ test('restores a removed stack from its page', async ({ demo }) => {
   await dialog.cancel.click()
 
   await demo.goTo('stacks/auth')
-  await demo.button('Remove…').click()
+  await demo.chooseAction('Remove…')
   await dialog.typedName.fill('auth')
   await dialog.root.getByRole('button', { name: /^Remove/ }).click()
   await demo.operations.expectDone('Removing')

@@ -31,7 +31,7 @@ test(
 
     const screen = await cluster.open('backups')
     const dialog = new ActionDialog(screen.page)
-    await screen.button('Back up uploads').click()
+    await screen.chooseAction('Back up…', 'uploads')
     await enterS3Destination(dialog, s3)
     await dialog.root.getByRole('switch', { name: /^Encrypt backups/ }).press('Space')
     await dialog.root.getByLabel('Passphrase', { exact: true }).fill('correct horse battery staple')

@@ -28,7 +28,7 @@ test('the page shows backups that need attention, and what to do about them', as
   const dialog = new ActionDialog(screen.page)
   await expect(screen.region('Mounts that cannot be backed up')).toContainText('/srv/docs')
 
-  await screen.button('Back up shop_db').click()
+  await screen.chooseAction('Back up…', 'shop_db')
   await dialog.field('Name').fill('disk')
   await dialog.field('Folder').fill(folder)
   const encrypt = dialog.root.getByRole('switch', { name: /^Encrypt backups/ })

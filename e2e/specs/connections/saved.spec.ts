@@ -29,7 +29,8 @@ test('adds a local socket next to another cluster, renames it and removes it', a
   await dialog.add()
   // Both demo engines have the same swarm ID, so the dialog warns about a duplicate.
   await dialog.root.getByRole('button', { name: 'Add anyway' }).click()
-  await expect(connection.header).toContainText(socketOf(swarm))
+  await connection.status.getByText('Connected').hover()
+  await expect(connection.page.getByRole('tooltip')).toContainText(socketOf(swarm))
 
   const local = await Screen.ofOverview(page)
   await local.go('Services')

@@ -28,7 +28,8 @@ test(
     await expect(dialog.getByLabel('CA file')).toHaveValue(caFile)
     await dialog.getByRole('button', { name: 'Cancel' }).click()
 
-    await sidebar.getByRole('link', { name: 'Topology' }).click()
+    await sidebar.getByRole('link', { name: 'Overview' }).click()
+    await page.getByRole('link', { name: 'Topology' }).click()
     await page.getByRole('button', { name: 'Save as SVG' }).click()
     await expect(page.getByText('Saved map.svg')).toBeVisible()
     expect(readFileSync(savedFile, 'utf8')).toContain('<svg')

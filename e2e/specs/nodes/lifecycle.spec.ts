@@ -36,7 +36,7 @@ test(
     await expect(dialog.root.getByRole('checkbox', { name: 'Remove it by force' })).not.toBeChecked()
     await dialog.cancel.click()
 
-    await screen.tab('Machine').click()
+    await screen.tab('Details').click()
     await expect(node.connection.getByRole('alert')).toContainText('node3')
     await node.connection.getByRole('button', { name: 'Verify host key…' }).click()
     const keyDialog = new HostKeyDialog(screen.page)

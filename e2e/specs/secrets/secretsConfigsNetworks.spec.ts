@@ -62,7 +62,7 @@ test('shows a config, and rejects a duplicate name', { tag: '@core' }, async ({ 
   await screen.table('Secrets & configs').row('site_conf').getByRole('link').click()
   await expect(screen.region('Content of site_conf')).toHaveText('listen 80;')
   await screen.goTo('secrets')
-  await screen.button('New config').click()
+  await screen.button('New config…').click()
   const dialog = new ActionDialog(screen.page)
   await dialog.field('Name').fill('site_conf')
   await dialog.field('Value').fill('other')
@@ -73,7 +73,7 @@ test('shows a config, and rejects a duplicate name', { tag: '@core' }, async ({ 
 
 test('a network is created, and removed once it is unused', { tag: '@core' }, async ({ cluster, docker }) => {
   const screen = await cluster.open('networks')
-  await screen.button('New network').click()
+  await screen.button('New network…').click()
   const dialog = new ActionDialog(screen.page)
   await dialog.field('Name').fill('back')
   await dialog.root.getByRole('button', { name: 'Add subnet' }).click()

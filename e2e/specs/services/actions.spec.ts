@@ -12,7 +12,7 @@ test(
   async ({ cluster, docker }) => {
     await docker.run('web', web('1.0'), '--replicas', '1')
     const screen = await cluster.open('services/web')
-    await screen.button('Scale').click()
+    await screen.button('Scale…').click()
     const dialog = new ActionDialog(screen.page)
     const field = dialog.field('Replicas')
     await field.click()
@@ -45,7 +45,7 @@ test('a new image is pinned to its digest, as with the Docker CLI, and can be ro
   const screen = await cluster.open('services/web')
   const dialog = new ActionDialog(screen.page)
 
-  await screen.button('Change image').click()
+  await screen.button('Change image…').click()
   await dialog.field('Image').fill('a b')
   await expect(dialog.field('Image')).toHaveAttribute('aria-invalid', 'true')
   await expect(dialog.root.getByRole('button', { name: /web$/ })).toBeDisabled()
@@ -57,7 +57,7 @@ test('a new image is pinned to its digest, as with the Docker CLI, and can be ro
   expect((await docker.inspect('service', 'web')).Spec.TaskTemplate.ContainerSpec.Image).toBe(second)
   await expect(screen.fact('Image')).toContainText('2.0')
 
-  await screen.button('Roll back').click()
+  await screen.button('Roll back…').click()
   await expect(dialog.commands).toHaveText(['docker service rollback web'])
   await dialog.confirm('Roll web back')
   await screen.operations.expectDone('Rolling back web')
@@ -87,7 +87,7 @@ test('several services are scaled and removed at once', async ({ cluster, docker
   const services = screen.table('Services')
   await services.checkbox('alpha').click()
   await services.checkbox('gamma').click()
-  await services.bulkAction('Scale').click()
+  await services.bulkAction('Scale…').click()
   const dialog = new ActionDialog(screen.page)
   await dialog.field('Replicas per service').fill('2')
   await expect(dialog.commands).toHaveText(['docker service scale alpha=2', 'docker service scale gamma=2'])
@@ -96,7 +96,7 @@ test('several services are scaled and removed at once', async ({ cluster, docker
   await expect(services.row('gamma')).toContainText('2/2', longTimeout)
   await expect(services.row('beta')).toContainText('1/1')
 
-  await services.bulkAction('Remove').click()
+  await services.bulkAction('Remove…').click()
   await dialog.typedName.fill('2 services')
   await dialog.confirm('Remove 2 services')
   await expect(services.rows).toHaveCount(1)

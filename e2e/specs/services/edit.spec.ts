@@ -34,14 +34,14 @@ test('editing a service changes only the edited settings', async ({ demo: screen
     page.context().waitForEvent('page'),
     page.evaluate(() => void window.open(location.href.replace(/\/edit$/, ''))),
   ])
-  await other.getByRole('button', { name: 'Scale', exact: true }).click()
+  await other.getByRole('button', { name: 'Scale…', exact: true }).click()
   await other.getByRole('dialog').getByRole('textbox', { name: 'Replicas' }).fill('5')
   await other.getByRole('dialog').getByRole('button', { name: 'Scale shop_web to 5' }).click()
   await expect(form.getByRole('alert').filter({ hasText: 'Keep mine' })).toContainText('5')
   await form.getByRole('button', { name: 'Keep mine' }).click()
   await expect(form.getByRole('alert')).toHaveCount(0)
 
-  await form.getByRole('link', { name: 'Services' }).click()
+  await screen.go('Services')
   await expect(form).toBeHidden()
   await page.goBack()
   await expect(form.getByRole('status', { name: 'Draft' })).toContainText('restored')
@@ -54,4 +54,10 @@ test('editing a service changes only the edited settings', async ({ demo: screen
   for (const text of ['1 GiB', 'API_URL=http://api:4000', 'NODE_ENV=production']) {
     await expect(screen.main.getByRole('tabpanel')).toContainText(text)
   }
+
+  // The address of the former Spec tab opens the JSON view.
+  await screen.goTo('services/shop_web/spec')
+  await expect(screen.region('Spec of shop_web')).toContainText('API_URL=http://api:4000')
+  await screen.main.getByRole('switch', { name: 'JSON' }).press('Space')
+  await expect(screen.region('Settings')).toBeVisible()
 })

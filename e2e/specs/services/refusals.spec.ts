@@ -30,7 +30,7 @@ test('a harmful change needs a fix or a confirmation', async ({ demo }) => {
   await expect(stack.outcome).toHaveAttribute('data-state', 'converged', { timeout: 60_000 })
 
   await demo.goTo('services/notes_web')
-  await demo.button('Change image').click()
+  await demo.button('Change image…').click()
   await dialog.field('Image').fill('nginx:missing')
   await expect(dialog.root).toContainText('has no image nginx:missing')
   await expect(dialog.button('Update notes_web')).toBeDisabled()
@@ -39,7 +39,7 @@ test('a harmful change needs a fix or a confirmation', async ({ demo }) => {
   await dialog.cancel.click()
 
   await demo.goTo('services/notes_db')
-  await demo.button('Restart').click()
+  await demo.button('Restart…').click()
   await expect(dialog.button('Restart notes_db')).toBeDisabled()
   await dialog.button('Set notes_db to stop-first').click()
   await expect(dialog.root).not.toContainText('two database servers')

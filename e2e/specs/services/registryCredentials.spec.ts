@@ -37,7 +37,7 @@ test(
       // The service is created without credentials, so no node can pull its image yet.
       await docker.run('priv', image('1.0'), '--mode', 'global')
       await screen.goTo('services/priv')
-      await screen.button('Change image').click()
+      await screen.button('Change image…').click()
       const update = new ActionDialog(page)
       await update.field('Image').fill(image('2.0'))
       await update.openDetails()
@@ -52,7 +52,7 @@ test(
 
       // node2 and node3 never ran `docker login`. They can pull the image only because Docker stored the
       // credentials with the service.
-      await screen.button('Change image').click()
+      await screen.button('Change image…').click()
       await update.field('Image').fill(image('1.0'))
       await update.root.getByRole('button', { name: /^Update priv/ }).click()
       await expect(update.root).toBeHidden()

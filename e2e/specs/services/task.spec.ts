@@ -81,7 +81,7 @@ test('inspects a task, transfers files, and replaces the task', async ({ swarmde
   await expect(files.row('index.html')).toBeVisible()
 
   const container = await screen.fact('Container').innerText()
-  await screen.button('Replace task').click()
+  await screen.button('Replace task…').click()
   const dialog = new ActionDialog(page)
   await expect(dialog.consequences).toContainText(['shop_api.2'])
   await dialog.confirm('Replace task')

@@ -137,7 +137,7 @@ test('writes, fixes, deploys, updates and rolls back a stack, then removes it wi
   // Removing a stack deletes a volume only if the user selects that volume.
   expect(await docker('node1', 'volume', 'ls', '-q')).toContain('shop_data')
   await screen.goTo('stacks/shop')
-  await screen.button('Remove…').click()
+  await screen.chooseAction('Remove…')
   await dialog.root.getByRole('checkbox', { name: 'shop_data on node1' }).check()
   await dialog.typedName.fill('shop')
   await dialog.confirm('Remove shop')

@@ -40,7 +40,7 @@ test(
     await expect(dialog.root).toBeHidden()
 
     await screen.goTo(`nodes/${await cli('node1', 'node', 'inspect', '-f', '{{.ID}}', 'node2')}`)
-    await screen.button('Drain').click()
+    await screen.button('Drain…').click()
     await dialog.button('Move wiki…').click()
     await expect(target).toBeFocused()
     await dialog.cancel.click()

@@ -72,10 +72,10 @@ export const clusterPages: readonly ClusterPage[] = [
     ...scoped,
   },
   {
-    path: 'stacks/+templates',
-    title: 'Templates',
-    manual: 'stacks#templates',
-    keywords: 'catalog marketplace store install',
+    path: 'deploy',
+    title: 'Deploy',
+    manual: 'stacks#the-deploy-page',
+    keywords: 'templates catalog marketplace store install paste',
     ...scoped,
   },
   { path: 'stacks/:stack/edit', title: 'Edit :name', manual: 'stacks#change-a-stack', ...scoped },
@@ -102,7 +102,6 @@ export const clusterPages: readonly ClusterPage[] = [
     keywords: 'create add run container',
     ...form,
   },
-  { path: 'services/:service/edit', title: 'Edit :name', manual: 'services#change-a-service', ...scoped },
   {
     path: 'services/:service/tasks/:task/:tab?',
     title: 'Task of :name',

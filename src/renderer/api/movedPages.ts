@@ -4,6 +4,11 @@
 const moves: ReadonlyArray<readonly [pattern: RegExp, replacement: string]> = [
   [/^alerts\/?(?=\?|$)/, 'overview'],
   [/^storage\/(?:\+|%2B)backups\/?(?=\?|$)/i, 'backups'],
+  [/^stacks\/(?:\+|%2B)(?:templates|new(?!.*[?&]step=))\/?(?=\?|$)/i, 'deploy'],
+  [/^(services\/[^/?]+)\/spec\/?$/, '$1/settings?view=json'],
+  [/^(services\/[^/?]+)\/spec\/?\?/, '$1/settings?view=json&'],
+  [/^(nodes\/.+[?&]tab=)(?:labels|machine)(?=&|$)/, '$1details'],
+  [/^(nodes\/.+[?&]tab=)spec(?=&|$)/, '$1details&view=json'],
 ]
 
 /** Returns the new URL, with the same query, or null if the page has not moved. */

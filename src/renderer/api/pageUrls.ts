@@ -14,11 +14,8 @@ export const address = {
   addNode: (connectionId: string, step: 'choose' | 'command' = 'choose') =>
     `${clusterPath(connectionId, 'nodes')}?add=${step}`,
   networkTest: (connectionId: string) => clusterPath(connectionId, 'nodes', 'network-test'),
-  node: (
-    connectionId: string,
-    node: string,
-    tab?: 'logs' | 'metrics' | 'failure' | 'labels' | 'machine' | 'spec',
-  ) => `${clusterPath(connectionId, 'nodes', node)}${tab === undefined ? '' : `?tab=${tab}`}`,
+  node: (connectionId: string, node: string, tab?: 'logs' | 'metrics' | 'failure' | 'details') =>
+    `${clusterPath(connectionId, 'nodes', node)}${tab === undefined ? '' : `?tab=${tab}`}`,
   services: (connectionId: string) => clusterPath(connectionId, 'services'),
   newService: (connectionId: string) => clusterPath(connectionId, 'services', 'new'),
   service: (connectionId: string, service: string, tab?: string) =>
@@ -52,12 +49,12 @@ export const address = {
   stackDraft: (connectionId: string, step: 'edit' | 'plan' = 'edit') =>
     `${clusterPath(connectionId, 'stacks', '+new')}?step=${step}`,
   newStack: (connectionId: string) => clusterPath(connectionId, 'stacks', '+new'),
-  /** The template catalog, optionally with a template selected. */
-  templates: (connectionId: string, template?: string) =>
-    `${clusterPath(connectionId, 'stacks', '+templates')}${template === undefined ? '' : `?template=${encodeURIComponent(template)}`}`,
+  /** The Deploy page with a template's form open. */
+  template: (connectionId: string, template: string) =>
+    `${clusterPath(connectionId, 'deploy')}?template=${encodeURIComponent(template)}`,
   /** The form for a new stack, with the Git repository filled in. */
   stackFromGit: (connectionId: string, source: { url: string; ref: string; path: string }) =>
-    `${clusterPath(connectionId, 'stacks', '+new')}?${new URLSearchParams({ ...source }).toString()}`,
+    `${clusterPath(connectionId, 'deploy')}?${new URLSearchParams({ ...source }).toString()}`,
   /** The deploy plan for restoring the revision with this ID. */
   restoreStack: (connectionId: string, stack: string, revision: string) =>
     clusterPath(connectionId, 'stacks', stack, 'history', revision),

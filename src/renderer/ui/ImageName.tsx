@@ -6,14 +6,19 @@ export interface ImageNameProps {
   readonly image: string
 }
 
-/** If the image reference does not fit, the registry is truncated first. */
+/** If the image reference does not fit, the digest is truncated first, then the registry. */
 export function ImageName({ image }: ImageNameProps) {
   const parsed = imageParts(image)
-  const rest = [parsed.name, parsed.tag, parsed.digest].filter((each) => each !== '').join(' ').length
+  // The container's ellipsis replaces the digest, and needs space too.
+  const ellipsis = parsed.digest === '' ? 0 : 2
+  const rest = [parsed.name, parsed.tag].filter((each) => each !== '').join(':').length
   return (
     <span className={classes.image} title={image}>
       {parsed.registry !== '' && (
-        <span className={classes.registry} style={{ maxWidth: `max(3ch, calc(100% - ${rest}ch))` }}>
+        <span
+          className={classes.registry}
+          style={{ maxWidth: `max(3ch, calc(100% - ${rest + ellipsis}ch))` }}
+        >
           {parsed.registry}
         </span>
       )}

@@ -251,7 +251,7 @@ function observeUsage(
             of === 'service'
               ? 'Increase the service’s limit, or find the cause of the load.'
               : metric === 'disk'
-                ? 'Open the Machine tab on the node’s page to see disk usage and free up space.'
+                ? 'Open the Details tab on the node’s page to see disk usage and free up space.'
                 : null,
           link,
         },

@@ -1,14 +1,17 @@
-// Shows the current cluster's name, address and connection status.
-import { shallowEqual } from '@mantine/hooks'
+// Shows the current cluster's name and connection status.
+import { Button, Tooltip } from '@mantine/core'
+import { IconPlus } from '@tabler/icons-react'
+import { Link } from 'react-router'
 import { linkStatus } from '../../../shared/state/connectionStatus.ts'
 import { describeHostProblem } from '../../../shared/state/hostProblem.ts'
 import { useClusterSelect, useTransportStatus } from '../../api/clusterHooks.ts'
+import { address } from '../../api/pageUrls.ts'
 import { useClusterHost } from '../../api/useClusterHost.ts'
 import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
 import { Countdown } from '../connections/Countdown.tsx'
 import { describeFailover } from '../connections/describeFailover.ts'
 import { formatLatency } from '../connections/latency.ts'
-import { describeFallbackTransport } from '../connections/transportLabels.ts'
+import { transportLabels } from '../connections/transportLabels.ts'
 import { AlertsBell } from '../alerts/AlertsBell.tsx'
 import { DemoBadge, ReadOnlyBadge, StackScopeBadge } from './ClusterBadges.tsx'
 import { ClusterSwitcher } from './ClusterSwitcher.tsx'
@@ -17,15 +20,7 @@ import { SearchButton } from './SearchButton.tsx'
 import classes from './Header.module.css'
 
 export function ClusterHeader() {
-  const { connection, version, fallbackTransport } = useClusterSelect(
-    ({ connection, link, info }) => ({
-      connection,
-      version: link.state === 'connected' ? link.engineVersion : (info?.engineVersion ?? null),
-      fallbackTransport: link.state === 'connected' ? describeFallbackTransport(link.via) : null,
-    }),
-    shallowEqual,
-  )
-  const endpointText = `${connection.address}${version === null ? '' : ` · Engine ${version}`}${fallbackTransport === null ? '' : ` · ${fallbackTransport}`}`
+  const connection = useClusterSelect((state) => state.connection)
   return (
     <header className={classes.header}>
       <ClusterSwitcher />
@@ -34,11 +29,18 @@ export function ClusterHeader() {
       {connection.demo && <DemoBadge />}
       {connection.readOnly && <ReadOnlyBadge role={connection.role} />}
       <StackScopeBadge stacks={connection.stacks} />
-      <span className={classes.address} title={endpointText}>
-        {endpointText}
-      </span>
       <span className={classes.space} />
       <SearchButton label="Search or run a command" />
+      {!connection.readOnly && (
+        <Button
+          component={Link}
+          to={address.deploy(connection.id)}
+          flex="none"
+          leftSection={<IconPlus size={14} stroke={1.8} aria-hidden />}
+        >
+          Deploy
+        </Button>
+      )}
       <AlertsBell />
     </header>
   )
@@ -61,7 +63,7 @@ function HostStatus() {
   )
 }
 
-/** Shows the cluster connection's status, latency and next retry. */
+/** Shows the cluster connection's status and next retry. */
 function ConnectionIndicator() {
   const link = useClusterSelect((state) => state.link)
   const transport = useTransportStatus()
@@ -76,17 +78,45 @@ function ConnectionIndicator() {
   const { status, word } = linkStatus(link)
   const failover = link.state === 'connected' ? link.failover : undefined
   return (
-    <div className={classes.link} role="status" title={failover?.error?.message}>
-      <StatusLabel status={status}>{failover === undefined ? word : describeFailover(failover)}</StatusLabel>
+    <div className={classes.link} role="status">
+      <Tooltip
+        label={<ConnectionDetails />}
+        position="bottom-start"
+        multiline
+        maw={420}
+        events={{ hover: true, focus: true, touch: true }}
+      >
+        <span className={classes.status} tabIndex={0}>
+          <StatusLabel status={status}>
+            {failover === undefined ? word : describeFailover(failover)}
+          </StatusLabel>
+        </span>
+      </Tooltip>
       <HostStatus />
-      {link.state === 'connected' && link.latencyMs !== null && (
-        <span className={classes.latency}>{formatLatency(link.latencyMs)}</span>
-      )}
       {(link.state === 'reconnecting' || link.state === 'failed') && link.nextTryAt !== null && (
         <span className={classes.quiet} aria-live="off">
           retrying <Countdown until={link.nextTryAt} />
         </span>
       )}
     </div>
+  )
+}
+
+function ConnectionDetails() {
+  const link = useClusterSelect((state) => state.link)
+  const endpoint = useClusterSelect(({ connection }) => connection.address)
+  return (
+    <>
+      <p>{endpoint}</p>
+      {link.state === 'connected' && (
+        <>
+          <p>
+            Docker Engine {link.engineVersion}, {transportLabels[link.via]}
+          </p>
+          {link.latencyMs !== null && <p>Latency {formatLatency(link.latencyMs)}</p>}
+          <p>{link.failover?.error?.message}</p>
+        </>
+      )}
+    </>
   )
 }

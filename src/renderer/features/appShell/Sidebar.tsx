@@ -13,6 +13,7 @@ import {
 import { useClusterSelect, useConnectionId, type ClusterSnapshot } from '../../api/clusterHooks.ts'
 import { formatCount } from '../../ui/format.ts'
 import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
+import { ProblemCount } from '../problems/ProblemCount.tsx'
 import {
   summarizeApps,
   summarizeNodes,
@@ -74,6 +75,7 @@ const NavItemLink = memo(function NavItemLink({ page, icon: Icon, isCurrent }: N
     >
       <Icon size={16} stroke={1.6} aria-hidden />
       <span className={classes.name}>{page.title}</span>
+      {page.path === 'overview' && <ProblemCount />}
       {isKnown && worst !== null && (
         <span className={classes.glyph}>
           <StatusGlyph status={worst} size={13} label={word ?? worst} />

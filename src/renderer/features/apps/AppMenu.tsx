@@ -38,32 +38,35 @@ export function AppMenuItems({ app, service }: AppMenuItemsProps) {
   return (
     <ActionMenuItems
       actions={[
-        {
-          label: 'Deploy latest commit…',
-          icon: IconGitCommit,
-          disabledReason,
-          run: () => void deploy.mutateAsync(null).catch(notifyError),
-        },
-        {
-          label: 'Deploy a commit…',
-          icon: IconGitBranch,
-          disabledReason: blocked,
-          run: () => openDeployCommit({ connectionId, app, isDemo }),
-        },
-        app.preview === undefined && {
-          label: 'Preview a branch…',
-          icon: IconGitPullRequest,
-          disabledReason: blocked,
-          run: () => openNewPreview({ connectionId, app }),
-        },
-        { label: 'Scale…', icon: IconArrowsDiagonal, ...opens(toScaleAction(service)) },
-        { label: 'Restart…', icon: IconRefresh, ...opens(toRestartAction(service)) },
         { label: 'Logs', icon: IconFileText, to: address.appLogs(connectionId, app.name) },
         url !== null && {
           label: 'Open site',
           icon: IconExternalLink,
           run: () => window.open(url, '_blank', 'noreferrer'),
         },
+        {
+          label: 'Deploy latest commit…',
+          group: 'deploy',
+          icon: IconGitCommit,
+          disabledReason,
+          run: () => void deploy.mutateAsync(null).catch(notifyError),
+        },
+        {
+          label: 'Deploy a commit…',
+          group: 'deploy',
+          icon: IconGitBranch,
+          disabledReason: blocked,
+          run: () => openDeployCommit({ connectionId, app, isDemo }),
+        },
+        app.preview === undefined && {
+          label: 'Preview a branch…',
+          group: 'deploy',
+          icon: IconGitPullRequest,
+          disabledReason: blocked,
+          run: () => openNewPreview({ connectionId, app }),
+        },
+        { label: 'Scale…', group: 'change', icon: IconArrowsDiagonal, ...opens(toScaleAction(service)) },
+        { label: 'Restart…', group: 'change', icon: IconRefresh, ...opens(toRestartAction(service)) },
         {
           label: 'Remove…',
           icon: IconTrash,

@@ -21,7 +21,8 @@ interface ColumnActions {
   readonly blocked: string | null
   /** If true, data without a backup is not shown as a problem. */
   readonly isQuiet: boolean
-  readonly onBackUp: (data: DataWithBackups) => void
+  /** Null hides the button. */
+  readonly onBackUp: ((data: DataWithBackups) => void) | null
   readonly onAcceptSize: (data: DataWithBackups) => void
   readonly onRestore: (data: DataWithBackups) => void
 }
@@ -163,20 +164,21 @@ export const backupColumns = ({
             Size is OK…
           </Button>
         )}
-        {['none', 'unknown', 'outOfDate', 'untrusted', 'damaged'].includes(data.state) && (
-          <Button
-            size="xs"
-            variant="default"
-            disabled={blocked !== null}
-            aria-label={`Back up ${data.name}`}
-            onClick={(event) => {
-              event.stopPropagation()
-              onBackUp(data)
-            }}
-          >
-            Back up…
-          </Button>
-        )}
+        {onBackUp !== null &&
+          ['none', 'unknown', 'outOfDate', 'untrusted', 'damaged'].includes(data.state) && (
+            <Button
+              size="xs"
+              variant="default"
+              disabled={blocked !== null}
+              aria-label={`Back up ${data.name}`}
+              onClick={(event) => {
+                event.stopPropagation()
+                onBackUp(data)
+              }}
+            >
+              Back up…
+            </Button>
+          )}
         {data.copies.length > 0 && (
           <Button
             size="xs"

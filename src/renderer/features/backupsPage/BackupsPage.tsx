@@ -15,7 +15,6 @@ import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { HostNotice } from '../../ui/notice/HostNotice.tsx'
 import { UnreachableNodesNotice } from '../nodeConnections/UnreachableNodesNotice.tsx'
 import { formatReadProgress } from '../nodeConnections/nodeHelpers.ts'
-import { StorageTabs } from '../storage/StorageTabs.tsx'
 import { openAcceptSize } from '../backups/AcceptBackupSizeDialog.tsx'
 import { backupColumns } from '../backups/backupColumns.tsx'
 import { hasSizeWarning, idOf, stateOrder, getDataStatus } from '../backups/backupLabels.ts'
@@ -89,6 +88,10 @@ export function BackupsPage() {
   // Until the cluster has its first backup, the rows do not repeat the status as warnings.
   const isQuiet =
     reading?.data.every(({ cluster, copies }) => cluster !== null || copies.length === 0) === true
+  const offersSetup = status !== null && status.nextRule === undefined && reading?.missingHost === undefined
+  const hasBackups = reading?.data.some(({ copies }) => copies.length > 0) === true
+  // Also true while loading, so that buttons do not appear and then vanish.
+  const isFirstUse = !hasBackups && (status === null || (offersSetup && status.kind === 'none'))
   const backUp = useBackUpDialog()
   const blocked = useDisabledReason()
   const restore = useCallback((data: DataWithBackups) => openRestore(connectionId, data), [connectionId])
@@ -108,11 +111,11 @@ export function BackupsPage() {
       backupColumns({
         blocked,
         isQuiet,
-        onBackUp: (data) => backUpRows([data]),
+        onBackUp: isFirstUse ? null : (data) => backUpRows([data]),
         onAcceptSize: acceptSize,
         onRestore: restore,
       }),
-    [blocked, isQuiet, backUpRows, acceptSize, restore],
+    [blocked, isQuiet, isFirstUse, backUpRows, acceptSize, restore],
   )
   const bulk = useCallback(
     (rows: readonly DataWithBackups[]) => {
@@ -133,7 +136,6 @@ export function BackupsPage() {
     [blocked, backUpRows],
   )
   const isLoading = reading === null || (!reading.ended && reading.data.length === 0)
-  const offersSetup = status !== null && status.nextRule === undefined && reading?.missingHost === undefined
   const [isAdvancedOpen, setAdvancedOpen] = useState(false)
   const showDestinations = () =>
     openDestinations(connectionId, () => {
@@ -148,9 +150,7 @@ export function BackupsPage() {
   })
   return (
     <ListPage
-      label="Backups"
-      title="Storage"
-      tabs={<StorageTabs />}
+      title="Backups"
       rows={reading?.data ?? noData}
       columns={columns}
       facets={facets}
@@ -166,29 +166,33 @@ export function BackupsPage() {
       onRetry={refresh}
       loading={isLoading ? formatReadProgress(reading?.nodes ?? []) : null}
       create={
-        <>
-          <RebuildButton />
-          <DisabledReason reason={blocked}>
-            <Button
-              variant={offersSetup ? 'default' : 'filled'}
-              leftSection={<IconArchive size={14} stroke={1.6} aria-hidden />}
-              onClick={() => backUpRows([])}
-            >
-              Back up all…
-            </Button>
-          </DisabledReason>
-        </>
+        !isFirstUse && (
+          <>
+            <RebuildButton />
+            <DisabledReason reason={blocked}>
+              <Button
+                variant={offersSetup ? 'default' : 'filled'}
+                leftSection={<IconArchive size={14} stroke={1.6} aria-hidden />}
+                onClick={() => backUpRows([])}
+              >
+                Back up all…
+              </Button>
+            </DisabledReason>
+          </>
+        )
       }
       note={
         <>
           <HostNotice subject="backups" inset />
           <BackupStatusBar status={status}>
-            <Button size="xs" variant="default" onClick={showDestinations}>
-              Destinations…
-            </Button>
+            {!isFirstUse && (
+              <Button size="xs" variant="default" onClick={showDestinations}>
+                Destinations…
+              </Button>
+            )}
             {offersSetup && (
               <DisabledReason reason={blocked}>
-                <Button size="xs" onClick={() => openSetUpBackups(connectionId)}>
+                <Button size={isFirstUse ? 'sm' : 'xs'} onClick={() => openSetUpBackups(connectionId)}>
                   Set up backups…
                 </Button>
               </DisabledReason>
@@ -214,6 +218,15 @@ export function BackupsPage() {
         <SkippedHostFolders connectionId={connectionId} data={reading.data} onChanged={refresh} />
       )}
       {reading !== null && <UnsupportedMounts mounts={reading.unsupported} />}
+      {isFirstUse && (
+        <div className={classes.existing}>
+          Already have backups?
+          <RebuildButton size="xs" variant="subtle" />
+          <Button size="xs" variant="subtle" onClick={showDestinations}>
+            Destinations…
+          </Button>
+        </div>
+      )}
       <details
         className={classes.advanced}
         open={isAdvancedOpen}

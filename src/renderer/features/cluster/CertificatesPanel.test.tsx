@@ -51,7 +51,7 @@ it('explains why a certificate cannot be read and links to the fix', async () =>
   expect(row.getByText('There is no way to reach node3.')).toBeVisible()
   expect(row.getByRole('link', { name: 'Fix connection to node3' })).toHaveAttribute(
     'href',
-    '/c/c1/nodes/node3?tab=machine',
+    '/c/c1/nodes/node3?tab=details',
   )
 })
 

@@ -274,7 +274,7 @@ function CertificateBar({
           <StatusGlyph status="idle" size={13} label="Unknown" />
           <span>{error?.message}</span>
         </span>
-        <Link to={address.node(connectionId, nodeId, 'machine')} aria-label={`Fix connection to ${hostname}`}>
+        <Link to={address.node(connectionId, nodeId, 'details')} aria-label={`Fix connection to ${hostname}`}>
           Fix connection
         </Link>
       </li>

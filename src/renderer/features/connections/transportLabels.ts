@@ -8,13 +8,3 @@ export const transportLabels: Readonly<Record<LinkVia, string>> = {
   'ssh-sudo-dial-stdio': 'through sudo docker system dial-stdio',
   demo: 'in the demo',
 }
-
-/**
- * Transports that are used if the Docker socket cannot be forwarded over SSH. The cluster header shows the
- * transport only if it is in this set.
- */
-const fallbackTransports: ReadonlySet<LinkVia> = new Set<LinkVia>(['ssh-dial-stdio', 'ssh-sudo-dial-stdio'])
-
-/** Returns the label of a `docker system dial-stdio` transport, or null for any other transport. */
-export const describeFallbackTransport = (via: LinkVia): string | null =>
-  fallbackTransports.has(via) ? transportLabels[via] : null

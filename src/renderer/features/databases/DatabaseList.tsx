@@ -236,6 +236,7 @@ function DatabaseMenu({ database, isAttached, blocked }: DatabaseMenuProps) {
         >
           Terminal
         </Menu.Item>
+        <Menu.Divider />
         <Menu.Item
           disabled={disabled}
           onClick={() => backUp({ kind: 'sources', sources: [{ kind: 'database', service: name }] })}
@@ -248,7 +249,7 @@ function DatabaseMenu({ database, isAttached, blocked }: DatabaseMenuProps) {
             act({ kind: 'service.image', service: service.name, image: service.image, from: service.image })
           }
         >
-          Update image…
+          Change image…
         </Menu.Item>
         {isAttached && (
           <>

@@ -12,6 +12,7 @@ import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/page/EmptyState.tsx'
 import { formatBytes, formatCount } from '../../ui/format.ts'
 import { ImageName, imageLength } from '../../ui/ImageName.tsx'
+import { Logo } from '../../ui/logo/Logo.tsx'
 import { ListPage } from '../../ui/page/ListPage.tsx'
 import { openDialog } from '../../ui/dialog/openDialog.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
@@ -247,13 +248,14 @@ function imageColumns({ connectionId, nodes, services }: ColumnOptions): Readonl
       id: 'image',
       label: 'Image',
       width: 290,
-      characters: ({ name, otherNames }) => imageLength(name) + (otherNames.length > 0 ? 4 : 0),
+      characters: ({ name, otherNames }) => imageLength(name) + (otherNames.length > 0 ? 7 : 3),
       hideable: false,
       // Untagged images sort last.
       sortBy: ({ name, tagged }) => (tagged ? name : null),
       text: ({ name, otherNames }) => [name, ...otherNames].join(' '),
       cell: ({ name, otherNames }) => (
         <span title={[name, ...otherNames].join('\n')}>
+          <Logo image={name} />
           <ImageName image={name} />
           {otherNames.length > 0 && <span className={typography.faint}> +{otherNames.length}</span>}
         </span>
@@ -304,7 +306,9 @@ function imageColumns({ connectionId, nodes, services }: ColumnOptions): Readonl
               <span key={name}>
                 {index > 0 && ', '}
                 {services.has(name) ? (
-                  <RowLink to={address.service(connectionId, name)}>{name}</RowLink>
+                  <RowLink to={address.service(connectionId, name)} className="quiet">
+                    {name}
+                  </RowLink>
                 ) : (
                   name
                 )}

@@ -213,7 +213,7 @@ function Details({ connectionId, network, shared }: DetailsProps) {
               {
                 label: 'Node',
                 render: ({ nodeId, hostname }) => (
-                  <Link to={address.node(connectionId, nodeId, 'machine')}>{hostname}</Link>
+                  <Link to={address.node(connectionId, nodeId, 'details')}>{hostname}</Link>
                 ),
               },
               { label: 'Reason', render: ({ why }) => why },

@@ -44,7 +44,7 @@ export function NetworksPage() {
         leftSection={<IconPlus size={14} stroke={1.8} aria-hidden />}
         onClick={() => openCreateNetwork(connection.id, networks)}
       >
-        New network
+        New network…
       </Button>
     </DisabledReason>
   )
@@ -143,9 +143,12 @@ function networkColumns(connectionId: string): readonly Column<NetworkRow>[] {
         const [first] = services
         if (first === undefined) return <Dash label="no services" />
         return services.length === 1 ? (
-          <RowLink to={address.service(connectionId, first.name)}>{first.name}</RowLink>
+          <RowLink to={address.service(connectionId, first.name)} className="quiet">
+            {first.name}
+          </RowLink>
         ) : (
           <RowLink
+            className="quiet"
             to={address.network(connectionId, network.name)}
             title={services.map(({ name }) => name).join('\n')}
           >

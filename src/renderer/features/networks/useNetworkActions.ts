@@ -15,7 +15,7 @@ export function useNetworkActions(name: string, users: readonly string[]): Objec
   return [
     {
       label: 'Remove…',
-      button: 'Remove…',
+      hasButton: true,
       icon: IconTrash,
       isDestructive: true,
       ...opens({ kind: 'network.remove', network: name }, disabledReason),

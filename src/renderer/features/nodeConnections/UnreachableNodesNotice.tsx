@@ -47,7 +47,7 @@ export function UnreachableNodesNotice({
                 {isShareHang(error) ? (
                   error?.hint
                 ) : (
-                  <Link to={address.node(connectionId, nodeId, 'machine')}>Fix the connection</Link>
+                  <Link to={address.node(connectionId, nodeId, 'details')}>Fix the connection</Link>
                 )}
               </li>
             ))}

@@ -1,7 +1,7 @@
 import { Button } from '@mantine/core'
 import { IconRefresh } from '@tabler/icons-react'
 import type { UseQueryResult } from '@tanstack/react-query'
-import classes from './MachineTab.module.css'
+import classes from './NodeDetails.module.css'
 
 export interface MachineSectionHeaderProps {
   readonly id: string

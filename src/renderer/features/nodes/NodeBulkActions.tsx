@@ -40,7 +40,7 @@ export function NodeBulkActions({ nodes }: NodeBulkActionsProps) {
         color="red"
         disabledReason={getRemoveDisabledReason(nodes, connectedNodeId)}
       >
-        Remove
+        Remove…
       </ActionButton>
     </>
   )
@@ -65,7 +65,7 @@ export function NodeButtons({ nodes }: NodeBulkActionsProps) {
             )}
             icon={<Icon size={15} stroke={1.6} aria-hidden />}
           >
-            {availabilityVerbs[availability]}
+            {availabilityVerbs[availability]}…
           </ActionButton>
         )
       })}
@@ -80,7 +80,7 @@ export function NodeButtons({ nodes }: NodeBulkActionsProps) {
             icon={<Icon size={15} stroke={1.6} aria-hidden />}
             disabledReason={getRoleDisabledReason(withRole, managerCount)}
           >
-            {role === 'worker' ? 'Promote' : 'Demote'}
+            {role === 'worker' ? 'Promote' : 'Demote'}…
           </ActionButton>
         )
       })}

@@ -24,7 +24,7 @@ import {
   describeRoute,
 } from '../nodeConnections/formatNodeConnection.ts'
 import { NodeConnectionDialog } from './NodeConnectionDialog.tsx'
-import classes from './MachineTab.module.css'
+import classes from './NodeDetails.module.css'
 
 export interface NodeConnectionPanelProps {
   readonly connectionId: string

@@ -13,7 +13,7 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { MachineSectionHeader } from './MachineSectionHeader.tsx'
-import machine from './MachineTab.module.css'
+import machine from './NodeDetails.module.css'
 import classes from './NodeDisk.module.css'
 
 const categoryLabels: Readonly<Record<NodeDisk['parts'][number]['kind'], string>> = {

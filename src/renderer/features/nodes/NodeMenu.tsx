@@ -64,6 +64,7 @@ function useNodeActions(node: SwarmNode): ObjectActions {
       ...(role === 'worker'
         ? { label: 'Promote…', icon: IconArrowBigUpLine }
         : { label: 'Demote…', icon: IconArrowBigDownLine }),
+      group: 'role',
       isRowOnly,
       ...opens(toRoleAction(node), getRoleDisabledReason([node], managerCount)),
     },

@@ -10,6 +10,7 @@ import { errorData } from '../../api/keepStreamOpen.ts'
 import { nodeInspectQuery, nodeTasksQuery } from '../../api/queries.ts'
 import { DetailHeader } from '../../ui/page/DetailHeader.tsx'
 import { DetailPage, DetailTabs } from '../../ui/page/DetailPage.tsx'
+import { JsonSwitch, useIsJsonView } from '../../ui/page/JsonSwitch.tsx'
 import { LoadError } from '../../ui/page/Page.tsx'
 import { Pill } from '../../ui/status/Pill.tsx'
 import { RawJsonView } from '../../ui/RawJsonView.tsx'
@@ -31,10 +32,9 @@ import { NodeButtons } from './NodeBulkActions.tsx'
 import { NodeFacts } from './NodeFacts.tsx'
 import { FailureWarningIcon, NodeFailurePanel } from './NodeFailurePanel.tsx'
 import { linkCommand, linkStatus } from '../nodeConnections/formatNodeConnection.ts'
-import { NodeLabels } from './NodeLabels.tsx'
 import { NodeLiveMetrics } from './NodeLiveMetrics.tsx'
 import { NodeMenu } from './NodeMenu.tsx'
-import { MachineTab } from './MachineTab.tsx'
+import { NodeDetails } from './NodeDetails.tsx'
 import { formatRole, formatNoTasks } from '../nodeConnections/nodeHelpers.ts'
 import { useNodeConnections } from '../nodeConnections/useNodeConnections.ts'
 import { useNodeShortcuts } from './useNodeShortcuts.ts'
@@ -62,7 +62,8 @@ function Detail({ node }: { readonly node: SwarmNode }) {
     ...nodeTasksQuery(client, connectionId, node.id),
     enabled: showStopped || node.state === 'down',
   })
-  const spec = useQuery({ ...nodeInspectQuery(client, connectionId, node.id), enabled: tab === 'spec' })
+  const isJson = useIsJsonView()
+  const spec = useQuery({ ...nodeInspectQuery(client, connectionId, node.id), enabled: isJson })
   const runningCount = liveTasks.filter((task) => task.phase === 'running').length
   const health = useClusterSelect((state) => state.health)
   // Docker reports both unreachable nodes and nodes that left the swarm as down. Only an unreachable node may
@@ -150,16 +151,10 @@ function Detail({ node }: { readonly node: SwarmNode }) {
             ),
           },
           {
-            id: 'labels',
-            label: 'Labels',
-            count: Object.keys(node.labels).length,
-            command: inspectCommand,
-            content: <NodeLabels node={node} />,
-          },
-          {
-            id: 'machine',
-            label: 'Machine',
-            command: link === null ? inspectCommand : linkCommand(link),
+            id: 'details',
+            label: 'Details',
+            tools: <JsonSwitch />,
+            command: isJson || link === null ? inspectCommand : linkCommand(link),
             icon: (connectionStatus?.status === 'bad' || connectionStatus?.status === 'warn') && (
               <StatusGlyph
                 status={connectionStatus.status}
@@ -167,7 +162,16 @@ function Detail({ node }: { readonly node: SwarmNode }) {
                 label={`Connection: ${connectionStatus.word}`}
               />
             ),
-            content: <MachineTab connectionId={connectionId} node={node} links={nodeConnections} />,
+            content: isJson ? (
+              <RawJsonView
+                label={`Spec of ${node.hostname}`}
+                value={spec.data}
+                error={spec.error === null ? null : errorData(spec.error)}
+                onRetry={() => void spec.refetch()}
+              />
+            ) : (
+              <NodeDetails connectionId={connectionId} node={node} links={nodeConnections} />
+            ),
           },
           {
             id: 'failure',
@@ -175,19 +179,6 @@ function Detail({ node }: { readonly node: SwarmNode }) {
             command: inspectCommand,
             icon: <FailureWarningIcon connectionId={connectionId} node={node} />,
             content: <NodeFailurePanel connectionId={connectionId} node={node} />,
-          },
-          {
-            id: 'spec',
-            label: 'Spec',
-            command: inspectCommand,
-            content: (
-              <RawJsonView
-                label={`Spec of ${node.hostname}`}
-                value={spec.data}
-                error={spec.error === null ? null : errorData(spec.error)}
-                onRetry={() => void spec.refetch()}
-              />
-            ),
           },
         ]}
       />

@@ -14,7 +14,7 @@ import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
 import { useNow } from '../../ui/useNow.ts'
 import { MachineSectionHeader } from './MachineSectionHeader.tsx'
 import { formatSystemInfo, type MachineFact } from './formatSystemInfo.ts'
-import classes from './MachineTab.module.css'
+import classes from './NodeDetails.module.css'
 
 export interface SystemInfoPanelProps {
   readonly connectionId: string

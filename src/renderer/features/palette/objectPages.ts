@@ -52,7 +52,7 @@ export const servicePages: readonly ObjectPage[] = [
   serviceSetting('Resources', 'limits reservations'),
   serviceSetting('Networks and ports', 'networks', 'Ports of'),
   serviceSetting('Labels', ''),
-  { ...spec, to: serviceTab('spec') },
+  { ...spec, to: (id, name) => `${address.service(id, name, 'settings')}?view=json` },
   { ...history, to: serviceTab('history') },
   {
     label: 'Edit',
@@ -90,8 +90,8 @@ export const stackPages: readonly ObjectPage[] = [
   },
   { ...backUp, to: address.stack, ...choose('Back up…') },
   { label: 'Restore', keywords: 'recover', to: address.stack, ...choose('Restore from a backup…') },
-  { label: 'Export', keywords: '', to: address.stack, buttons: ['Export to a stack file…'], isInMenu: true },
-  { ...remove, to: address.stack },
+  { label: 'Export', keywords: '', to: address.stack, buttons: ['Export as stack file…'], isInMenu: true },
+  { ...remove, to: address.stack, isInMenu: true },
 ]
 
 const appPanel = (heading: string, keywords: string, label = `${heading} of`): ObjectPage => ({
@@ -122,10 +122,10 @@ export const nodePages: readonly ObjectPage[] = [
   { ...logs, to: nodeTab('logs') },
   { ...metrics, to: nodeTab('metrics') },
   { label: 'Tasks of', keywords: 'containers ps', to: nodeTab() },
-  { ...labels, to: nodeTab('labels') },
-  { label: 'Machine of', keywords: 'connection', to: nodeTab('machine') },
+  { ...labels, to: nodeTab('details'), heading: 'Node labels' },
+  { label: 'Details of', keywords: 'machine connection', to: nodeTab('details') },
   { label: 'Failure impact of', keywords: 'if this node fails', to: nodeTab('failure') },
-  { ...spec, to: nodeTab('spec') },
+  { ...spec, to: (id, node) => `${address.node(id, node, 'details')}&view=json` },
 ]
 
 const taskTab =
@@ -141,7 +141,7 @@ export const taskPages: readonly ObjectPage<TaskReference>[] = [
   { ...metrics, to: taskTab('metrics') },
   { ...history, to: taskTab('history') },
   { label: 'Inspect', keywords: 'json spec', to: taskTab('inspect') },
-  { label: 'Replace', keywords: 'restart kill', to: taskTab(), ...press('Replace task') },
+  { label: 'Replace', keywords: 'restart kill', to: taskTab(), ...press('Replace task…') },
 ]
 
 const secretOrConfigPages = (to: ObjectPage['to']): readonly ObjectPage[] => [

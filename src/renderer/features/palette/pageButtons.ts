@@ -57,19 +57,19 @@ export const pageButtons: readonly PageButton[] = [
     label: 'New secret…',
     keywords: 'create add password key',
     page: address.secrets,
-    buttonLabel: 'New secret',
+    buttonLabel: 'New secret…',
   },
   {
     label: 'New config…',
     keywords: 'create add file',
     page: address.secrets,
-    buttonLabel: 'New config',
+    buttonLabel: 'New config…',
   },
   {
     label: 'New network…',
     keywords: 'create add overlay subnet',
     page: address.networks,
-    buttonLabel: 'New network',
+    buttonLabel: 'New network…',
   },
   {
     label: 'New alert rule…',

@@ -7,7 +7,7 @@ export interface PagePanel {
   readonly heading?: string
   /** Synonyms, and the settings in the panel. */
   readonly keywords: string
-  readonly isDesktopOnly?: true
+  readonly onlyIn?: 'desktop' | 'browser'
 }
 
 export const clusterPanels: readonly (PagePanel & { readonly page: (connectionId: string) => string })[] = [
@@ -58,15 +58,19 @@ export const settingsPanels: readonly PagePanel[] = [
     label: 'Start at login',
     heading: 'Desktop',
     keywords: 'desktop autostart startup boot tray',
-    isDesktopOnly: true,
+    onlyIn: 'desktop',
   },
   {
     label: 'Always-on host',
     keywords: 'install update uninstall move rules server remote attach',
-    isDesktopOnly: true,
+    onlyIn: 'desktop',
   },
   { label: 'Heartbeat', keywords: 'healthchecks dead man switch watchdog' },
-  { label: 'People and tokens', keywords: 'users accounts roles permissions access rest api key team' },
+  {
+    label: 'People and tokens',
+    keywords: 'users accounts roles permissions access rest api key team',
+    onlyIn: 'browser',
+  },
   { label: 'Registries', keywords: 'registry login log in credentials docker hub ghcr private' },
   { label: 'Git servers', keywords: 'credentials login github gitlab' },
   { label: 'About', keywords: 'version check for updates data folder diagnostics licenses' },

@@ -56,6 +56,12 @@ test('the table of pages has every route', () => {
   expect(clusterPages.map(({ path }) => path).toSorted()).toEqual(routes.toSorted())
 })
 
+test.each(['users', 'api token'])('“%s” finds People and tokens only in the browser', (query) => {
+  const [first] = findPaletteEntries([state], [state.connection], query, 'lab', names, false)
+  expect(first?.label).toBe('People and tokens')
+  expect(find(query).map(({ label }) => label)).not.toContain('People and tokens')
+})
+
 test('finds every page', () => {
   const objects = [
     'node1',
@@ -200,14 +206,12 @@ test.each([
   ['audit', 'Activity'],
   ['cron', 'Automation'],
   ['autoscale', 'Automation'],
-  ['templates', 'Templates'],
+  ['templates', 'Deploy'],
   ['compose', 'New stack'],
   ['docker-compose', 'New stack'],
   ['disk full', 'Free space…'],
   ['uptime', 'Site checks'],
   ['domain', 'Addresses and certificates'],
-  ['users', 'People and tokens'],
-  ['api token', 'People and tokens'],
   ['docker hub', 'Registries'],
   ['autostart', 'Start at login'],
   ['dark mode', 'Color scheme: dark'],

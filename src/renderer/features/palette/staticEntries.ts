@@ -92,7 +92,7 @@ export function pageEntries(connection: Connection): readonly StaticEntry[] {
 
 export const settingsEntries = (isDesktop: boolean): readonly StaticEntry[] =>
   settingsPanels
-    .filter(({ isDesktopOnly }) => isDesktop || !isDesktopOnly)
+    .filter(({ onlyIn }) => onlyIn !== (isDesktop ? 'browser' : 'desktop'))
     .map(({ label, heading = label, keywords }) => {
       const effect = { kind: 'open', to: address.settings, heading } as const
       return toStaticEntry({ id: label, group: settingsGroup, label, note: 'Settings', effect }, keywords)

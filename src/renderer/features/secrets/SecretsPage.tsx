@@ -51,7 +51,7 @@ const bulk = (rows: readonly ObjectRow[]) => {
       color="red"
       disabledReason={getRemoveDisabledReason(objects)}
     >
-      Remove
+      Remove…
     </ActionButton>
   )
 }
@@ -102,13 +102,13 @@ function CreateButtons({ connectionId, only }: { readonly connectionId: string; 
       {only === undefined && (
         <DisabledReason reason={blocked}>
           <Button variant="default" leftSection={plus} onClick={() => openCreate(connectionId, 'config')}>
-            New config
+            New config…
           </Button>
         </DisabledReason>
       )}
       <DisabledReason reason={blocked}>
         <Button leftSection={plus} onClick={() => openCreate(connectionId, 'secret')}>
-          New secret
+          New secret…
         </Button>
       </DisabledReason>
     </>

@@ -3,6 +3,7 @@ import type { SwarmObject } from '../../../shared/model/swarm/secretOrConfig.ts'
 import { address } from '../../api/pageUrls.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { formatBytes } from '../../ui/format.ts'
+import { ObjectName } from '../../ui/ObjectName.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import type { Column } from '../../ui/table/column.ts'
 import { RowLink } from '../../ui/table/RowLink.tsx'
@@ -25,7 +26,7 @@ export function objectColumns(connectionId: string): readonly Column<ObjectRow>[
       text: ({ object }) => `${object.id} ${formatLabels(object).join(' ')}`,
       cell: ({ object }) => (
         <RowLink to={addressOf(connectionId, object)} title={object.id}>
-          {object.base}
+          <ObjectName name={object.base} stack={object.stack} />
           <span className={typography.faint}>{object.name.slice(object.base.length)}</span>
         </RowLink>
       ),

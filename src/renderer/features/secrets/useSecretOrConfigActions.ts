@@ -18,14 +18,14 @@ export function useSecretOrConfigActions({ object, versions }: ObjectRow): Objec
   return [
     {
       label: 'Rotate…',
-      button: 'Rotate…',
+      hasButton: true,
       icon: IconRotate2,
       disabledReason: useDisabledReason() ?? getRotateDisabledReason(object),
       run: () => openRotate(connectionId, object, versions),
     },
     removal !== null && {
       label: 'Remove…',
-      button: 'Remove…',
+      hasButton: true,
       icon: IconTrash,
       isDestructive: true,
       ...opens(removal, getRemoveDisabledReason([object])),

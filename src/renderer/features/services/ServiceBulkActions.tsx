@@ -58,26 +58,26 @@ export function ServiceBulkActions({ services }: ServiceBulkActionsProps) {
         icon={<IconArrowsDiagonal size={15} stroke={1.6} aria-hidden />}
         disabledReason={firstReason(getScaleDisabledReason)}
       >
-        Scale
+        Scale…
       </ActionButton>
       <ActionButton
         action={services.map(toImageAction)}
         icon={<IconTag size={15} stroke={1.6} aria-hidden />}
       >
-        Update images
+        Update images…
       </ActionButton>
       <ActionButton
         action={services.map(toRestartAction)}
         icon={<IconRefresh size={15} stroke={1.6} aria-hidden />}
       >
-        Restart
+        Restart…
       </ActionButton>
       <ActionButton
         action={services.map(toRollbackAction)}
         icon={<IconArrowBackUp size={15} stroke={1.6} aria-hidden />}
         disabledReason={firstReason(getRollbackDisabledReason)}
       >
-        Roll back
+        Roll back…
       </ActionButton>
       <DisabledReason reason={scopeReason ?? blocked}>
         <Button
@@ -93,7 +93,7 @@ export function ServiceBulkActions({ services }: ServiceBulkActionsProps) {
         icon={<IconTrash size={15} stroke={1.6} aria-hidden />}
         color="red"
       >
-        Remove
+        Remove…
       </ActionButton>
     </>
   )

@@ -9,7 +9,7 @@ it('shows a running move, and disables the changes that would make it fail', asy
   const { emitOperation } = renderCluster(
     <ServiceHeader service={service({ id: 's1', name: 'db' })} connectionId="c1" />,
   )
-  expect(await screen.findByRole('button', { name: 'Scale' })).not.toHaveAttribute('aria-disabled')
+  expect(await screen.findByRole('button', { name: 'Scale…' })).not.toHaveAttribute('aria-disabled')
   emitOperation(
     sampleOperation({
       action: { kind: 'service.move', service: 'db', node: 'node1', stackFile: true },
@@ -18,7 +18,7 @@ it('shows a running move, and disables the changes that would make it fail', asy
     }),
   )
   expect(await screen.findByText('Moving')).toBeVisible()
-  expect(screen.getByRole('button', { name: 'Scale' })).toHaveAccessibleDescription(
+  expect(screen.getByRole('button', { name: 'Scale…' })).toHaveAccessibleDescription(
     'The service is being moved',
   )
 })

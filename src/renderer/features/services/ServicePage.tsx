@@ -1,6 +1,6 @@
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
-import { useMemo, useState } from 'react'
+import { lazy, Suspense, useMemo, useState } from 'react'
 import { useParams, useSearchParams } from 'react-router'
 import { readDatabaseRecord } from '../../../shared/databases/databaseStateLabels.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
@@ -14,6 +14,8 @@ import { serviceInspectQuery } from '../../api/queries.ts'
 import { DetailPage, DetailTabs } from '../../ui/page/DetailPage.tsx'
 import { EmptyState } from '../../ui/page/EmptyState.tsx'
 import { shortId } from '../../ui/format.ts'
+import { JsonSwitch, useIsJsonView } from '../../ui/page/JsonSwitch.tsx'
+import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
 import { LoadError } from '../../ui/page/Page.tsx'
 import { RawJsonView } from '../../ui/RawJsonView.tsx'
 import { HealthProblemNotice } from '../actions/HealthProblemNotice.tsx'
@@ -33,7 +35,11 @@ import { TaskTable } from './TaskTable.tsx'
 import { StoppedTasksToggle } from './StoppedTasksToggle.tsx'
 import { ServiceNotFound } from './ServiceNotFound.tsx'
 
-const tabs = ['tasks', 'logs', 'metrics', 'settings', 'spec', 'history', 'database'] as const
+const ServiceEditor = lazy(async () => ({
+  default: (await import('./form/ServiceEditor.tsx')).ServiceEditor,
+}))
+
+const tabs = ['tasks', 'logs', 'metrics', 'settings', 'history', 'database'] as const
 type Tab = (typeof tabs)[number]
 
 export function ServicePage() {
@@ -53,32 +59,42 @@ interface DetailProps {
 
 function Detail({ service, connectionId }: DetailProps) {
   const params = useParams()
-  const tab: Tab = tabs.find((each) => each === params['tab']) ?? 'tasks'
+  const isReadOnly = useCluster().connection.readOnly
+  const isEditing = params['tab'] === 'edit' && !isReadOnly
+  const isJson = useIsJsonView()
+  const tab: Tab =
+    params['tab'] === 'edit' ? 'settings' : (tabs.find((each) => each === params['tab']) ?? 'tasks')
   const [showStopped, setShowStopped] = useState(false)
   const { tasks, error } = useServiceTasks(connectionId, service.id)
   const visibleTaskCount =
     tasks === null ? null : showStopped ? tasks.length : tasks.length - findReplacedTasks(tasks).size
+  const Settings = isJson ? ServiceSpec : ServiceSettings
   const tabHref = (name: string) =>
     address.service(connectionId, service.name, name === 'tasks' ? undefined : name)
   return (
     <DetailPage head={<ServiceHeader service={service} connectionId={connectionId} />}>
-      <ServiceFacts service={service} connectionId={connectionId} />
-      <HealthProblemNotice kind="dataLeft" id={service.id} />
-      <HealthProblemNotice kind="dataNotInVolume" id={service.id} />
-      {service.reason === null && <HealthProblemNotice kind="outOfMemory" id={service.id} />}
-      <HealthProblemNotice kind="memoryNearLimit" id={service.id} />
-      <HealthProblemNotice kind="throttled" id={service.id} />
-      <HealthProblemNotice kind="siteDown" id={service.id} />
-      <HealthProblemNotice kind="siteCertificate" id={service.id} />
-      {service.ports.some(({ mode }) => mode === 'ingress') && (
-        <HealthProblemNotice kind="meshMissing" id={null} />
+      {/* The form and its preview need the full height. */}
+      {!isEditing && (
+        <>
+          <ServiceFacts service={service} connectionId={connectionId} />
+          <HealthProblemNotice kind="dataLeft" id={service.id} />
+          <HealthProblemNotice kind="dataNotInVolume" id={service.id} />
+          {service.reason === null && <HealthProblemNotice kind="outOfMemory" id={service.id} />}
+          <HealthProblemNotice kind="memoryNearLimit" id={service.id} />
+          <HealthProblemNotice kind="throttled" id={service.id} />
+          <HealthProblemNotice kind="siteDown" id={service.id} />
+          <HealthProblemNotice kind="siteCertificate" id={service.id} />
+          {service.ports.some(({ mode }) => mode === 'ingress') && (
+            <HealthProblemNotice kind="meshMissing" id={null} />
+          )}
+          <ServiceDiagnosis
+            key={tab === 'tasks' ? 'whole' : 'folded'}
+            service={service}
+            tasks={tasks}
+            isCollapsed={tab !== 'tasks'}
+          />
+        </>
       )}
-      <ServiceDiagnosis
-        key={tab === 'tasks' ? 'whole' : 'folded'}
-        service={service}
-        tasks={tasks}
-        isCollapsed={tab !== 'tasks'}
-      />
       <DetailTabs
         current={tab}
         href={tabHref}
@@ -104,7 +120,6 @@ function Detail({ service, connectionId }: DetailProps) {
           {
             id: 'logs',
             label: 'Logs',
-            fullWidth: true,
             content: <ServiceLogs service={service} tasks={tasks} />,
           },
           {
@@ -118,14 +133,25 @@ function Detail({ service, connectionId }: DetailProps) {
           {
             id: 'settings',
             label: 'Settings',
-            command: shellLine(['docker', 'service', 'inspect', '--pretty', service.name]),
-            content: <ServiceSettings connectionId={connectionId} service={service} />,
-          },
-          {
-            id: 'spec',
-            label: 'Spec',
-            command: shellLine(['docker', 'service', 'inspect', service.name]),
-            content: <ServiceSpec connectionId={connectionId} service={service} />,
+            tools: <JsonSwitch />,
+            ...(isEditing
+              ? {
+                  content: (
+                    <Suspense fallback={<LoadingRows label="Loading settings" rows={8} />}>
+                      <ServiceEditor service={service} />
+                    </Suspense>
+                  ),
+                }
+              : {
+                  command: shellLine([
+                    'docker',
+                    'service',
+                    'inspect',
+                    ...(isJson ? [] : ['--pretty']),
+                    service.name,
+                  ]),
+                  content: <Settings connectionId={connectionId} service={service} />,
+                }),
           },
           {
             id: 'history',

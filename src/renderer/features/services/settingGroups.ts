@@ -154,7 +154,7 @@ function networkSettings(
   ]
 }
 
-/** Swarmdeck's internal labels are omitted from the settings view. The Spec tab still shows them. */
+/** Swarmdeck's internal labels are omitted from the settings view. The JSON view still shows them. */
 const internalLabelPrefix = 'swarmdeck.'
 
 function labelSettings(record: ServiceSpecRecord): readonly Setting[] {

@@ -68,7 +68,7 @@ export function taskColumns(input: TaskColumnsInput): readonly Column<Task>[] {
       task.nodeId === null ? (
         'none'
       ) : (
-        <RowLink className={classes.link} to={address.node(connectionId, task.nodeId)}>
+        <RowLink className="quiet" to={address.node(connectionId, task.nodeId)}>
           {nodesById.get(task.nodeId)?.hostname ?? shortId(task.nodeId)}
         </RowLink>
       ),
@@ -84,7 +84,7 @@ export function taskColumns(input: TaskColumnsInput): readonly Column<Task>[] {
       return name === undefined ? (
         'removed'
       ) : (
-        <RowLink className={classes.link} to={address.service(connectionId, name)}>
+        <RowLink className="quiet" to={address.service(connectionId, name)}>
           {name}
         </RowLink>
       )

@@ -35,14 +35,15 @@ export function useTaskActions(task: Task): ObjectActions {
     },
     service !== undefined && {
       label: 'Forward a port…',
-      button: 'Forward port',
+      hasButton: true,
       icon: IconPlugConnected,
       disabledReason,
       run: () => openForwardPortDialog({ connectionId, service, tasks: [task] }),
     },
     service !== undefined && {
       label: 'Replace task…',
-      button: 'Replace task',
+      group: 'change',
+      hasButton: true,
       icon: IconRefresh,
       ...opens({ kind: 'task.replace', service: service.name, task: task.id }, notRunning ?? noReplacement),
     },

@@ -56,9 +56,6 @@ export function SettingsPage() {
         {useCanAttachHost() && <AlwaysOnPanel />}
         {app?.role === 'admin' && <HeartbeatPanel />}
         {app?.host === 'browser' && <PeoplePanel onNew={() => setAddingToken(true)} />}
-        {app?.host === 'desktop' && (
-          <Panel title="People and tokens">The desktop app has a single user.</Panel>
-        )}
         {hasAllStacks && (
           <DisabledFieldset reason={credentialsDisabledReason}>
             <RegistriesPanel />

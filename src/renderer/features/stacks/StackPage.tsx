@@ -105,7 +105,7 @@ export function StackPage() {
             command: shellLine(['docker', 'stack', 'services', name]),
             content: stack !== undefined && <StackServices stack={stack} connectionId={connection.id} />,
           },
-          { id: 'logs', label: 'Logs', fullWidth: true, content: <LogsPane key={name} target={logs} /> },
+          { id: 'logs', label: 'Logs', content: <LogsPane key={name} target={logs} /> },
           {
             id: 'metrics',
             label: 'Metrics',

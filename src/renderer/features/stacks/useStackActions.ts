@@ -31,30 +31,45 @@ export function useStackActions(name: string, stack: StackRow | null): ObjectAct
   const scopeReason = useStacksBlock()
   const editor = address.editStack(connectionId, name)
   const editing: ObjectActions = [
-    { label: 'Edit', button: 'Edit', icon: IconCode, to: editor },
-    { label: 'Redeploy', button: 'Redeploy', icon: IconListCheck, to: `${editor}?step=plan` },
+    { label: 'Edit', group: 'change', hasButton: true, icon: IconCode, to: editor },
+    { label: 'Redeploy', group: 'change', hasButton: true, icon: IconListCheck, to: `${editor}?step=plan` },
   ]
   const restore: ObjectAction = {
     label: 'Restore from a backup…',
+    group: 'data',
     icon: IconRestore,
     disabledReason: useRebuildDisabledReason(),
     run: () => openRebuildDialog(connectionId, { stack: name }),
   }
-  if (stack === null) return [...editing, { ...restore, button: restore.label }]
-  const start = { label: 'Start…', icon: IconPlayerPlay, ...opens({ kind: 'stack.start', stack: name }) }
-  const stop = { label: 'Stop…', icon: IconPlayerStop, ...opens({ kind: 'stack.stop', stack: name }) }
+  if (stack === null) return [...editing, { ...restore, hasButton: true }]
+  const start = {
+    label: 'Start…',
+    group: 'change',
+    hasButton: true,
+    icon: IconPlayerPlay,
+    ...opens({ kind: 'stack.start', stack: name }),
+  }
+  const stop = {
+    label: 'Stop…',
+    group: 'change',
+    hasButton: true,
+    icon: IconPlayerStop,
+    ...opens({ kind: 'stack.stop', stack: name }),
+  }
   return [
     { label: 'Logs', icon: IconFileText, isRowOnly: true, to: address.stackLogs(connectionId, name) },
     ...editing,
     ...(stack.services.some(isStopped) ? [start] : []),
     ...(isStackStopped(stack.services) ? [] : [stop]),
     {
-      label: 'Export to a stack file…',
+      label: 'Export as stack file…',
+      group: 'data',
       icon: IconFileExport,
       run: () => openExport({ connectionId, stack: name }),
     },
     {
       label: 'Back up…',
+      group: 'data',
       icon: IconArchive,
       disabledReason: blocked ?? scopeReason,
       run: () => backUp({ kind: 'stack', name }),
@@ -62,7 +77,6 @@ export function useStackActions(name: string, stack: StackRow | null): ObjectAct
     restore,
     {
       label: 'Remove…',
-      button: 'Remove…',
       icon: IconTrash,
       isDestructive: true,
       ...opens({ kind: 'stack.remove', stack: name }),

@@ -295,7 +295,9 @@ function volumeColumns(
             {services.map((name, index) => (
               <span key={name}>
                 {index > 0 && ', '}
-                <RowLink to={address.service(connectionId, name)}>{name}</RowLink>
+                <RowLink to={address.service(connectionId, name)} className="quiet">
+                  {name}
+                </RowLink>
               </span>
             ))}
           </span>

@@ -10,7 +10,6 @@ export function StorageTabs() {
       <NavLink to={address.storage(connectionId)} end>
         Volumes
       </NavLink>
-      <NavLink to={address.backups(connectionId)}>Backups</NavLink>
       <NavLink to={address.shares(connectionId)}>Shares</NavLink>
     </nav>
   )

@@ -72,7 +72,7 @@ describe('the volume list', () => {
     expect(screen.getByText('The key of 10.0.0.13 is not known.', { exact: false })).toBeVisible()
     expect(screen.getByRole('link', { name: 'Fix the connection' })).toHaveAttribute(
       'href',
-      '/c/c1/nodes/n3?tab=machine',
+      '/c/c1/nodes/n3?tab=details',
     )
     expect(screen.getByRole('button', { name: 'Refresh' })).toBeVisible()
     expect(await accessibilityFindings()).toEqual([])

@@ -55,5 +55,5 @@ export function useVolumeActions(volume: Volume, isComplete: boolean): ObjectAct
       ),
     },
   ]
-  return actions.map((action) => ({ ...action, button: action.label }))
+  return actions.map((action) => ({ ...action, hasButton: true }))
 }

@@ -122,7 +122,7 @@ function Detail({ service, task, tasks, connectionId }: DetailProps) {
           void navigate(tabHref(next), { replace: true })
         }}
         tabs={[
-          { id: 'logs', label: 'Logs', fullWidth: true, content: <LogsPane key={task.id} target={target} /> },
+          { id: 'logs', label: 'Logs', content: <LogsPane key={task.id} target={target} /> },
           {
             id: 'terminal',
             label: 'Terminal',

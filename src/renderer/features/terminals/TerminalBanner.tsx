@@ -66,7 +66,7 @@ export function TerminalBanner({ terminal }: { readonly terminal: Terminal }) {
         )}
       </span>
       {isNodeDisconnected && (
-        <Button size="xs" component={Link} to={address.node(connectionId, nodeId, 'machine')}>
+        <Button size="xs" component={Link} to={address.node(connectionId, nodeId, 'details')}>
           Connect {node}…
         </Button>
       )}

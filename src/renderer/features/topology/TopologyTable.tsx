@@ -57,7 +57,9 @@ function columnsOf(topology: Topology, connectionId: string): readonly Column<Li
       {items.map(({ key, to, text }, index) => (
         <span key={key}>
           {index > 0 && ', '}
-          <RowLink to={to}>{text}</RowLink>
+          <RowLink to={to} className="quiet">
+            {text}
+          </RowLink>
         </span>
       ))}
     </span>

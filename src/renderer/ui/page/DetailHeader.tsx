@@ -26,20 +26,22 @@ export interface DetailHeaderProps {
 /** Renders the page's only `h1`. */
 export function DetailHeader({ crumb, parent, title, pill, tabs, note, actions }: DetailHeaderProps) {
   return (
-    <header className={classes.head}>
-      <nav className={classes.crumb} aria-label="Breadcrumb">
-        {[crumb, ...(parent === undefined ? [] : [parent])].map(({ label, to }) => (
-          <Fragment key={to}>
-            <Link to={to}>{label}</Link>
-            <IconChevronRight size={14} stroke={1.6} aria-hidden />
-          </Fragment>
-        ))}
-      </nav>
-      <h1 className={classes.detail}>{title}</h1>
-      {pill}
-      {tabs}
-      {note !== undefined && <span className={classes.note}>{note}</span>}
-      {actions !== undefined && <div className={classes.actions}>{actions}</div>}
-    </header>
+    <>
+      <header className={classes.head}>
+        <nav className={classes.crumb} aria-label="Breadcrumb">
+          {[crumb, ...(parent === undefined ? [] : [parent])].map(({ label, to }) => (
+            <Fragment key={to}>
+              <Link to={to}>{label}</Link>
+              <IconChevronRight size={14} stroke={1.6} aria-hidden />
+            </Fragment>
+          ))}
+        </nav>
+        <h1 className={classes.detail}>{title}</h1>
+        {pill}
+        {note !== undefined && <span className={classes.note}>{note}</span>}
+        {actions !== undefined && <div className={classes.actions}>{actions}</div>}
+      </header>
+      {tabs !== undefined && <div className={classes.tabs}>{tabs}</div>}
+    </>
   )
 }

@@ -44,7 +44,6 @@ export interface DetailTab<Id extends string = string> {
   readonly tools?: ReactNode
   /** The Docker command that prints the same information as this tab. It is shown below the content. */
   readonly command?: string | readonly string[]
-  readonly fullWidth?: boolean
   /** If true, the tab is not listed in the tab bar, but can still be opened by its URL. */
   readonly hidden?: boolean
   /** Mounted only while the tab is open. */
@@ -76,7 +75,6 @@ export function DetailTabs<Id extends string>({
     <>
       <Tabs
         className={classes.tabs}
-        data-bleed={activeTab?.fullWidth || undefined}
         value={current}
         keepMounted={false}
         activateTabWithKeyboard={activateOnFocus}

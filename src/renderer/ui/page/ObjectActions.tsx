@@ -1,24 +1,26 @@
 // The actions of one object are listed once, as data, and shown both in its page header and in its row menu.
 import { ActionIcon, Button, Menu } from '@mantine/core'
 import { IconDots, type TablerIcon } from '@tabler/icons-react'
-import { useId, type ReactNode } from 'react'
+import { Fragment, useId, type ReactNode } from 'react'
 import { Link, useNavigate } from 'react-router'
 import { DisabledReason } from '../DisabledReason.tsx'
 import classes from './ObjectActions.module.css'
 
 export type ObjectAction = {
-  /** The text of the menu item. */
+  /** Ends with an ellipsis if a dialog follows. */
   readonly label: string
   readonly icon: TablerIcon
-  /** The text of the button in the page header. Without it, the header lists the action under More actions. */
-  readonly button?: string
+  /** The page header shows a button, instead of listing the action under More actions. */
+  readonly hasButton?: boolean
+  /** A menu draws a line where the group changes, and above destructive actions. */
+  readonly group?: string
   /** Omits the action from the page header, for example because the page has a tab for it. */
   readonly isRowOnly?: boolean
   readonly isDestructive?: boolean
   readonly disabledReason?: string | null
 } & ({ readonly run: () => void } | { readonly to: string })
 
-/** `false` entries are skipped, so an action can be conditional. */
+/** The commonest action comes first. `false` entries are skipped, so an action can be conditional. */
 export type ObjectActions = readonly (ObjectAction | false)[]
 
 interface ActionsProps {
@@ -45,24 +47,28 @@ export function ActionMenuItems({ actions }: ActionsProps) {
         const { label, icon: Icon, disabledReason = null } = action
         const hasOwnReason = disabledReason !== null && disabledReason !== shared
         const reasonId = hasOwnReason ? `${id}-${index}` : id
+        const previous = items[index - 1] ?? action
+        const startsGroup = previous.group !== action.group || previous.isDestructive !== action.isDestructive
         return (
-          <Menu.Item
-            key={label}
-            className={classes.item}
-            disabled={disabledReason !== null}
-            aria-label={label}
-            aria-describedby={disabledReason === null ? undefined : reasonId}
-            leftSection={<Icon size={15} stroke={1.6} aria-hidden />}
-            data-destructive={action.isDestructive}
-            onClick={() => run(action)}
-          >
-            {label}
-            {hasOwnReason && (
-              <span id={reasonId} className={classes.reason}>
-                {disabledReason}
-              </span>
-            )}
-          </Menu.Item>
+          <Fragment key={label}>
+            {startsGroup && <Menu.Divider />}
+            <Menu.Item
+              className={classes.item}
+              disabled={disabledReason !== null}
+              aria-label={label}
+              aria-describedby={disabledReason === null ? undefined : reasonId}
+              leftSection={<Icon size={15} stroke={1.6} aria-hidden />}
+              data-destructive={action.isDestructive}
+              onClick={() => run(action)}
+            >
+              {label}
+              {hasOwnReason && (
+                <span id={reasonId} className={classes.reason}>
+                  {disabledReason}
+                </span>
+              )}
+            </Menu.Item>
+          </Fragment>
         )
       })}
     </>
@@ -78,11 +84,11 @@ interface HeaderActionsProps extends ActionsProps {
 
 export function HeaderActions({ name, actions, children }: HeaderActionsProps) {
   const shown = actions.filter((action) => action !== false).filter(({ isRowOnly }) => isRowOnly !== true)
-  const inMenu = shown.filter(({ button }) => button === undefined)
+  const inMenu = shown.filter(({ hasButton }) => hasButton !== true)
   return (
     <>
       {shown.map(
-        (action) => action.button !== undefined && <HeaderButton key={action.label} action={action} />,
+        (action) => action.hasButton === true && <HeaderButton key={action.label} action={action} />,
       )}
       {children}
       {inMenu.length > 0 && (
@@ -106,7 +112,7 @@ function HeaderButton({ action }: { readonly action: ObjectAction }) {
   const props = {
     variant: 'default',
     leftSection: <action.icon size={15} stroke={1.6} aria-hidden />,
-    children: action.button,
+    children: action.label,
     ...(action.isDestructive === true && { color: 'red' }),
   }
   // A link cannot be disabled.

@@ -60,7 +60,6 @@ export function TableToolbar<Row>(props: TableToolbarProps<Row>) {
         {props.title}
         {scope !== null && <small> {scope}</small>}
       </h1>
-      {props.tabs}
       <TextInput
         ref={input}
         className={classes.filter}
@@ -98,6 +97,7 @@ export function TableToolbar<Row>(props: TableToolbarProps<Row>) {
       })}
       <MoreFacets facets={props.narrow ? props.facets.flatMap(getOverflow) : []} />
       <div className={classes.toolbarEnd}>{props.end}</div>
+      {props.tabs}
     </div>
   )
 }

@@ -162,6 +162,10 @@ const nodes = [
   { nodeId: 'n5', hostname: 'node5', state: 'read', error: null },
 ] as const
 
+test('does not report a volume as unused while nodes are still being read', () => {
+  expect(getBackupStatuses(prod, [], { data: [], nodes: [], ended: false }, [backupAt(NOW)], [])).toEqual([])
+})
+
 test('does not report a volume on an unreachable node as unused', () => {
   const backups = ['node4', 'node5'].map((node) => backupAt(NOW, { ...LEGACY, node }))
   const found = getBackupStatuses(prod, [], { data: [], nodes }, backups, [])

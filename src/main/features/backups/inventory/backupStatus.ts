@@ -58,7 +58,7 @@ type Status = Pick<DataWithBackups, 'state' | 'why'>
 export function getBackupStatuses(
   swarm: Swarm,
   others: readonly Swarm[],
-  { data, nodes }: Pick<DataSnapshot, 'data' | 'nodes'>,
+  { data, nodes, ended = true }: Pick<DataSnapshot, 'data' | 'nodes'> & { readonly ended?: boolean },
   backups: readonly StoredBackup[],
   rules: readonly BackupRule[],
 ): DataWithBackups[] {
@@ -114,6 +114,8 @@ export function getBackupStatuses(
       const origin = originOf(newest)
       const isOwn = belongsTo(newest, swarm)
       const isUnreachable = isOwn && kind === 'volume' && origin.share === null && unreachable.has(node)
+      // A node that has not responded yet may still report this data.
+      if (isOwn && !isUnreachable && !ended) return []
       const status: Status = isUnreachable
         ? {
             state: 'unreached',

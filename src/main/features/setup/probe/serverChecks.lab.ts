@@ -142,7 +142,7 @@ describe.skipIf(!canStartLab)('server checks, on the lab', () => {
     expect(after).toEqual({ ...JSON.parse(settings), 'live-restore': false })
   })
 
-  it('measure the disk of the containerd image store, like the metrics and the Machine tab', async () => {
+  it('measure the disk of the containerd image store, like the metrics and the Details tab', async () => {
     const config = '/etc/containerd/config.toml'
     const restart = 'systemctl restart containerd docker'
     await sh(

@@ -44,8 +44,8 @@ export function NetworkTestPage() {
     <div className={classes.page}>
       <header className={classes.head}>
         <h1>Nodes</h1>
-        <NodesTabs />
         {state !== null && <Controls state={state} />}
+        <NodesTabs />
       </header>
       {error !== null && <ErrorNotice error={error} title="The network test results could not be loaded." />}
       {state === null && error === null && <LoadingRows label="Loading the network test results" rows={6} />}

@@ -1,5 +1,4 @@
-// The Machine tab. It shows the direct connection to a node and the system information that was read over
-// that connection.
+// A node's labels, its direct connection, and the system information that was read over that connection.
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { EmptyState } from '../../ui/page/EmptyState.tsx'
 import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
@@ -8,25 +7,31 @@ import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
 import { pluginFacts } from './formatSystemInfo.ts'
 import { NodeDiskPanel } from './NodeDiskPanel.tsx'
 import { NodeConnectionPanel } from './NodeConnectionPanel.tsx'
+import { NodeLabels } from './NodeLabels.tsx'
 import { SystemInfoPanel } from './SystemInfoPanel.tsx'
 import type { NodeConnections } from '../nodeConnections/useNodeConnections.ts'
-import classes from './MachineTab.module.css'
+import classes from './NodeDetails.module.css'
 
-export interface MachineTabProps {
+export interface NodeDetailsProps {
   readonly connectionId: string
   readonly node: SwarmNode
   readonly links: NodeConnections
 }
 
-export function MachineTab({ connectionId, node, links: { links, error } }: MachineTabProps) {
+export function NodeDetails(props: NodeDetailsProps) {
+  return (
+    <div className={classes.page}>
+      <NodeLabels node={props.node} />
+      <MachineSections {...props} />
+      <NodePlugins node={props.node} />
+    </div>
+  )
+}
+
+function MachineSections({ connectionId, node, links: { links, error } }: NodeDetailsProps) {
   const link = links?.get(node.id)
   if (link === undefined) {
-    if (error !== null)
-      return (
-        <div className={classes.page}>
-          <ErrorNotice error={error} title="Could not load the node connections." />
-        </div>
-      )
+    if (error !== null) return <ErrorNotice error={error} title="Could not load the node connections." />
     if (links === null) return <LoadingRows label="Loading connections" />
     return (
       <EmptyState title={`No connection details for ${node.hostname} yet`}>
@@ -35,12 +40,11 @@ export function MachineTab({ connectionId, node, links: { links, error } }: Mach
     )
   }
   return (
-    <div className={classes.page}>
+    <>
       <NodeConnectionPanel connectionId={connectionId} node={node} link={link} />
       <SystemInfoPanel connectionId={connectionId} node={node} link={link} />
       <NodeDiskPanel connectionId={connectionId} node={node} link={link} />
-      <NodePlugins node={node} />
-    </div>
+    </>
   )
 }
 

@@ -1,10 +1,10 @@
 // Edits all of a service's settings in one form. Only the changed settings are sent.
-import { Button, Kbd, SegmentedControl, TextInput } from '@mantine/core'
+import { Button, Kbd, TextInput } from '@mantine/core'
 import { useDebouncedValue, useHotkeys } from '@mantine/hooks'
-import { IconArrowBackUp, IconSearch } from '@tabler/icons-react'
+import { IconSearch } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
-import { Link, useNavigate, useParams } from 'react-router'
+import { useNavigate } from 'react-router'
 import { commandLine, type ActionInput } from '../../../../shared/actions/index.ts'
 import { getPath, recordOf, type Json } from '../../../../shared/util/json.ts'
 import type { Service } from '../../../../shared/model/swarm/service.ts'
@@ -15,20 +15,15 @@ import {
 } from '../../../../shared/services/serviceSettings.ts'
 import { address } from '../../../api/pageUrls.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
-import { serviceOf, useCluster, useConnectionId } from '../../../api/clusterHooks.ts'
+import { useCluster, useConnectionId } from '../../../api/clusterHooks.ts'
 import { errorData } from '../../../api/keepStreamOpen.ts'
 import { serviceInspectQuery } from '../../../api/queries.ts'
 import { CommandLine } from '../../../ui/CommandLine.tsx'
-import { DetailHeader } from '../../../ui/page/DetailHeader.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
-import { EmptyState } from '../../../ui/page/EmptyState.tsx'
 import { ErrorNotice } from '../../../ui/notice/ErrorNotice.tsx'
 import { ChangedSettings } from '../../../ui/dialog/ChangedSettings.tsx'
-import { formatPlural } from '../../../ui/format.ts'
+import { useIsJsonView } from '../../../ui/page/JsonSwitch.tsx'
 import { LoadingRows } from '../../../ui/page/LoadingRows.tsx'
-import { Pill } from '../../../ui/status/Pill.tsx'
-import { RelativeTime } from '../../../ui/RelativeTime.tsx'
-import { serviceStatus } from '../../../ui/status/status.ts'
 import typography from '../../../ui/typography.module.css'
 import { UpgradeButton } from '../../databases/UpgradeButton.tsx'
 import { usePreview, useRunActions } from '../../actions/ActionForm.tsx'
@@ -53,36 +48,9 @@ import { StackFileDiff } from '../../actions/StackFileDiff.tsx'
 import { usePeakUsage } from './usePeakUsage.ts'
 import { useServiceEdit, type ServiceEditDraft } from './useServiceEdit.ts'
 import { useSpecReferences } from './useSpecReferences.ts'
-import { ServiceNotFound } from '../ServiceNotFound.tsx'
 import classes from './ServiceForm.module.css'
 
-export function EditServicePage() {
-  const { service: reference = '' } = useParams()
-  const state = useCluster()
-  const service = serviceOf(state, reference)
-  if (service === null) {
-    return <ServiceNotFound reference={reference} />
-  }
-  const { connection } = state
-  if (connection.readOnly) {
-    return (
-      <EmptyState
-        isPage
-        title={`${service.name} cannot be edited`}
-        action={
-          <Button component={Link} to={address.service(connection.id, service.name)} variant="default">
-            Open {service.name}
-          </Button>
-        }
-      >
-        This connection is read-only.
-      </EmptyState>
-    )
-  }
-  return <SpecLoader key={service.id} service={service} />
-}
-
-function SpecLoader({ service }: { readonly service: Service }) {
+export function ServiceEditor({ service }: { readonly service: Service }) {
   const connectionId = useConnectionId()
   const query = useQuery(serviceInspectQuery(useClient(), connectionId, service.id))
   const names = useSpecReferences()
@@ -121,7 +89,7 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
   const { form, changes, errors, marks, conflicts } = edit
   const { withRegistryAuth } = form.values
   const [query, setQuery] = useState('')
-  const [view, setView] = useState('form')
+  const isJson = useIsJsonView()
   const serviceUrl = address.service(connection.id, service.name)
 
   const action = useMemo<ActionInput | null>(
@@ -179,44 +147,19 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
     () => ({ isNew: false, query: query.trim(), marks, invalidPaths: invalidPaths.split(' ') }),
     [query, marks, invalidPaths],
   )
-  const { status, word } = serviceStatus(service)
   return (
     <form
-      className={classes.page}
-      data-fill
+      className={`${classes.page} ${classes.inTab}`}
       onSubmit={submit}
       noValidate
       aria-label={`Settings of ${service.name}`}
     >
-      <DetailHeader
-        crumb={{ label: 'Services', to: address.services(connection.id) }}
-        parent={{ label: service.name, to: serviceUrl }}
-        title="Edit"
-        pill={<Pill status={status}>{word}</Pill>}
-        note={
-          <>
-            {formatPlural(service.running, 'task')}, updated{' '}
-            <RelativeTime at={service.updatedAt} suffix="ago" />
-            {draftStatus !== '' && ` · ${draftStatus}`}
-          </>
-        }
-        actions={
-          <Button
-            variant="subtle"
-            disabled={changes.length === 0 && !hasErrors}
-            leftSection={<IconArrowBackUp size={15} stroke={1.6} aria-hidden />}
-            onClick={edit.undoAll}
-          >
-            Undo all
-          </Button>
-        }
-      />
       <DraftNotice {...formDraft} />
       <div className={classes.columns}>
         <div className={classes.panel}>
           <div className={classes.bar}>
             <h2>Settings</h2>
-            <span className={classes.hint}>Your changes are highlighted</span>
+            <span className={classes.hint}>{draftStatus || 'Your changes are highlighted'}</span>
             <TextInput
               aria-label="Find a setting"
               placeholder="Find a setting"
@@ -227,18 +170,17 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
               // Enter in the search field must not submit the form.
               onKeyDown={(event) => event.key === 'Enter' && !event.ctrlKey && event.preventDefault()}
             />
-            <SegmentedControl
-              aria-label="View"
-              data={[
-                { value: 'form', label: 'Form' },
-                { value: 'json', label: 'JSON' },
-              ]}
-              value={view}
-              onChange={setView}
-            />
+            <Button
+              variant="subtle"
+              flex="none"
+              disabled={changes.length === 0 && !hasErrors}
+              onClick={edit.undoAll}
+            >
+              Undo all
+            </Button>
           </div>
           <div className={classes.scroll}>
-            {view === 'json' ? (
+            {isJson ? (
               <SpecPreview
                 before={currentSpec}
                 after={changes.reduce((spec, each) => withSetting(spec, each, names), currentSpec)}

@@ -10,7 +10,7 @@ import {
   renderCluster,
   type RenderClusterOptions,
 } from '../../../testing/renderer/renderCluster.tsx'
-import { MachineTab } from './MachineTab.tsx'
+import { NodeDetails } from './NodeDetails.tsx'
 import { machine, nodeConnectionInfo } from '../../../testing/renderer/nodeFixtures.ts'
 import { NodesPage } from './NodesPage.tsx'
 import { ManageNodesMenu } from './ManageNodesMenu.tsx'
@@ -34,7 +34,7 @@ const hostKey = {
 const node4 = node({ id: 'n4', hostname: 'node4', address: '10.20.0.14' })
 const renderTab = (link: Partial<NodeConnectionInfo> | null, context: RenderClusterOptions = {}) => {
   const links = link === null ? new Map() : new Map([['n4', nodeConnectionInfo(link)]])
-  return renderCluster(<MachineTab connectionId="c1" node={node4} links={{ links, error: null }} />, {
+  return renderCluster(<NodeDetails connectionId="c1" node={node4} links={{ links, error: null }} />, {
     ...context,
     answers: {
       'nodes.machine': () => machine(),
@@ -64,7 +64,7 @@ describe('a working connection', () => {
     ]
     const links = new Map([['n4', nodeConnectionInfo({})]])
     renderCluster(
-      <MachineTab connectionId="c1" node={{ ...node4, plugins }} links={{ links, error: null }} />,
+      <NodeDetails connectionId="c1" node={{ ...node4, plugins }} links={{ links, error: null }} />,
       {
         answers: { 'nodes.machine': () => machine() },
       },
@@ -172,7 +172,7 @@ describe('a failed connection', () => {
     const links = new Map([
       ['n4', nodeConnectionInfo({ state: failed('ssh.unreachable', 'It is not responding.') })],
     ])
-    view.rerender(<MachineTab connectionId="c1" node={node4} links={{ links, error: null }} />)
+    view.rerender(<NodeDetails connectionId="c1" node={node4} links={{ links, error: null }} />)
     expect(screen.getByText('6.1.0')).toBeVisible()
     expect(screen.getByText(/before the connection failed/)).toBeVisible()
   })
@@ -276,10 +276,10 @@ describe('custom connection settings', () => {
 
 it('shows a loading state, then an empty state for an unknown node', () => {
   const view = renderCluster(
-    <MachineTab connectionId="c1" node={node4} links={{ links: null, error: null }} />,
+    <NodeDetails connectionId="c1" node={node4} links={{ links: null, error: null }} />,
   )
   expect(screen.getByRole('status', { name: 'Loading connections' })).toBeVisible()
-  view.rerender(<MachineTab connectionId="c1" node={node4} links={{ links: new Map(), error: null }} />)
+  view.rerender(<NodeDetails connectionId="c1" node={node4} links={{ links: new Map(), error: null }} />)
   expect(screen.getByText('No connection details for node4 yet')).toBeVisible()
 })
 
@@ -295,7 +295,7 @@ it('the table shows each connection’s status and links to the details', async 
     },
   })
   const link = await screen.findByRole('link', { name: 'Failed' })
-  expect(link).toHaveAttribute('href', '/c/c1/nodes/n2?tab=machine')
+  expect(link).toHaveAttribute('href', '/c/c1/nodes/n2?tab=details')
   expect(
     within(screen.getByRole('row', { name: /node4/ })).getByRole('link', { name: 'Ready' }),
   ).toBeVisible()

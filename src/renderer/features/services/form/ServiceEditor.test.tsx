@@ -6,13 +6,14 @@ import { connection, service } from '../../../../testing/renderer/apiFixtures.ts
 import { operation } from '../../../../testing/renderer/clusterFixtures.ts'
 import { fakeDrafts } from '../../../../testing/renderer/fakeDrafts.ts'
 import { renderCluster } from '../../../../testing/renderer/renderCluster.tsx'
-import { EditServicePage } from './EditServicePage.tsx'
+import { ServicePage } from '../ServicePage.tsx'
+import { ServiceEditor } from './ServiceEditor.tsx'
 
-it('shows an explanation and a link to the service instead of the form on a read-only connection', async () => {
+it('shows the settings instead of the form on a read-only connection', async () => {
   const web = service({ name: 'shop_web' })
   renderCluster(
     <Routes>
-      <Route path="/services/:service/edit" element={<EditServicePage />} />
+      <Route path="/services/:service/:tab" element={<ServicePage />} />
       <Route path="*" element={<Navigate to="/services/shop_web/edit" />} />
     </Routes>,
     {
@@ -20,11 +21,7 @@ it('shows an explanation and a link to the service instead of the form on a read
       answers: { 'services.inspect': () => ({ Spec: { Name: 'shop_web' } }) },
     },
   )
-  expect(await screen.findByText('This connection is read-only.')).toBeVisible()
-  expect(screen.getByRole('link', { name: 'Open shop_web' })).toHaveAttribute(
-    'href',
-    '/c/c1/services/shop_web',
-  )
+  expect(await screen.findByRole('region', { name: 'Settings' })).toBeVisible()
   expect(screen.queryByRole('form')).toBeNull()
 })
 
@@ -35,7 +32,7 @@ it('restores a draft on top of newer settings, and asks about a setting that bot
   const open = (Image: string, Replicas: number) =>
     renderCluster(
       <Routes>
-        <Route path="/services/:service/edit" element={<EditServicePage />} />
+        <Route path="/services/:service/edit" element={<ServiceEditor service={web} />} />
         <Route path="/c/c1/cluster" element={<Navigate to="/services/shop_web/edit" />} />
         <Route path="*" element={null} />
       </Routes>,
