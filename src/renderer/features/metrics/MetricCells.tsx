@@ -1,13 +1,9 @@
 // Table cells for metrics. Each cell has its own subscription, so new metrics do not rerender the whole table.
-import { useQuery } from '@tanstack/react-query'
 import type { ReactNode } from 'react'
 import type { MetricsHistory, NodeMetrics, TaskScope } from '../../../shared/model/metrics.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
-import { useConnectionId } from '../../api/clusterHooks.ts'
 import { type LiveMetrics, type TrendPoint, useMetrics } from '../../api/useMetrics.ts'
 import { percentOf, TREND_WINDOW_MS } from '../../api/metricsStore.ts'
-import { metricsQuery } from '../../api/queries.ts'
 import { UnknownValue } from '../../ui/Dash.tsx'
 import { formatBytes, formatSeconds } from '../../ui/format.ts'
 import { UsageBar, getUsageLevel } from '../../ui/status/UsageBar.tsx'
@@ -26,6 +22,7 @@ import {
   explainMissingTaskMetrics,
   type Load,
 } from './formatMetrics.ts'
+import { useRecordedTrend } from './useRecordedTrend.ts'
 import { useWarningThresholds } from './useWarningThresholds.ts'
 import classes from './MetricCells.module.css'
 
@@ -77,32 +74,36 @@ function MetricValue({ metrics, at, title, children }: MetricValueProps) {
 export interface NodeUsageProps {
   readonly nodeId: string
   readonly of: 'cpu' | 'memory' | 'disk'
+  readonly warnAt: number
   /** Adds a sparkline of the last 15 minutes. */
   readonly trend?: boolean
 }
 
 /** A node's CPU, memory or disk usage as a bar and a percentage. Disks also show the free space. */
-export function NodeUsage({ nodeId, of: metric, trend = false }: NodeUsageProps) {
+export function NodeUsage({ nodeId, of: metric, warnAt, trend = false }: NodeUsageProps) {
   const metrics = useMetrics()
   const node = metrics.nodes.get(nodeId)
   const age = useMetricAge(metrics, node?.at ?? null)
-  const warnAt = useWarningThresholds(nodeId)
   const percent = node === undefined ? null : nodePercent(node, metric)
   if (node === undefined || percent === null)
     return <UnknownValue reason={explainMissingNodeMetrics(nodeId, metrics)} />
-  const level = age === null ? getUsageLevel(percent, warnAt[metric]) : undefined
+  const level = age === null ? getUsageLevel(percent, warnAt) : undefined
   return (
     <span className={classes.share}>
       {trend && metric !== 'disk' && <NodeTrend nodeId={nodeId} of={metric} />}
       {age === null ? (
-        <UsageBar percent={percent} warnAt={warnAt[metric]} />
+        <UsageBar percent={percent} warnAt={warnAt} />
       ) : (
         <span className={classes.age}>{age}</span>
       )}
       <span className={classes.percent} data-level={level} title={getUsageTitle(node, metric)}>
-        <MetricValue metrics={metrics} at={node.at}>
-          {formatPercent(percent)}
-        </MetricValue>
+        {age === null ? (
+          formatPercent(percent)
+        ) : (
+          <MetricValue metrics={metrics} at={node.at}>
+            {formatPercent(percent)}
+          </MetricValue>
+        )}
       </span>
       {metric === 'disk' && node.diskTotal !== null && node.diskUsed !== null && (
         <span className={classes.free} data-level={level}>
@@ -132,14 +133,7 @@ const trendOf = ({ times, cpu, memory }: MetricsHistory, memoryTotal: number | n
 /** A 15-minute sparkline that combines the recorded history with live readings. */
 function NodeTrend({ nodeId, of: metric }: NodeTrendProps) {
   const metrics = useMetrics()
-  const recorded = useQuery({
-    ...metricsQuery(useClient(), useConnectionId(), { kind: 'node', id: nodeId }, '15m'),
-    // Request the history only after the first live metrics have arrived. The sparkline needs both, and the
-    // page's other requests are more urgent.
-    enabled: metrics.at !== null,
-    refetchInterval: false,
-    staleTime: 60_000,
-  }).data
+  const recorded = useRecordedTrend({ kind: 'node', id: nodeId }, metrics)
   const livePoints = metrics.trends.get(nodeId) ?? noPoints
   const total = metrics.nodes.get(nodeId)?.memoryTotal ?? null
   const from = (metrics.at ?? 0) - TREND_WINDOW_MS
@@ -307,7 +301,7 @@ export function NodeGauges({ nodeId }: { readonly nodeId: string }) {
         const percent = node === undefined ? null : nodePercent(node, metric)
         return (
           <div key={metric} className={classes.gauge}>
-            <span className={classes.gaugeName}>{metric === 'cpu' ? 'CPU' : 'Memory'}</span>
+            <span>{metric === 'cpu' ? 'CPU' : 'Memory'}</span>
             {node === undefined || percent === null ? (
               <UnknownValue reason={explainMissingNodeMetrics(nodeId, metrics)} />
             ) : (

@@ -9,6 +9,8 @@ import type { ThrottledMetrics } from '../../api/useMetrics.ts'
 import type { Column } from '../../ui/table/column.ts'
 import { loadValue, NodeNumber, NodeUsage, ServicesLoad, TaskLoad, type LoadKind } from './MetricCells.tsx'
 import { loadOfServices, loadOfTask, nodePercent, type Load } from './formatMetrics.ts'
+import { getWarningThresholds } from './useWarningThresholds.ts'
+import type { AlertRule } from '../../../shared/state/alert.ts'
 
 interface LoadColumns<Row> {
   readonly cell: (row: Row, of: LoadKind) => ReactNode
@@ -85,9 +87,11 @@ export const taskLoadColumns = (
 
 /** Returns the node table's columns for CPU, memory, disk, network traffic and uptime. */
 export function nodeMetricColumns<Row>(
-  nodeOf: (row: Row) => Pick<SwarmNode, 'id'>,
+  nodeOf: (row: Row) => Pick<SwarmNode, 'id' | 'hostname'>,
   throttledMetrics: ThrottledMetrics,
+  rules: readonly AlertRule[],
 ): readonly Column<Row>[] {
+  const warnAt = (row: Row) => getWarningThresholds(rules, nodeOf(row).hostname)
   const usageColumn = (of: 'cpu' | 'memory' | 'disk', label: string): Column<Row> => ({
     id: `${of}Share`,
     label,
@@ -98,12 +102,12 @@ export function nodeMetricColumns<Row>(
       const node = throttledMetrics.get().nodes.get(nodeOf(row).id)
       return node === undefined ? null : nodePercent(node, of)
     },
-    cell: (row) => <NodeUsage nodeId={nodeOf(row).id} of={of} />,
+    cell: (row) => <NodeUsage nodeId={nodeOf(row).id} of={of} warnAt={warnAt(row)[of]} />,
     ...(of !== 'disk' && {
       wide: {
         label: `${label}, 15 min`,
         width: 154,
-        cell: (row) => <NodeUsage nodeId={nodeOf(row).id} of={of} trend />,
+        cell: (row) => <NodeUsage nodeId={nodeOf(row).id} of={of} warnAt={warnAt(row)[of]} trend />,
       },
     }),
   })

@@ -10,8 +10,11 @@ import { defaultWarnAt } from './formatMetrics.ts'
 
 type Limits = Readonly<Record<keyof typeof defaultWarnAt, number>>
 
+export const useThresholdRules = (): readonly AlertRule[] | undefined =>
+  useQuery({ ...alertRulesQuery(useClient()), staleTime: 60_000 }).data?.rules
+
 export function useWarningThresholds(nodeId: string): Limits {
-  const rules = useQuery({ ...alertRulesQuery(useClient()), staleTime: 60_000 }).data?.rules
+  const rules = useThresholdRules()
   const name = useNode(nodeId)?.hostname
   return useMemo(() => getWarningThresholds(rules ?? [], name), [rules, name])
 }

@@ -28,6 +28,7 @@ import { NodePane } from './NodePane.tsx'
 import { useNodeConnections } from '../nodeConnections/useNodeConnections.ts'
 import { UnconnectedNodesNote } from './UnconnectedNodesNote.tsx'
 import { useNodeShortcuts } from './useNodeShortcuts.ts'
+import { useThresholdRules } from '../metrics/useWarningThresholds.ts'
 
 const idOf = (row: NodeRow): string => row.node.id
 const nameOf = (row: NodeRow): string => row.node.hostname
@@ -74,6 +75,7 @@ const facets: readonly Facet<NodeRow>[] = [
 export function NodesPage() {
   const { connection, nodes, tasksByNode, health } = useCluster()
   const throttledMetrics = useThrottledMetrics()
+  const rules = useThresholdRules()
   const { links } = useNodeConnections(connection.id)
   // Hide the Connection column if all node connections are healthy.
   const showConnectionColumn = [...(links?.values() ?? [])].some(
@@ -81,10 +83,10 @@ export function NodesPage() {
   )
   const columns = useMemo(
     () =>
-      nodeColumns(connection.id, throttledMetrics).filter(
+      nodeColumns(connection.id, throttledMetrics, rules).filter(
         (column) => showConnectionColumn || column.id !== 'link',
       ),
-    [connection.id, throttledMetrics, showConnectionColumn],
+    [connection.id, throttledMetrics, rules, showConnectionColumn],
   )
   const problems = useMemo(() => (health?.reasons ?? []).filter(({ kind }) => isNodeProblem(kind)), [health])
   const rows = useMemo<readonly NodeRow[]>(

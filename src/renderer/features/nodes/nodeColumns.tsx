@@ -24,6 +24,7 @@ import { RestartCount } from '../services/RestartCount.tsx'
 import { linkOrder, linkStatus } from '../nodeConnections/formatNodeConnection.ts'
 import { formatAvailability, formatLabels, formatRole } from '../nodeConnections/nodeHelpers.ts'
 import classes from './NodesPage.module.css'
+import type { AlertRule } from '../../../shared/state/alert.ts'
 
 /** A node with its unfinished tasks. */
 export interface NodeRow {
@@ -81,7 +82,11 @@ function NodeTasks({ node, tasks }: NodeTasksProps) {
 }
 
 /** @param sortMetrics the metrics used for sorting. They update slowly, so that rows do not keep moving. */
-export function nodeColumns(connectionId: string, sortMetrics: ThrottledMetrics): readonly Column<NodeRow>[] {
+export function nodeColumns(
+  connectionId: string,
+  sortMetrics: ThrottledMetrics,
+  rules: readonly AlertRule[] = [],
+): readonly Column<NodeRow>[] {
   return [
     {
       id: 'status',
@@ -136,7 +141,7 @@ export function nodeColumns(connectionId: string, sortMetrics: ThrottledMetrics)
       sortBy: (row) => row.running,
       cell: ({ node, tasks }) => <NodeTasks node={node} tasks={tasks} />,
     },
-    ...nodeMetricColumns<NodeRow>((row) => row.node, sortMetrics),
+    ...nodeMetricColumns<NodeRow>((row) => row.node, sortMetrics, rules),
     {
       id: 'restarts',
       label: 'Restarts',
@@ -185,7 +190,7 @@ export function nodeColumns(connectionId: string, sortMetrics: ThrottledMetrics)
         return (
           <RowLink
             className={classes.link}
-            to={address.node(connectionId, node.id, 'machine')}
+            to={address.node(connectionId, node.id, 'details')}
             title={link.address}
           >
             <StatusLabel status={status}>{word}</StatusLabel>

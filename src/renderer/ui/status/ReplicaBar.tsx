@@ -11,22 +11,33 @@ export interface ReplicaBarProps {
 
 const WIDTH_PX = 64
 const GAP_PX = 2
+const FULL_BARS = Array.from({ length: 8 }, (_, index) => {
+  const step = (WIDTH_PX + GAP_PX) / (index + 1)
+  return `repeating-linear-gradient(90deg, var(--sd-cell) 0 ${step - GAP_PX}px, transparent 0 ${step}px)`
+})
 
 /** Shows one segment per replica. With more than 8 replicas, shows a continuous bar instead. */
 export function ReplicaBar({ running, desired, noun = 'replicas' }: ReplicaBarProps) {
-  const segment = Math.floor((WIDTH_PX + GAP_PX) / desired)
+  const label = `${running} of ${desired} ${noun}`
+  // Usually all replicas are running. Draw that bar as a background, to keep long lists fast.
+  if (running === desired && desired > 0)
+    return (
+      <span
+        className={classes.whole}
+        style={{ backgroundImage: FULL_BARS[desired - 1] ?? FULL_BARS[0] }}
+        aria-label={label}
+        role="img"
+      >
+        <b>{running}</b>
+        {`/${desired}`}
+      </span>
+    )
   const isShort = running < desired
   return (
     <span className={classes.replicas}>
       <span className={classes.bar} aria-hidden="true" data-short={isShort || undefined}>
         {desired === 0 ? (
           <span className={classes.track} />
-        ) : desired <= 8 && running === desired ? (
-          // Usually all replicas are running. Draw that case with one element, to keep long lists fast.
-          <span
-            className={classes.whole}
-            style={{ width: segment * desired - GAP_PX, backgroundSize: segment }}
-          />
         ) : desired <= 8 ? (
           Array.from({ length: desired }, (_, index) => (
             <span key={index} className={index < running ? classes.segment : classes.missing} />
@@ -40,7 +51,7 @@ export function ReplicaBar({ running, desired, noun = 'replicas' }: ReplicaBarPr
           </span>
         )}
       </span>
-      <span className={classes.count} aria-label={`${running} of ${desired} ${noun}`} role="img">
+      <span className={classes.count} aria-label={label} role="img">
         <b>{running}</b>/{desired}
       </span>
     </span>

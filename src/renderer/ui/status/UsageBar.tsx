@@ -10,13 +10,12 @@ export interface UsageBarProps {
 
 export function UsageBar({ percent, warnAt }: UsageBarProps) {
   return (
-    <span className={classes.track} aria-hidden="true">
-      <span
-        className={classes.fill}
-        data-level={getUsageLevel(percent, warnAt)}
-        style={{ width: `${Math.min(100, Math.max(0, percent))}%` }}
-      />
-    </span>
+    <span
+      className={classes.bar}
+      aria-hidden="true"
+      data-level={getUsageLevel(percent, warnAt)}
+      style={{ backgroundSize: `${Math.round(Math.max(0, percent))}%` }}
+    />
   )
 }
 

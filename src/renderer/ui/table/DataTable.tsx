@@ -103,6 +103,7 @@ export interface DataTableProps<Row extends object> {
 }
 
 const BY_NAME: TableSort = { column: 'name', descending: false }
+const TOOLBAR_HEIGHT_PX = 44
 const CHECKBOX_WIDTH_PX = 38
 /** Always reserved, so that a long list does not also scroll sideways. */
 const SCROLLBAR_WIDTH_PX = 17
@@ -204,7 +205,7 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
 
   return (
     <div className={classes.table} data-page={isPage || undefined} ref={ref}>
-      {isPage && (
+      {isPage && width !== null && (
         <TableToolbar
           title={props.title}
           tabs={props.tabs}
@@ -289,7 +290,7 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
                   isTall={isTall}
                   selected={isSelectable ? state.selected : null}
                   scroller={scroller}
-                  height={height ?? 0}
+                  height={Math.max(0, (height ?? 0) - (isPage ? TOOLBAR_HEIGHT_PX : 0))}
                   queryKey={queryKey}
                   enter={enter}
                   onToggle={selection.toggle}

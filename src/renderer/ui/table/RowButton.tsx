@@ -6,32 +6,26 @@ import classes from './RowButton.module.css'
 
 export interface RowButtonProps {
   readonly label: string
-  readonly icon: TablerIcon
+  /** Every row has a menu button, so CSS draws its icon. */
+  readonly icon: TablerIcon | 'menu'
   /** Null enables the button. */
   readonly disabledReason?: string | null
-  readonly hasMenu?: boolean
   readonly onClick: (event: MouseEvent<HTMLElement>) => void
 }
 
-export function RowButton({
-  label,
-  icon: Icon,
-  disabledReason = null,
-  hasMenu = false,
-  onClick,
-}: RowButtonProps) {
+export function RowButton({ label, icon: Icon, disabledReason = null, onClick }: RowButtonProps) {
   return (
     <button
       type="button"
       className={classes.button}
       aria-label={label}
-      aria-haspopup={hasMenu ? 'menu' : undefined}
+      aria-haspopup={Icon === 'menu' ? 'menu' : undefined}
       data-tip={disabledReason ?? label}
       {...(disabledReason === null
         ? { onClick }
         : { 'aria-disabled': true, 'aria-description': disabledReason })}
     >
-      <Icon size={15} stroke={1.6} aria-hidden />
+      {Icon !== 'menu' && <Icon size={15} stroke={1.6} aria-hidden />}
     </button>
   )
 }

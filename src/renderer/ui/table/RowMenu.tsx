@@ -2,7 +2,7 @@
 // Each row has only a plain button, and the whole table shares one menu.
 import { Menu } from '@mantine/core'
 import { useWindowEvent } from '@mantine/hooks'
-import { IconAppWindow, IconDots } from '@tabler/icons-react'
+import { IconAppWindow } from '@tabler/icons-react'
 import {
   useLayoutEffect,
   useMemo,
@@ -52,8 +52,7 @@ export function useRowMenu<Row>({ columns, menu, byId, rowName }: RowMenuInput<R
       cell: (row) => (
         <RowButton
           label={`Actions for ${rowName(row)}`}
-          icon={IconDots}
-          hasMenu
+          icon="menu"
           onClick={({ currentTarget }) => setAnchor(anchorAtButton(currentTarget))}
         />
       ),
@@ -105,8 +104,8 @@ export function useRowMenu<Row>({ columns, menu, byId, rowName }: RowMenuInput<R
             Only {rowName(row)}, not the {formatCount(selected.size)} selected
           </Menu.Label>
         )}
-        <NewWindowItem page={anchor.row.dataset['href']} />
         {menu(row)}
+        <NewWindowItem page={anchor.row.dataset['href']} />
       </OpenMenu>
     )
   return { columns: withMenu, handlers: hasMenu ? handlers : {}, isOpen: anchor !== null, render }
@@ -136,7 +135,12 @@ function needsSystemMenu(target: Element, row: HTMLElement, hadSelectedText: boo
 function NewWindowItem({ page }: { readonly page: string | undefined }) {
   if (page === undefined) return null
   const action = { label: 'Open in new window', icon: IconAppWindow, run: () => openPageInNewWindow(page) }
-  return <ActionMenuItems actions={[action]} />
+  return (
+    <>
+      <Menu.Divider />
+      <ActionMenuItems actions={[action]} />
+    </>
+  )
 }
 
 interface OpenMenuProps {

@@ -1,6 +1,7 @@
 // The virtualized table body. Scrolling re-renders only this component.
+import { useTimeout } from '@mantine/hooks'
 import { useVirtualizer, type Range } from '@tanstack/react-virtual'
-import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, type RefObject } from 'react'
+import { useState, useCallback, useEffect, useLayoutEffect, useMemo, useRef, type RefObject } from 'react'
 import type { Column, RowReason } from './column.ts'
 import { TableRow } from './TableRow.tsx'
 import { useRowKeyboardNavigation } from './useRowKeyboardNavigation.ts'
@@ -24,7 +25,7 @@ export interface TableBodyProps<Row> {
   /** The IDs of the selected rows, or null if rows cannot be selected. */
   readonly selected: ReadonlySet<string> | null
   readonly scroller: RefObject<HTMLDivElement | null>
-  /** The table's height in pixels. */
+  /** The table's height in pixels, without its toolbar. */
   readonly height: number
   /** Identifies the current filters and sort order. When it changes, the table scrolls back to the top. */
   readonly queryKey: string
@@ -49,6 +50,7 @@ const REASON_HEIGHT_PX = 24
 const HEADER_HEIGHT_PX = 30
 /** Extra rows to render above and below the viewport. */
 const OVERSCAN_ROWS = 4
+const OVERSCAN_DELAY_MS = 150
 
 export function TableBody<Row>(props: TableBodyProps<Row>) {
   const { ids, byId, columns, reason, quiet, selected, scroller, enter, height } = props
@@ -63,6 +65,10 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
   )
   const hasWrappingColumn = columns.some((column) => column.wrap === true)
   const fastScrollStart = useFastScroll(scroller)
+  // The first frame has only the visible rows, so that a list opens sooner.
+  const [isOpening, setOpening] = useState(height > 0)
+  useTimeout(() => setOpening(false), OVERSCAN_DELAY_MS, { autoInvoke: true })
+  const overscan = isOpening ? 0 : fastScrollStart === null ? OVERSCAN_ROWS : 2 * OVERSCAN_ROWS
   const reducedColumns = useMemo(() => getReducedColumns(columns, props.sortedBy), [columns, props.sortedBy])
   // oxlint-disable-next-line react/incompatible-library -- the virtualizer measures the DOM itself, and React Compiler does not compile this component
   const virtualizer = useVirtualizer({
@@ -74,7 +80,6 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
     // Keep the number of rendered rows constant, so that scrolling adds and removes rows in a single render.
     rangeExtractor: useCallback(
       ({ startIndex, endIndex, count }: Range) => {
-        const overscan = fastScrollStart === null ? OVERSCAN_ROWS : 2 * OVERSCAN_ROWS
         const from = Math.max(0, startIndex - overscan)
         const to = Math.min(
           count,
@@ -82,9 +87,9 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
         )
         return Array.from({ length: to - from }, (_, index) => from + index)
       },
-      [fastScrollStart, height, rowHeight],
+      [overscan, height, rowHeight],
     ),
-    initialRect: { width: 1200, height: 800 },
+    initialRect: { width: 1200, height: height || 800 },
     scrollPaddingEnd: HEADER_HEIGHT_PX,
     // Rows are added before they scroll into view, so they do not need to render synchronously.
     useFlushSync: false,
