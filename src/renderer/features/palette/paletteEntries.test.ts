@@ -170,7 +170,7 @@ describe('finds', () => {
     return `${entry?.group}: ${entry?.label} @${entry?.note}`
   }
   test.each([
-    ['alerts', 'Pages: Alerts @lab'],
+    ['alerts', 'Pages: Alerts @Automation · lab'],
     ['alertm', 'Services: alertmanager @lab'],
     ['nodes', 'Pages: Nodes @lab'],
     ['postgres', 'Services: nodes-exporter @image postgres:16 · lab'],
