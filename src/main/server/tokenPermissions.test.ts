@@ -100,6 +100,7 @@ describe('a viewer', () => {
         "stacks.planRevision",
         "stacks.readFolder",
         "templates.files",
+        "drafts.list",
         "drafts.get",
         "apps.refs",
         "apps.plan",

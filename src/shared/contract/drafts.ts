@@ -7,7 +7,7 @@ import { command, query } from './defineMethod.ts'
 /** Leaves room in an RPC frame for escaping the text. */
 export const MAX_DRAFT_CHARS = 10_000_000
 
-const draftId = onConnection.extend({
+export const draftId = onConnection.extend({
   form: z.enum(['stack', 'service', 'app', 'appSettings', 'config', 'rule']),
   /** The edited object's ID, or its name if it has no ID. It may be empty for a new object. */
   subject: z.string().max(255),
@@ -39,6 +39,8 @@ const rules = {
 } as const
 
 export const draftsContract = {
+  /** Lists the caller's drafts without their text. */
+  list: query(onConnection, z.array(draftId), { ...rules, stacks: { about: () => [] } }),
   get: query(draftId, storedDraft.nullable(), rules),
   /** Throws AppError `input.invalid` if the caller has too many drafts, or if they are too large together. */
   save: command(draftId.extend(content.shape), saveResult, rules),

@@ -190,6 +190,7 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
       readGit: locations,
     },
     drafts: {
+      list: [{ connectionId }],
       get: drafts,
       save: drafts.map((id) => ({ ...id, text: '{}', operation: null })),
       remove: drafts,
@@ -305,6 +306,7 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
       watch: [undefined],
       audit: [target, {}],
     },
+    problems: { watch: [target], mute: [{ ...target, ids: [], until: null }] },
     alerts: {
       watch: [target],
       news: [undefined],

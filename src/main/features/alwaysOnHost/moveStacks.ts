@@ -224,7 +224,7 @@ export async function checkRepositoryAccess(
     if (error.code === 'git.missing') return `Git is not installed on ${name}. Install it, then try again.`
     const reason = `${name} cannot read the repository: ${error.message}`
     if (error.code === 'git.loginNeeded')
-      return `${reason} Open ${name} from Settings ▸ Always-on host, enter the repository’s credentials on its “New stack” page, then try again.`
+      return `${reason} Open ${name} from Settings ▸ Always-on host, enter the repository’s credentials on its Deploy page, then try again.`
     const test = `sudo -Hu ${shellQuote(account)} git ls-remote ${shellQuote(redactUrl(url))}`
     return /^(?:https?|git):/i.test(url.trim())
       ? `${reason} Try again once this command works on ${name}:\n${test}`

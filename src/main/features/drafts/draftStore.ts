@@ -1,5 +1,5 @@
 // Stores drafts in the secret store, because any part of a draft can contain a password.
-import type { DraftId, StoredDraft } from '../../../shared/contract/drafts.ts'
+import { draftId, type DraftId, type StoredDraft } from '../../../shared/contract/drafts.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
 
@@ -25,6 +25,17 @@ export class DraftStore {
   constructor(secrets: Secrets, hasConnection: (id: string) => boolean) {
     this.#secrets = secrets
     this.#hasConnection = hasConnection
+  }
+
+  list(connectionId: string, tokenId: string): Promise<DraftId[]> {
+    const prefix = owners.drafts(connectionId, tokenId)
+    return this.#enqueue(() => {
+      this.#removeExpired()
+      return this.#secrets.listOwners(prefix).flatMap((owner) => {
+        const [form, ...subject] = owner.slice(prefix.length).split(':')
+        return draftId.safeParse({ connectionId, form, subject: subject.join(':') }).data ?? []
+      })
+    })
   }
 
   get(id: DraftId, tokenId: string): Promise<StoredDraft | null> {

@@ -74,9 +74,11 @@ it('shows a draft only to its author, within the token’s limits', async () => 
   await ada.drafts.save({ ...id, ...content })
   for (const other of [admin, bob]) {
     expect(await other.drafts.get(id)).toBeNull()
+    expect(await other.drafts.list(id)).toEqual([])
     await other.drafts.remove(id)
   }
   expect(await ada.drafts.get(id)).toMatchObject(content)
+  expect(await ada.drafts.list(id)).toEqual([id])
   await expect(viewer.drafts.get(id)).rejects.toMatchObject({ code: 'access.denied' })
   await expect(ada.drafts.save({ ...id, ...content, subject: 'blog' })).rejects.toMatchObject({
     code: expect.stringMatching(/access.denied|engine.notFound/),

@@ -19,6 +19,7 @@ export function createDraftsFeature(
     removeIfApplied(id).catch((error: unknown) => deps.log('warn', 'A draft could not be deleted', { error }))
   })
   const handlers: Handlers['drafts'] = {
+    list: ({ connectionId }, { caller }) => drafts.list(connectionId, tokenOf(caller)),
     get: (id, { caller }) => drafts.get(id, tokenOf(caller)),
     save: async (draft, { caller }) => {
       const result = await drafts.save(draft, tokenOf(caller))

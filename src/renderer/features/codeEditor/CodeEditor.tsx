@@ -6,7 +6,7 @@ import {
   closeBracketsKeymap,
   completionKeymap,
 } from '@codemirror/autocomplete'
-import { defaultKeymap, history, historyKeymap, indentWithTab } from '@codemirror/commands'
+import { defaultKeymap, history, historyKeymap, indentWithTab, selectAll } from '@codemirror/commands'
 import { yaml } from '@codemirror/lang-yaml'
 import {
   LanguageSupport,
@@ -77,6 +77,8 @@ export interface CodeEditorProps {
   readonly jump: JumpTarget | null
   readonly label: string
   readonly describedBy: string
+  /** Focuses the editor and selects its text when it first appears. */
+  readonly startsSelected?: boolean
 }
 
 export function CodeEditor(props: CodeEditorProps) {
@@ -100,6 +102,10 @@ export function CodeEditor(props: CodeEditorProps) {
       state: createEditorState(latestProps.current.path, latestProps.current.text, latestProps, reportedText),
     })
     view.current = editor
+    if (latestProps.current.startsSelected === true) {
+      selectAll(editor)
+      editor.focus()
+    }
     openPath.current = latestProps.current.path
     return () => {
       editor.destroy()

@@ -4,6 +4,7 @@ import { useEffect, useState } from 'react'
 import { useApi } from '../../api/ApiProvider.tsx'
 import { useLiveValue } from '../../api/clusterHooks.ts'
 import { NO_DRAFT, type Draft, type DraftKey, type DraftState } from '../../api/draftStore.ts'
+import { isPrefilled } from './prefillDraft.ts'
 import { replaceDraft } from './replaceDraft.tsx'
 
 export function useDraft<T>(key: DraftKey<T> | null): readonly [DraftState<T>, Draft<T>] {
@@ -44,7 +45,7 @@ export function useFormDraft<T>(
   useEffect(() => {
     if (!state.isLoaded || isFinished) return
     if (adopted?.version !== state.version) {
-      setAdopted({ version: state.version, isRestored: state.value !== null })
+      setAdopted({ version: state.version, isRestored: state.value !== null && !isPrefilled(state.value) })
       if (adopted !== null || state.value !== null) restore(state.value)
     } else if (draft.get() === state && JSON.stringify(value) !== JSON.stringify(state.value)) {
       draft.save(value)

@@ -1,4 +1,5 @@
 // The draft of a stack's files. An existing stack has a draft only while its files have changes.
+import type { ConvertedCommand } from '../../../shared/compose/convertCommand.ts'
 import type { StackSource } from '../../../shared/model/swarm/stack.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
 import type { Draft, DraftKey } from '../../api/draftStore.ts'
@@ -17,6 +18,8 @@ export interface StackDraft {
   readonly baseBeforeDeploy?: string | undefined
   /** True if the files are still as they came from their source, so replacing them loses nothing. */
   readonly isUnedited?: boolean | undefined
+  /** The parts of a pasted Docker command that the files lack. */
+  readonly skippedFlags?: ConvertedCommand['skipped'] | undefined
 }
 
 /** Pass null as `stack` for a stack that has not been deployed yet. */

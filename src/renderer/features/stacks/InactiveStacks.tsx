@@ -37,7 +37,9 @@ export function InactiveStacks({ connectionId, runningStacks }: InactiveStacksPr
         <ul className={classes.list}>
           {draft !== null && (
             <li>
-              <b>{draft.name || 'New stack'}</b>
+              <Link className="quiet" to={address.stackDraft(connectionId)}>
+                <b>{draft.name || 'New stack'}</b>
+              </Link>
               <span>Draft, not deployed yet</span>
               <Button component={Link} size="xs" variant="default" to={address.stackDraft(connectionId)}>
                 Continue

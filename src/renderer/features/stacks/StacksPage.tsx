@@ -33,7 +33,7 @@ export function StacksPage() {
   const newStack = (
     <Button
       component={Link}
-      to={address.newStack(connection.id)}
+      to={address.deploy(connection.id)}
       leftSection={<IconPlus size={15} stroke={1.8} aria-hidden />}
     >
       New stack

@@ -18,6 +18,7 @@ import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts
 import { getClusterStatus } from '../../../shared/state/connectionStatus.ts'
 import { notifyError } from '../../ui/notice/notifyError.ts'
 import { SetupList } from '../setup/SetupList.tsx'
+import { DraftList } from './DraftList.tsx'
 import { AddClusterMenu } from './AddClusterMenu.tsx'
 import { clusterColumns } from './clusterColumns.tsx'
 import {
@@ -117,6 +118,7 @@ export function ClusterListPage({ list }: { readonly list: readonly SavedConnect
         />
       </div>
       <div className={classes.setups}>
+        <DraftList />
         <SetupList />
       </div>
     </Page>

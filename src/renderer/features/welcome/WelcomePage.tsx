@@ -16,6 +16,7 @@ import { formatStatusCounts } from '../../../shared/state/connectionStatus.ts'
 import { usePageTitle } from '../../ui/page/usePageTitle.ts'
 import { NewSwarmBanner } from './NewSwarmBanner.tsx'
 import { SetupList } from '../setup/SetupList.tsx'
+import { DraftList } from './DraftList.tsx'
 import { ClusterCard } from './ClusterCard.tsx'
 import { DiscoveredHosts } from './DiscoveredHosts.tsx'
 import { RecentActivity } from './RecentActivity.tsx'
@@ -61,6 +62,7 @@ export function WelcomePage() {
                 <ClusterCard key={saved.connection.id} saved={saved} />
               ))}
             </ul>
+            <DraftList />
             <SetupList />
             {isAdmin && <NewSwarmBanner />}
             {isAdmin && !list.some((each) => each.connection.demo) && <DemoInvitation />}

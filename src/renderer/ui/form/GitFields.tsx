@@ -9,16 +9,18 @@ export interface GitLocation {
 }
 
 export interface GitFieldsProps {
+  readonly autoFocus?: boolean
   readonly value: GitLocation
   readonly onChange: (change: Partial<GitLocation>) => void
 }
 
-export function GitFields({ value, onChange }: GitFieldsProps) {
+export function GitFields({ autoFocus, value, onChange }: GitFieldsProps) {
   const plain = { autoComplete: 'off', spellCheck: false } as const
   return (
     <>
       <TextInput
         {...plain}
+        autoFocus={autoFocus}
         label="Repository"
         description="A URL or path. It is cloned with the SSH keys and Git credentials of the computer that runs Swarmdeck."
         placeholder="https://github.com/example/shop.git"

@@ -5,7 +5,7 @@ import { clusterPageTitle } from './usePageTitle.ts'
 const titleOf = (path: string) => clusterPageTitle(path, (id) => (id === 'n1' ? 'node1' : undefined))
 
 it.each([
-  [address.newStack('c1'), 'New stack · Stacks'],
+  [address.stackDraft('c1'), 'New stack · Stacks'],
   [address.topology('c1'), 'Topology · Overview'],
   [address.node('c1', 'n1'), 'node1 · Nodes'],
   [address.networkTest('c1'), 'Network test · Nodes'],

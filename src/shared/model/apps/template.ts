@@ -1,6 +1,17 @@
-// Stack templates as shown on the Templates page, and the values that the user enters to deploy a template.
+// Stack templates as shown on the Deploy page, and the values that the user enters to deploy a template.
 import { z } from 'zod'
 import { domainName } from './proxy.ts'
+
+/** The categories of the built-in templates, in display order. Catalogs have their own. */
+export const TEMPLATE_CATEGORIES = [
+  'Websites',
+  'Files and photos',
+  'Media',
+  'Productivity',
+  'Development',
+  'Monitoring',
+  'Network',
+] as const
 
 /** An input that a template needs from the user. */
 export const templateField = z.object({

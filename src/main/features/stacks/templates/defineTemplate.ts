@@ -1,7 +1,12 @@
 // Defines the format of built-in templates. A template consists of a single-host Compose file, the app's
 // requirements and the form fields. `fillTemplate` adds placement constraints and Traefik labels later.
 import type { z } from 'zod'
-import { templateField, type FirstVisit, type TemplateField } from '../../../../shared/model/apps/template.ts'
+import {
+  templateField,
+  type FirstVisit,
+  type TEMPLATE_CATEGORIES,
+  type TemplateField,
+} from '../../../../shared/model/apps/template.ts'
 import { DIGEST_ALIASES } from './digestAliases.ts'
 import { generateValue } from './generateValue.ts'
 import {
@@ -18,17 +23,9 @@ export interface TemplateDefinition {
   readonly name: string
   /** The version of the app. */
   readonly version: string
-  /** A short description. It is part of the template's hash, so changing it marks deployed stacks as outdated. */
+  /** A few words for the template's card. */
   readonly sentence: string
-  readonly category:
-    | 'Files'
-    | 'Websites'
-    | 'Media'
-    | 'Passwords'
-    | 'Office'
-    | 'Development'
-    | 'Monitoring'
-    | 'Network'
+  readonly category: (typeof TEMPLATE_CATEGORIES)[number]
   readonly memory: string
   readonly storage?: string
   /**
@@ -71,8 +68,16 @@ const path = 'docker-compose.yml'
 
 export function defineTemplate(definition: TemplateDefinition): Template {
   // Exclude these fields from the hash, so that changing them does not mark deployed stacks as outdated.
-  const { checkedAgainst: _, isHidden = false, firstVisit, openIf, ...template } = definition
-  const { id, name, version, sentence, category, memory, storage = '', site, compose, files = {} } = template
+  const {
+    checkedAgainst: _,
+    isHidden = false,
+    firstVisit,
+    openIf,
+    sentence,
+    category,
+    ...template
+  } = definition
+  const { id, name, version, memory, storage = '', site, compose, files = {} } = template
   const { place, creates, secretFiles } = summarizeCompose(compose)
   const fields = (template.asks ?? []).map((field): TemplateField => templateField.parse(field))
   const digest = digestOf(template)

@@ -26,6 +26,8 @@ const entrySchema = z.object({
 })
 const stackSchema = z.object({ repository: z.object({ url: z.string(), stackfile: z.string() }) })
 const listFile = z.object({ version: text, templates: z.array(z.unknown()) })
+/** Changing these does not mark deployed stacks as outdated. */
+const DISPLAY_KEYS = new Set(['id', 'description', 'categories', 'logo', 'note'])
 
 export type ReadStack = (place: { url: string; path: string }, signal: AbortSignal) => Promise<StackSource>
 
@@ -73,7 +75,8 @@ function parsePortainerTemplate(input: unknown, id: string, catalog: string, rea
     firstVisit: UNCHECKED_FIRST_VISIT,
     fields: variables.filter(({ preset }) => !preset).map(fieldOf),
   }
-  const digest = digestOf(input)
+  const content = Object.entries(z.looseObject({}).parse(input)).filter(([key]) => !DISPLAY_KEYS.has(key))
+  const digests = { digest: digestOf(content), legacyDigest: digestOf(input) }
   const valuesOf = ({ answers, previousValues }: RenderOptions): [string, string][] =>
     variables.map((each) => [
       each.name,
@@ -90,7 +93,7 @@ function parsePortainerTemplate(input: unknown, id: string, catalog: string, rea
     const path = 'docker-compose.yml'
     return {
       entry: { ...entry, place, creates, fields: [...entry.fields, ...ports] },
-      digest,
+      ...digests,
       render: (options) => ({
         source: {
           files: [{ path, text: compose, encoding: 'utf8' }],
@@ -112,7 +115,7 @@ function parsePortainerTemplate(input: unknown, id: string, catalog: string, rea
     )
   return {
     entry: { ...entry, place: 'any', creates: null },
-    digest,
+    ...digests,
     render: async (options, signal) => {
       const source = await readStack({ url: repository.url, path: repository.stackfile }, signal)
       return { source: { ...source, env: Object.fromEntries(valuesOf(options)) }, sites: [] }

@@ -42,6 +42,8 @@ export interface Template {
   readonly entry: TemplateEntry
   /** A hash of the template's content, used to detect updates. */
   readonly digest: string
+  /** The hash that earlier releases recorded for the same content. */
+  readonly legacyDigest?: string
   /** If true, the template is omitted from the list of templates. */
   readonly isHidden?: boolean
   /** Returns the first-login instructions for a deployed stack, which may differ from `entry.firstVisit`. */

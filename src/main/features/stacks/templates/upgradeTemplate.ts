@@ -14,8 +14,10 @@ import { digestOf, type TemplateOrigin, type Template } from './template.ts'
  * Whether the template has changed since the stack was deployed. Returns false if the template's app version
  * is older than the deployed version, so that a downgrade is never offered.
  */
-export const isNewer = ({ entry, digest }: Template, created: TemplateOrigin): boolean =>
-  digest !== created.digest && byName(entry.version, created.version) >= 0
+export const isNewer = (
+  { entry, digest, legacyDigest }: Template,
+  created: Pick<TemplateOrigin, 'digest' | 'version'>,
+): boolean => ![digest, legacyDigest].includes(created.digest) && byName(entry.version, created.version) >= 0
 
 /** Upgrades the stack's files, and keeps its passwords, variables and edits. Throws the same errors as `fillTemplate`. */
 export async function upgradeTemplate(

@@ -49,11 +49,11 @@ import { RuntimePanel } from './RuntimePanel.tsx'
 import { useRepository, type RepositoryInspection } from './useRepository.ts'
 import { DomainPanel } from './DomainPanel.tsx'
 
-interface Draft {
+export interface AppDraft {
   readonly source: AppSource
   readonly edits: Edits
 }
-const emptyDraft: Draft = { source: { url: '', ref: '', path: '' }, edits: {} }
+const emptyDraft: AppDraft = { source: { url: '', ref: '', path: '' }, edits: {} }
 
 export function NewAppPage() {
   const { connection, services, nodes } = useCluster()
@@ -65,7 +65,7 @@ export function NewAppPage() {
   const [edits, setEdits] = useState(emptyDraft.edits)
   // `again` names an app whose first deploy failed. Its form values are kept under its name.
   const draftKey = { connectionId: connection.id, form: 'app', subject: search.get('again') ?? '' } as const
-  const formDraft = useFormDraft<Draft>(
+  const formDraft = useFormDraft<AppDraft>(
     draftKey,
     source.url === '' && Object.keys(edits).length === 0 ? null : { source, edits },
     (draft) => {
@@ -100,7 +100,7 @@ export function NewAppPage() {
     },
     onSuccess: (operation) => {
       formDraft.finish()
-      drafts.open<Draft>({ ...draftKey, subject: name }).replace({ source, edits }, operation.id)
+      drafts.open<AppDraft>({ ...draftKey, subject: name }).replace({ source, edits }, operation.id)
     },
   })
   // After submission, the new service can appear before this page closes. Without this flag, the form would

@@ -2,7 +2,7 @@
 // It also suggests changes that adapt the files to Swarm.
 import { Button, Menu, TextInput } from '@mantine/core'
 import { IconArrowsDiff, IconChevronDown, IconListCheck, IconWand } from '@tabler/icons-react'
-import { useId, useState, type ReactNode } from 'react'
+import { useId, useRef, useState, type ReactNode } from 'react'
 import { stackName, type ComposeLocation, type StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { address } from '../../../api/pageUrls.ts'
 import { DetailHeader } from '../../../ui/page/DetailHeader.tsx'
@@ -16,7 +16,7 @@ import { CompareWithRunning } from './CompareWithRunning.tsx'
 import { FilesPanel } from './FilesPanel.tsx'
 import { findNextProblem, sortProblems } from './problemOrder.ts'
 import { ProblemsPanel } from './ProblemsPanel.tsx'
-import { findSourceFile, withText } from '../../codeEditor/sourceEdits.ts'
+import { findSourceFile, starterComposeFile, withText } from '../../codeEditor/sourceEdits.ts'
 import type { StackDraft } from '../../stackDrafts/stackDraft.ts'
 import type { StartingSource } from '../../stackDrafts/initialStackSource.ts'
 import { useCompletionNames } from './useCompletionNames.ts'
@@ -58,6 +58,7 @@ export function EditStep(props: EditStepProps) {
   const [sourceBeforeAdapt, setSourceBeforeAdapt] = useState<StackSource | null>(null)
   const [isNameTouched, setNameTouched] = useState(false)
   const hintId = useId()
+  const nameInput = useRef<HTMLInputElement>(null)
   const { check, isCurrent, error } = useStackCheck(source)
   const names = useCompletionNames(check)
   if (jump !== handledJump) {
@@ -68,6 +69,8 @@ export function EditStep(props: EditStepProps) {
   const file =
     findSourceFile(source, selectedPath) ?? findSourceFile(source, source.compose[0] ?? '') ?? source.files[0]
   const path = file?.path ?? ''
+  // The example file starts selected, so that pasting replaces it. With the user's own file, the name is next.
+  const isExample = stack === null && file?.text === starterComposeFile
   const problems = sortProblems(check?.problems ?? [], source)
   const nameError = validateName(stack ?? draft.name, allowedStacks)
   const showLocation = (location: ComposeLocation) =>
@@ -79,6 +82,7 @@ export function EditStep(props: EditStepProps) {
   const plan = () => {
     setNameTouched(true)
     if (nameError === null) onPlan()
+    else nameInput.current?.focus()
   }
   const goToNextProblem = (line: number, column: number, back: boolean) => {
     const next = findNextProblem(problems, source, { file: path, line, column }, back)
@@ -99,6 +103,8 @@ export function EditStep(props: EditStepProps) {
             {stack === null && (
               <TextInput
                 className={classes.name ?? ''}
+                ref={nameInput}
+                autoFocus={!isExample}
                 aria-label="Stack name"
                 placeholder="Name"
                 value={draft.name}
@@ -214,6 +220,7 @@ export function EditStep(props: EditStepProps) {
                 jump={jump}
                 label={path}
                 describedBy={hintId}
+                startsSelected={isExample}
               />
             )}
           </div>

@@ -3,7 +3,7 @@ import { fireEvent, screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { Route, Routes, useNavigate } from 'react-router'
-import { useEffect } from 'react'
+import { useEffect, useEffectEvent } from 'react'
 import { AppError } from '../../../../shared/errors.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import {
@@ -14,6 +14,7 @@ import {
 import { operation } from '../../../../testing/renderer/clusterFixtures.ts'
 import { check, plan, problem, revision, source } from '../../../../testing/renderer/stackFixtures.ts'
 import { fakeDrafts } from '../../../../testing/renderer/fakeDrafts.ts'
+import { DeployPage } from '../../deploy/DeployPage.tsx'
 import { stackDraftKey } from '../../stackDrafts/stackDraft.ts'
 import { StackEditorPage } from './StackEditorPage.tsx'
 
@@ -27,9 +28,11 @@ const expectDraft = (id: typeof key, draft: object) =>
 
 function EditorRoutes({ to }: { readonly to: string }) {
   const navigate = useNavigate()
-  useEffect(() => void navigate(to), [navigate, to])
+  const open = useEffectEvent(() => void navigate(to))
+  useEffect(() => open(), [])
   return (
     <Routes>
+      <Route path="/c/:connectionId/deploy" element={<DeployPage />} />
       <Route path="/c/:connectionId/stacks/+new" element={<StackEditorPage />} />
       <Route path="/c/:connectionId/stacks/:stack/edit" element={<StackEditorPage />} />
       <Route path="*" element={<p>elsewhere</p>} />
@@ -54,10 +57,10 @@ const findEditor = () => screen.findByRole('textbox', { name: 'docker-compose.ym
 
 describe('a new stack', () => {
   it('starts from an empty file and requires a name before planning', async () => {
-    const view = renderEditor('/c/c1/stacks/+new', { 'stacks.plan': () => plan() })
-    expect(await screen.findByRole('heading', { name: 'New stack' })).toBeVisible()
+    const view = renderEditor('/c/c1/deploy', { 'stacks.plan': () => plan() })
+    expect(await screen.findByRole('heading', { name: 'Deploy' })).toBeVisible()
     expect(await accessibilityFindings()).toEqual([])
-    await userEvent.click(screen.getByRole('button', { name: 'Write or paste' }))
+    await userEvent.click(screen.getByRole('button', { name: 'Compose file' }))
     expect(await findEditor()).toHaveTextContent('image: nginx')
     expect(await accessibilityFindings()).toEqual([])
     await userEvent.click(screen.getByRole('button', { name: 'Plan' }))
@@ -75,16 +78,16 @@ describe('a new stack', () => {
     const base = source('x-defaults: {}')
     const files = [...base.files, { path: 'site.yml', text: 'services: {}', encoding: 'utf8' as const }]
     drafts.set(newKey, { name: 'blog', source: { ...base, files } })
-    renderEditor('/c/c1/stacks/%2Bnew')
-    fireEvent.click(await screen.findByText('Continue draft'))
+    renderEditor('/c/c1/deploy')
+    fireEvent.click(await screen.findByText('Continue draft of blog'))
     expect(await screen.findByText('site.yml defines services but will not be deployed.')).toBeVisible()
     fireEvent.click(screen.getByText('Merge as compose file'))
     await expectDraft(newKey, { source: { compose: ['docker-compose.yml', 'site.yml'] } })
   })
 
   it('accepts uploaded files and reports a missing YAML file', async () => {
-    renderEditor('/c/c1/stacks/+new')
-    await screen.findByRole('heading', { name: 'New stack' })
+    renderEditor('/c/c1/deploy')
+    await screen.findByRole('heading', { name: 'Deploy' })
     const field = document.querySelector('input[type=file]')
     if (!(field instanceof HTMLInputElement)) throw new Error('There is no file field.')
     await userEvent.upload(field, [new File(['hello'], 'README.md')])
@@ -98,17 +101,16 @@ describe('a new stack', () => {
   it.each(['C:\\shop', '"C:\\My Stacks\\shop\\compose.yaml"', '/srv/shop/'])(
     'is named after the folder %s',
     async (path) => {
-      renderEditor('/c/c1/stacks/+new', { 'stacks.readFolder': () => source('services: {}') })
-      fireEvent.click(await screen.findByRole('button', { name: 'Enter a path' }))
-      const field = screen.getByRole('textbox', { name: 'Folder or Compose file' })
+      renderEditor('/c/c1/deploy', { 'stacks.readFolder': () => source('services: {}') })
+      const field = await screen.findByLabelText('Search or paste')
       fireEvent.change(field, { target: { value: path } })
-      fireEvent.submit(field)
+      fireEvent.keyDown(field, { key: 'Enter' })
       expect(await screen.findByLabelText('Stack name')).toHaveValue('shop')
     },
   )
 
   it('is named after a chosen folder, and omits its .git folder', async () => {
-    renderEditor('/c/c1/stacks/+new')
+    renderEditor('/c/c1/deploy')
     const files = ['shop/compose.yaml', 'shop/.git/HEAD'].map((webkitRelativePath) =>
       Object.assign(new File(['services: {}'], 'file'), { webkitRelativePath }),
     )
@@ -122,7 +124,7 @@ describe('a new stack', () => {
     ['shop/deploy/compose.yml', 'shop'],
     ['deploy', 'infra'],
   ])('from the repository path %s is named %s', async (path, name) => {
-    renderEditor(`/c/c1/stacks/+new?url=/srv/infra.git&path=${path}`, {
+    renderEditor(`/c/c1/deploy?url=/srv/infra.git&path=${path}`, {
       'stacks.readGit': () => source('services: {}'),
     })
     await userEvent.click(await screen.findByRole('button', { name: 'Read repository' }))
@@ -130,10 +132,12 @@ describe('a new stack', () => {
   })
 
   it('loads its files from Git and is named after the repository', async () => {
-    const view = renderEditor('/c/c1/stacks/+new', {
+    const view = renderEditor('/c/c1/deploy', {
       'stacks.readGit': () => source('services: {a: {image: b}}'),
     })
-    const form = within(await screen.findByRole('form', { name: 'Git' }))
+    await userEvent.click(await screen.findByLabelText('Git repository'))
+    await userEvent.click(await screen.findByText('Stack file in Git'))
+    const form = within(await screen.findByRole('form', { name: 'Stack file in Git' }))
     await userEvent.type(form.getByRole('textbox', { name: 'Repository' }), 'https://x.example/shop.git')
     await userEvent.click(form.getByRole('button', { name: 'Read repository' }))
     expect(await findEditor()).toHaveTextContent('services')

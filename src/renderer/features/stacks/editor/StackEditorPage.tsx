@@ -2,7 +2,7 @@
 import { Button } from '@mantine/core'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useEffect, useMemo, useState } from 'react'
-import { useNavigate, useParams, useSearchParams } from 'react-router'
+import { Navigate, useNavigate, useParams, useSearchParams } from 'react-router'
 import {
   describeUnavailableFiles,
   type GitLocation,
@@ -22,7 +22,8 @@ import { describeDraftStorage, DraftNotice } from '../../drafts/DraftNotice.tsx'
 import { useGitOrigin } from '../GitAutoDeployControls.tsx'
 import { useFollowRevisions } from '../useFollowRevisions.ts'
 import { MergeConflictsForm, type ConflictChoices } from './MergeConflictsForm.tsx'
-import { NewStackPage, RepositoryForm } from './NewStackPage.tsx'
+import { RepositoryForm } from './RepositoryForm.tsx'
+import { SkippedFlagsNotice } from './SkippedFlagsNotice.tsx'
 import { useDraft } from '../../drafts/useDraft.ts'
 import { replaceDraft } from '../../drafts/replaceDraft.tsx'
 import { isSameSource, stackDraftKey, startDraft, type StackDraft } from '../../stackDrafts/stackDraft.ts'
@@ -44,27 +45,16 @@ function NewStack({ connectionId }: { readonly connectionId: string }) {
   const { drafts } = useApi()
   const navigate = useNavigate()
   const [state, draft] = useDraft(stackDraftKey(connectionId, null))
-  const [search, setSearch] = useSearchParams()
+  const [isDeploying, setDeploying] = useState(false)
   const { value } = state
   const showDraft = () => void navigate(address.stackDraft(connectionId))
-  if (!state.isLoaded && search.has('step')) return <LoadingRows label="Reading your draft" rows={8} />
-  if (value === null || !search.has('step')) {
-    const start = async (source: StackSource, suggestedName: string) => {
-      const name = suggestedName.toLowerCase().replace(/[^a-z0-9_.-]+/g, '-')
-      await startDraft(draft, { name, source, isUnedited: true }, showDraft)
-      setSearch({ step: 'edit' }, { replace: true })
-    }
-    return (
-      <NewStackPage
-        connectionId={connectionId}
-        draftName={value?.name ?? null}
-        onStart={(source, name) => void start(source, name)}
-      />
-    )
-  }
+  if (!state.isLoaded) return <LoadingRows label="Reading your draft" rows={8} />
+  // A deploy moves the draft away and opens its own page, which a redirect would interrupt.
+  if (value === null) return isDeploying ? null : <Navigate to={address.deploy(connectionId)} replace />
   /** From now on the stack exists, so its draft moves to its name. */
   const moveDraft = async (deployed: StackDraft, operation: string) => {
     const name = deployed.name.trim()
+    setDeploying(true)
     await startDraft(
       drafts.open(stackDraftKey(connectionId, name)),
       { name, source: deployed.source },
@@ -83,7 +73,15 @@ function NewStack({ connectionId }: { readonly connectionId: string }) {
       isChanged
       blockedReason={null}
       status={describeDraftStorage(state)}
-      notice={<DraftNotice state={state} draft={draft} isRestored={state.isRestored} onDiscard={discard} />}
+      notice={
+        <>
+          <SkippedFlagsNotice
+            flags={value.skippedFlags}
+            onDismiss={() => draft.save({ ...value, skippedFlags: undefined })}
+          />
+          <DraftNotice state={state} draft={draft} isRestored={state.isRestored} onDiscard={discard} />
+        </>
+      }
       onDraft={(next) => draft.save({ ...next, isUnedited: false })}
       onDiscard={discard}
       onDeploy={(operation) => void moveDraft(value, operation)}
@@ -185,7 +183,7 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
           </DetailBody>
         )}
         {offersSource && (
-          <div className={classes.sources}>
+          <div className={classes.repository}>
             <RepositoryForm
               title="Change the repository, branch or path"
               submitLabel="Show plan"
@@ -282,7 +280,7 @@ interface OutdatedDraftNoticeProps {
 
 function OutdatedDraftNotice({ stack, revision, onKeep, onDiscard }: OutdatedDraftNoticeProps) {
   return (
-    <div className={classes.outdated}>
+    <div className={classes.attention}>
       <AttentionNotice
         tone="warn"
         title={`${stack} changed after you started this draft`}

@@ -31,7 +31,7 @@ export function StackEditorSteps({ blockedReason, onDeploy, ...props }: StackEdi
   const name = stack ?? draft.name.trim()
   const step = search.get('step')
   const operationId = search.get('operation')
-  // For a new stack, always put a step in the URL. Otherwise `NewStackPage` would be shown instead of the editor.
+  // For a new stack, always put a step in the URL. Without one, the URL redirects to the Deploy page.
   const goTo = (next: Readonly<Record<string, string>>) =>
     setSearch(stack === null ? { step: 'edit', ...next } : next)
   const showLocation = (place: ComposeLocation) => {

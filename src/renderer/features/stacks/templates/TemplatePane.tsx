@@ -37,13 +37,11 @@ export interface TemplatePaneProps {
   readonly template: TemplateEntry
   /** Undefined until the user edits a field. */
   readonly form: TemplateForm | undefined
-  /** True if a link opened this template. Choosing one in the list leaves the focus in the list. */
-  readonly autoFocus: boolean
   readonly onForm: (form: TemplateForm) => void
   readonly onClose: () => void
 }
 
-export function TemplatePane({ template, form: editedForm, autoFocus, onForm, onClose }: TemplatePaneProps) {
+export function TemplatePane({ template, form: editedForm, onForm, onClose }: TemplatePaneProps) {
   const { connection, nodes, services } = useCluster()
   const freeDisk = useFreeDiskSpace()
   const nodeChoices = useNodeChoices(template.place)
@@ -111,11 +109,12 @@ export function TemplatePane({ template, form: editedForm, autoFocus, onForm, on
         }}
       >
         <div className={classes.fields}>
+          {template.catalogue !== '' && <p>{template.sentence}</p>}
           <FirstVisitNote firstVisit={template.firstVisit} />
           <TextInput
             {...plainText}
             label="Name"
-            autoFocus={autoFocus}
+            autoFocus
             onFocus={(event) => {
               if (editedForm === undefined) event.currentTarget.select()
             }}
@@ -282,7 +281,7 @@ function FieldInput({ field, value, error, onChange }: FieldInputProps) {
 }
 
 function ResourceSummary({
-  template: { creates },
+  template: { creates, memory },
   node,
 }: {
   readonly template: TemplateEntry
@@ -304,6 +303,7 @@ function ResourceSummary({
           </li>
         )}
         {secrets > 0 && <li>{formatPlural(secrets, 'secret')}</li>}
+        {memory !== '' && <li>Needs about {memory} of memory</li>}
       </ul>
     </section>
   )

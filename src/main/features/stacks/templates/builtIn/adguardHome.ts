@@ -5,7 +5,7 @@ export const adguardHome = defineTemplate({
   id: 'adguard-home',
   name: 'AdGuard Home',
   version: pinnedVersion('adguard/adguardhome'),
-  sentence: 'DNS server that blocks ads and trackers',
+  sentence: 'DNS filter and ad blocker',
   category: 'Network',
   memory: '128 MiB',
   storage: '1 GiB',

@@ -6,7 +6,7 @@ export const cronJob = defineTemplate({
   id: 'cron-job',
   name: 'Cron job',
   version: '1',
-  sentence: 'A script that runs on a schedule, with its output in the logs',
+  sentence: 'A script on a schedule',
   category: 'Development',
   memory: '128 MiB',
   asks: [

@@ -6,7 +6,7 @@ export const ghost = defineTemplate({
   id: 'ghost',
   name: 'Ghost',
   version: pinnedVersion('ghost'),
-  sentence: 'Newsletter and blog',
+  sentence: 'Blog and newsletter',
   category: 'Websites',
   memory: '1 GiB',
   storage: '2 GiB',

@@ -6,7 +6,7 @@ export const gitea = defineTemplate({
   id: 'gitea',
   name: 'Gitea',
   version: pinnedVersion('gitea/gitea'),
-  sentence: 'Git repositories with issues and pull requests',
+  sentence: 'Git hosting',
   category: 'Development',
   memory: '256 MiB',
   storage: '5 GiB',

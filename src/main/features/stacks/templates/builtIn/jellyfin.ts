@@ -6,7 +6,7 @@ export const jellyfin = defineTemplate({
   id: 'jellyfin',
   name: 'Jellyfin',
   version: pinnedVersion('jellyfin/jellyfin'),
-  sentence: 'Media server for movies, TV shows and music',
+  sentence: 'Movies, TV shows and music',
   category: 'Media',
   memory: '1 GiB',
   storage: 'Varies',

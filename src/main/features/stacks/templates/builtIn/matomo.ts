@@ -6,7 +6,7 @@ export const matomo = defineTemplate({
   id: 'matomo',
   name: 'Matomo',
   version: pinnedVersion('matomo'),
-  sentence: 'Full-featured web analytics',
+  sentence: 'Web analytics',
   category: 'Websites',
   memory: '512 MiB',
   storage: '5 GiB',

@@ -6,7 +6,7 @@ export const monitoring = defineTemplate({
   id: 'monitoring',
   name: 'Prometheus and Grafana',
   version: pinnedVersion('prom/prometheus'),
-  sentence: 'Metrics and dashboards for every node',
+  sentence: 'Metrics and dashboards',
   category: 'Monitoring',
   memory: '1 GiB',
   storage: '10 GiB',

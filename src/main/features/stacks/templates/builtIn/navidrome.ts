@@ -6,7 +6,7 @@ export const navidrome = defineTemplate({
   id: 'navidrome',
   name: 'Navidrome',
   version: pinnedVersion('deluan/navidrome'),
-  sentence: 'Music server compatible with Subsonic apps',
+  sentence: 'Music server',
   category: 'Media',
   memory: '256 MiB',
   storage: 'Varies',

@@ -5,7 +5,7 @@ export const ntfy = defineTemplate({
   id: 'ntfy',
   name: 'ntfy',
   version: pinnedVersion('binwiederhier/ntfy'),
-  sentence: 'Sends notifications from scripts to phones',
+  sentence: 'Push notifications',
   category: 'Monitoring',
   memory: '64 MiB',
   storage: '1 GiB',

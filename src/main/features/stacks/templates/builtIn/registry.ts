@@ -6,7 +6,7 @@ export const registry = defineTemplate({
   id: 'registry',
   name: 'Registry',
   version: pinnedVersion('registry'),
-  sentence: 'Private container image registry',
+  sentence: 'Private image registry',
   category: 'Development',
   memory: '64 MiB',
   storage: '20 GiB or more',

@@ -8,7 +8,7 @@ export const traefik = defineTemplate({
   id: 'traefik',
   name: 'Traefik with Let’s Encrypt',
   version: pinnedVersion('traefik'),
-  sentence: 'Reverse proxy with automatic HTTPS and a test site',
+  sentence: 'Reverse proxy with HTTPS',
   category: 'Network',
   memory: '64 MiB',
   asks: [

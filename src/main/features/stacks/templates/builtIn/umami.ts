@@ -6,7 +6,7 @@ export const umami = defineTemplate({
   id: 'umami',
   name: 'Umami',
   version: pinnedVersion('ghcr.io/umami-software/umami'),
-  sentence: 'Web analytics without cookies',
+  sentence: 'Analytics without cookies',
   category: 'Websites',
   memory: '512 MiB',
   storage: '2 GiB',

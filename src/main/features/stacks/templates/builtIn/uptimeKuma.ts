@@ -5,7 +5,7 @@ export const uptimeKuma = defineTemplate({
   id: 'uptime-kuma',
   name: 'Uptime Kuma',
   version: pinnedVersion('louislam/uptime-kuma'),
-  sentence: 'Uptime monitoring and alerts for websites',
+  sentence: 'Uptime monitor',
   category: 'Monitoring',
   memory: '128 MiB',
   storage: '1 GiB',

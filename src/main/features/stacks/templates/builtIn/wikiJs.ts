@@ -6,7 +6,7 @@ export const wikiJs = defineTemplate({
   id: 'wiki-js',
   name: 'Wiki.js',
   version: pinnedVersion('ghcr.io/requarks/wiki'),
-  sentence: 'A wiki for a team',
+  sentence: 'Team wiki',
   category: 'Websites',
   memory: '512 MiB',
   storage: '2 GiB',

@@ -6,7 +6,7 @@ export const wordpress = defineTemplate({
   id: 'wordpress',
   name: 'WordPress',
   version: pinnedVersion('wordpress'),
-  sentence: 'Website or blog, with MariaDB',
+  sentence: 'Website or blog',
   category: 'Websites',
   memory: '512 MiB',
   storage: '2 GiB',

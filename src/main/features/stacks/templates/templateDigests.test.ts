@@ -1,0 +1,42 @@
+import { expect, it } from 'vitest'
+import { defineTemplate, type TemplateDefinition } from './defineTemplate.ts'
+import { parsePortainerCatalog } from './portainer.ts'
+import { digestOf, type Template } from './template.ts'
+import { isNewer } from './upgradeTemplate.ts'
+
+const isOutdated = (digest: string, template: Template) => isNewer(template, { digest, version: '' })
+
+const builtIn = (changes: Partial<TemplateDefinition>) =>
+  defineTemplate({
+    id: 'web',
+    name: 'Web',
+    version: '',
+    sentence: 'A site',
+    category: 'Websites',
+    memory: '',
+    checkedAgainst: [],
+    firstVisit: { access: 'none', note: '' },
+    compose: 'services: {}',
+    ...changes,
+  })
+
+const entry = { type: 1, title: 'Web', description: 'A site', image: 'nginx:1' }
+function fromCatalog(changes: object): Template {
+  const json = JSON.stringify({ version: '3', templates: [{ ...entry, ...changes }] })
+  const [first] = parsePortainerCatalog(json, '/catalog', () => Promise.reject(new Error('Not a stack.')))
+  if (first === undefined) throw new Error('The catalog is empty.')
+  return first.template()
+}
+
+it('offers an update for new files, but not for a new description or category', () => {
+  const { digest } = builtIn({})
+  expect(isOutdated(digest, builtIn({ sentence: 'Other', category: 'Media' }))).toBe(false)
+  expect(isOutdated(digest, builtIn({ compose: 'services: { a: {} }' }))).toBe(true)
+})
+
+it('treats Portainer templates the same way, and accepts the hash of earlier releases', () => {
+  const { digest } = fromCatalog({})
+  expect(isOutdated(digest, fromCatalog({ description: 'Other', categories: ['Media'] }))).toBe(false)
+  expect(isOutdated(digest, fromCatalog({ image: 'nginx:2' }))).toBe(true)
+  expect(isOutdated(digestOf(entry), fromCatalog({}))).toBe(false)
+})

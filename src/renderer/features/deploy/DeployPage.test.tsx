@@ -1,0 +1,57 @@
+import { fireEvent, screen, waitFor } from '@testing-library/react'
+import { expect, it } from 'vitest'
+import { UNCHECKED_FIRST_VISIT, type TemplateEntry } from '../../../shared/model/apps/template.ts'
+import { connection } from '../../../testing/renderer/apiFixtures.ts'
+import { fakeDrafts } from '../../../testing/renderer/fakeDrafts.ts'
+import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { DeployPage } from './DeployPage.tsx'
+
+const type = (value: string) =>
+  fireEvent.change(screen.getByLabelText('Search or paste'), { target: { value } })
+const pressEnter = () => fireEvent.keyDown(screen.getByLabelText('Search or paste'), { key: 'Enter' })
+
+it('limits the cards of a large catalog, but searches all of it, without sending the text anywhere', async () => {
+  const templates = Array.from({ length: 500 }, (_, index): TemplateEntry => ({
+    catalogue: '/acme/catalog',
+    id: `app${index}`,
+    name: `App ${index}`,
+    sentence: '',
+    category: 'Tools',
+    version: '',
+    memory: '',
+    storage: '',
+    site: null,
+    place: null,
+    fields: [],
+    firstVisit: UNCHECKED_FIRST_VISIT,
+    creates: null,
+  }))
+  const view = renderCluster(<DeployPage />, {
+    answers: { 'templates.list': () => ({ templates, catalogues: [] }) },
+  })
+  await screen.findByText('Show all 500 templates')
+  expect(screen.queryByText('App 499')).toBeNull()
+  for (const text of ['https://git.test/a/app499.git', 'registry.test/app499:1', 'app499']) type(text)
+  expect(await screen.findByText('App 499')).toBeVisible()
+  expect(JSON.stringify(view.calls)).not.toContain('app499')
+})
+
+it('can bring back the draft that a pasted image replaced', async () => {
+  const drafts = fakeDrafts()
+  const key = { connectionId: 'c1', form: 'service', subject: '' } as const
+  drafts.set(key, { name: 'mine' })
+  renderCluster(<DeployPage />, { answers: drafts.answers })
+  type('registry.test:5000/acme/api:2')
+  pressEnter()
+  await waitFor(() => expect(drafts.get(key)).toMatchObject({ name: 'api' }))
+  fireEvent.click(await screen.findByText('Undo'))
+  await waitFor(() => expect(drafts.get(key)).toEqual({ name: 'mine' }))
+})
+
+it('offers only stacks to a token that is limited to stacks', () => {
+  renderCluster(<DeployPage />, { snapshot: { connection: connection({ stacks: ['shop'] }) } })
+  expect(screen.getByLabelText('Image')).toHaveAccessibleDescription(/token/)
+  type('https://git.test/acme/shop.git')
+  pressEnter()
+  expect(screen.getByLabelText('Repository')).toHaveValue('https://git.test/acme/shop.git')
+})

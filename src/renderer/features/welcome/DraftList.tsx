@@ -1,0 +1,53 @@
+// Lists the unfinished stacks, services and apps of all clusters, so that the user finds them after a restart.
+import { useQueries } from '@tanstack/react-query'
+import { Link } from 'react-router'
+import type { DraftId } from '../../../shared/contract/drafts.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
+import { useConnections } from '../../api/clusterHooks.ts'
+import { address } from '../../api/pageUrls.ts'
+import { keys } from '../../api/queries.ts'
+import { Panel } from '../../ui/page/Panel.tsx'
+import { SimpleTable } from '../../ui/table/SimpleTable.tsx'
+
+export function DraftList() {
+  const client = useClient()
+  const clusters = (useConnections().list ?? []).filter(({ connection }) => connection.role !== 'viewer')
+  const rows = useQueries({
+    queries: clusters.map(({ connection: { id, name } }) => ({
+      queryKey: [...keys.connection(id), 'drafts'],
+      queryFn: () => client.drafts.list({ connectionId: id }),
+      select: (drafts: readonly DraftId[]) =>
+        drafts.flatMap((draft) => toLink(draft) ?? []).map((link) => ({ link, cluster: name })),
+      gcTime: 0,
+      retry: false,
+    })),
+  }).flatMap(({ data }) => data ?? [])
+  if (rows.length === 0) return null
+  return (
+    <Panel title="Drafts" count={rows.length} flush>
+      <SimpleTable
+        label="Drafts"
+        rows={rows}
+        rowId={({ link }) => link.to}
+        muted
+        columns={[
+          { isRowHeader: true, render: ({ link }) => <Link to={link.to}>{link.label}</Link> },
+          { render: ({ cluster }) => cluster },
+        ]}
+      />
+    </Panel>
+  )
+}
+
+/** Returns null for the draft of a dialog, which has no URL. */
+function toLink({ connectionId, form, subject }: DraftId): { label: string; to: string } | null {
+  if (form === 'stack')
+    return subject === ''
+      ? { label: 'New stack', to: address.stackDraft(connectionId) }
+      : { label: `Changes to ${subject}`, to: address.editStack(connectionId, subject) }
+  if (form === 'service')
+    return subject === ''
+      ? { label: 'New service', to: address.newService(connectionId) }
+      : { label: 'Changes to a service', to: address.editService(connectionId, subject) }
+  return form === 'app' && subject === '' ? { label: 'New app', to: address.newApp(connectionId) } : null
+}
