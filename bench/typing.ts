@@ -59,7 +59,7 @@ async function typeInto(
   size: number,
   keys: number,
 ): Promise<TypingResult> {
-  await page.evaluate((hash) => void (location.hash = hash), `/c/${id}/stacks/+new`)
+  await page.evaluate((hash) => void (location.hash = hash), `/c/${id}/deploy`)
   await page
     .locator('input[type=file]')
     .first()

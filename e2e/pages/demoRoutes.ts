@@ -17,7 +17,7 @@ export const demoRoutes = [
   'stacks',
   'stacks/shop',
   'stacks/shop/edit',
-  'stacks/+new',
+  'deploy',
   'apps',
   'apps/shop_web',
   'apps/+new',

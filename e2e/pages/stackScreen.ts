@@ -29,7 +29,7 @@ export class StackScreen {
     this.revisions = main.getByRole('table', { name: /^Revisions of / })
   }
 
-  /** On the New stack page, fills in a template with its defaults and opens the plan. Takes two clicks. */
+  /** On the Deploy page, fills in a template with its defaults and opens the plan. Takes two clicks. */
   async planTemplate(template: string, stack: string): Promise<void> {
     const { main, page } = this.#screen
     await main.getByRole('link', { name: template, exact: true }).click()

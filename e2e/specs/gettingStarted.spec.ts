@@ -77,7 +77,7 @@ test(
 
     await test.step('deploy a stack', async () => {
       const stack = new StackScreen(screen)
-      await screen.main.getByRole('link', { name: 'New stack' }).click()
+      await screen.main.getByRole('link', { name: 'Deploy your first stack' }).click()
       await stack.planTemplate('Web and database', 'shop')
       await expectNoWarning('the plan')
       await stack.deploy('shop')
@@ -108,14 +108,16 @@ test(
       'backups',
       'automation',
       'cluster',
-      'alerts',
+      'automation/alerts',
     ]) {
       await screen.goTo(route)
       if (route === 'cluster')
         await expect(screen.main).toContainText('Restricted on all nodes', { timeout: 90_000 })
       await expectNoWarning(route)
     }
-    await expect(screen.main).toContainText('No open alerts')
     await expect(screen.region('History')).toBeHidden()
+    await screen.goTo('overview')
+    await expect(screen.region('Stacks and apps')).toContainText('shop')
+    await expect(screen.main.getByRole('heading', { level: 1 })).not.toContainText(/\d+ problem/)
   },
 )

@@ -59,8 +59,8 @@ test(
 
     await test.step('deploy a stack', async () => {
       const stack = new StackScreen(screen)
-      await screen.goTo('stacks/+new')
-      await screen.button('Write or paste').click()
+      await screen.goTo('deploy')
+      await screen.button('Compose file').click()
       await stack.name.fill('shop')
       await stack.write(stackFile)
       await stack.expectValid()

@@ -72,7 +72,7 @@ const screenshots: readonly Screenshot[] = [
   { name: 'create-service', path: 'services/new', act: fillForm, narrow: true },
   { name: 'stacks', path: 'stacks' },
   { name: 'stack', path: 'stacks/shop' },
-  { name: 'new-stack', path: 'stacks/+new' },
+  { name: 'deploy', path: 'deploy' },
   { name: 'stack-files', path: 'stacks/shop/edit', narrow: true },
   { name: 'stack-error', path: 'stacks/auth/edit', act: typeUnknownKey },
   { name: 'stack-plan', path: 'stacks/shop/edit', act: planUpdate, narrow: true },

@@ -74,7 +74,7 @@ test(
       await desktop.launch({ env: bus.env })
       return await cluster.open(route)
     }
-    let screen = await launch('alerts')
+    let screen = await launch('automation/alerts')
     const button = (name: string) => screen.page.getByRole('button', { name, exact: true })
     const header = () => new ConnectionStatus(screen.page).status
 
@@ -122,8 +122,8 @@ test(
 
     await test.step('deploy a volume there', async () => {
       const stack = new StackScreen(screen)
-      await screen.goTo('stacks/+new')
-      await button('Write or paste').click()
+      await screen.goTo('deploy')
+      await button('Compose file').click()
       await stack.name.fill('shop')
       await stack.write(STACK_FILE)
       await stack.plan()
@@ -169,11 +169,11 @@ test(
       await screen.page.waitForTimeout(ALERT_DELAY_MS)
       await expect(
         screen
-          .region('Needs attention')
+          .region('Problems')
           .getByRole('listitem')
           .filter({ hasText: /back ?up/i }),
       ).toHaveCount(1)
-      await button('1 alert').click()
+      await button('1 problem').click()
       await expect(screen.dialog).toContainText(/back ?up/i)
       await screen.page.keyboard.press('Escape')
       expect(notifications.match(/summary: .*/g)).toHaveLength(1)
@@ -182,19 +182,19 @@ test(
 
     await test.step('with the host powered off, no page claims that all is well', async () => {
       await sh('node1', `chmod 755 ${VAULT}`)
-      await expect(button('Alerts: none')).toBeVisible(SLOW)
+      await expect(button('No problems')).toBeVisible(SLOW)
       // Without the cut, the dying processes would close their connections, which a power loss does not do.
       await machines.lab('cut', 'node3')
       await machines.lab('kill', 'node3')
       const expectWarnings = async () => {
         await expect(header()).toContainText('Connected · node3 is unreachable', SLOW)
-        await expect(button('Alerts: none')).toBeHidden()
+        await expect(button('No problems')).toBeHidden()
         await expect(screen.page.getByRole('link', { name: 'lab: No problems' })).toBeHidden()
-        for (const route of ['overview', 'automation', 'backups', 'alerts']) {
+        for (const route of ['overview', 'automation', 'backups', 'automation/alerts']) {
           await screen.goTo(route)
           await expect(screen.main).toContainText(/node3 is unreachable/)
           await expect(screen.main).not.toContainText(
-            /service running|No (open alerts|backups|automation rules|current problems)/,
+            /No (problems|backups|automation rules)/,
           )
         }
       }

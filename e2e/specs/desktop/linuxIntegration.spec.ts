@@ -96,8 +96,8 @@ test('a draft survives a crash and a quit, and its password is never on disk in 
     return { app, screen, stack: new StackScreen(screen) }
   }
 
-  const first = await start('stacks/+new')
-  await first.screen.button('Write or paste').click()
+  const first = await start('deploy')
+  await first.screen.button('Compose file').click()
   await first.stack.name.fill('blog')
   await first.stack.write(
     `services: { web: { image: nginx, environment: { A: ${password}, B: "\${DB_PASSWORD}" } } }`,
@@ -112,7 +112,7 @@ test('a draft survives a crash and a quit, and its password is never on disk in 
 
   const second = await start('services/new')
   await expect(second.screen.main.getByRole('textbox', { name: 'Image', exact: true })).toHaveValue(password)
-  await second.screen.goTo('stacks/+new')
+  await second.screen.goTo('deploy')
   await second.screen.main.getByRole('link', { name: 'Continue draft' }).click()
   await expect(second.screen.main.getByRole('status', { name: 'Draft' })).toContainText('restored')
   await expect(second.stack.code).toContainText(password)

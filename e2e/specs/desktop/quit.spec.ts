@@ -114,8 +114,8 @@ test(
       expect(await native.answer('Keep Running')).toContain('discard your draft')
       await page.getByRole('textbox', { name: 'Image', exact: true }).press('Control+Enter')
       await expect.poll(async () => (await docker.list('service', 'ls'))[0]?.['Image']).toBe('nginx:1.28')
-      await screen.goTo('stacks/+new')
-      await screen.button('Write or paste').click()
+      await screen.goTo('deploy')
+      await screen.button('Compose file').click()
     })
 
     await test.step('without a tray, it asks', async () => {

@@ -88,15 +88,12 @@ test(
     writeFileSync(join(folder, 'api', 'Dockerfile'), `FROM ${image}\nRUN echo api > /built\n`)
     const now = Date.now()
     const tagOf = (name: string): string => `registry.lab:5000/adapted-${name}:${now}`
-    const screen = await cluster.open('stacks/+new')
+    const screen = await cluster.open('deploy')
     const { main, page } = screen
     const stack = new StackScreen(screen)
 
-    await screen.button('Enter a path').click()
-    await main
-      .getByRole('textbox', { name: 'Folder or Compose file' })
-      .fill(join(folder, 'docker-compose.yml'))
-    await main.getByRole('button', { name: 'Read', exact: true }).click()
+    await main.getByRole('textbox', { name: 'Search or paste' }).fill(join(folder, 'docker-compose.yml'))
+    await page.keyboard.press('Enter')
     await stack.name.fill('adapted')
     await screen.button('Review required changes').click()
     const panel = page.getByRole('complementary', { name: 'Adapt to the swarm' })

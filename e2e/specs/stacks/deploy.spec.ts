@@ -43,12 +43,12 @@ test('writes, fixes, deploys, updates and rolls back a stack, then removes it wi
   docker,
 }) => {
   test.setTimeout(300_000)
-  const screen = await cluster.open('stacks/+new')
+  const screen = await cluster.open('deploy')
   const stack = new StackScreen(screen)
   const dialog = new ActionDialog(screen.page)
 
   // Clicking an error jumps to its line.
-  await screen.button('Write or paste').click()
+  await screen.button('Compose file').click()
   await stack.name.fill('shop')
   await stack.write(file('1.0', withCache).replace('image:', 'imagee:'))
   await expect(stack.problems.locator('[data-severity=error]').first()).toBeVisible()
@@ -172,11 +172,11 @@ test('the editor suggests names from the swarm and compares the files with the r
 }) => {
   test.setTimeout(240_000)
   await docker('node1', 'network', 'create', '--driver', 'overlay', 'proxy')
-  const screen = await cluster.open('stacks/+new')
+  const screen = await cluster.open('deploy')
   const stack = new StackScreen(screen)
 
   // When the user picks an existing network from the suggestions, the editor also declares it as external.
-  await screen.button('Write or paste').click()
+  await screen.button('Compose file').click()
   await stack.name.fill('wiki')
   await stack.write(`${file('1.0').replace('replicas: 2', 'replicas: 1')}    networks:\n      - `)
   await screen.page.keyboard.press('ControlOrMeta+Space')
@@ -225,10 +225,11 @@ test('deploys a stack and its referenced files from a Git branch', async ({ clus
   git('commit', '-qm', 'Add what to deploy')
   git('checkout', '-q', 'main')
 
-  const screen = await cluster.open('stacks/+new')
+  const screen = await cluster.open('deploy')
   const stack = new StackScreen(screen)
-  const form = screen.main.getByRole('form', { name: 'Git', exact: true })
-  await form.getByRole('textbox', { name: 'Repository', exact: true }).fill(repository)
+  await screen.main.getByRole('textbox', { name: 'Search or paste' }).fill(repository)
+  await screen.button('Stack file in Git').click()
+  const form = screen.main.getByRole('form', { name: 'Stack file in Git' })
   await form.getByRole('textbox', { name: 'Path in the repository' }).fill('deploy')
   await form.getByRole('button', { name: 'Read repository' }).click()
   await expect(form.getByRole('alert')).toContainText('deploy')

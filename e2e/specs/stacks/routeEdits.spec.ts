@@ -3,8 +3,8 @@ import { StackScreen } from '../../pages/stackScreen.ts'
 
 test('the deployment plan points to Traefik mistakes and fixes them', async ({ demo }) => {
   const stack = new StackScreen(demo)
-  await demo.goTo('stacks/+new')
-  await demo.button('Write or paste').click()
+  await demo.goTo('deploy')
+  await demo.button('Compose file').click()
   await stack.name.fill('blog')
   await stack.write(`services:
   web:

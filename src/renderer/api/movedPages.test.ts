@@ -5,6 +5,9 @@ it.each([
   ['alerts', 'overview'],
   ['storage/+backups?open=setup', 'backups?open=setup'],
   ['storage/%2Bbackups?restore=shop_db', 'backups?restore=shop_db'],
+  ['stacks/%2Btemplates?template=gitea', 'deploy?template=gitea'],
+  ['stacks/+new', 'deploy'],
+  ['stacks/+new?url=a', 'deploy?url=a'],
   ['services/web/spec', 'services/web/settings?view=json'],
   ['services/web/spec?at=1', 'services/web/settings?view=json&at=1'],
   ['nodes/n1?tab=labels', 'nodes/n1?tab=details'],
@@ -12,7 +15,7 @@ it.each([
   ['nodes/n1?tab=spec', 'nodes/n1?tab=details&view=json'],
 ])('redirects %s to %s', (from, to) => expect(findMovedUrl(`/c/c1/${from}`)).toBe(`/c/c1/${to}`))
 
-it.each(['automation/alerts', 'stacks/alerts', 'storage/backups', 'services/spec'])(
+it.each(['automation/alerts', 'stacks/alerts', 'storage/backups', 'services/spec', 'stacks/+new?step=edit'])(
   'does not redirect %s',
   (page) => expect(findMovedUrl(`/c/c1/${page}`)).toBeNull(),
 )

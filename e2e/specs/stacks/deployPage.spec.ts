@@ -1,0 +1,98 @@
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from '../../fixtures/cluster.ts'
+import { StackScreen } from '../../pages/stackScreen.ts'
+
+const PASSWORD = 'correct-horse-battery'
+
+test('the Deploy page opens the right form for each kind of input', async ({ demo }, info) => {
+  test.setTimeout(180_000)
+  const { page, main } = demo
+  const stack = new StackScreen(demo)
+  const textbox = (name: string) => main.getByRole('textbox', { name, exact: true })
+  const paste = async (text: string) => {
+    await demo.goTo('deploy')
+    await expect(textbox('Search or paste')).toBeFocused()
+    await expect(demo.region('Templates')).toBeVisible()
+    await page.keyboard.insertText(text)
+  }
+  const expectNoPassword = async () =>
+    expect(
+      await page.evaluate(() => JSON.stringify([location.href, history.state, localStorage, sessionStorage])),
+    ).not.toContain(PASSWORD)
+
+  await test.step('a word is both a search and an image', async () => {
+    await paste('nginx')
+    await expect(demo.region('Templates').getByRole('link')).toHaveText([/Web and database/])
+    await page.keyboard.press('Enter')
+    await expect(textbox('Image')).toHaveValue('nginx')
+    await expect(main).not.toContainText('restored')
+
+    await paste('gitea')
+    await page.keyboard.press('Enter')
+    await expect(textbox('Name')).toBeFocused()
+    await page.keyboard.press('Escape')
+    await expect(main.getByRole('link', { name: 'Gitea' })).toBeFocused()
+  })
+
+  await test.step('a Git URL', async () => {
+    const url = `https://ada:${PASSWORD}@127.0.0.1/acme/shop.git`
+    await textbox('Search or paste').fill(url)
+    await demo.button('Stack file in Git').click()
+    await expect(textbox('Repository')).toHaveValue(url)
+    await expectNoPassword()
+    await demo.button('Source code').click()
+    await expect(main).toContainText('The password in this URL would be visible')
+    await expectNoPassword()
+  })
+
+  await test.step('pasting replaces the example file', async () => {
+    await demo.goTo('stacks/+new')
+    await demo.button('Compose file').click()
+    await expect(stack.code).toBeFocused()
+    await page.keyboard.insertText('services: {}')
+    await expect(stack.code).toHaveText('services: {}')
+  })
+
+  await test.step('a dropped folder', async () => {
+    const folder = info.outputPath('wiki')
+    mkdirSync(folder)
+    writeFileSync(join(folder, 'compose.yaml'), 'services: { dropped: { image: nginx } }')
+    await paste('')
+    const session = await page.context().newCDPSession(page)
+    const data = { items: [], files: [folder], dragOperationsMask: 1 }
+    for (const type of ['dragEnter', 'dragOver', 'drop'] as const)
+      await session.send('Input.dispatchDragEvent', { type, x: 600, y: 400, data })
+    await expect(stack.name).toHaveValue('wiki')
+    await expect(stack.code).toContainText('dropped')
+  })
+
+  await test.step('a Compose file', async () => {
+    await paste('services:\n  pasted:\n    image: nginx')
+    await page.keyboard.press('Enter')
+    await expect(stack.name).toBeFocused()
+    await expect(stack.code.locator('.cm-line')).toHaveText(['services:', 'pasted:', 'image: nginx'])
+  })
+
+  const skipped = main.getByRole('list', { name: 'Not converted' })
+  await test.step('a command', async () => {
+    await paste(`docker run -d --name notes \\\n  --privileged -e TOKEN=${PASSWORD} \\\n  nginx:1.27`)
+    await page.keyboard.press('Enter')
+    await expect(stack.code).toContainText(PASSWORD)
+    await expect(skipped).toContainText('--privileged')
+    await expectNoPassword()
+  })
+
+  await test.step('a new window finds the draft and deploys it', async () => {
+    await demo.goTo('stacks')
+    await main.getByRole('link', { name: 'notes' }).click()
+    await expect(main).toContainText(/draft (saved|kept)/)
+    await page.evaluate(() => (location.hash = '/'))
+    await page.reload()
+    await demo.region('Drafts').getByRole('link', { name: 'New stack' }).click()
+    await stack.plan()
+    await expect(skipped).toContainText('--privileged')
+    await stack.deploy('notes')
+    await expect(stack.outcome).toHaveAttribute('data-state', 'converged', { timeout: 60_000 })
+  })
+})
