@@ -131,6 +131,7 @@ it('lists the licenses of both bundles verbatim, each package once', async ({ on
   const html = String((await renderManual(folder)).get('licenses.html'))
   expect([...html.matchAll(/<h2>(\S+?)[ <]/g)].map(([, name]) => name)).toEqual([
     'Swarmdeck',
+    'Logos',
     'react',
     'ssh2',
     'zod',

@@ -4,6 +4,8 @@ import { dirname, extname, join, posix } from 'node:path'
 import { Marked } from 'marked'
 import { gfmHeadingId } from 'marked-gfm-heading-id'
 import { transformWithOxc, type Plugin } from 'vite'
+import { logoSlugs } from '../src/renderer/ui/logo/logos.ts'
+import { formatLogoCredits } from './logoCredits.ts'
 import type { ManualSection } from './manualSearch.ts'
 
 /** File contents by their path below /manual. */
@@ -166,8 +168,9 @@ function renderLicenses(root: string): Page {
     `<h2>${escapeHtml(name)}</h2>${text.trim() === '' ? '' : `<pre class="license">${escapeHtml(text.trim())}</pre>`}`
   const html = [
     '<h1>Licenses</h1>',
-    '<p>This page shows the Swarmdeck license, followed by the licenses of the bundled packages.</p>',
+    '<p>This page shows the Swarmdeck license, followed by the licenses of the bundled logos and packages.</p>',
     section('Swarmdeck', readFileSync(join(root, 'LICENSE'), 'utf8')),
+    section('Logos', formatLogoCredits(logoSlugs)),
     ...[...texts.keys()].sort().map((name) => section(name, texts.get(name))),
   ]
   return { file: 'licenses.html', title: 'Licenses', html: html.join('\n') }

@@ -7,26 +7,26 @@ test('explains why a service is down, and links to it', { tag: '@core' }, async 
   await docker.run('web', image('web:1.0'))
   await docker.run('stuck', image('web:1.0'), '--constraint', 'node.labels.disk==ssd')
   const screen = await cluster.open()
-  await expect(screen.title).toContainText('stuck')
-  await expect(screen.region('Needs attention')).toContainText('node.labels.disk==ssd')
-  await screen.title.getByRole('link', { name: 'stuck' }).click()
+  await expect(screen.title).toHaveText('1 problem')
+  await expect(screen.region('Problems')).toContainText('node.labels.disk==ssd')
+  await screen.region('Problems').getByRole('link', { name: 'Why? stuck' }).click()
   await expect(screen.title).toHaveText('stuck')
   await expect(screen.region('Why stuck needs attention')).toContainText(
     'no suitable node (scheduling constraints not satisfied on 3 nodes)',
   )
   await docker('node1', 'node', 'update', '--label-add', 'disk=ssd', 'node2')
   await screen.go('Overview')
-  await expect(screen.title).toHaveText(/Both services running/)
+  await expect(screen.title).toHaveText('No problems')
 })
 
 test('pages show changes made with the Docker CLI', async ({ cluster, docker }) => {
   const screen = await cluster.open()
-  const map = screen.region('Nodes and their tasks')
+  const map = screen.region('Nodes')
   await expect(map).toBeVisible()
   await docker.run('web', image('web:1.0'), '--mode', 'global')
   await expect(map.getByRole('img', { name: /1 running$/ })).toHaveCount(3)
   await docker('node1', 'node', 'update', '--availability', 'drain', 'node3')
-  await expect(screen.title).toContainText('node3')
+  await expect(screen.region('Problems')).toContainText('1 ongoing')
   await expect(map.getByRole('listitem').filter({ hasText: 'node3' })).toContainText('Drained')
 
   await screen.go('Services')

@@ -19,7 +19,7 @@ export async function captureSizes(session: DesktopSession, camera: Camera): Pro
       })
       const page = await open(`/c/${id}/overview`)
       page.setDefaultTimeout(LOAD_TIMEOUT_MS)
-      await page.getByRole('region', { name: 'Nodes and their tasks' }).waitFor()
+      await page.getByRole('region', { name: 'Nodes', exact: true }).waitFor()
       await waitForRender(page)
       for (const link of await page
         .getByRole('navigation', { name: 'Cluster pages' })

@@ -18,7 +18,7 @@ async function waitForPaint() {
     [...document.querySelectorAll('[data-page$="/overview"] section')].some(
       (panel) => panel.querySelector('h2')?.textContent === title && panel.querySelector('li') !== null,
     )
-  const isComplete = () => ['Nodes and their tasks', 'Latest events'].every(hasRows)
+  const isComplete = () => ['Nodes', 'Latest activity'].every(hasRows)
   await new Promise((resolve) => {
     const observer = new MutationObserver(check)
     function check() {

@@ -12,7 +12,7 @@ test(
     await screen.main.getByRole('button', { name: 'Preview a branch…' }).click()
     await screen.dialog.getByLabel('Branch or pull request').fill('sear')
     await page.getByRole('option', { name: 'feature/search' }).click()
-    await expect(screen.dialog).toContainText('feature-search.shop.example')
+    await expect(screen.dialog).toContainText('feature-search.shop.example.test')
     await screen.dialog.getByRole('button', { name: 'Create preview' }).click()
     const previews = screen.main.getByRole('list', { name: 'Previews' })
     await expect(previews).toContainText('Building')
@@ -29,7 +29,7 @@ test(
     await screen.dialog.getByRole('button', { name: 'Done' }).click()
     await expect(screen.main.getByRole('region', { name: 'Webhook' })).toContainText(/Push Hook.*GitLab/)
 
-    await expect(previews.getByRole('link', { name: 'feature-search.shop.example' })).toBeVisible({
+    await expect(previews.getByRole('link', { name: 'feature-search.shop.example.test' })).toBeVisible({
       timeout: 30_000,
     })
     await screen.goTo('apps')

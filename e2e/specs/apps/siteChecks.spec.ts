@@ -3,7 +3,7 @@ import { expect, test } from '../../fixtures/cluster.ts'
 test('a stack links to its website, and site checks can be turned off', async ({ demo }) => {
   const addresses = demo.main.getByRole('list', { name: 'Addresses' })
   await demo.goTo('stacks/shop')
-  await expect(addresses.getByRole('link')).toHaveAttribute('href', 'https://shop.example')
+  await expect(addresses.getByRole('link')).toHaveAttribute('href', 'https://shop.example.test')
   await expect(addresses).toContainText(/200 · \d+ ms/)
 
   await demo.goTo('cluster')

@@ -19,7 +19,7 @@ test(
       await first.kill()
       await expect(connection.banner).toBeVisible()
       await expect(
-        page.getByRole('region', { name: 'Nodes and their tasks' }),
+        page.getByRole('region', { name: 'Nodes', exact: true }),
         'the last known state stays visible',
       ).toBeVisible()
     } finally {

@@ -4,6 +4,7 @@ import { toAppRecordLabel } from '../../shared/apps/appStateLabels.ts'
 import { DAY_MS, HOUR_MS } from '../../shared/util/unitSizes.ts'
 import { digestOf } from '../random.ts'
 import type { Cluster } from '../swarm/cluster.ts'
+import { toRouteLabels } from './servicePlan.ts'
 
 const apps = [
   {
@@ -11,7 +12,7 @@ const apps = [
     image: 'registry.example.com/shop/web',
     repository: 'https://git.example/shop/web.git',
     port: 8080,
-    domain: 'shop.example',
+    domain: 'shop.example.test',
     autoDeploy: false,
     versions: [
       {
@@ -71,18 +72,7 @@ export function seedApps(cluster: Cluster): void {
         by,
       })),
     })
-    const router = `traefik.http.routers.${name}`
-    const route: Record<string, string> =
-      domain === ''
-        ? {}
-        : {
-            'traefik.enable': 'true',
-            [`${router}.rule`]: `Host(\`${domain}\`)`,
-            [`${router}.entrypoints`]: 'websecure',
-            [`${router}.tls`]: 'true',
-            [`traefik.http.services.${name}.loadbalancer.server.port`]: String(port),
-            'traefik.swarm.network': 'edge_public',
-          }
+    const route = domain === '' ? {} : toRouteLabels(name, domain, port)
     service.Spec.Labels = { ...service.Spec.Labels, ...record, ...route }
   }
 }

@@ -1,6 +1,8 @@
-// The demo's twelve main services: a shop, authentication, an edge proxy, monitoring and a nightly job.
+// The demo's main services. A smaller demo takes the first ones, so add new services at the end.
+import { STOPPED_LABEL } from '../../shared/model/swarm/service.ts'
+import { CHECK_LABEL } from '../../shared/network/siteCheckUrls.ts'
 import { MIB, SECOND_NS } from '../../shared/util/unitSizes.ts'
-import type { ServicePlan } from './servicePlan.ts'
+import { toRouteLabels, type ServicePlan } from './servicePlan.ts'
 
 export const plans: readonly ServicePlan[] = [
   {
@@ -116,6 +118,7 @@ export const plans: readonly ServicePlan[] = [
     stack: 'monitoring',
     name: 'grafana',
     image: 'grafana/grafana:11.3.0',
+    labels: { [CHECK_LABEL]: 'https://grafana.example.test' },
     replicas: 1,
     networks: ['metrics'],
     ports: [{ Protocol: 'tcp', TargetPort: 3000, PublishedPort: 3000, PublishMode: 'ingress' }],
@@ -127,5 +130,29 @@ export const plans: readonly ServicePlan[] = [
     replicas: 2,
     networks: ['backend'],
     limit: { MemoryBytes: 512 * MIB },
+  },
+  {
+    stack: 'files',
+    name: 'nextcloud',
+    image: 'nextcloud:33.0.8-apache',
+    replicas: 3,
+    joins: ['edge_public'],
+    labels: toRouteLabels('files', 'files.example.test', 80),
+  },
+  {
+    stack: 'git',
+    name: 'gitea',
+    image: 'gitea/gitea:1.25.4',
+    replicas: 2,
+    joins: ['edge_public'],
+    labels: toRouteLabels('git', 'git.example.test', 3000),
+  },
+  {
+    stack: 'blog',
+    name: 'ghost',
+    image: 'ghost:6.59.0-alpine',
+    replicas: 0,
+    joins: ['edge_public'],
+    labels: { ...toRouteLabels('blog', 'blog.example.test', 2368), [STOPPED_LABEL]: '1' },
   },
 ]

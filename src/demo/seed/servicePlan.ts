@@ -8,6 +8,7 @@ export interface ServicePlan {
   readonly name: string
   readonly image: string
   readonly replicas: number | 'global' | { readonly total: number; readonly concurrent: number }
+  readonly labels?: Readonly<Record<string, string>>
   readonly networks?: readonly string[]
   /** Networks of other stacks to attach to, by full name. Networks that do not exist are skipped. */
   readonly joins?: readonly string[]
@@ -32,10 +33,20 @@ export interface NameResolver {
   config(name: string): string
 }
 
+/** The labels that route a domain to a service through the demo's Traefik. */
+export const toRouteLabels = (name: string, domain: string, port: number): Record<string, string> => ({
+  'traefik.enable': 'true',
+  [`traefik.http.routers.${name}.rule`]: `Host(\`${domain}\`)`,
+  [`traefik.http.routers.${name}.entrypoints`]: 'websecure',
+  [`traefik.http.routers.${name}.tls`]: 'true',
+  [`traefik.http.services.${name}.loadbalancer.server.port`]: String(port),
+  'traefik.swarm.network': 'edge_public',
+})
+
 /** `names` resolves network, secret and config names to IDs. */
 export function toServiceSpec(plan: ServicePlan, names: NameResolver): ServiceSpec {
   const { stack, replicas } = plan
-  const labels = { [STACK_IMAGE_LABEL]: plan.image, [STACK_LABEL]: stack }
+  const labels = { [STACK_IMAGE_LABEL]: plan.image, [STACK_LABEL]: stack, ...plan.labels }
   const file = (name: string): object => ({ Name: name, UID: '0', GID: '0', Mode: 292 })
   const isJob = typeof replicas === 'object'
   return serviceSpec.parse({

@@ -90,6 +90,8 @@ const USAGE_PROFILES: Readonly<Record<string, readonly [cores: number, mib: numb
   shop_checkout: [0.21, 150, 60],
   shop_cache: [0.09, 334, 310],
   edge_traefik: [0.16, 74, 900],
+  files_nextcloud: [0.12, 270, 180],
+  git_gitea: [0.06, 120, 30],
   auth_db: [0.74, 1260, 140],
   auth_keycloak: [0.38, 812, 45],
   'jobs_nightly-backup': [1.4, 190, 5200],

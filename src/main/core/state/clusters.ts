@@ -379,7 +379,7 @@ export class Clusters {
    * restarted.
    */
   async openDemo(size: { nodes?: number | undefined; services?: number | undefined }): Promise<Connection> {
-    const endpoint = { kind: 'demo', nodes: size.nodes ?? 5, services: size.services ?? 12 } as const
+    const endpoint = { kind: 'demo', nodes: size.nodes ?? 5, services: size.services ?? 15 } as const
     const existing = this.#list.all().find((saved) => saved.endpoint.kind === 'demo')
     const hasSize = size.nodes !== undefined || size.services !== undefined
     if (existing !== undefined && hasSize) await this.update(existing.id, { endpoint })
@@ -390,9 +390,12 @@ export class Clusters {
   }
 
   /** Yields all connections with their summaries after each burst of changes. Also calls `connectAll`. */
-  async *watch(signal: AbortSignal): AsyncGenerator<Array<{ connection: Connection; glance: LiveSummary }>> {
+  async *watch(
+    signal: AbortSignal,
+    subscribe = (listener: () => void) => this.onChange(listener),
+  ): AsyncGenerator<Array<{ connection: Connection; glance: LiveSummary }>> {
     void this.connectAll()
-    for await (const _ of watchChanges((listener) => this.onChange(listener), signal, 200)) {
+    for await (const _ of watchChanges(subscribe, signal, 200)) {
       yield this.all().map((connection) => ({
         connection,
         glance: this.#summarize(connection.id),

@@ -97,9 +97,11 @@ export function openDemoRules({ deps, clusters, self, work }: Core, handlers: Ha
 
   const start = (connectionId: string) => {
     const connection = clusters.all().find(({ id }) => id === connectionId)
-    // The samples refer to services that exist only in the standard demo.
+    // The samples refer to services that exist only in the standard demo. Earlier releases saved it with 12.
     const hasSamples =
-      connection?.endpoint.kind === 'demo' && connection.endpoint.services === 12 && !connection.readOnly
+      connection?.endpoint.kind === 'demo' &&
+      [12, 15].includes(connection.endpoint.services) &&
+      !connection.readOnly
     if (!hasSamples || deps.worksInBackground !== true || isClosed) return undefined
     if (!started.has(connectionId)) {
       const created = create(connectionId).catch(report)

@@ -1,6 +1,6 @@
 // Lists the URLs of a cluster, and decides which of them are checked.
 import { readCanaryRecord } from '../../../shared/apps/appStateLabels.ts'
-import { isTraefik } from '../../../shared/network/proxyService.ts'
+import { findProxyOf } from '../../../shared/network/findProxyOf.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { breaksRouter, findRouteProblems, type RouteProblem } from '../../../shared/network/routeProblems.ts'
 import {
@@ -29,19 +29,6 @@ export interface ListedSite extends ServiceSite {
   readonly key: string
   /** The reason for not checking the URL. Null if the URL is checked. */
   readonly skipped: string | null
-}
-
-const listProxies = memoize((services: ClusterState['services']) =>
-  [...services.values()].filter(({ image }) => isTraefik(image)).sort((a, b) => b.running - a.running),
-)
-
-/**
- * Finds the Traefik service that routes to `service`. If there are several Traefik services, prefers those
- * that share a network with `service`, and then the one with the most running tasks.
- */
-export function findProxyOf(service: Service, services: ClusterState['services']): Service | undefined {
-  const proxies = listProxies(services)
-  return proxies.find(({ networks }) => networks.some((id) => service.networks.includes(id))) ?? proxies[0]
 }
 
 const targetsOf = memoize((service: Service, proxy: Service | undefined) => findSiteTargets(service, proxy))

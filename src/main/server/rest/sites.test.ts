@@ -16,9 +16,9 @@ it('reports the demo site without a DNS lookup, hides it from other stacks, and 
     (await sendRequest(host, 'GET', path, undefined, headers)).text
 
   await expect.poll(() => get('/api/swarm/sites'), { timeout: 20_000 }).toMatch(/"state": ?"up"/)
-  expect(await get('/metrics')).toMatch(
-    /swarmdeck_site_up\{.*service="shop_web",url="https:\/\/shop.example"\} 1/,
-  )
+  await expect
+    .poll(() => get('/metrics'), { timeout: 20_000 })
+    .toMatch(/swarmdeck_site_up\{.*service="shop_web",url="https:\/\/shop.example.test"\} 1/)
   expect(resolve).not.toHaveBeenCalled()
 
   const draft = personDraft.parse({ name: 'ada', role: 'viewer', stacks: ['other'] })

@@ -6,6 +6,7 @@ import type { Service } from '../../../shared/model/swarm/service.ts'
 import { address } from '../../api/pageUrls.ts'
 import type { ThrottledMetrics } from '../../api/useMetrics.ts'
 import { Dash } from '../../ui/Dash.tsx'
+import { Logo } from '../../ui/logo/Logo.tsx'
 import { ObjectName } from '../../ui/ObjectName.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { serviceStatus, type LabeledStatus } from '../../ui/status/status.ts'
@@ -54,7 +55,7 @@ export function appColumns(connectionId: string, metrics: ThrottledMetrics): rea
       id: 'name',
       label: 'App',
       width: 200,
-      characters: ({ app }) => Math.max(app.name.length + (app.preview ? 3 : 0), formatSubtitle(app).length),
+      characters: ({ app }) => Math.max(app.name.length + (app.preview ? 6 : 3), formatSubtitle(app).length),
       hideable: false,
       sortBy: ({ app }) => app.name,
       text: ({ app }) => formatSubtitle(app),
@@ -62,6 +63,7 @@ export function appColumns(connectionId: string, metrics: ThrottledMetrics): rea
         <>
           <div className={app.preview && classes.preview}>
             <RowLink to={address.app(connectionId, app.name)} title={app.name}>
+              <Logo image={app.type} />
               <ObjectName name={app.name} stack={service.stack} />
             </RowLink>
           </div>

@@ -10,7 +10,7 @@ import { FirstSteps } from './FirstSteps.tsx'
 
 const Shown = () => <FirstSteps state={useCluster()} />
 
-it('creates the sample service and then shows a link to it', async () => {
+it('offers the Deploy page and a sample service until a service exists', async () => {
   const page = renderCluster(<Shown />, {
     answers: {
       'actions.preview': () => ({
@@ -27,7 +27,10 @@ it('creates the sample service and then shows a link to it', async () => {
       'actions.run': () => sampleOperation(),
     },
   })
-  expect(screen.getByRole('link', { name: 'New stack' })).toHaveAttribute('href', address.newStack('c1'))
+  expect(screen.getByRole('link', { name: 'Deploy your first stack' })).toHaveAttribute(
+    'href',
+    address.deploy('c1'),
+  )
   await userEvent.click(screen.getByRole('button', { name: 'Create sample service…' }))
   await userEvent.click(
     await within(await screen.findByRole('dialog')).findByRole('button', { name: 'Create hello' }),
@@ -37,15 +40,6 @@ it('creates the sample service and then shows a link to it', async () => {
       { action: { kind: 'service.create', draft: { name: 'hello' } } },
     ]),
   )
-  const hello = service({
-    name: 'hello',
-    image: 'nginx:1.29-alpine@sha256:1',
-    ports: [{ published: 8080, target: 80, protocol: 'tcp', mode: 'ingress' }],
-  })
-  page.setSnapshot({ services: [hello] })
-  expect(screen.getByRole('link', { name: /^Open node1:8080/ }).getAttribute('href')).toMatch(
-    /^http:.*:8080$/,
-  )
-  page.setSnapshot({ services: [hello, service({ id: 's2', name: 'web' })] })
+  page.setSnapshot({ services: [service({ name: 'hello' })] })
   expect(screen.queryByRole('link')).toBeNull()
 })

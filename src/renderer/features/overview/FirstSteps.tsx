@@ -1,21 +1,15 @@
-// Helps the user get started in a new cluster by deploying a stack, an app or a small sample service.
+// Invites the first deploy in an empty cluster.
 import { Button } from '@mantine/core'
-import { IconExternalLink } from '@tabler/icons-react'
-import type { ReactNode } from 'react'
 import { Link } from 'react-router'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { pinnedImage } from '../../../shared/imageTags.ts'
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { publishedPortUrl } from '../../../shared/network/publishedPortUrl.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useOperations, type ClusterSnapshot } from '../../api/clusterHooks.ts'
-import { Panel } from '../../ui/page/Panel.tsx'
-import { serviceStatus } from '../../ui/status/status.ts'
-import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
+import { Logo } from '../../ui/logo/Logo.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { RebuildButton } from '../backups/clusterRebuild/RebuildButton.tsx'
 import { NETWORK_TEST_TITLE } from '../../../shared/model/setup/setup.ts'
-import classes from './Overview.module.css'
+import classes from './Cards.module.css'
 
 /** nginx is small and serves a page without any configuration. */
 const createSample: ActionInput = {
@@ -28,48 +22,33 @@ const createSample: ActionInput = {
   },
 }
 
-const isSample = ({ name, image }: Service): boolean => name === 'hello' && /^nginx:[\d.]+-alpine/.test(image)
+const SAMPLE_TEMPLATES = ['nextcloud', 'wordpress', 'gitea', 'monitoring', 'immich']
 
-/** This panel is shown while the cluster is empty or runs only the sample service. */
 export function FirstSteps({ state }: { readonly state: ClusterSnapshot }) {
   const { connection, services, synced } = state
-  const [firstService] = services
-  if (connection.stacks !== undefined) return null
-  if (!synced || services.length > 1 || (firstService !== undefined && !isSample(firstService))) return null
+  if (!synced || services.length > 0) return null
   return (
-    <Panel
-      title={
-        firstService === undefined
-          ? 'The swarm is ready. What do you want to run?'
-          : 'What do you want to run next?'
-      }
-      action={<RebuildButton size="xs" />}
-      flush
-    >
-      <SetupResult connectionId={connection.id} />
-      <ul className={classes.firstSteps}>
-        <Step title="Deploy a stack" sentence="From a template, your Compose file, or Git.">
-          <Button component={Link} to={address.newStack(connection.id)}>
-            New stack
-          </Button>
-        </Step>
-        <Step title="Deploy an app" sentence="Swarmdeck builds the app from your source code.">
-          <Button variant="default" component={Link} to={address.newApp(connection.id)}>
-            New app
-          </Button>
-        </Step>
-        {firstService === undefined ? (
-          <Step
-            title="Try a service"
-            sentence="A small web server on port 8080, to check that the swarm works."
-          >
+    <section className={classes.invitation} aria-label="First steps">
+      <div className={classes.row}>
+        {SAMPLE_TEMPLATES.map((id) => (
+          <Logo key={id} template={id} size={40} />
+        ))}
+      </div>
+      <h2>The swarm is ready. What do you want to run?</h2>
+      <p>Start from a template, a Compose file, a Git repository or an image.</p>
+      <div className={classes.row}>
+        <Button component={Link} to={address.deploy(connection.id)}>
+          Deploy your first stack
+        </Button>
+        {connection.stacks === undefined && (
+          <>
             <ActionButton action={createSample}>Create sample service…</ActionButton>
-          </Step>
-        ) : (
-          <SampleStep service={firstService} state={state} />
+            <RebuildButton />
+          </>
         )}
-      </ul>
-    </Panel>
+      </div>
+      <SetupResult connectionId={connection.id} />
+    </section>
   )
 }
 
@@ -87,47 +66,8 @@ function SetupResult({ connectionId }: { readonly connectionId: string }) {
     )
     ?.steps.find(({ title }) => title === NETWORK_TEST_TITLE)
   return test === undefined ? null : (
-    <p className={classes.setupResult}>
+    <p>
       <b>Setup result:</b> {test.detail}.
     </p>
   )
 }
-
-function SampleStep({ service, state }: { readonly service: Service; readonly state: ClusterSnapshot }) {
-  const [port] = service.ports
-  const endpoint = port === undefined ? null : publishedPortUrl(port, state.nodes)
-  const { status, word } = serviceStatus(service)
-  return (
-    <Step title={service.name} sentence={<StatusLabel status={status}>{word}</StatusLabel>}>
-      {endpoint !== null && (
-        <Button
-          variant="default"
-          component="a"
-          href={endpoint.url}
-          target="_blank"
-          rel="noreferrer"
-          rightSection={<IconExternalLink size={14} stroke={1.6} aria-hidden />}
-        >
-          Open {endpoint.node}:{port?.published}
-        </Button>
-      )}
-      <ActionButton action={{ kind: 'service.remove', service: service.name }}>Remove…</ActionButton>
-    </Step>
-  )
-}
-
-interface StepProps {
-  readonly title: string
-  readonly sentence: ReactNode
-  readonly children: ReactNode
-}
-
-const Step = ({ title, sentence, children }: StepProps) => (
-  <li>
-    <div>
-      <b>{title}</b>
-      <p>{sentence}</p>
-    </div>
-    <span>{children}</span>
-  </li>
-)

@@ -1,16 +1,20 @@
+import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import { Link } from 'react-router'
 import type { SwarmEvent } from '../../../shared/state/cluster.ts'
+import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
 import { address } from '../../api/pageUrls.ts'
+import { auditQuery } from '../../api/queries.ts'
 import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
-import { Panel } from '../../ui/page/Panel.tsx'
 import timeline from '../activity/Timeline.module.css'
 import { buildTimeline } from '../activity/timeline.ts'
 import { keyOf, TimelineItem, useTimelineRows } from '../activity/Timeline.tsx'
 import type { Events } from '../activity/useEvents.ts'
+import classes from './Cards.module.css'
+import { Section } from './Section.tsx'
 
-const MAX_ROWS = 10
+const MAX_ROWS = 5
 
 /** Swarmdeck itself updates node labels, for example for each app image. The Activity page lists these events. */
 const isNoise = ({ type, text }: SwarmEvent): boolean =>
@@ -19,6 +23,7 @@ const isNoise = ({ type, text }: SwarmEvent): boolean =>
 export function LatestEvents({ history: { events: all, error } }: { readonly history: Events }) {
   const connectionId = useConnectionId()
   const reasons = useClusterSelect(({ health }) => health?.reasons)
+  const actions = useQuery(auditQuery(useClient(), connectionId, MAX_ROWS)).data
   const entries = useMemo(() => {
     const unhealthy = new Set(reasons?.map(({ link }) => link?.id))
     const events = (all ?? [])
@@ -27,19 +32,19 @@ export function LatestEvents({ history: { events: all, error } }: { readonly his
         const isResolved = (event.tone === 'bad' || event.tone === 'warn') && !unhealthy.has(event.actorId)
         return isResolved ? { ...event, tone: 'idle' } : event
       })
-    return buildTimeline(events, [], 'events', '')
-  }, [all, reasons])
+    return buildTimeline(events, actions ?? [], 'all', '')
+  }, [all, actions, reasons])
   const rows = useTimelineRows(entries)
   if (all === null && error !== null)
     return <ErrorNotice error={error} title="Could not load the cluster events." />
   if (rows.length === 0) return null
   return (
-    <Panel title="Latest events" action={<Link to={address.activity(connectionId)}>Activity</Link>} flush>
-      <ul className={timeline.rows}>
+    <Section title="Latest activity" actions={<Link to={address.activity(connectionId)}>Activity</Link>}>
+      <ul className={`${timeline.rows} ${classes.frame}`}>
         {rows.slice(0, MAX_ROWS).map((row) => (
           <TimelineItem key={keyOf(row.head)} row={row} connectionId={connectionId} />
         ))}
       </ul>
-    </Panel>
+    </Section>
   )
 }

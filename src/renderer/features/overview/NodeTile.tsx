@@ -1,72 +1,45 @@
-// A node's tile on the Overview page. It shows the node's name, role, state and hardware, and one hexagon per
-// task.
 import { memo } from 'react'
 import { Link } from 'react-router'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
+import { useConnectionId } from '../../api/clusterHooks.ts'
 import { address } from '../../api/pageUrls.ts'
-import { Honeycomb } from '../../ui/chart/Honeycomb.tsx'
+import { useStacksBlock } from '../../api/useStackScope.ts'
 import { formatBytes, formatCores } from '../../ui/format.ts'
-import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
-import { taskStatus, type Status } from '../../ui/status/status.ts'
-import typography from '../../ui/typography.module.css'
+import type { LabeledStatus } from '../../ui/status/status.ts'
 import { NodeGauges } from '../metrics/MetricCells.tsx'
 import { formatNoTasks } from '../nodeConnections/nodeHelpers.ts'
-import classes from './Overview.module.css'
-import { useStacksBlock } from '../../api/useStackScope.ts'
+import classes from './Cards.module.css'
+import { CardStatus } from './CardStatus.tsx'
+import { CardTasks } from './CardTasks.tsx'
 
-export interface NodeTileProps {
-  readonly connectionId: string
+interface NodeTileProps extends LabeledStatus {
   readonly node: SwarmNode
-  readonly status: Status
-  readonly word: string
   readonly tasks: readonly Task[]
-  readonly taskHref: (task: Task) => string | undefined
 }
 
-/** Rerenders only if the node or its tasks change. Changes to `taskHref` are ignored. */
-export const NodeTile = memo(TileContent, (before, after) => {
-  return (
-    before.node === after.node &&
-    before.tasks === after.tasks &&
-    before.word === after.word &&
-    before.connectionId === after.connectionId
-  )
-})
-
-const tipOf = (task: Task): string => `${task.name}, ${taskStatus(task).word.toLowerCase()}`
-
-function TileContent({ connectionId, node, status, word, tasks, taskHref }: NodeTileProps) {
-  const { manager } = node
+export const NodeTile = memo(function Tile({ node, status, word, tasks }: NodeTileProps) {
+  const { hostname, manager } = node
+  const connectionId = useConnectionId()
   const hasMetrics = useStacksBlock() === null
+  const details = [hostname, node.address, formatCores(node.nanoCpus), formatBytes(node.memoryBytes)]
   return (
-    <li className={classes.tile} data-held={status === 'hold' || undefined}>
-      <div className={classes.tileHead}>
-        <Link to={address.node(connectionId, node.id)} className={classes.tileName} title={node.hostname}>
-          {node.hostname}
+    <li className={classes.card}>
+      <div className={classes.row}>
+        <Link to={address.node(connectionId, node.id)} className={classes.name} title={details.join(' · ')}>
+          {hostname}
         </Link>
-        {manager !== null && (
-          <span className={classes.role} data-leader={manager.leader || undefined}>
-            {manager.leader ? 'Leader' : 'Manager'}
-          </span>
-        )}
-        <span className={classes.tileStatus} data-well={status === 'ok' || undefined}>
-          <StatusLabel status={status}>{word}</StatusLabel>
+        <span className={classes.note}>
+          {manager === null ? 'Worker' : manager.leader ? 'Leader' : 'Manager'}
         </span>
-      </div>
-      <div className={classes.hardware}>
-        {node.address}
-        <span className={classes.hardwareMore}>
-          {' '}
-          · {formatCores(node.nanoCpus)} · {formatBytes(node.memoryBytes)}
-        </span>
+        <CardStatus status={status} word={word} />
       </div>
       {tasks.length === 0 ? (
-        <span className={typography.note}>{formatNoTasks(node)}</span>
+        <span className={classes.note}>{formatNoTasks(node)}</span>
       ) : (
-        <Honeycomb tasks={tasks} tip={tipOf} label={`Tasks of ${node.hostname}`} href={taskHref} />
+        <CardTasks tasks={tasks} owner={hostname} />
       )}
       {hasMetrics && <NodeGauges nodeId={node.id} />}
     </li>
   )
-}
+})

@@ -9,7 +9,7 @@ import { QuorumDiagram } from '../../ui/chart/QuorumDiagram.tsx'
 import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
 import { describeQuorum } from './describeQuorum.ts'
 import { stripCommonPrefix } from '../../ui/shortHostnames.ts'
-import classes from './Overview.module.css'
+import classes from './Cards.module.css'
 
 export interface QuorumTileProps {
   readonly quorum: ClusterHealth['quorum']
@@ -33,9 +33,9 @@ export function QuorumTile({ quorum, nodes }: QuorumTileProps) {
   const { status, word, sentence } = describeQuorum(quorum)
   const connectionId = useConnectionId()
   return (
-    <li className={classes.quorumTile}>
+    <div className={classes.quorum}>
       <QuorumDiagram managers={managers} href={(manager) => address.node(connectionId, manager.id)} />
-      <div className={classes.quorumWords}>
+      <div>
         <StatusLabel status={status} strong>
           {word}
         </StatusLabel>
@@ -48,24 +48,7 @@ export function QuorumTile({ quorum, nodes }: QuorumTileProps) {
             </>
           )}
         </p>
-        <QuorumBar quorum={quorum} />
       </div>
-    </li>
-  )
-}
-
-/** A bar with one segment per manager. A marker shows how many managers are required for quorum. */
-function QuorumBar({ quorum: { managers, reachable, needed } }: Pick<QuorumTileProps, 'quorum'>) {
-  return (
-    <div className={classes.quorumBar} aria-hidden="true">
-      {Array.from({ length: managers }, (_, index) => (
-        <span
-          key={index}
-          data-lost={index >= reachable || undefined}
-          data-spare={(index < reachable && index >= needed) || undefined}
-        />
-      ))}
-      {managers > 1 && <i style={{ left: `calc(${(needed / managers) * 100}% - 1px)` }} />}
     </div>
   )
 }

@@ -4,6 +4,8 @@ import { address } from '../../api/pageUrls.ts'
 import type { ThrottledMetrics } from '../../api/useMetrics.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { ImageName, imageLength } from '../../ui/ImageName.tsx'
+import { Logo } from '../../ui/logo/Logo.tsx'
+import { findMainImage } from '../../ui/logo/logos.ts'
 import { ObjectName } from '../../ui/ObjectName.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { serviceStatus } from '../../ui/status/status.ts'
@@ -60,7 +62,7 @@ export function serviceColumns(
       id: 'name',
       label: 'Name',
       width: 190,
-      characters: (service) => service.name.length,
+      characters: (service) => service.name.length + 3,
       hideable: false,
       sortBy: (service) => service.name,
       text: ({ labels, constraints, data }) =>
@@ -69,6 +71,7 @@ export function serviceColumns(
         ),
       cell: (service) => (
         <RowLink to={address.service(connectionId, service.name)} title={service.name}>
+          <Logo image={findMainImage([service])} />
           <ObjectName name={service.name} stack={withStack ? service.stack : null} />
         </RowLink>
       ),

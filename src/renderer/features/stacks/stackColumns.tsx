@@ -3,6 +3,8 @@ import { address } from '../../api/pageUrls.ts'
 import type { ThrottledMetrics } from '../../api/useMetrics.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { formatCount } from '../../ui/format.ts'
+import { Logo } from '../../ui/logo/Logo.tsx'
+import { findMainImage } from '../../ui/logo/logos.ts'
 import { ObjectName } from '../../ui/ObjectName.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { ReplicaBar } from '../../ui/status/ReplicaBar.tsx'
@@ -37,12 +39,13 @@ export function stackColumns(
       id: 'name',
       label: 'Name',
       width: 170,
-      characters: (stack) => stack.name.length,
+      characters: (stack) => stack.name.length + 3,
       hideable: false,
       sortBy: (stack) => stack.name,
       text: ({ services }) => services.map(({ name, image }) => `${name} ${image}`).join(' '),
       cell: (stack) => (
         <RowLink to={address.stack(connectionId, stack.name)}>
+          <Logo image={findMainImage(stack.services)} />
           <ObjectName name={stack.name} />
         </RowLink>
       ),

@@ -22,10 +22,14 @@ export function stackRows(services: readonly Service[], networks: readonly Netwo
   return [...new Set([...servicesOf.keys(), ...networksOf.keys()])]
     .filter((name) => name !== null)
     .sort(byName)
-    .map((name) => rowOf(name, servicesOf.get(name) ?? [], networksOf.get(name) ?? []))
+    .map((name) => toStackRow(name, servicesOf.get(name) ?? [], networksOf.get(name) ?? []))
 }
 
-function rowOf(name: string, services: readonly Service[], networks: readonly Network[]): StackRow {
+export function toStackRow(
+  name: string,
+  services: readonly Service[],
+  networks: readonly Network[],
+): StackRow {
   return {
     name,
     services,

@@ -18,7 +18,7 @@ export interface HoneycombProps<Task> {
   readonly tasks: readonly Task[]
   /** The tooltip. Defaults to the task name. */
   readonly tip?: (task: Task) => string
-  /** The hexagon radius in pixels: 9.2 on node tiles (the default) and 7.1 on cluster cards. */
+  /** The hexagon radius in pixels. */
   readonly radius?: number
   /** The available width in pixels. Defaults to the measured width of the component. */
   readonly width?: number

@@ -1,5 +1,7 @@
 // Finds the logo of an image or a template. Each key is a slug from `simple-icons` with a rule in
 // Logo.module.css, and lists its other names: repositories, their owners and template IDs.
+import { isApp, readAppRecord } from '../../../shared/apps/appStateLabels.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
 
 const applications = {
   actualbudget: ['actual', 'actual-server'],
@@ -31,7 +33,7 @@ const platforms = {
   caddy: [],
   docker: ['registry'],
   nginx: ['nginxinc', 'web-database'],
-  nodedotjs: ['node'],
+  nodedotjs: ['node', 'nodejs'],
   prometheus: ['prom'],
   python: [],
   traefikproxy: ['traefik'],
@@ -78,12 +80,24 @@ export function findImageLogo(image: string): string | undefined {
 
 const findBrand = (name: string) => (GENERIC_NAMES.has(name) ? undefined : slugsByName.get(name))
 
-/** Returns the image of a stack's main application. */
-export function findMainImage(services: ReadonlyArray<{ readonly image: string }>): string | undefined {
-  return services.toSorted((a, b) => rankImage(a.image) - rankImage(b.image))[0]?.image
+type ImageAndLabels = Pick<Service, 'image' | 'labels'>
+
+/** Returns the image whose logo represents the services. For an app that is built from source, that is its runtime. */
+export function findMainImage(services: readonly ImageAndLabels[]): string | undefined {
+  const [main] = sortMainFirst(services)
+  return main && isApp(main.labels) ? readAppRecord(main.labels)?.type : main?.image
 }
 
-function rankImage(image: string): number {
+/** Sorts a stack's main application first, and its databases last. */
+export const sortMainFirst = <T extends ImageAndLabels>(services: readonly T[]): T[] =>
+  services
+    .map((service) => ({ service, rank: rankService(service) }))
+    .sort((a, b) => a.rank - b.rank)
+    .map(({ service }) => service)
+
+function rankService({ image, labels }: ImageAndLabels): number {
+  if (isApp(labels)) return 0
+  if (image.includes('exporter')) return 4
   const slug = findImageLogo(image)
   if (slug === undefined) return 2
   return slug in applications ? 0 : slug in platforms ? 1 : 3

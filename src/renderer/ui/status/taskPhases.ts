@@ -30,13 +30,6 @@ export const countPhases = memoize((tasks: readonly { readonly phase: TaskPhase 
   return counts
 })
 
-export function sumOfPhases(all: readonly PhaseCounts[]): PhaseCounts {
-  const sums = phaseOrder.map(
-    (phase) => [phase, all.reduce((sum, each) => sum + (each[phase] ?? 0), 0)] as const,
-  )
-  return Object.fromEntries(sums.filter(([, sum]) => sum > 0))
-}
-
 /** Returns text such as `57 running, 2 starting`, or `none` if there are no tasks. */
 export function phaseSummary(counts: PhaseCounts): string {
   const labels = phaseOrder.flatMap((phase) => {

@@ -37,7 +37,7 @@ describe('a preview', () => {
     const env = {
       THEME: 'dark',
       DATABASE_URL: 'postgres://db/shop',
-      URL: 'https://shop.example',
+      URL: 'https://shop.example.test',
       DBPASS: 'x',
       TZ: 'UTC',
     }

@@ -1,0 +1,50 @@
+import { useMemo } from 'react'
+import { Link } from 'react-router'
+import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
+import { address } from '../../api/pageUrls.ts'
+import { formatPlural } from '../../ui/format.ts'
+import { useProblems } from '../problems/useProblems.ts'
+import { useStableList } from '../problems/useStableList.ts'
+import classes from './Cards.module.css'
+import { Section } from './Section.tsx'
+import { WorkloadCard } from './WorkloadCard.tsx'
+import { groupWorkloads, hasProblem, pickWorkloads } from './workloads.ts'
+
+const MAX_CARDS = 6
+
+export function WorkloadCards({ state }: { readonly state: ClusterSnapshot }) {
+  const { connection, services } = state
+  const problems = useProblems()
+  const all = useMemo(() => groupWorkloads(services), [services])
+  const picked = useMemo(() => pickWorkloads(all, problems, MAX_CARDS), [all, problems])
+  const { items, handlers } = useStableList(picked, ({ id }) => id)
+  if (all.length === 0) return null
+  const stackCount = all.filter(({ kind }) => kind === 'stack').length
+  return (
+    <Section
+      title={all.every(({ kind }) => kind === 'service') ? 'Services' : 'Stacks and apps'}
+      actions={
+        <>
+          {stackCount > 0 && <Link to={address.stacks(connection.id)}>{formatAll(stackCount, 'stack')}</Link>}
+          {stackCount < all.length && (
+            <Link to={address.services(connection.id)}>{formatAll(services.length, 'service')}</Link>
+          )}
+        </>
+      }
+    >
+      <ul className={classes.workloads} {...handlers}>
+        {items.map((workload) => (
+          <WorkloadCard
+            key={workload.id}
+            workload={workload}
+            state={state}
+            hasProblem={hasProblem(workload, problems)}
+          />
+        ))}
+      </ul>
+    </Section>
+  )
+}
+
+const formatAll = (count: number, noun: string): string =>
+  `${count > 2 ? 'All ' : ''}${formatPlural(count, noun)}`
