@@ -244,7 +244,7 @@ for (const { colorScheme, ...size } of windows) {
     await screen.goTo('cluster')
     await expect(screen.region('Raft and scheduling').getByText('Snapshot interval')).toBeVisible()
     await scan('cluster')
-    for (const button of ['Rotate the CA…', 'Edit the settings…', 'Leave swarm…', 'Add a node']) {
+    for (const button of ['Rotate the CA…', 'Edit the settings…', 'Leave swarm…', 'Add a node…']) {
       await screen.button(button).click()
       await expect(screen.dialog.getByRole('button', { name: 'Cancel' })).toBeVisible()
       await scan(button)

@@ -137,7 +137,7 @@ test(
     const form = new CreateService(screen.page)
     await form.name.fill('everywhere')
     await form.image.fill(web)
-    await form.form.getByText('Global (one task per node)', { exact: true }).click()
+    await form.form.getByText('Global', { exact: true }).click()
     await expect(form.consequences).toContainText('3 tasks')
     await form.submit('Create everywhere').click()
     await screen.operations.expectDone('Creating everywhere')

@@ -4,10 +4,12 @@ import classes from './ImageName.module.css'
 
 export interface ImageNameProps {
   readonly image: string
+  /** The width of other content on the same line, such as a logo. */
+  readonly reservedPx?: number
 }
 
 /** If the image reference does not fit, the digest is truncated first, then the registry. */
-export function ImageName({ image }: ImageNameProps) {
+export function ImageName({ image, reservedPx = 0 }: ImageNameProps) {
   const parsed = imageParts(image)
   // The container's ellipsis replaces the digest, and needs space too.
   const ellipsis = parsed.digest === '' ? 0 : 2
@@ -17,7 +19,7 @@ export function ImageName({ image }: ImageNameProps) {
       {parsed.registry !== '' && (
         <span
           className={classes.registry}
-          style={{ maxWidth: `max(3ch, calc(100% - ${rest + ellipsis}ch))` }}
+          style={{ maxWidth: `max(3ch, calc(100% - ${rest + ellipsis}ch - ${reservedPx}px))` }}
         >
           {parsed.registry}
         </span>

@@ -1,8 +1,9 @@
-// Navigation for the current cluster, with an object count and the worst status next to each page.
-import { shallowEqual } from '@mantine/hooks'
+// Navigation for the current cluster, with the number of problems and of the main objects.
 import type { TablerIcon } from '@tabler/icons-react'
 import { memo } from 'react'
 import { Link, useLocation } from 'react-router'
+import { isApp } from '../../../shared/apps/appStateLabels.ts'
+import { memoize } from '../../../shared/util/memoize.ts'
 import {
   clusterPages,
   findParentPage,
@@ -12,36 +13,30 @@ import {
 } from '../../api/clusterPages.ts'
 import { useClusterSelect, useConnectionId, type ClusterSnapshot } from '../../api/clusterHooks.ts'
 import { formatCount } from '../../ui/format.ts'
-import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import { ProblemCount } from '../problems/ProblemCount.tsx'
-import {
-  summarizeApps,
-  summarizeNodes,
-  summarizeServices,
-  summarizeStacks,
-  type SidebarSummary,
-} from './sidebarSummaries.ts'
 import classes from './Sidebar.module.css'
 import { canOpenPage } from '../../api/useStackScope.ts'
 
 /** By the path of the page. */
-const summarizers: Readonly<Record<string, (state: ClusterSnapshot) => SidebarSummary>> = {
-  nodes: summarizeNodes,
-  services: summarizeServices,
-  stacks: summarizeStacks,
-  apps: summarizeApps,
-}
-
-const emptySummary = (): SidebarSummary => ({ count: 0, worst: null, word: null })
+const countObjects = memoize(
+  (
+    services: ClusterSnapshot['services'],
+    nodes: ClusterSnapshot['nodes'],
+  ): Readonly<Record<string, number>> => ({
+    stacks: new Set(services.flatMap(({ stack }) => stack ?? [])).size,
+    services: services.length,
+    apps: services.filter(({ labels }) => isApp(labels)).length,
+    nodes: nodes.length,
+  }),
+)
 
 export function Sidebar() {
-  const isLive = useClusterSelect((state) => state.live)
   const connection = useClusterSelect((state) => state.connection)
   const openPage = matchClusterPage(useLocation().pathname)?.page
   const current = openPage && (findParentPage(openPage) ?? openPage)
   const allowed = clusterPages.filter((page) => canOpenPage(connection, getPageUrl(connection.id, page)))
   return (
-    <nav className={classes.sidebar} aria-label="Cluster pages" data-stale={!isLive || undefined}>
+    <nav className={classes.sidebar} aria-label="Cluster pages">
       <ul className={classes.items}>
         {allowed.map(
           (page) =>
@@ -63,10 +58,10 @@ interface NavItemLinkProps {
 }
 
 const NavItemLink = memo(function NavItemLink({ page, icon: Icon, isCurrent }: NavItemLinkProps) {
-  const summarize = summarizers[page.path]
   const connectionId = useConnectionId()
-  const { count, worst, word } = useClusterSelect(summarize ?? emptySummary, shallowEqual)
-  const isKnown = useClusterSelect((state) => state.synced && state.problem === null)
+  const count = useClusterSelect(({ synced, problem, services, nodes }) =>
+    synced && problem === null ? countObjects(services, nodes)[page.path] : undefined,
+  )
   return (
     <Link
       to={getPageUrl(connectionId, page)}
@@ -76,12 +71,7 @@ const NavItemLink = memo(function NavItemLink({ page, icon: Icon, isCurrent }: N
       <Icon size={16} stroke={1.6} aria-hidden />
       <span className={classes.name}>{page.title}</span>
       {page.path === 'overview' && <ProblemCount />}
-      {isKnown && worst !== null && (
-        <span className={classes.glyph}>
-          <StatusGlyph status={worst} size={13} label={word ?? worst} />
-        </span>
-      )}
-      {isKnown && summarize !== undefined && <span className={classes.count}>{formatCount(count)}</span>}
+      {count !== undefined && <span className={classes.count}>{formatCount(count)}</span>}
     </Link>
   )
 })

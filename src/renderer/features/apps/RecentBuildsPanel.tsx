@@ -66,7 +66,11 @@ export function RecentBuildsPanel({ apps, builds, running }: BuildsPanelProps) {
             label: 'App',
             width: 180,
             cellProps: ({ app }) => ({ title: app }),
-            render: ({ app }) => <Link to={address.app(connectionId, app)}>{app}</Link>,
+            render: ({ app }) => (
+              <Link to={address.app(connectionId, app)} className="quiet">
+                {app}
+              </Link>
+            ),
           },
           { label: 'Version', width: 86, mono: true, render: ({ commit }) => commit.slice(0, 7) },
           {

@@ -69,7 +69,7 @@ export const backupColumns = ({
   {
     id: 'kind',
     label: 'Kind',
-    width: 130,
+    width: 110,
     characters: (data) => formatDataKind(data).length + 2,
     sortBy: formatDataKind,
     text: formatDataKind,
@@ -145,7 +145,7 @@ export const backupColumns = ({
     id: 'deeds',
     label: 'Back up and restore',
     hideLabel: true,
-    width: 204,
+    width: 180,
     align: 'right',
     hideable: false,
     cell: (data) => (

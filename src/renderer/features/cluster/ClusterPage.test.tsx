@@ -107,7 +107,7 @@ describe('leaving', () => {
   it('is disabled on a read-only connection, like all other changes', async () => {
     renderCluster(<ClusterPage />, { answers, snapshot: { connection: connection({ readOnly: true }) } })
     await screen.findByRole('list', { name: 'Node certificates' })
-    const changing = ['Leave swarm…', 'Add a node', 'Change', 'Rotate the CA…', 'Edit the settings…']
+    const changing = ['Leave swarm…', 'Add a node…', 'Change', 'Rotate the CA…', 'Edit the settings…']
     for (const name of changing) {
       expect(screen.getByRole('button', { name })).toHaveAccessibleDescription('This connection is read-only')
     }

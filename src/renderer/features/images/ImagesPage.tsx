@@ -256,7 +256,7 @@ function imageColumns({ connectionId, nodes, services }: ColumnOptions): Readonl
       cell: ({ name, otherNames }) => (
         <span title={[name, ...otherNames].join('\n')}>
           <Logo image={name} />
-          <ImageName image={name} />
+          <ImageName image={name} reservedPx={24} />
           {otherNames.length > 0 && <span className={typography.faint}> +{otherNames.length}</span>}
         </span>
       ),

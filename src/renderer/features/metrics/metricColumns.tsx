@@ -96,6 +96,7 @@ export function nodeMetricColumns<Row>(
     id: `${of}Share`,
     label,
     width: of === 'disk' ? 190 : 110,
+    priority: of === 'disk' ? 1 : 0,
     highestFirst: true,
     sortSource: throttledMetrics,
     sortBy: (row) => {

@@ -167,7 +167,9 @@ function Details({ connectionId, network, shared }: DetailsProps) {
             {
               label: 'Service',
               render: (service) => (
-                <Link to={address.service(connectionId, service.name)}>{service.name}</Link>
+                <Link to={address.service(connectionId, service.name)} className="quiet">
+                  {service.name}
+                </Link>
               ),
             },
             {
@@ -195,7 +197,9 @@ function Details({ connectionId, network, shared }: DetailsProps) {
             {
               label: 'Node',
               render: (container) => (
-                <Link to={address.node(connectionId, container.nodeId)}>{container.hostname}</Link>
+                <Link to={address.node(connectionId, container.nodeId)} className="quiet">
+                  {container.hostname}
+                </Link>
               ),
             },
             { label: 'Address', mono: true, render: (container) => container.address },

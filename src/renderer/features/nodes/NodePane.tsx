@@ -142,7 +142,7 @@ function NodeAlerts({ node: { id } }: SectionProps) {
     <section>
       <h3>
         Alerts
-        <Link to={address.alerts(connection.id)}>Rules</Link>
+        <Link to={address.alerts(connection.id)}>Alert rules</Link>
       </h3>
       <HostNotice subject="alerts" />
       {alerts.length === 0 && !isHostMissing(host) && <p>No alerts in the last 30 days.</p>}

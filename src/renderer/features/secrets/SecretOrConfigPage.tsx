@@ -138,7 +138,11 @@ function UsedBy({ connectionId, row: { object } }: SectionProps) {
         columns={[
           {
             label: 'Service',
-            render: (user) => <Link to={address.service(connectionId, user.service)}>{user.service}</Link>,
+            render: (user) => (
+              <Link to={address.service(connectionId, user.service)} className="quiet">
+                {user.service}
+              </Link>
+            ),
           },
           { label: 'Container path', mono: true, render: (user) => pathInContainer(object.kind, user) },
           {

@@ -60,7 +60,11 @@ export function VolumeOnNodes({
         columns={[
           {
             label: 'Node',
-            render: (each) => <Link to={address.node(connectionId, each.nodeId)}>{each.hostname}</Link>,
+            render: (each) => (
+              <Link to={address.node(connectionId, each.nodeId)} className="quiet">
+                {each.hostname}
+              </Link>
+            ),
           },
           { label: 'Driver', className: highlight('driver'), render: (each) => <code>{each.driver}</code> },
           ...keys.map((key): SimpleColumn<Volume['on'][number]> => ({

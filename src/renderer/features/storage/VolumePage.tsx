@@ -233,7 +233,11 @@ function VolumeServices({ connectionId, volume: { name, services } }: VolumeServ
         columns={[
           {
             label: 'Service',
-            render: (service) => <Link to={address.service(connectionId, service.name)}>{service.name}</Link>,
+            render: (service) => (
+              <Link to={address.service(connectionId, service.name)} className="quiet">
+                {service.name}
+              </Link>
+            ),
           },
           { label: 'Path', render: (service) => <code>{service.target}</code> },
           { label: 'Access', render: (service) => (service.readOnly ? 'read only' : 'read and write') },

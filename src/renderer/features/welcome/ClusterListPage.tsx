@@ -44,7 +44,6 @@ const facets: readonly Facet<SavedConnection>[] = [
     kind: 'joined',
     of: ({ glance }) => statusGroupOf(glance),
     order: statusGroups,
-    maxNarrowOptions: 2,
     render: (value) => {
       const group = statusGroups.find((each) => each === value)
       return (

@@ -70,7 +70,7 @@ export function FacetMenu(facet: FacetChoice) {
 export function MoreFacets({ facets }: { readonly facets: readonly FacetChoice[] }) {
   if (facets.length === 0) return null
   return (
-    <Facets label="More filters" value={null}>
+    <Facets label="Filters" value={null}>
       {facets.map((facet) => (
         <Fragment key={facet.label}>
           <Menu.Label>{facet.label}</Menu.Label>

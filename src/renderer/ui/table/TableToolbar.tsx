@@ -21,13 +21,13 @@ export interface TableToolbarProps<Row> {
   readonly totalOf: (facet: Facet<Row>) => number
   readonly selected: Readonly<Record<string, readonly string[]>>
   readonly onFacet: (id: string, values: readonly string[]) => void
-  /** If true, filters that are not in use move to the "More filters" menu. */
+  /** If true, filters that are not in use move to the "Filters" menu. */
   readonly narrow: boolean
   readonly end: ReactNode
 }
 
 /** How many buttons of a filter group stay visible when the toolbar is narrow. */
-const DEFAULT_NARROW_OPTIONS = 3
+const MAX_NARROW_OPTIONS = 2
 
 /**
  * Pressing `/` anywhere on the page focuses the filter field. Esc clears the field. If the field is already
@@ -44,9 +44,7 @@ export function TableToolbar<Row>(props: TableToolbarProps<Row>) {
   })
   // Selected filter values stay visible even in a narrow toolbar.
   const fits = (facet: Facet<Row>, option: FacetOption, index: number): boolean =>
-    !props.narrow ||
-    index < (facet.maxNarrowOptions ?? DEFAULT_NARROW_OPTIONS) ||
-    (props.selected[facet.id] ?? []).includes(option.value)
+    !props.narrow || index < MAX_NARROW_OPTIONS || (props.selected[facet.id] ?? []).includes(option.value)
   const getOverflow = (facet: Facet<Row>): readonly FacetChoice[] => {
     const choice = choiceOf(facet)
     if (facet.kind === 'menu') return choice.selected.length === 0 ? [choice] : []

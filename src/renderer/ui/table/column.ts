@@ -57,8 +57,6 @@ export interface Facet<Row> {
   readonly render?: (value: string) => ReactNode
   /** The display order of the values. Values that are not listed come last, in alphabetical order. */
   readonly order?: readonly string[]
-  /** The number of filter buttons to show in a narrow toolbar. Default: 3. */
-  readonly maxNarrowOptions?: number
 }
 
 /** A second line that explains an unhealthy row. */

@@ -16,7 +16,7 @@ export function AddNodeButton({ isPrimary = false, onClick }: AddNodeButtonProps
         leftSection={<IconPlus size={14} stroke={1.6} aria-hidden />}
         onClick={onClick}
       >
-        Add a node
+        Add a node…
       </Button>
     </DisabledReason>
   )

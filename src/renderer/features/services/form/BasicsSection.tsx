@@ -40,14 +40,15 @@ export function BasicsSection({ form }: SectionProps) {
               aria-label="Mode"
               data={[
                 { value: 'replicated', label: 'Replicated' },
-                { value: 'global', label: 'Global (one task per node)' },
+                { value: 'global', label: 'Global' },
               ]}
               {...form.getInputProps('mode')}
             />
+            {form.values.mode === 'global' && <span className={classes.hint}>One task per node</span>}
             {form.values.mode === 'replicated' && (
               <NumberInput
                 aria-label="Replicas"
-                w={120}
+                w={96}
                 clampBehavior="none"
                 {...form.getInputProps('replicas')}
               />

@@ -159,7 +159,9 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
         <div className={classes.panel}>
           <div className={classes.bar}>
             <h2>Settings</h2>
-            <span className={classes.hint}>{draftStatus || 'Your changes are highlighted'}</span>
+            <span className={classes.hint} title={draftStatus}>
+              {draftStatus}
+            </span>
             <TextInput
               aria-label="Find a setting"
               placeholder="Find a setting"
