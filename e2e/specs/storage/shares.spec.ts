@@ -17,7 +17,7 @@ test(
     trustHosts(swarmdeck, machines, 'node1', 'node2', 'node3')
     const id = await swarmdeck.save({ name: 'lab', endpoint: machines.ssh('node1') })
     const screen = await new Cluster(swarmdeck, id).open('storage')
-    await screen.main.getByRole('link', { name: 'New volume' }).first().click()
+    await screen.main.getByRole('link', { name: 'New NFS volume' }).first().click()
     await screen.page.getByRole('textbox', { name: 'Server' }).fill('127.0.0.1')
     await screen.page.getByRole('textbox', { name: 'Export' }).fill('/srv/site')
     await screen.page.getByRole('textbox', { name: 'Image for the test' }).fill(web)

@@ -58,7 +58,6 @@ const converters: Readonly<Record<string, FlagConverter>> = {
   'cap-add': add('cap_add'),
   'cap-drop': add('cap_drop'),
   sysctl: setEntry('sysctls'),
-  'oom-score-adj': set('oom_score_adj', toNumber),
   ulimit: (value, service) => {
     const [name, limits] = splitPair(value)
     const [soft, hard = soft] = (limits ?? '').split(':').map(toNumber)

@@ -33,11 +33,12 @@ export class ServiceBuilder {
 
   /** Declares a top-level object and returns its key. Compose does not substitute variables in keys. */
   declare(section: string, name: string, definition: object): string {
-    const key = toKey(name)
+    // In `d:/data`, Compose would take the key for a Windows drive.
+    const key = section === 'volumes' && name.length === 1 ? `${name}-data` : toKey(name)
     if (!this.#document.hasIn([section, key]))
       this.#document.setIn(
         [section, key],
-        this.#document.createNode(key === name ? definition : { ...definition, name }),
+        this.#document.createNode(name.includes('{') ? { ...definition, name } : definition),
       )
     return key
   }

@@ -239,7 +239,12 @@ export const stacksContract = {
   ),
   /** Exports a live stack or a single service as a stack file. The service does not have to belong to a stack. */
   export: query(
-    onConnection.extend({ stack: z.string().min(1).optional(), service: z.string().min(1).optional() }),
+    onConnection.extend({
+      stack: z.string().min(1).optional(),
+      service: z.string().min(1).optional(),
+      /** Returns the files for a copy that has its own volumes, secrets and domains. */
+      copy: z.object({ name: stackName, isOtherCluster: z.boolean() }).optional(),
+    }),
     z.object({ source: stackSource, notes: z.array(z.string()) }),
     {
       stacks: {

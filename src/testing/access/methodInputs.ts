@@ -183,6 +183,7 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
       historySettings: [target],
       revision: [{ ...target, revision }],
       export: [
+        { connectionId, stack, copy: { name: 'copy', isOtherCluster: false } },
         { connectionId, stack },
         { connectionId, service },
       ],

@@ -1,6 +1,8 @@
 // Runs a service for the duration of one piece of work, and removes it however that work ends.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
+import { TEMPORARY_LABEL } from '../../../shared/model/swarm/service.ts'
+import { withPath } from '../../../shared/util/json.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { runToEnd } from '../actions/steps.ts'
@@ -37,6 +39,8 @@ export interface TemporaryServiceOptions {
   readonly about: string
   readonly registryAuth?: string | undefined
   readonly createTimeoutMs?: number
+  /** By default, the cluster state omits the service, so it affects no list, count or alert. */
+  readonly isListed?: boolean
   /** Called if the service may still exist. If omitted, a failure to remove a created service is thrown. */
   readonly onRemoveError?: (error: unknown) => void
 }
@@ -96,7 +100,8 @@ async function create(options: TemporaryServiceOptions, signal: AbortSignal): Pr
   try {
     const { id } = await finishRequest(signal, (limit) => {
       const deadline = createTimeoutMs === undefined ? limit : withTimeout(limit, createTimeoutMs)
-      return createService(engine, spec, deadline, { about, registryAuth })
+      const body = options.isListed ? spec : withPath(spec, ['Labels', TEMPORARY_LABEL], 'true')
+      return createService(engine, body, deadline, { about, registryAuth })
     })
     return id
   } catch (error) {

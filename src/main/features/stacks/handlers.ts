@@ -2,11 +2,12 @@
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { Network } from '../../../shared/model/swarm/network.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
-import { exportLive } from '../../core/compose/export/readLiveStack.ts'
+import { exportLive, readLiveStack } from '../../core/compose/export/readLiveStack.ts'
 import { listNetworks } from '../../core/state/read/networks.ts'
 import { servicesByName } from '../../core/state/read/services.ts'
 import { getStack, listStacks } from '../../core/state/stacks.ts'
 import type { ClusterReader } from '../../core/state/clusterReader.ts'
+import { duplicateStack } from './duplicate/duplicateStack.ts'
 import type { StackFileHandlers } from './fileHandlers.ts'
 import type { StackPlanHandlers } from './plan/planHandlers.ts'
 import type { SharedHistory } from './sharedHistory/sharedHistory.ts'
@@ -33,8 +34,12 @@ export function stacksHandlers(
       listStacks(...(await readServicesAndNetworks(connectionId, signal))),
     get: async ({ connectionId, stack }, { signal }) =>
       getStack(stack, ...(await readServicesAndNetworks(connectionId, signal))),
-    export: async ({ connectionId, stack, service }, { signal }) =>
-      exportLive(await clusters.engine(connectionId, signal), { stack, service }, signal),
+    export: async ({ connectionId, copy, ...target }, { signal }) => {
+      const engine = await clusters.engine(connectionId, signal)
+      return copy === undefined
+        ? exportLive(engine, target, signal)
+        : duplicateStack(await readLiveStack(engine, target, signal), copy)
+    },
     ...files,
   }
 }

@@ -24,6 +24,7 @@ import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { ExposurePanel } from '../exposureReview/ExposurePanel.tsx'
 import { SwarmPortsPanel } from '../exposureReview/SwarmPortsPanel.tsx'
 import { AddNodeButton } from '../nodes/addNode/AddNodeButton.tsx'
+import { JoinTokensButton } from '../nodes/JoinTokensButton.tsx'
 import { SiteChecksPanel } from '../siteChecks/SiteChecksPanel.tsx'
 import { AutolockPanel } from './AutolockPanel.tsx'
 import { CertificatesPanel } from './CertificatesPanel.tsx'
@@ -67,6 +68,7 @@ export function ClusterPage() {
         }
         actions={
           <>
+            <JoinTokensButton />
             <AddNodeButton onClick={() => void navigate(address.addNode(id))} />
             <ActionButton action={{ kind: 'swarm.leave', force: true }}>Leave swarm…</ActionButton>
           </>

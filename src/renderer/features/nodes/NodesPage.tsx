@@ -17,6 +17,7 @@ import type { RowMenu } from '../../ui/table/RowMenu.tsx'
 import { ConnectNodesDialog } from '../nodeConnections/ConnectNodesDialog.tsx'
 import { AddNodeButton } from './addNode/AddNodeButton.tsx'
 import { AddNodeDialog } from './addNode/AddNodeDialog.tsx'
+import { JoinTokensButton } from './JoinTokensButton.tsx'
 import { ManageNodesMenu } from './ManageNodesMenu.tsx'
 import { NodesTabs } from './network/NodesTabs.tsx'
 import { NodeBulkActions } from './NodeBulkActions.tsx'
@@ -141,6 +142,7 @@ export function NodesPage() {
       create={
         <>
           <ManageNodesMenu onConnect={connect.open} />
+          <JoinTokensButton />
           <AddNodeButton isPrimary onClick={() => setAddStep('choose')} />
         </>
       }

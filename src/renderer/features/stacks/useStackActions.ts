@@ -1,6 +1,7 @@
 import {
   IconArchive,
   IconCode,
+  IconCopy,
   IconFileExport,
   IconFileText,
   IconListCheck,
@@ -20,6 +21,7 @@ import { openRebuildDialog } from '../backups/clusterRebuild/openRebuildDialog.t
 import { useRebuildDisabledReason } from '../backups/clusterRebuild/RebuildButton.tsx'
 import { useBackUpDialog } from '../backups/useBackUpDialog.tsx'
 import { openExport } from '../services/ExportDialog.tsx'
+import { openDuplicate, useDeployTargets } from './DuplicateDialog.tsx'
 import type { StackRow } from './stackRows.ts'
 
 /** @param stack null if the stack no longer exists */
@@ -29,6 +31,7 @@ export function useStackActions(name: string, stack: StackRow | null): ObjectAct
   const backUp = useBackUpDialog()
   const blocked = useDisabledReason()
   const scopeReason = useStacksBlock()
+  const canDeploy = useDeployTargets().length > 0
   const editor = address.editStack(connectionId, name)
   const editing: ObjectActions = [
     { label: 'Edit', group: 'change', hasButton: true, icon: IconCode, to: editor },
@@ -61,6 +64,13 @@ export function useStackActions(name: string, stack: StackRow | null): ObjectAct
     ...editing,
     ...(stack.services.some(isStopped) ? [start] : []),
     ...(isStackStopped(stack.services) ? [] : [stop]),
+    {
+      label: 'Duplicate…',
+      group: 'data',
+      icon: IconCopy,
+      disabledReason: canDeploy ? null : blocked,
+      run: () => openDuplicate(connectionId, name),
+    },
     {
       label: 'Export as stack file…',
       group: 'data',

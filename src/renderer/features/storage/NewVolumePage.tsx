@@ -46,7 +46,8 @@ export function NewVolumePage() {
   // Prefill the form from the `share` URL parameter, which is set when the user comes from the stack editor.
   const [edits, setEdits] = useState<Partial<ShareForm>>(() => {
     const linkedShare = shareFromAddress(search.get('share') ?? '')
-    return linkedShare === null ? {} : toShareForm(linkedShare)
+    if (linkedShare !== null) return toShareForm(linkedShare)
+    return search.get('kind') === 'local' ? { kind: 'local' } : {}
   })
   const form = useMemo<ShareForm>(
     () => ({ ...(profile === null ? emptyShare : toShareForm(profile.share)), ...edits }),

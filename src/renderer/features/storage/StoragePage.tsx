@@ -116,13 +116,18 @@ export function StoragePage() {
             {measureSizes ? 'Measure again' : 'Measure sizes'}
           </Button>
           {hasClusterAccess && (
-            <Button
-              component={Link}
-              to={address.newVolume(connectionId)}
-              leftSection={<IconPlus size={14} stroke={1.8} aria-hidden />}
-            >
-              New volume
-            </Button>
+            <>
+              <Button component={Link} to={`${address.newVolume(connectionId)}?kind=local`} variant="default">
+                New volume
+              </Button>{' '}
+              <Button
+                component={Link}
+                to={address.newVolume(connectionId)}
+                leftSection={<IconPlus size={14} stroke={1.8} aria-hidden />}
+              >
+                New NFS volume
+              </Button>
+            </>
           )}
         </>
       }
@@ -132,7 +137,7 @@ export function StoragePage() {
           action={
             hasClusterAccess && (
               <Button component={Link} to={address.newVolume(connectionId)}>
-                New volume
+                New NFS volume
               </Button>
             )
           }

@@ -280,6 +280,9 @@ export const isJob = (service: Pick<Service, 'mode'>): boolean =>
  */
 export const RUN_ONCE_LABEL = 'swarmdeck.run-once'
 
+/** Marks a service that Swarmdeck creates and removes within one operation, such as the test of a share. */
+export const TEMPORARY_LABEL = 'swarmdeck.temporary'
+
 /** Marks a service of a stopped stack. The value is the replica count before the stop, or `global`. */
 export const STOPPED_LABEL = 'swarmdeck.stopped'
 

@@ -1,7 +1,7 @@
 // Pure functions that apply a poll result to a snapshot and return the next snapshot.
 import type { Network } from '../../../../shared/model/swarm/network.ts'
 import type { NodeAccess, SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { localData, type Service } from '../../../../shared/model/swarm/service.ts'
+import { localData, type Service, TEMPORARY_LABEL } from '../../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'
 import { clusterTime, countStates, selectRetainedTasks, type ClusterState } from '../clusterState.ts'
 import { noDataFacts, type DataFacts } from '../health/dataFacts.ts'
@@ -60,6 +60,7 @@ export function withServices(
   const before = snapshot.state.services
   const removedIds = existingIds === null ? [] : [...before.keys()].filter((id) => !existingIds.has(id))
   const updated = changed
+    .filter((service) => before.has(service.id) || !isTemporary(service, now))
     .map((service) => reuseIfEqual(before.get(service.id), withHealth(snapshot, service, now)))
     .filter((service) => service !== before.get(service.id))
   if (updated.length === 0 && removedIds.length === 0) return snapshot
@@ -68,6 +69,12 @@ export function withServices(
   for (const id of removedIds) services.delete(id)
   return withoutTasks(withState(snapshot, { services }), removedIds)
 }
+
+/** An older temporary service was left behind. It is listed, so that the user can remove it. */
+const MAX_TEMPORARY_AGE_MS = 60 * 60_000
+
+const isTemporary = ({ labels, stack, createdAt }: Service, now: number): boolean =>
+  TEMPORARY_LABEL in labels && stack === null && now - Date.parse(createdAt) < MAX_TEMPORARY_AGE_MS
 
 /**
  * Applies the polled tasks of some services and reevaluates their health.

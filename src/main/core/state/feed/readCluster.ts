@@ -79,7 +79,9 @@ export async function readCluster(
   }
   const base = withServices(withNetworks(withNodes(empty, nodes), networks), services, null, now)
   const publishPreview = async (): Promise<void> => {
-    const unhealthy = services.filter(({ health }) => health !== 'running').slice(0, MAX_BATCHED_SERVICES)
+    const unhealthy = [...base.state.services.values()]
+      .filter(({ health }) => health !== 'running')
+      .slice(0, MAX_BATCHED_SERVICES)
     const read = await listTasksOf(engine, unhealthy, base.state.nodes, signal)
     preview(withTasks(base, read, now).snapshot)
   }

@@ -73,6 +73,8 @@ export async function runPreDeployJob(
   const options = {
     engine,
     spec: createJobSpec(job),
+    // The job runs the user's command on the app's data, and a leftover blocks the next deploy of its commit.
+    isListed: true,
     registryAuth: job.registryAuth,
     about: `the job ${job.name}`,
   }

@@ -1,0 +1,171 @@
+import { expect, test } from 'vitest'
+import { stackSource, type StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { liveFromRequests } from '../../../../testing/compose/deployedObjectsFixture.ts'
+import { stackRequests } from '../../../core/compose/buildDeployRequests.ts'
+import { loadStack } from '../../../core/compose/loadStack.ts'
+import { duplicateStack } from './duplicateStack.ts'
+
+function deploy(source: StackSource, stack: string) {
+  const { file, problems } = loadStack(source)
+  if (file === null || problems.some(({ severity }) => severity === 'error'))
+    throw new Error(JSON.stringify(problems))
+  const requests = stackRequests(file, stack, '1.47')
+  const recorded = (['networks', 'secrets', 'configs', 'services'] as const).flatMap((kind) =>
+    requests[kind].map((each) => ({
+      method: 'POST',
+      path: `/${kind}/create`,
+      query: {},
+      body: 'spec' in each ? each.spec : each.body,
+    })),
+  )
+  return liveFromRequests(recorded, stack)
+}
+
+/** Deploys `shop` with these settings for its service `web`, and then its copy `test`. */
+function duplicate(web: object, sections: object = {}, isOtherCluster = false) {
+  const text = JSON.stringify({
+    services: { web: { image: 'nginx', ...web }, db: { image: 'redis' } },
+    ...sections,
+  })
+  const files = [
+    { path: 'stack.yml', text },
+    { path: 'file', text: 'server shop_db:6379;' },
+  ]
+  const original = deploy(stackSource.parse({ files, compose: ['stack.yml'] }), 'shop')
+  const { source, notes } = duplicateStack(original, { name: 'test', isOtherCluster })
+  const live = deploy(source, 'test')
+  const spec = live.services.find(({ Spec }) => Spec.Name === 'test_web')?.Spec
+  return { live, spec, container: spec?.TaskTemplate.ContainerSpec, text: source.files[0]?.text, notes }
+}
+
+test.each([false, true])('gives every volume a new name and no path (other cluster: %s)', (isOther) => {
+  const volumes = {
+    plain: {},
+    fixed: { name: 'plain' },
+    outside: { external: true },
+    nfs: { driver_opts: { type: 'nfs', o: 'addr=127.0.0.1', device: ':/srv/shop' } },
+  }
+  const mounts = Object.keys(volumes).map((name) => `${name}:/${name}`)
+  const { container, text, notes } = duplicate({ volumes: mounts }, { volumes }, isOther)
+  expect(container?.Mounts.map(({ Source }) => Source).sort()).toEqual([
+    'test_nfs',
+    'test_outside',
+    'test_plain',
+    'test_plain-2',
+  ])
+  expect(text).not.toContain('/srv/shop')
+  expect(notes).toEqual([expect.stringContaining('test_nfs is a local volume')])
+})
+
+test('avoids a name that the original already mounts', () => {
+  const { container } = duplicate(
+    { volumes: ['data:/a', 'test_data:/b'] },
+    { volumes: { data: {}, test_data: { external: true } } },
+  )
+  expect(container?.Mounts.map(({ Source }) => Source)).toEqual(['test_data-2', 'test_test_data'])
+})
+
+test('replaces the host paths that the original writes to, and reports the others', () => {
+  const { container, notes } = duplicate({
+    volumes: [
+      '/srv/shop:/a',
+      '/srv/shop/:/b:ro',
+      '/var/log/shop:/c',
+      '/srv/acme.json:/d.json',
+      '/media:/e:ro',
+      '/run/app.sock:/f',
+      '/etc/localtime:/g',
+    ],
+  })
+  expect(container?.Mounts.map(({ Source }) => Source)).toEqual([
+    'test_srv-shop',
+    'test_srv-shop',
+    'test_var-log-shop',
+    '/srv/acme.json.test',
+    '/media',
+    '/run/app.sock',
+    '/etc/localtime',
+  ])
+  expect(notes.map((note) => /\/\S+/.exec(note)?.[0])).toEqual([
+    '/srv/acme.json.test',
+    '/media',
+    '/run/app.sock',
+  ])
+})
+
+test.each([
+  [false, [0], ['node.hostname == a', 'node.role == worker']],
+  [true, [80, 81], ['node.role == worker']],
+])('adapts ports and constraints (other cluster: %s)', (isOther, ports, constraints) => {
+  const placement = { constraints: ['node.hostname == a', 'node.role == worker'] }
+  const { spec } = duplicate({ ports: ['80:80', '81:80'], deploy: { placement } }, {}, isOther)
+  expect(spec?.EndpointSpec?.Ports.map(({ PublishedPort }) => PublishedPort)).toEqual(ports)
+  expect(spec?.TaskTemplate.Placement?.Constraints).toEqual(constraints)
+})
+
+test('renames routers and domains, and drops the labels that describe the original', () => {
+  const labels = {
+    'traefik.http.routers.a.rule': 'Host(`shop.test`) && Path(`/a`)',
+    'traefik.http.routers.a.middlewares': 'zip@swarm,login@file',
+    'traefik.http.routers.b.rule': 'Host(`shop.test`) || Path(`/b`)',
+    'traefik.tcp.routers.c.rule': 'HostSNI(`*`)',
+    'traefik.udp.routers.d.entrypoints': 'dns',
+    'traefik.http.middlewares.zip.compress': 'true',
+    'traefik.swarm.network': 'shop_default',
+    'swarmdeck.app': '{"autoDeploy":true}',
+    caddy: 'other.test',
+  }
+  expect(duplicate({ deploy: { labels } }).spec?.Labels).toEqual({
+    'com.docker.stack.image': 'nginx',
+    'com.docker.stack.namespace': 'test',
+    'traefik.http.routers.test-a.rule': 'Host(`test.shop.test`) && Path(`/a`)',
+    'traefik.http.routers.test-a.middlewares': 'test-zip@swarm,login@file',
+    'traefik.http.routers.test-b.rule': '(Host(`test.shop.test`)) && (Host(`test.shop.test`) || Path(`/b`))',
+    'traefik.tcp.routers.test-c.rule': '(HostSNI(`test.invalid`)) && (HostSNI(`*`))',
+    'traefik.http.middlewares.test-zip.compress': 'true',
+    'traefik.swarm.network': 'test_default',
+    caddy: 'test.other.test',
+  })
+})
+
+test('points variables and configs at the copy, and keeps passwords out of the file', () => {
+  const environment = [
+    'A=redis://u:hunter2@shop_db:6379',
+    'B=tasks.shop_db shop_db2 me@shop.test',
+    'VIRTUAL_HOST=shop.test',
+  ]
+  const { container, live, text } = duplicate(
+    { environment, configs: ['conf'] },
+    { configs: { conf: { file: './file', name: 'fixed' } } },
+  )
+  expect(container?.Env).toEqual([
+    'A=redis://u:hunter2@test_db:6379',
+    'B=tasks.test_db shop_db2 me@shop.test',
+    'VIRTUAL_HOST=test.shop.test',
+  ])
+  expect(live.configs).toMatchObject([{ Spec: { Name: 'test_fixed', Data: btoa('server test_db:6379;') } }])
+  expect(text).not.toContain('hunter2')
+})
+
+test('expects a new secret at the same path', () => {
+  const { container } = duplicate({ secrets: ['key'] }, { secrets: { key: { file: './file' } } })
+  expect(container?.Secrets).toMatchObject([{ SecretName: 'test_key', File: { Name: 'key' } }])
+})
+
+test('creates its own networks, and reports a name that is ambiguous on a shared network', () => {
+  const { spec, notes, text } = duplicate(
+    { networks: { back: {}, proxy: { aliases: ['store'] } } },
+    {
+      networks: {
+        back: { name: 'fixed', ipam: { config: [{ subnet: '10.9.0.0/16' }] } },
+        proxy: { external: true },
+      },
+    },
+  )
+  expect(spec?.TaskTemplate.Networks).toMatchObject([
+    { Target: 'proxy', Aliases: ['web'] },
+    { Target: 'test_fixed' },
+  ])
+  expect(text).not.toContain('subnet')
+  expect(notes).toEqual([expect.stringContaining('“web” will reach both stacks')])
+})

@@ -1,0 +1,149 @@
+// Writes the files for a copy of a stack. They come from the running services, because variables, anchors and
+// overrides in the stack's own files could hide a volume or a domain. The copy has no Git or template origin.
+import { isUtf8 } from 'node:buffer'
+import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
+import { RUN_ONCE_LABEL } from '../../../../shared/model/swarm/service.ts'
+import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { STACK_IMAGE_LABEL, STACK_LABEL } from '../../../../shared/util/dockerLabels.ts'
+import type { LiveStack } from '../../../core/compose/export/deployedObjectSchemas.ts'
+import { omitKeys } from '../../../core/compose/export/exportContext.ts'
+import { exportedFile, exportStack } from '../../../core/compose/export/exportStack.ts'
+import { variablePlaceholder } from '../../../core/compose/export/formatStackFile.ts'
+import { containersOf, type CopyContext, type CopyOptions, createRenamer } from './copyContext.ts'
+import { separateMounts } from './separateMounts.ts'
+import { releasePorts, separateNetworks } from './separateNetworks.ts'
+import { createLabelRewriter, mapDomains } from './separateRoutes.ts'
+
+/** Swarmdeck's other labels describe the original: its URLs, its shared folders or its auto-deploy. */
+const COPIED_LABELS = new Set([RUN_ONCE_LABEL, 'swarmdeck.backup', 'swarmdeck.data.disposable'])
+
+/** `notes` lists what the user must check. The Compose file starts with the notes and the changes. */
+export function duplicateStack(
+  original: LiveStack,
+  options: CopyOptions,
+): { source: StackSource; notes: string[] } {
+  const context: CopyContext = { ...options, original, changes: new Set(), warnings: new Set() }
+  const copy: LiveStack = { ...structuredClone(original), stack: options.name, secrets: [] }
+  separateMounts(context, copy)
+  if (options.isOtherCluster) removeNodeConstraints(context, copy)
+  else releasePorts(context, copy)
+  const rewrite = renameServices(context, copy, separateNetworks(context, copy))
+  renameSecrets(context, copy)
+  const configs = copyConfigs(context, copy, rewrite)
+  const env = extractPasswords(copy)
+
+  const { source, notes: exportNotes } = exportStack({ ...copy, configs })
+  const notes = [...context.warnings, ...exportNotes]
+  const header = [
+    `A copy of ${original.stack}, without its data.`,
+    ...context.changes,
+    '',
+    'Check before you deploy:',
+    ...[...notes, 'Addresses outside the stack, such as an external database, are unchanged.'].map(
+      (note) => `- ${note}`,
+    ),
+  ].map((line) => `# ${line}`.replace(/\s+/g, ' ').trim())
+  const files = source.files.map((file) =>
+    file.path === exportedFile ? { ...file, text: `${header.join('\n')}\n\n${file.text}` } : file,
+  )
+  return { source: { ...source, files, env }, notes }
+}
+
+/** Also updates references to the services, networks and domains. Returns the function that does so. */
+function renameServices(context: CopyContext, copy: LiveStack, networks: ReadonlyMap<string, string>) {
+  const rename = createRenamer(context, [])
+  const services = new Map(copy.services.map(({ Spec }) => [Spec.Name, rename(Spec.Name)]))
+  const domains = mapDomains(context)
+  for (const [from, to] of domains) context.changes.add(`${to} replaces ${from}.`)
+  // A domain after @ belongs to an email address, and mounted secrets keep their file names.
+  const rewrite = (text: string): string =>
+    text
+      .replace(/(?<![\w.@-])[\w-]+(\.[\w-]+)+/g, (word) => domains.get(word) ?? word)
+      .replace(
+        /(?<![\w-]|\/run\/secrets\/)(tasks\.)?([\w.-]+)/g,
+        (_, tasks: string | undefined, word: string) => {
+          const renamed = services.get(word) ?? word.replace(/^[\w-]+/, (host) => services.get(host) ?? host)
+          return `${tasks ?? ''}${renamed}`
+        },
+      )
+  const rewriteLabels = createLabelRewriter(context, rewrite)
+  for (const { Spec } of copy.services) {
+    Spec.Name = rename(Spec.Name)
+    const omitted = Object.keys(Spec.Labels).filter(
+      (key) => key.startsWith('swarmdeck.') && !COPIED_LABELS.has(key) && Spec.Labels[key] !== 'false',
+    )
+    const labels = rewriteLabels(omitKeys(Spec.Labels, ...omitted))
+    for (const [key, value] of Object.entries(Spec.Labels)) {
+      if (key === STACK_IMAGE_LABEL) labels[key] = value
+      if (/^traefik\.\w+\.network$/.test(key)) labels[key] = networks.get(value) ?? value
+    }
+    Spec.Labels = labels
+  }
+  for (const container of containersOf(copy)) {
+    container.Labels = rewriteLabels(container.Labels)
+    container.Hostname = rewrite(container.Hostname)
+    for (const key of ['Env', 'Command', 'Args'] as const) container[key] = container[key].map(rewrite)
+    if (container.Healthcheck) container.Healthcheck.Test = container.Healthcheck.Test.map(rewrite)
+  }
+  return rewrite
+}
+
+function removeNodeConstraints({ changes }: CopyContext, copy: LiveStack): void {
+  for (const { Placement: placement } of copy.services.map(({ Spec }) => Spec.TaskTemplate)) {
+    if (!placement) continue
+    const removed = placement.Constraints.filter((each) => /^\s*node\.(id|hostname|ip)\b/i.test(each))
+    for (const each of removed) changes.add(`The constraint ${each} is removed.`)
+    placement.Constraints = placement.Constraints.filter((each) => !removed.includes(each))
+  }
+}
+
+/** The plan asks for each missing secret. An existing secret could hold the address of the original's database. */
+function renameSecrets(context: CopyContext, copy: LiveStack): void {
+  const uses = containersOf(copy).flatMap(({ Secrets }) => Secrets)
+  const rename = createRenamer(
+    context,
+    uses.map(({ SecretName }) => SecretName),
+  )
+  for (const use of uses) {
+    use.SecretName = rename(use.SecretName)
+    context.changes.add(`The secret ${use.SecretName} is not copied. The plan asks for its value.`)
+  }
+}
+
+/** Copies the stack's own configs. Other configs stay external, as in an export. */
+function copyConfigs(context: CopyContext, copy: LiveStack, rewrite: (text: string) => string) {
+  const uses = containersOf(copy).flatMap(({ Configs }) => Configs)
+  const rename = createRenamer(
+    context,
+    uses.map(({ ConfigName }) => ConfigName),
+  )
+  return copy.configs.flatMap(({ ID, Spec }) => {
+    const ownUses = uses.filter(({ ConfigID, ConfigName }) => ConfigID === ID || ConfigName === Spec.Name)
+    if (ownUses.length === 0) return []
+    if (Spec.Labels[STACK_LABEL] !== context.original.stack) {
+      context.warnings.add(`The copy also uses the external config ${Spec.Name}.`)
+      return []
+    }
+    const Name = rename(Spec.Name)
+    for (const use of ownUses) use.ConfigName = Name
+    const data = Buffer.from(Spec.Data ?? '', 'base64')
+    const Data = isUtf8(data) ? Buffer.from(rewrite(data.toString())).toString('base64') : Spec.Data
+    return { ID, Spec: { ...Spec, Name, Data, Labels: { [STACK_LABEL]: context.name } } }
+  })
+}
+
+/** Moves passwords into variables, so that they do not end up in the file's history. */
+function extractPasswords(copy: LiveStack): Record<string, string> {
+  const variables: Record<string, string> = {}
+  for (const container of containersOf(copy))
+    container.Env = container.Env.map((line) => {
+      const [, key, value] = /^([^=]+)=(.+)$/s.exec(line) ?? []
+      if (key === undefined || value === undefined || !mayBeSecret(key, value)) return line
+      const base = `COPY_${key.replace(/\W/g, '_')}`
+      let name = base
+      for (let count = 2; (variables[name] ?? value) !== value; count++) name = `${base}_${count}`
+      variables[name] = value
+      return `${key}=${variablePlaceholder(name)}`
+    })
+  return variables
+}
