@@ -148,11 +148,11 @@ export const plans: readonly ServicePlan[] = [
     labels: toRouteLabels('git', 'git.example.test', 3000),
   },
   {
-    stack: 'blog',
+    stack: 'news',
     name: 'ghost',
     image: 'ghost:6.59.0-alpine',
     replicas: 0,
     joins: ['edge_public'],
-    labels: { ...toRouteLabels('blog', 'blog.example.test', 2368), [STOPPED_LABEL]: '1' },
+    labels: { ...toRouteLabels('news', 'news.example.test', 2368), [STOPPED_LABEL]: '1' },
   },
 ]
