@@ -112,8 +112,8 @@ test('a draft survives a crash and a quit, and its password is never on disk in 
 
   const second = await start('services/new')
   await expect(second.screen.main.getByRole('textbox', { name: 'Image', exact: true })).toHaveValue(password)
-  await second.screen.goTo('deploy')
-  await second.screen.main.getByRole('link', { name: 'Continue draft' }).click()
+  await second.screen.page.evaluate(() => (location.hash = '/'))
+  await second.screen.region('Drafts').getByRole('link', { name: 'New stack' }).click()
   await expect(second.screen.main.getByRole('status', { name: 'Draft' })).toContainText('restored')
   await expect(second.stack.code).toContainText(password)
   await expect(second.screen.main.getByLabel('DB_PASSWORD', { exact: true })).toHaveValue(password)

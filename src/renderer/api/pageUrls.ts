@@ -48,7 +48,6 @@ export const address = {
     clusterPath(connectionId, 'stacks', stack, 'history'),
   stackDraft: (connectionId: string, step: 'edit' | 'plan' = 'edit') =>
     `${clusterPath(connectionId, 'stacks', '+new')}?step=${step}`,
-  newStack: (connectionId: string) => clusterPath(connectionId, 'stacks', '+new'),
   /** The Deploy page with a template's form open. */
   template: (connectionId: string, template: string) =>
     `${clusterPath(connectionId, 'deploy')}?template=${encodeURIComponent(template)}`,

@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { toStackResources } from '../access/stackScope.ts'
 import { onConnection } from './cluster.ts'
 import { command, query } from './defineMethod.ts'
+import { stackIndependent } from './stackAccessRules.ts'
 
 /** Leaves room in an RPC frame for escaping the text. */
 export const MAX_DRAFT_CHARS = 10_000_000
@@ -40,7 +41,7 @@ const rules = {
 
 export const draftsContract = {
   /** Lists the caller's drafts without their text. */
-  list: query(onConnection, z.array(draftId), { ...rules, stacks: { about: () => [] } }),
+  list: query(onConnection, z.array(draftId), { ...rules, stacks: stackIndependent }),
   get: query(draftId, storedDraft.nullable(), rules),
   /** Throws AppError `input.invalid` if the caller has too many drafts, or if they are too large together. */
   save: command(draftId.extend(content.shape), saveResult, rules),

@@ -25,7 +25,6 @@ export function BasicsSection({ form }: SectionProps) {
             id={id}
             placeholder="web"
             data-autofocus
-            autoFocus
             required
             autoComplete="off"
             {...form.getInputProps('name')}
