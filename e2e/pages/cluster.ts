@@ -12,7 +12,6 @@ export type SidebarPage =
   | 'Secrets & configs'
   | 'Networks'
   | 'Activity'
-  | 'Alerts'
   | 'Cluster'
 
 export class Cluster {

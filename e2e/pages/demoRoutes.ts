@@ -4,7 +4,7 @@ import { expect, type Page } from '@playwright/test'
 export const demoRoutes = [
   'overview',
   'topology',
-  'alerts',
+  'automation/alerts',
   'nodes',
   'nodes/network-test',
   'nodes/demo-node1',

@@ -5,7 +5,7 @@ test(
   'a rule raises an alert, and muting the alert removes it from the count in the header',
   { tag: '@core' },
   async ({ cluster }) => {
-    const screen = await cluster.open('alerts')
+    const screen = await cluster.open('automation/alerts')
     const { page } = screen
     await screen.button('New alert rule').click()
     const dialog = page.getByRole('dialog')
@@ -18,12 +18,12 @@ test(
     await expect(screen.main.getByRole('list', { name: 'Rules' })).toContainText(/Any memory.*1 ?%/)
 
     await screen.go('Nodes')
-    const bell = page.getByRole('button', { name: /^\d+ alerts?$/ })
+    const bell = page.getByRole('button', { name: /^\d+ problems?$/ })
     await bell.click()
-    await expect(page.getByRole('dialog', { name: /alert/i })).toContainText(/node1.*\d ?%/)
-    await page.getByRole('link', { name: 'All alerts and rules' }).click()
+    await expect(page.getByRole('dialog', { name: /problem/ })).toContainText(/node1.*\d ?%/)
+    await screen.go('Overview')
     await screen.button('Mute all…').click()
-    await page.getByRole('menuitem', { name: 'Until resolved' }).click()
-    await expect(page.getByRole('button', { name: 'Alerts: none' })).toBeVisible()
+    await page.getByRole('menuitem', { name: 'Mute until resolved' }).click()
+    await expect(page.getByRole('button', { name: 'No problems' })).toBeVisible()
   },
 )

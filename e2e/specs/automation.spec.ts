@@ -7,8 +7,7 @@ test('a service is restarted by a rule', { tag: '@core' }, async ({ cluster, doc
   const { page } = screen
   await screen.main.getByRole('button', { name: 'New rule' }).first().click()
   const dialog = page.getByRole('dialog')
-  await dialog.getByRole('combobox', { name: 'Action' }).click()
-  await page.getByRole('option', { name: 'Restart a service' }).click()
+  await page.getByRole('menuitem', { name: 'Restart a service' }).click()
   await dialog.getByRole('combobox', { name: 'Service' }).click()
   await page.getByRole('option').first().click()
   await dialog.getByRole('button', { name: 'Next' }).click()

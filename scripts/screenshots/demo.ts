@@ -95,7 +95,7 @@ const screenshots: readonly Screenshot[] = [
   { name: 'free-space', path: 'images', act: press('Free space…'), narrow: true },
   { name: 'create-network', path: 'networks', act: press('New network') },
   { name: 'activity', path: 'activity' },
-  { name: 'alerts', path: 'alerts' },
+  { name: 'alerts', path: 'automation/alerts' },
   { name: 'cluster', path: 'cluster', narrow: true },
   { name: 'add-node', path: 'nodes', act: press('Add a node') },
   {

@@ -60,7 +60,7 @@ async function captureHostDetails(page: Page, clusterPath: string, camera: Camer
  * managers.
  */
 export async function captureFailures({ page, machines, camera }: LabContext): Promise<void> {
-  await page.getByRole('heading', { name: /running|No services yet/ }).waitFor(longWait)
+  await page.getByRole('heading', { name: /problem/ }).waitFor(longWait)
   const clusterPath = /#(\/c\/[^/]+)/.exec(page.url())?.[1] ?? ''
   await captureHostDetails(page, clusterPath, camera)
   await machines.lab('kill', 'node2')

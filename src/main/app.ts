@@ -41,6 +41,7 @@ import { createNodesFeature } from './features/nodes/index.ts'
 import { createNodeUpdatesFeature } from './features/nodeUpdates/index.ts'
 import { createOperationsFeature } from './features/operations/index.ts'
 import { createPeopleFeature, type TokenStore } from './features/accessTokens/index.ts'
+import { createProblemsFeature } from './features/problems/index.ts'
 import { createRebuildFeature } from './features/clusterRebuild/index.ts'
 import { createRegistriesFeature } from './features/registries/index.ts'
 import { createSecretsFeature } from './features/secrets/index.ts'
@@ -282,6 +283,11 @@ export async function createApp(deps: AppDeps): Promise<App> {
     createApp,
   })
   lateBindings.alwaysOn.set(alwaysOn)
+  const problems = createProblemsFeature(core, {
+    alerts,
+    host: alwaysOn.hostProblems,
+    operations: () => operations.operations.list(),
+  })
 
   const features = combineFeatures([
     activity,
@@ -304,6 +310,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     nodes,
     people,
     alwaysOn,
+    problems,
     createNodeUpdatesFeature(core, { testNetwork: nodes.testNetwork }),
     createServicesFeature(core),
     createMoveFeature(core, {
@@ -332,6 +339,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
       terminals: terminals.terminals,
       metrics: metrics.metrics,
       troubleSince: alerts.troubleSince,
+      problems: problems.problems,
     }),
   ])
   lateBindings.all.set({

@@ -87,8 +87,7 @@ test(
     await screen.go('Overview')
     await expect(screen.main).toContainText('node1')
     await expect(screen.main).not.toContainText(/no data backup/i)
-    await screen.go('Alerts')
     await screen.page.waitForTimeout(ALERT_DELAY_MS)
-    await expect(screen.main).toContainText('No open alerts')
+    await expect(screen.page.getByRole('button', { name: 'No problems' })).toBeVisible()
   },
 )

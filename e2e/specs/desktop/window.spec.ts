@@ -83,7 +83,7 @@ test(
   'handles menu commands, additional windows and a crashed page',
   { tag: '@core' },
   async ({ desktop, cluster }) => {
-    const { page, dialog, main } = await cluster.open('alerts')
+    const { page, dialog, main } = await cluster.open('automation/alerts')
     const app = await desktop.launch()
     const native = await NativeUi.attach(app)
 

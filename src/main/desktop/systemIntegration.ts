@@ -2,11 +2,12 @@
 import { app, powerMonitor, powerSaveBlocker } from 'electron'
 import type { Log } from '../core/deps.ts'
 import type { DesktopApplication } from './application.ts'
-import { summarizeHealth } from './trayHealth.ts'
+import { countProblems, summarizeHealth } from './trayHealth.ts'
 import { countBadge } from './icons.ts'
 import { createNotifier } from './notifications.ts'
 import type { StatusTray } from './tray.ts'
 import type { Windows } from './windows.ts'
+import { formatProblemCount } from '../../shared/state/problem.ts'
 
 interface BackgroundDeps {
   readonly application: DesktopApplication
@@ -38,9 +39,13 @@ export function startBackground({
     }
   }
   const { connections, alerts } = application.client
-  void consume(connections.watch(undefined, { signal }), 'Tray updates', (saved) =>
-    tray.update(summarizeHealth(saved)),
-  )
+  let problemCount = 0
+  void consume(connections.watch(undefined, { signal }), 'Tray updates', (saved) => {
+    tray.update(summarizeHealth(saved))
+    const count = countProblems(saved)
+    if (count !== problemCount) showBadge(windows, count)
+    problemCount = count
+  })
   const notify = createNotifier(windows, log)
   void consume(alerts.news(undefined, { signal }), 'Alert notifications', ({ connectionId, ...notice }) =>
     notify(notice, () => (connectionId ? showCluster(connectionId) : windows.show())),
@@ -48,17 +53,16 @@ export function startBackground({
 
   let sleepBlocker: number | null = null
   const applyStatus = (): void => {
-    const { runningWork, openAlerts } = application.status()
+    const { runningWork } = application.status()
     if (runningWork.length > 0) sleepBlocker ??= powerSaveBlocker.start('prevent-app-suspension')
     else if (sleepBlocker !== null) {
       powerSaveBlocker.stop(sleepBlocker)
       sleepBlocker = null
     }
-    showBadge(windows, openAlerts)
   }
   application.onStatusChange(applyStatus)
   // On Windows, the taskbar badge is set per window, so apply it again whenever a window gets focus.
-  app.on('browser-window-focus', applyStatus)
+  app.on('browser-window-focus', () => showBadge(windows, problemCount))
   applyStatus()
   powerMonitor.on('resume', () => application.resume())
 }
@@ -67,5 +71,5 @@ function showBadge(windows: Windows, count: number): void {
   if (process.platform !== 'win32') return void app.setBadgeCount(count)
   const badge = count === 0 ? null : countBadge(count)
   for (const { native } of windows.all)
-    native.setOverlayIcon(badge, count === 0 ? '' : `Open alerts: ${count}`)
+    native.setOverlayIcon(badge, count === 0 ? '' : formatProblemCount(count))
 }

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { AppError } from '../../shared/errors.ts'
 import type { ConnectionSummary } from '../../shared/state/cluster.ts'
 import type { LinkState } from '../../shared/model/connection.ts'
-import { summarizeHealth } from './trayHealth.ts'
+import { countProblems, summarizeHealth } from './trayHealth.ts'
 
 const since = '2026-01-01T10:00:00.000Z'
 const links = {
@@ -72,4 +72,12 @@ it('ignores the demo and disconnected clusters, unless there are no other cluste
     headline: '2 clusters are healthy',
   })
   expect(summarizeHealth(others).worst).toBe('degraded')
+})
+
+it('shows the number of problems, and adds up the real clusters for the app’s icon', () => {
+  const { connection, glance } = cluster('prod', 'degraded')
+  const prod = { connection, glance: { ...glance, problemCount: 2 } }
+  const demo = { ...prod, connection: { ...connection, demo: true } }
+  expect(summarizeHealth([prod]).headline).toBe('prod: 2 problems')
+  expect(countProblems([prod, demo, cluster('lost', null, links.failed)])).toBe(3)
 })

@@ -1,7 +1,12 @@
 // Summarizes the health of all clusters for the tray.
 import type { ConnectionSummary } from '../../shared/state/cluster.ts'
 import type { Connection } from '../../shared/model/connection.ts'
-import { getClusterStatus, isOffline, type ConnectionStatus } from '../../shared/state/connectionStatus.ts'
+import {
+  getProblemCount,
+  getClusterStatus,
+  isOffline,
+  type ConnectionStatus,
+} from '../../shared/state/connectionStatus.ts'
 
 /**
  * Worst first. `unknown` counts as worse than `healthy`, so one cluster in an unknown state keeps the icon
@@ -26,12 +31,22 @@ export interface HealthSummary {
   readonly clusters: ReadonlyArray<{ readonly id: string; readonly label: string }>
 }
 
-export function summarizeHealth(
-  saved: ReadonlyArray<{
-    readonly connection: Pick<Connection, 'id' | 'name' | 'demo'>
-    readonly glance: ConnectionSummary
-  }>,
-): HealthSummary {
+interface SavedCluster {
+  readonly connection: Pick<Connection, 'id' | 'name' | 'demo'>
+  readonly glance: ConnectionSummary
+}
+
+/** The number on the app's icon. It leaves out the demo, and counts a cluster that is not readable once. */
+export const countProblems = (saved: readonly SavedCluster[]): number =>
+  saved
+    .filter(({ connection }) => !connection.demo)
+    .reduce(
+      (sum, { glance }) =>
+        sum + (getProblemCount(glance) || Number(getClusterStatus(glance).status === 'bad')),
+      0,
+    )
+
+export function summarizeHealth(saved: readonly SavedCluster[]): HealthSummary {
   const clusters = saved
     .map(({ connection: { id, name, demo }, glance: summary }) => {
       const { status, word: statusLabel } = getClusterStatus(summary)

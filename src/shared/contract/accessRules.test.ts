@@ -50,6 +50,8 @@ it('gives each method these rules', () => {
       swarm.readBackup swarm.removeBackup people.add people.revoke
     operator, all of the clusters:
       registries.logIn backups.files backups.download
+    operator, any stack:
+      drafts.list problems.mute
     operator, depends on the input, any stack:
       connections.connect
     operator, depends on the input, own stacks:
@@ -79,7 +81,7 @@ it('gives each method these rules', () => {
       backups.acceptSize volumes.exports volumes.test volumes.saveProfile volumes.removeProfile
     viewer, any stack:
       cluster.info cluster.health cluster.statistics cluster.watch cluster.networks cluster.events
-      cluster.watchEvents nodes.list
+      cluster.watchEvents nodes.list problems.watch
     viewer, depends on the input, filtered, any stack:
       connections.get
     viewer, depends on the input, filtered, own stacks, like a change:

@@ -37,6 +37,7 @@ import { tasksContract } from './tasks.ts'
 import { templatesContract } from './templates.ts'
 import { terminalsContract } from './terminals.ts'
 import { volumesContract } from './volumes.ts'
+import { problemsContract } from './problems.ts'
 
 export const contract = {
   app: appContract,
@@ -64,6 +65,7 @@ export const contract = {
   metrics: metricsContract,
   actions: actionsContract,
   alerts: alertsContract,
+  problems: problemsContract,
   automation: automationContract,
   backups: backupsContract,
   rebuild: rebuildContract,

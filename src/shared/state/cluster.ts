@@ -178,9 +178,11 @@ export const connectionSummary = z.object({
   link: linkState,
   problem: appErrorData.nullable(),
   overall: z.enum(['healthy', 'degraded', 'critical']).nullable(),
-  /** A one-line summary of the cluster's health problems. */
+  /** The number of unmuted rows in the list of problems. `overall` is the severity of the first. */
+  problemCount: z.number().int().optional(),
+  /** The text of the first row. */
   summary: z.string().nullable(),
-  /** The most serious health problem. */
+  /** The first row's finding, if it is the most serious health problem. */
   worst: healthReason.nullable(),
   /** When the cluster became unhealthy or unreachable. Null if it is healthy or was never connected. */
   since: z.iso.datetime().nullable(),

@@ -2,6 +2,7 @@
 import { assertNever, type AppErrorData, type ErrorCode } from '../errors.ts'
 import type { ConnectionSummary } from './cluster.ts'
 import type { LinkState } from '../model/connection.ts'
+import { formatProblemCount } from './problem.ts'
 
 /** The status of a connection and its label, shown in the page and in the tray. */
 export interface ConnectionStatus {
@@ -59,17 +60,29 @@ export function getClusterStatus(summary: ConnectionSummary): ConnectionStatus {
     return { status: 'bad', word: 'Unreachable' }
   if (summary.link.state !== 'connected') return linkStatus(summary.link)
   if (summary.problem !== null) return problemStatus(summary.problem.code)
+  const count = summary.problemCount === undefined ? null : formatProblemCount(summary.problemCount)
   switch (summary.overall) {
     case null:
       return { status: 'busy', word: 'Loading' }
     case 'healthy':
       return { status: 'ok', word: 'Healthy' }
     case 'degraded':
-      return { status: 'warn', word: 'Degraded' }
+      return { status: 'warn', word: count ?? 'Degraded' }
     case 'critical':
-      return { status: 'bad', word: 'Critical' }
+      return { status: 'bad', word: count ?? 'Critical' }
   }
   return assertNever(summary.overall)
+}
+
+/** Returns 0 while the swarm cannot be read, because the connection's status is shown instead. */
+export const getProblemCount = ({ link, problem, problemCount = 0 }: ConnectionSummary): number =>
+  link.state === 'connected' && problem === null ? problemCount : 0
+
+/** For example, `3 problems: node2 is down`. */
+export function describeCluster(summary: ConnectionSummary): string {
+  const { status, word } = getClusterStatus(summary)
+  if (status === 'ok') return formatProblemCount(0)
+  return getProblemCount(summary) > 0 ? `${word}: ${summary.summary}` : word
 }
 
 /**

@@ -192,6 +192,10 @@ export const operation = z.object({
 })
 export type Operation = z.infer<typeof operation>
 
+/** Returns true if Swarmdeck exited during the operation. Interrupted operations reappear after a restart. */
+export const wasInterrupted = ({ error }: Pick<Operation, 'error'>): boolean =>
+  error?.details?.['cutOff'] === true
+
 const MAX_EVIDENCE_LENGTH = 16_384
 
 export const joinEvidence = (sources: ReadonlyArray<Pick<Operation, 'evidence'>>): string | undefined =>

@@ -125,6 +125,7 @@ export function renderCluster(
     'connections.watch': () => [[{ connection: snapshot.connection, glance }]],
     'actions.watch': () => operationQueue.items(),
     ...fakeDrafts().answers,
+    'problems.watch': () => [[]],
     'sites.list': () => [],
     'sites.settings': () => ({ enabled: true }),
     'app.info': () => ({

@@ -10,7 +10,6 @@ import {
   sampleState,
   sampleTask,
 } from '../../../testing/state/samples.ts'
-import { summarize } from './stacks.ts'
 import { clusterStatistics } from './statistics.ts'
 
 const state = sampleState({
@@ -83,40 +82,14 @@ describe('the cluster summary', () => {
     expect(summarizeCluster('c1', emptyClusterState(connected))).toMatchObject({
       connectionId: 'c1',
       overall: null,
-      summary: null,
       figures: null,
     })
   })
 
-  it('puts the two most serious findings on one line and counts the rest', () => {
+  it('has the overall health and the counts', () => {
     expect(summarizeCluster('c1', state)).toMatchObject({
       overall: 'critical',
-      summary: 'w1 is down; web is running 2 of 3 replicas; and 2 more',
       figures: { nodes: 4, services: 3, running: 6, desired: 7, phases: { running: 2, failed: 1 } },
-    })
-  })
-
-  it('reports no problems for a healthy cluster', () => {
-    expect(summarizeCluster('c1', sampleState({})).summary).toBe('No problems')
-  })
-})
-
-describe('a stack', () => {
-  it('has the health of its worst service and the sum of its replicas', () => {
-    const services = [
-      sampleService({ stack: 'shop', running: 3, desired: 3 }),
-      sampleService({ name: 'db', stack: 'shop', running: 0, desired: 1, updatedAt: '2026-02-01T00:00:00Z' }),
-      sampleService({ name: 'else', running: 0, desired: 9 }),
-    ]
-    const networks = [sampleNetwork({ name: 'shop_default', stack: 'shop' }), sampleNetwork({ id: 'n2' })]
-    expect(summarize('shop', services, networks)).toEqual({
-      name: 'shop',
-      services: 2,
-      running: 3,
-      desired: 4,
-      health: 'degraded',
-      networks: ['shop_default'],
-      updatedAt: '2026-02-01T00:00:00Z',
     })
   })
 })

@@ -70,7 +70,7 @@ export interface AlertStore {
   /** Alerts in any cluster that fired or were resolved after `time`. */
   listChangedSince(time: string): Alert[]
   find(id: number): Alert | undefined
-  create(connectionId: string, key: string, details: AlertDetails, now: number): void
+  create(connectionId: string, key: string, details: AlertDetails, now: number, mutedUntil?: string): void
   updateDetails(id: number, details: AlertDetails): void
   /** @param shouldNotify true to send a "resolved" message to the channels that received the alert */
   resolve(id: number, now: number, shouldNotify: boolean): void
@@ -204,13 +204,14 @@ export function createAlertStore(database: DatabaseSync): AlertStore {
     listChangedSince: (time) =>
       alerts(read("since > ?1 OR (ended_at > ?1 AND document ->> 'endIsNews') ORDER BY id", time)),
     find: (id) => alerts(read('id = ?', id))[0],
-    create: (connectionId, key, details, now) =>
+    create: (connectionId, key, details, now, mutedUntil) =>
       void write(
-        "INSERT INTO alerts (connection_id, key, since, document) VALUES (nullif(?, ''), ?, ?, ?)",
+        "INSERT INTO alerts (connection_id, key, since, document, muted_until) VALUES (nullif(?, ''), ?, ?, ?, ?)",
         connectionId,
         key,
         new Date(now).toISOString(),
         JSON.stringify(details),
+        mutedUntil ?? null,
       ),
     updateDetails: (id, details) =>
       void write('UPDATE alerts SET document = ? WHERE id = ?', JSON.stringify(details), id),

@@ -37,11 +37,14 @@ import { pause } from '../../../shared/util/pause.ts'
 import { HOUR_MS } from '../../../shared/util/unitSizes.ts'
 import { pollChanges } from '../../core/jobs/watchChanges.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
+import { getProblemKey } from './problemKey.ts'
 
 export interface AlertsDeps extends Pick<NotifierDeps, 'isSentByHost'> {
   /** If the always-on host serves the channel, an address that is lost here matters only once a delivery fails. */
   readonly isChannelOnHost?: (clusterId: string, channelId: string) => boolean
   readonly alertStore: AlertStore
+  /** The end of each mute, by problem key. */
+  readonly readMutes?: (clusterId: string) => ReadonlyMap<string, string>
   readonly secrets: Pick<Secrets, 'get' | 'save' | 'forget'>
   /** The open clusters. Alerts in the demo are displayed but never sent. */
   readonly clusters: () => ReadonlyArray<
@@ -299,12 +302,14 @@ export class Alerts {
       return [{ ...each, isDue: cluster.demo || now - since >= delayMs }]
     })
     const isNodeLost = pending.some(({ isDue, finding }) => isDue && isIn(NODE_LOSS_FINDINGS, finding))
+    const mutes = this.#deps.readMutes?.(cluster.id)
     for (const { key, details, finding, isDue } of pending) {
       // If a node failure caused a service problem, fire the service alert together with the node alert. Do
       // not wait for the usual delay.
       if (!isDue && !(isNodeLost && isIn(DEPENDENT_FINDINGS, finding))) continue
       this.#pendingSince.delete(scopedKey(key))
-      alertStore.create(cluster.id, key, details, now)
+      const mutedUntil = mutes?.get(getProblemKey({ connectionId: cluster.id, key }, rules))
+      alertStore.create(cluster.id, key, details, now, mutedUntil)
     }
     for (const existing of this.#pendingSince.keys()) {
       const key = existing.slice(cluster.id.length + 1)

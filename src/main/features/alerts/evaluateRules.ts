@@ -1,6 +1,6 @@
 // Evaluates the alert rules against a snapshot of a cluster.
 import type { AlertRule } from '../../../shared/state/alert.ts'
-import type { ClusterHealth } from '../../../shared/state/cluster.ts'
+import type { ClusterHealth, HealthReason } from '../../../shared/state/cluster.ts'
 import type { TaskMetrics } from '../../../shared/model/metrics.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { serviceSeverity } from '../../../shared/services/serviceSeverity.ts'
@@ -10,6 +10,7 @@ import { isSiteRecoveryUnknown } from '../../core/state/health/siteFindings.ts'
 import type { MetricsSnapshot } from '../metrics/index.ts'
 import type { AlertDetails } from './alertStore.ts'
 import type { Failure } from './failedOperations.ts'
+import { UNREACHABLE_KEY } from './problemKey.ts'
 
 export interface Observation {
   readonly rule: AlertRule
@@ -124,7 +125,7 @@ export function evaluateSelfRules(
 
 const observeUnreachable = (rule: AlertRule, { name, state: { link } }: ClusterSnapshot): Observation => ({
   rule,
-  key: `${rule.id} cluster`,
+  key: `${rule.id} ${UNREACHABLE_KEY}`,
   details: {
     ruleName: rule.name,
     severity: 'critical',
@@ -146,7 +147,7 @@ const observeFindings = (
     .filter(({ kind }) => kinds.includes(kind) || (kind === 'nodeLeft' && kinds.includes('nodeDown')))
     .map(({ kind, severity, text, because, evidence, remedy, link, subject }) => ({
       rule,
-      key: `${rule.id} ${link?.id ?? subject ?? 'cluster'} ${toAlertTopic(kind)}`,
+      key: `${rule.id} ${getFindingKey({ kind, link, subject })}`,
       finding: kind,
       details: {
         ruleName: rule.name,
@@ -167,6 +168,13 @@ const observeFindings = (
 export const toAlertTopic = (kind: Finding): Finding =>
   kind === 'managerUnreachable' || kind === 'nodeLeft' ? 'nodeDown' : kind
 
+export const getFindingKey = ({
+  kind,
+  link,
+  subject,
+}: Pick<HealthReason, 'kind' | 'link' | 'subject'>): string =>
+  `${link?.id ?? subject ?? 'cluster'} ${toAlertTopic(kind)}`
+
 const observeFailures = (
   rule: AlertRule,
   { what: usage }: Condition<'failed'>,
@@ -178,16 +186,17 @@ const observeFailures = (
     .map((failure) => ({
       rule,
       key: `${rule.id} ${failure.about}`,
-      details: {
-        ruleName: rule.name,
-        severity: 'degraded',
-        text: failure.text,
-        because: failure.because,
-        evidence: failure.evidence,
-        concerns: failure.concerns,
-        ...getSuggestedFix(failure),
-      },
+      details: { ruleName: rule.name, ...toFailureDetails(failure) },
     }))
+
+export const toFailureDetails = (failure: Failure): Omit<AlertDetails, 'ruleName'> => ({
+  severity: 'degraded',
+  text: failure.text,
+  because: failure.because,
+  evidence: failure.evidence,
+  concerns: failure.concerns,
+  ...getSuggestedFix(failure),
+})
 
 function getSuggestedFix({ stack, isBackup, rule, remedy }: Failure): Pick<AlertDetails, 'remedy' | 'link'> {
   if (stack !== undefined)

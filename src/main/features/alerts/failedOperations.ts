@@ -15,6 +15,7 @@ export interface Failure {
   readonly text: string
   readonly because: string | null
   readonly evidence?: string | undefined
+  readonly startedAt?: string
   /** The stack whose newest commit is not deployed. The alert links to the stack's deploy plan. */
   readonly stack?: string
   /** Links the alert to the Backups page. */
@@ -87,6 +88,7 @@ export function findFailures(
           each.action.kind === what &&
           each.target.name === target,
       )?.evidence,
+      startedAt: entry.at,
       isBackup,
       concerns: auditEntryResources(entry),
     }

@@ -13,6 +13,8 @@ import type { SelfChecks } from './evaluateRules.ts'
 import { trackUnhealthySince } from './unhealthySince.ts'
 import { alertResources } from '../../../shared/state/alert.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
+import { createMuteStore } from './muteStore.ts'
+import type { Connection } from '../../../shared/model/connection.ts'
 
 export type { AlertStore } from './alertStore.ts'
 export { buildDesktopNotification } from './alertMessage.ts'
@@ -20,7 +22,16 @@ export { crossesInterval, shouldReportResolution } from './alerts.ts'
 export { isStillGrouping } from './notifier.ts'
 export { splitCredentials } from './deliverMessage.ts'
 export { RULE_USER, type Failure } from './failedOperations.ts'
-export { MAX_METRICS_AGE_MS, getTaskUsagePercent, type SelfCheck, type SelfChecks } from './evaluateRules.ts'
+export { getProblemKey, HOST_OUTAGE_KEY, UNREACHABLE_KEY } from './problemKey.ts'
+export {
+  evaluateRules,
+  getFindingKey,
+  toFailureDetails,
+  MAX_METRICS_AGE_MS,
+  getTaskUsagePercent,
+  type SelfCheck,
+  type SelfChecks,
+} from './evaluateRules.ts'
 export { getCapacity } from './previewRule.ts'
 export { defaultAlertRules, withLegacyName } from './defaultRules.ts'
 export type { UnhealthySince } from './unhealthySince.ts'
@@ -39,49 +50,54 @@ export function createAlertsFeature(
   { metrics, commits, failedRules, operations, selfChecks, isSentByHost, isChannelOnHost }: AlertsFeatureDeps,
 ) {
   const alertStore = createAlertStore(store.database)
+  const mutes = createMuteStore(store.database)
+  const listSnapshots = (connections: readonly Connection[]) =>
+    connections.flatMap(({ id, name, demo }) => {
+      const state = clusters.snapshot(id)
+      if (state === null) return []
+      const health = state.synced ? clusterHealth(state) : null
+      let cached: readonly Failure[] | null = null
+      const failures = (): readonly Failure[] => {
+        if (cached !== null) return cached
+        const newest = commits(id)
+        // The list of apps is needed only if a commit failed to deploy.
+        const apps = newest.some(({ problem }) => problem !== null)
+          ? appsOf(state.services.values(), state.nodes.values())
+          : []
+        const since = new Date(Date.now() - FAILURE_ALERT_DURATION_MS).toISOString()
+        const entries = store.audit.failed(id, since).filter(({ who }) => who !== RULE_USER)
+        cached = [...findFailures(entries, apps, newest, operations()), ...failedRules(id)]
+        return cached
+      }
+      return [
+        {
+          id,
+          name,
+          demo,
+          isOffline: clusters.isOffline(id),
+          state,
+          health,
+          metrics: metrics.latest(id),
+          failures,
+        },
+      ]
+    })
   const alerts = new Alerts({
+    readMutes: mutes.read,
     alertStore,
     isSentByHost,
     isChannelOnHost,
     secrets: store.secrets,
     fetch: deps.fetch ?? fetch,
-    clusters: () =>
-      clusters.all().flatMap(({ id, name, demo }) => {
-        const state = clusters.snapshot(id)
-        if (state === null) return []
-        const health = state.synced ? clusterHealth(state) : null
-        let cached: readonly Failure[] | null = null
-        const failures = (): readonly Failure[] => {
-          if (cached !== null) return cached
-          const newest = commits(id)
-          // The list of apps is needed only if a commit failed to deploy.
-          const apps = newest.some(({ problem }) => problem !== null)
-            ? appsOf(state.services.values(), state.nodes.values())
-            : []
-          const since = new Date(Date.now() - FAILURE_ALERT_DURATION_MS).toISOString()
-          const entries = store.audit.failed(id, since).filter(({ who }) => who !== RULE_USER)
-          cached = [...findFailures(entries, apps, newest, operations()), ...failedRules(id)]
-          return cached
-        }
-        return [
-          {
-            id,
-            name,
-            demo,
-            isOffline: clusters.isOffline(id),
-            state,
-            health,
-            metrics: metrics.latest(id),
-            failures,
-          },
-        ]
-      }),
+    clusters: () => listSnapshots(clusters.all()),
     self: () => ({ checks: selfChecks(), isOffline: deps.isOnline?.() === false }),
     log: deps.log,
   })
   return {
     handlers: { alerts: alertsHandlers(alerts, alertStore, metrics, deps.confirm) },
     store: alertStore,
+    mutes,
+    findSnapshot: (id: string) => listSnapshots(clusters.all().filter((each) => each.id === id))[0],
     find: (id: string) => {
       const found = alertStore.find(Number(id))
       return found && { connectionId: found.connectionId, parts: alertResources(found) }

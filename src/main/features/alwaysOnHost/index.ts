@@ -42,7 +42,9 @@ import { routeHandlers } from './routing/index.ts'
 import type { DataMove } from '../../core/actions/actionTools.ts'
 import { createHostDeploys } from './routing/hostDeploys.ts'
 import { HostRules } from './routing/hostRules.ts'
+import { createHostProblems } from './routing/alerts/hostProblems.ts'
 
+export type { HostProblems } from './routing/alerts/hostProblems.ts'
 export type { TransferSource }
 
 const POLL_INTERVAL_MS = 5_000
@@ -228,6 +230,7 @@ export function createAlwaysOnFeature(
     })),
     background,
     hostAlerts,
+    hostProblems: createHostProblems(link, hostAlerts, core.work.signal),
     markers,
     hostAccess,
     tools: ({ id }: { readonly id: string }) => ({

@@ -123,7 +123,7 @@ const nextRunTime = ({ on, when }: Pick<AutomationRule, 'on' | 'when'>): Date | 
 function rejectIfFromLabels({ name, fromLabels }: AutomationRule): void {
   if (!fromLabels) return
   throw new AppError('input.invalid', `“${name}” is managed by the service’s labels.`, {
-    hint: 'Change the labels that start with swarm.autoscaler, or turn off “Use autoscaler labels” on the Automation page.',
+    hint: 'Change the labels that start with swarm.autoscaler, or select “Ignore autoscaler labels” in the Automation page’s menu.',
   })
 }
 

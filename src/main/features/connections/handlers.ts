@@ -19,6 +19,8 @@ import type { Metrics } from '../metrics/index.ts'
 import type { Operations } from '../operations/index.ts'
 import type { Terminals } from '../terminals/index.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
+import type { Problems } from '../problems/index.ts'
+import { isCounted } from '../../../shared/state/problem.ts'
 
 export interface HandlerDeps {
   readonly clusters: Clusters
@@ -29,6 +31,7 @@ export interface HandlerDeps {
   readonly nodeConnections: Pick<NodeConnections, 'retryUntrusted'>
   readonly metrics: Pick<Metrics, 'forget' | 'fullestDisk'>
   readonly troubleSince: UnhealthySince
+  readonly problems: Pick<Problems, 'list' | 'onChange'>
 }
 
 export function connectionsHandlers({
@@ -40,6 +43,7 @@ export function connectionsHandlers({
   nodeConnections,
   metrics,
   troubleSince,
+  problems,
 }: HandlerDeps): Handlers['connections'] {
   const recordAudit = (
     caller: Caller,
@@ -61,9 +65,24 @@ export function connectionsHandlers({
       detail: '',
     })
   }
-  const scopedSummary = (caller: Caller, { connectionId, link, problem }: LiveSummary): ConnectionSummary => {
+  const scopedSummary = (caller: Caller, { connectionId, link, problem }: LiveSummary) => {
     const state = getStateForCaller(caller, clusters.snapshot(connectionId) ?? emptyClusterState(link))
     return { ...glanceAt(connectionId, state), link, problem, since: null, fullestDisk: null }
+  }
+  const summarize = (caller: Caller, live: LiveSummary): ConnectionSummary => {
+    const base = caller.access?.stacks
+      ? scopedSummary(caller, live)
+      : { ...live, since: troubleSince(live), fullestDisk: metrics.fullestDisk(live.connectionId) }
+    if (base.overall === null) return { ...base, summary: null }
+    const rows = problems.list(live.connectionId, caller).filter(isCounted)
+    const summary = rows[0]?.problems[0]?.text ?? null
+    return {
+      ...base,
+      overall: rows[0]?.severity ?? 'healthy',
+      problemCount: rows.length,
+      summary,
+      worst: base.worst?.text === summary ? base.worst : null,
+    }
   }
   return {
     list: async () => clusters.all(),
@@ -124,17 +143,8 @@ export function connectionsHandlers({
       return demo
     },
     watch: async function* (_, { signal, caller }) {
-      for await (const all of clusters.watch(signal))
-        yield all.map(({ connection, glance }) => ({
-          connection,
-          glance: caller.access?.stacks
-            ? scopedSummary(caller, glance)
-            : {
-                ...glance,
-                since: troubleSince(glance),
-                fullestDisk: metrics.fullestDisk(connection.id),
-              },
-        }))
+      for await (const all of clusters.watch(signal, (listener) => problems.onChange(listener)))
+        yield all.map(({ connection, glance }) => ({ connection, glance: summarize(caller, glance) }))
     },
   }
 }

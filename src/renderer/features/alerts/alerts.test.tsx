@@ -1,17 +1,10 @@
-// Tests muting alerts and editing notification channels.
+// Tests alert rules and notification channels.
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import {
-  NO_CLUSTER,
-  UNTIL_RESOLVED,
-  type Alert,
-  type AlertChannel,
-  type AlertRule,
-} from '../../../shared/state/alert.ts'
+import type { Alert, AlertChannel, AlertRule } from '../../../shared/state/alert.ts'
 import { connection } from '../../../testing/renderer/apiFixtures.ts'
 import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
-import { AlertsBell } from './AlertsBell.tsx'
 import { AlertsPage } from './AlertsPage.tsx'
 
 const alert: Alert = {
@@ -37,20 +30,6 @@ const channel: AlertChannel = {
   usable: true,
 }
 const press = (name: string) => userEvent.click(screen.getByRole('button', { name }))
-
-it('mutes an alert until it is resolved, and shows that it is muted', async () => {
-  const rules = { 'alerts.rules': () => ({ rules: [], channels: [] }) }
-  const view = renderCluster(<AlertsPage />, { answers: { ...rules, 'alerts.watch': () => [[alert]] } })
-  await screen.findByText('node3 is down')
-  await press('Mute…')
-  await userEvent.click(await screen.findByRole('menuitem', { name: 'Until resolved' }))
-  expect(view.inputsOf('alerts.mute')).toEqual([{ ids: [7], until: UNTIL_RESOLVED }])
-  view.unmount()
-  renderCluster(<AlertsPage />, {
-    answers: { ...rules, 'alerts.watch': () => [[{ ...alert, mutedUntil: UNTIL_RESOLVED }]] },
-  })
-  expect(await screen.findByRole('button', { name: 'Muted until resolved: unmute' })).toBeVisible()
-})
 
 it('names the other process that evaluates the alerts', async () => {
   renderCluster(<AlertsPage />, {
@@ -141,7 +120,7 @@ it('matches alerts to rules by ID, even if another rule now has the name', async
   expect((await screen.findByText('Firing')).closest('li')).toHaveTextContent('Renamed')
 })
 
-it('folds the rules, and does not let the demo change them or mute real alerts', async () => {
+it('folds the rules, and does not let the demo change them', async () => {
   const rule: AlertRule = {
     id: 'quorum',
     name: 'Quorum lost',
@@ -156,37 +135,14 @@ it('folds the rules, and does not let the demo change them or mute real alerts',
     snapshot: { connection: connection({ demo: true }) },
     answers: {
       'alerts.rules': () => ({ rules: [rule], channels: [] }),
-      'alerts.watch': () => [[{ ...alert, connectionId: NO_CLUSTER }]],
     },
   })
-  expect(await screen.findByText('No open alerts in this cluster.')).toBeVisible()
   expect(await screen.findByText('1 of 1 are on, for all clusters')).toBeVisible()
   expect(screen.queryByText('Quorum lost')).toBeNull()
   await press('Show rules')
   expect(screen.getByRole('listitem')).toHaveTextContent(/^Quorum lostFires if the quorum is lost/)
   expect(screen.getByRole('switch', { name: 'Enable Quorum lost' })).toBeDisabled()
 })
-
-it.each(['unreachable', 'outdated', 'clusterUnreachable', 'notAttached'])(
-  'does not report that all is well if the host is %s',
-  async (state) => {
-    renderCluster(
-      <>
-        <AlertsBell />
-        <AlertsPage />
-      </>,
-      {
-        answers: {
-          'alerts.watch': () => [[]],
-          'alwaysOn.status': () => [{ state, name: 'node1', reason: null }],
-        },
-      },
-    )
-    await userEvent.click(await screen.findByRole('button', { name: /^Alerts: .*node1/ }))
-    await waitFor(() => expect(screen.getAllByText(/node1/)).toHaveLength(2))
-    expect(screen.queryByText(/No open alerts|No alerts need/)).toBeNull()
-  },
-)
 
 it('says where a new channel will run', async () => {
   const host = { name: 'node1', differingRules: [] }

@@ -3,12 +3,10 @@
 import { useQueryClient, useMutation } from '@tanstack/react-query'
 import { useCallback } from 'react'
 import type { Alert } from '../../../shared/state/alert.ts'
-import type { ClusterHost } from '../../../shared/state/clusterHost.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
 import { keys } from '../../api/queries.ts'
 import { useLatestStreamItem, type LatestStreamItem } from '../../api/useLatestStreamItem.ts'
-import { notifyError } from '../../ui/notice/notifyError.ts'
 
 export function useAlerts(): LatestStreamItem<Alert[]> {
   const client = useClient()
@@ -17,7 +15,7 @@ export function useAlerts(): LatestStreamItem<Alert[]> {
   const alerts = useLatestStreamItem(
     useCallback((signal) => client.alerts.watch({ connectionId }, { signal }), [client, connectionId]),
   )
-  // Alerts about Swarmdeck itself are real, and muting one in the demo would mute it for every cluster.
+  // Alerts about Swarmdeck itself are real, so they do not belong in the demo.
   return isDemo && alerts.value !== null
     ? { ...alerts, value: alerts.value.filter((each) => each.connectionId === connectionId) }
     : alerts
@@ -32,14 +30,3 @@ export function useRuleChange<I, O>(change: (input: I) => Promise<O>, onSuccess:
     onSettled: () => cache.invalidateQueries({ queryKey: keys.alertRules }),
   })
 }
-
-/** Pass null as `until` to unmute. */
-export function useMute(): (alerts: readonly Alert[], until: string | null) => void {
-  const client = useClient()
-  return (alerts, until) => {
-    client.alerts.mute({ ids: alerts.map(({ id }) => id), until }).catch(notifyError)
-  }
-}
-
-/** Whether an empty list of alerts means that all is well. */
-export const isFullyMonitored = ({ state }: ClusterHost): boolean => state === 'none' || state === 'connected'

@@ -76,7 +76,7 @@ export function MoveNotes({ moves: { selected }, host }: MoveProps) {
     ),
     channels && `Webhooks to copy: ${channels}.`,
     selected.some(({ notifies }) => !notifies) &&
-      'To hear of failed rules at any time, add a webhook for “Automation failed” on the Alerts page.',
+      'To hear of failed rules at any time, add a webhook for “Automation failed” under Automation ▸ Alerts.',
     `The clusters stay available on this computer. Passwords and variables are sent over SSH, and stored encrypted on ${host}.`,
     alertRules && `Alert rules to copy: ${alertRules}.`,
     keptAlertRules && `${host} will keep its own settings for these alert rules: ${keptAlertRules}.`,

@@ -12,7 +12,7 @@ import { Countdown } from '../connections/Countdown.tsx'
 import { describeFailover } from '../connections/describeFailover.ts'
 import { formatLatency } from '../connections/latency.ts'
 import { transportLabels } from '../connections/transportLabels.ts'
-import { AlertsBell } from '../alerts/AlertsBell.tsx'
+import { ProblemsBell } from '../problems/ProblemsBell.tsx'
 import { DemoBadge, ReadOnlyBadge, StackScopeBadge } from './ClusterBadges.tsx'
 import { ClusterSwitcher } from './ClusterSwitcher.tsx'
 import { HistoryButtons } from './HistoryButtons.tsx'
@@ -41,7 +41,7 @@ export function ClusterHeader() {
           Deploy
         </Button>
       )}
-      <AlertsBell />
+      <ProblemsBell />
     </header>
   )
 }

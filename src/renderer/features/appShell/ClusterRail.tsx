@@ -7,7 +7,7 @@ import { useConnections, useTransportStatus, type SavedConnection } from '../../
 import { HexBadge } from '../../ui/chart/HexBadge.tsx'
 import typography from '../../ui/typography.module.css'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
-import { getClusterStatus } from '../../../shared/state/connectionStatus.ts'
+import { describeCluster, getProblemCount, getClusterStatus } from '../../../shared/state/connectionStatus.ts'
 import { distinctInitials } from './distinctInitials.ts'
 import classes from './ClusterRail.module.css'
 
@@ -59,9 +59,9 @@ interface BadgeProps {
 
 function Badge({ saved, initials, isCurrent }: BadgeProps) {
   const { connection, glance } = saved
-  const { status, word } = getClusterStatus(glance)
+  const { status } = getClusterStatus(glance)
   const name = `${connection.name}${connection.demo ? ' (demo)' : ''}`
-  const description = `${name}: ${glance.link.state === 'connected' ? (glance.summary ?? word) : word}`
+  const description = `${name}: ${describeCluster(glance)}`
   return (
     <li className={classes.cluster} data-current={isCurrent || undefined}>
       <Tooltip label={description} position="right">
@@ -70,7 +70,13 @@ function Badge({ saved, initials, isCurrent }: BadgeProps) {
           {...(isCurrent ? { 'aria-current': 'true' as const } : {})}
         >
           <span className={typography.visuallyHidden}>{description}</span>
-          <HexBadge name={connection.name} initials={initials} status={status} selected={isCurrent} />
+          <HexBadge
+            name={connection.name}
+            initials={initials}
+            status={status}
+            count={getProblemCount(glance)}
+            selected={isCurrent}
+          />
         </Link>
       </Tooltip>
     </li>

@@ -16,7 +16,7 @@ import { ruleChoices, type RuleChoice } from './ruleActionOptions.ts'
 
 interface ActionPickerProps {
   readonly cluster: ClusterSnapshot
-  /** The label of the preselected action. */
+  /** The label of the action, if it is already chosen. */
   readonly initial?: string | undefined
   /**
    * True when adding an action to an existing rule. Hides "Scale based on load", which needs a separate rule.
@@ -88,21 +88,25 @@ export function ActionPicker(props: ActionPickerProps) {
         )
       }
     >
-      <Select
-        label="Action"
-        placeholder="Choose an action"
-        data-autofocus
-        autoFocus={isForExistingRule}
-        data={groups}
-        openOnFocus={false}
-        maxDropdownHeight={340}
-        value={label}
-        onChange={(next) => form.set({ label: next, target: null })}
-        {...searchableSelectProps}
-      />
+      {initial === undefined && (
+        <Select
+          label="Action"
+          placeholder="Choose an action"
+          data-autofocus
+          autoFocus={isForExistingRule}
+          data={groups}
+          openOnFocus={false}
+          maxDropdownHeight={340}
+          value={label}
+          onChange={(next) => form.set({ label: next, target: null })}
+          {...searchableSelectProps}
+        />
+      )}
       {targets !== undefined && (
         <Select
           key={label}
+          data-autofocus
+          openOnFocus={false}
           label={targets.label}
           data={[...targets.options]}
           {...form.field('target')}

@@ -1,13 +1,11 @@
 // Lists the cluster's automation rules with their last and next runs.
-import { Button, Switch } from '@mantine/core'
-import { IconHistory, IconPencil, IconPlayerPlay, IconPlus } from '@tabler/icons-react'
+import { IconHistory, IconPencil, IconPlayerPlay, IconTag } from '@tabler/icons-react'
 import { useCallback, useMemo } from 'react'
 import { useSearchParams } from 'react-router'
 import { address } from '../../api/pageUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterStore, useConnectionId } from '../../api/clusterHooks.ts'
 import { useLatestStreamItem } from '../../api/useLatestStreamItem.ts'
-import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/page/EmptyState.tsx'
 import { ListPage } from '../../ui/page/ListPage.tsx'
 import type { RowMenu } from '../../ui/table/RowMenu.tsx'
@@ -16,16 +14,17 @@ import { notifyError } from '../../ui/notice/notifyError.ts'
 import { useAlertRules } from '../../api/useAlertRules.ts'
 import { SwarmCronjobSuggestions } from './SwarmCronjobSuggestions.tsx'
 import { openRuleEditor } from './RuleEditor.tsx'
-import { openNewRule } from './NewRuleDialog.tsx'
 import { SuggestedRules } from './SuggestedRules.tsx'
 import { RuleHostStatus } from './RuleHostStatus.tsx'
 import { ruleColumns, ruleFacets, type RuleRow } from './ruleColumns.tsx'
 import { RuleRunsPane } from './RuleRunsPane.tsx'
 import { reasonOf } from './ruleProblems.tsx'
 import { useStacksBlock } from '../../api/useStackScope.ts'
-import { ActionMenuItems } from '../../ui/page/ObjectActions.tsx'
+import { HeaderActions, ActionMenuItems } from '../../ui/page/ObjectActions.tsx'
 import { useClusterHost } from '../../api/useClusterHost.ts'
 import { isHostMissing } from '../../../shared/state/clusterHost.ts'
+import { NewRuleMenu } from './NewRuleMenu.tsx'
+import { AutomationTabs } from '../alerts/AutomationTabs.tsx'
 
 const NO_RULES: readonly RuleRow[] = []
 const idOf = ({ id }: RuleRow): string => id
@@ -71,7 +70,6 @@ function RuleMenuItems({ rule, onShowRuns }: { readonly rule: RuleRow; readonly 
 
 export function AutomationPage() {
   const client = useClient()
-  const store = useClusterStore()
   const connectionId = useConnectionId()
   const { value, error } = useLatestStreamItem(
     useCallback((signal) => client.automation.watch({ connectionId }, { signal }), [client, connectionId]),
@@ -106,30 +104,18 @@ export function AutomationPage() {
   )
   const setFollowLabels = (on: boolean) =>
     client.automation.followLabels({ connectionId, on }).catch(notifyError)
-  const followLabelsSwitch = (
-    <Switch
-      size="xs"
-      label="Use autoscaler labels"
-      title="Autoscales services that have the label swarm.autoscaler=true."
-      checked={value?.followsLabels === true}
-      disabled={value === null || (blocked ?? stacksBlocked) !== null}
-      onChange={(event) => void setFollowLabels(event.currentTarget.checked)}
-    />
-  )
-  const createButton = (
-    <DisabledReason reason={blocked}>
-      <Button
-        leftSection={<IconPlus size={15} stroke={2} aria-hidden />}
-        onClick={() => openNewRule({ cluster: store.get(), followedStacks: autoDeployedStacks })}
-      >
-        New rule
-      </Button>
-    </DisabledReason>
-  )
+  const followsLabels = value?.followsLabels === true
+  const labelsAction = {
+    label: followsLabels ? 'Ignore autoscaler labels' : 'Use autoscaler labels',
+    icon: IconTag,
+    disabledReason: blocked ?? stacksBlocked,
+    run: () => void setFollowLabels(!followsLabels),
+  }
   return (
     <ListPage
       label="Rules"
       title="Automation"
+      tabs={<AutomationTabs />}
       rows={rows}
       columns={columns}
       facets={facets}
@@ -148,11 +134,15 @@ export function AutomationPage() {
       }}
       note={
         <>
-          <RuleHostStatus rules={rows}>{followLabelsSwitch}</RuleHostStatus>
+          <RuleHostStatus rules={rows} />
           <SwarmCronjobSuggestions rules={rows} />
         </>
       }
-      create={createButton}
+      create={
+        <HeaderActions name="Automation" actions={[value !== null && labelsAction]}>
+          <NewRuleMenu followedStacks={autoDeployedStacks} />
+        </HeaderActions>
+      }
       error={error}
       loading={value === null ? 'Loading rules' : null}
       empty={

@@ -1,4 +1,4 @@
-// The New rule dialog. The user picks an action, then configures it. Service actions and backups open their
+// The New rule dialog. The user picks a target, then configures the action. Service actions and backups open their
 // usual dialogs, and all other actions open the rule editor.
 import { useState } from 'react'
 import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
@@ -7,22 +7,27 @@ import { ActionDialog } from '../actions/useActionDialog.tsx'
 import { BackUpDialog } from '../backups/BackUpDialog.tsx'
 import { ActionPicker } from './ActionPicker.tsx'
 import { Autofocus, RuleEditor, RULE_DIALOG_WIDTH_PX } from './RuleEditor.tsx'
-import type { RuleChoice } from './ruleActionOptions.ts'
+import { ruleChoices, type RuleChoice } from './ruleActionOptions.ts'
 import { RuleNameContext } from '../actions/useSaveAsRule.tsx'
 import { InitialTriggerContext } from '../ruleTriggers/useTrigger.ts'
 
 interface NewRuleDialogProps {
   readonly cluster: ClusterSnapshot
-  /** The label of the preselected action. */
-  readonly initial?: string
+  /** The label of the chosen action. */
+  readonly initial: string
   readonly followedStacks?: readonly string[]
 }
 
 export const openNewRule = (props: NewRuleDialogProps): void =>
-  openDialog('New rule', (control) => <NewRuleDialog {...props} control={control} />, RULE_DIALOG_WIDTH_PX)
+  openDialog(props.initial, (control) => <NewRuleDialog {...props} control={control} />, RULE_DIALOG_WIDTH_PX)
 
 function NewRuleDialog({ control, ...props }: NewRuleDialogProps & { readonly control: DialogControl }) {
-  const [picked, setPicked] = useState<{ readonly choice: RuleChoice; readonly target: string } | null>(null)
+  const [picked, setPicked] = useState<{ readonly choice: RuleChoice; readonly target: string } | null>(
+    () => {
+      const choice = ruleChoices(props.cluster).find(({ label }) => label === props.initial)
+      return choice !== undefined && choice.targets === undefined ? { choice, target: '' } : null
+    },
+  )
   if (picked === null)
     return (
       <ActionPicker

@@ -1,6 +1,5 @@
 // Shows where automation rules run: on a server that is always on, or on this computer while Swarmdeck is open.
 import { useQuery } from '@tanstack/react-query'
-import type { ReactNode } from 'react'
 import { Link } from 'react-router'
 import { address } from '../../api/pageUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
@@ -14,13 +13,7 @@ import { HostNotice } from '../../ui/notice/HostNotice.tsx'
 import { useClusterHost } from '../../api/useClusterHost.ts'
 import type { AutomationState } from '../../../shared/state/automation.ts'
 
-export function RuleHostStatus({
-  rules,
-  children,
-}: {
-  readonly rules: readonly AutomationState[]
-  readonly children: ReactNode
-}) {
+export function RuleHostStatus({ rules }: { readonly rules: readonly AutomationState[] }) {
   const client = useClient()
   const otherProcess = useBackgroundJobOwner()
   const canAttach = useCanAttachHost()
@@ -37,7 +30,6 @@ export function RuleHostStatus({
             Forget…
           </ActionButton>
         )}
-        {children}
       </div>
     )
   if (data === undefined) return null
@@ -60,7 +52,6 @@ export function RuleHostStatus({
         </StatusLabel>
       )}
       {link}
-      {children}
     </div>
   )
 }

@@ -301,7 +301,7 @@ describe('New rule', () => {
   ] as const)('offers "%s"', async (choice, [label, target], draft) => {
     const { inputsOf } = renderPage({}, { 'stacks.revisions': () => revisions })
     await press('New rule')
-    await choose('Action', choice)
+    await user.click(await screen.findByRole('menuitem', { name: `${choice}…` }))
     await choose(label, target)
     await press('Next')
     await press('Create rule')
@@ -311,9 +311,8 @@ describe('New rule', () => {
   it('lets the user choose what "Free space" removes', async () => {
     const { inputsOf } = renderPage()
     await press('New rule')
-    await choose('Action', 'Free space')
-    await press('Next')
-    await user.click(screen.getByLabelText('Unused networks'))
+    await user.click(await screen.findByRole('menuitem', { name: 'Free space…' }))
+    await user.click(await screen.findByLabelText('Unused networks'))
     await choose('Nodes', 'node2')
     await press('Create rule')
     expect(inputsOf('automation.add')).toMatchObject([

@@ -1,6 +1,6 @@
 // Shown if Swarmdeck quit while draining or removing this node. Offers to resume or undo the operation.
 import { Button } from '@mantine/core'
-import type { Operation } from '../../../shared/state/operation.ts'
+import { wasInterrupted, type Operation } from '../../../shared/state/operation.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { useOperations } from '../../api/clusterHooks.ts'
 import { AttentionNotice } from '../../ui/notice/AttentionNotice.tsx'
@@ -8,7 +8,7 @@ import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
-import { getRetryAction, wasInterrupted } from '../operations/retryAction.ts'
+import { getRetryAction } from '../operations/retryAction.ts'
 import classes from './NodePage.module.css'
 
 export interface InterruptedNodeNoticeProps {

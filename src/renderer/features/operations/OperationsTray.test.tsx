@@ -45,7 +45,7 @@ it('keeps an older failure reachable', async () => {
     operation({ id: 'a', title: 'Moving db', state: 'failed', endedAt: '2020-01-01T00:00:00.000Z' }),
   )
   emitOperation(operation({ id: 'b', title: 'Scaling web', state: 'converged', endedAt }))
-  const button = await screen.findByRole('button', { name: '1 needs attention' })
+  const button = await screen.findByRole('button', { name: 'Show all operations' })
   expect(screen.queryByText('Moving db')).toBeNull()
   await userEvent.click(button)
   expect(screen.getAllByRole('listitem')[0]).toHaveTextContent('Moving db')

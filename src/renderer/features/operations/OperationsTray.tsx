@@ -4,7 +4,8 @@
 import { ActionIcon, Anchor, Button, Tooltip } from '@mantine/core'
 import { useDisclosure } from '@mantine/hooks'
 import { IconChevronDown, IconChevronUp, IconX } from '@tabler/icons-react'
-import type { Operation } from '../../../shared/state/operation.ts'
+import { Link } from 'react-router'
+import { wasInterrupted, type Operation } from '../../../shared/state/operation.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnections, useOperations } from '../../api/clusterHooks.ts'
 import { formatSeconds } from '../../ui/format.ts'
@@ -13,18 +14,19 @@ import typography from '../../ui/typography.module.css'
 import { useNow } from '../../ui/useNow.ts'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { notifyError } from '../../ui/notice/notifyError.ts'
-import { wasInterrupted } from './retryAction.ts'
 import { OperationList } from './OperationList.tsx'
 import { OperationProgress } from './OperationProgress.tsx'
 import {
   selectTrayOperations,
-  needsAttention,
   operationStatus,
   formatCurrentStep,
   getDeployedUrl,
   getElapsedSeconds,
 } from './operationStatus.ts'
 import classes from './Operations.module.css'
+import { getClusterStatus, getProblemCount } from '../../../shared/state/connectionStatus.ts'
+import type { ConnectionSummary } from '../../../shared/state/cluster.ts'
+import { address } from '../../api/pageUrls.ts'
 
 export interface OperationsTrayProps {
   /** The open cluster, or null on a page that belongs to no cluster. */
@@ -41,20 +43,23 @@ export function OperationsTray({ connectionId }: OperationsTrayProps) {
   )
   const getOtherCluster = (each: Operation): string | undefined =>
     each.connectionId === connectionId ? undefined : connections.get(each.connectionId)?.name
+  const summary = list?.find(({ connection }) => connection.id === connectionId)?.glance
   // The tray rerenders every second, so do not mount it if there are no operations.
-  return operations.length === 0 ? null : <Tray operations={operations} getOtherCluster={getOtherCluster} />
+  return operations.length === 0 ? null : (
+    <Tray summary={summary} operations={operations} getOtherCluster={getOtherCluster} />
+  )
 }
 
 interface TrayProps {
+  readonly summary: ConnectionSummary | undefined
   readonly operations: readonly Operation[]
   readonly getOtherCluster: (operation: Operation) => string | undefined
 }
 
-function Tray({ operations, getOtherCluster }: TrayProps) {
+function Tray({ summary, operations, getOtherCluster }: TrayProps) {
   const [isOpen, { toggle, open, close }] = useDisclosure(false)
   const now = useNow()
   const trayOperations = selectTrayOperations(operations, now)
-  const unresolved = operations.filter((each) => needsAttention(each) && !trayOperations.includes(each))
   const finishedCount = operations.filter((each) => each.state !== 'running').length
   return (
     <section className={classes.tray} aria-label="Operations">
@@ -74,11 +79,11 @@ function Tray({ operations, getOtherCluster }: TrayProps) {
             ))}
           </ul>
         </div>
-        {unresolved.length > 0 && (
-          <button type="button" className={classes.unresolved} onClick={open}>
-            <StatusGlyph status={unresolved.some(({ state }) => state === 'failed') ? 'bad' : 'warn'} />
-            {unresolved.length} {unresolved.length === 1 ? 'needs' : 'need'} attention
-          </button>
+        {summary !== undefined && getProblemCount(summary) > 0 && (
+          <Link className={classes.unresolved} to={address.overview(summary.connectionId)}>
+            <StatusGlyph status={getClusterStatus(summary).status} />
+            {getClusterStatus(summary).word}
+          </Link>
         )}
         {finishedCount > 0 && <span className={classes.faint}>{finishedCount} finished</span>}
         <Tooltip label={isOpen ? 'Collapse' : 'All operations'}>

@@ -1,7 +1,6 @@
 // Status icons and labels for operations, and the rules for which operations the tray shows.
-import type { Operation, OperationState } from '../../../shared/state/operation.ts'
+import { wasInterrupted, type Operation, type OperationState } from '../../../shared/state/operation.ts'
 import type { LabeledStatus } from '../../ui/status/status.ts'
-import { wasInterrupted } from './retryAction.ts'
 
 const statuses: Readonly<Record<OperationState, LabeledStatus>> = {
   running: { status: 'busy', word: 'Running' },

@@ -2,10 +2,6 @@
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
 
-/** Returns true if Swarmdeck exited during the operation. Interrupted operations reappear after a restart. */
-export const wasInterrupted = ({ error }: Pick<Operation, 'error'>): boolean =>
-  error?.details?.['cutOff'] === true
-
 /**
  * Returns the action that resumes an operation, skipping its finished steps. Returns null if the operation
  * succeeded or cannot be resumed from the tray.

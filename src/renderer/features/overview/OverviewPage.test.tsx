@@ -6,13 +6,21 @@ import { health, reason } from '../../../testing/renderer/apiFixtures.ts'
 import { accessibilityFindings, renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { OverviewPage } from './OverviewPage.tsx'
 
-it('lists six problems and expands to show the rest', async () => {
-  const reasons = ['web', 'api', 'db', 'cache', 'mail', 'cron', 'proxy', 'auth'].map((name) =>
-    reason({ text: `${name} runs 1 of 2 replicas`, link: { kind: 'service', id: name, name } }),
-  )
-  renderCluster(<OverviewPage />, { snapshot: { health: health({ overall: 'degraded', reasons }) } })
-  const list = within(screen.getByRole('region', { name: 'Needs attention' }))
-  expect(list.getAllByRole('listitem')).toHaveLength(6)
+it('lists six problems with their actions and output, and expands to show the rest', async () => {
+  const action = { label: 'Restart…', action: { kind: 'service.restart', service: 'web' } } as const
+  const rows = ['web', 'api', 'db', 'cache', 'mail', 'cron', 'proxy', 'auth'].map((id) => ({
+    id,
+    severity: 'degraded',
+    problems: [{ ...reason({ action, evidence: `panic in ${id}` }), key: id, mutedUntil: null }],
+    affected: [],
+    mutedUntil: null,
+  }))
+  renderCluster(<OverviewPage />, { snapshot: { live: false }, answers: { 'problems.watch': () => [rows] } })
+  expect(await screen.findByRole('heading', { name: /^As of .*: 8 problems$/ })).toBeVisible()
+  const list = within(screen.getByRole('region', { name: 'Problems' }))
+  expect(list.getAllByText('Restart…')).toHaveLength(6)
+  await userEvent.click(list.getAllByText('Output')[0]!)
+  expect(list.getByText('panic in web')).toBeVisible()
   await userEvent.click(list.getByRole('button', { name: 'Show 2 more' }))
   expect(list.getAllByRole('listitem')).toHaveLength(8)
 })
@@ -34,46 +42,12 @@ it('shows no warning on a healthy cluster, and folds the advice', async () => {
     snapshot: { health: health({ ongoing }) },
     answers: { 'cluster.events': () => [nodeEvent('updated', 'idle'), nodeEvent('is down', 'bad')] },
   })
-  const events = await screen.findByRole('region', { name: 'Latest events' })
+  const events = await screen.findByRole('region', { name: 'Latest activity' })
   expect(within(events).getByRole('listitem')).toHaveTextContent('node1 is down')
   expect(screen.queryByText(/no data backup/)).toBeNull()
-  await userEvent.click(screen.getByText('1 suggestion'))
+  await userEvent.click(await screen.findByText('1 suggestion'))
   expect(await screen.findByRole('link', { name: 'Show backups' })).toBeVisible()
-  expect(screen.queryByRole('region', { name: 'Needs attention' })).toBeNull()
+  expect(screen.queryByRole('list', { name: 'Current problems' })).toBeNull()
   expect(document.querySelector('[data-status="warn"], [data-status="bad"]')).toBeNull()
   expect(await accessibilityFindings()).toEqual([])
-})
-
-it.each([
-  ['connected', '1 failure on node1.', 1],
-  ['unreachable', 'The always-on host node1 is unreachable.', 2],
-])('shows the failures of a host that is %s', async (state, headline, rows) => {
-  const common = {
-    ...reason({}),
-    connectionId: 'c1',
-    ruleName: '',
-    since: '2026-01-01T10:00:00.000Z',
-    endedAt: null,
-    mutedUntil: null,
-  }
-  const failure = {
-    ...common,
-    id: -1,
-    isHostFailure: true,
-    link: { kind: 'backups', id: 'backups', name: 'Backups' },
-  }
-  renderCluster(<OverviewPage />, {
-    snapshot: { health: health({}) },
-    answers: {
-      'alerts.watch': () => [[failure, { ...common, id: -2 }]],
-      'alwaysOn.status': () => [{ state, name: 'node1', reason: null }],
-    },
-  })
-  expect(await screen.findByRole('heading', { name: headline })).toBeVisible()
-  const list = within(screen.getByRole('region', { name: 'Needs attention' }))
-  expect(await list.findByRole('link', { name: 'Open Backups' })).toHaveAttribute(
-    'href',
-    expect.stringContaining('/c/c1/'),
-  )
-  expect(list.getAllByRole('listitem')).toHaveLength(rows)
 })

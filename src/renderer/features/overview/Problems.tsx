@@ -1,4 +1,6 @@
-// The cluster's problems, followed by one folded line of suggestions. A healthy cluster shows only that line.
+// The cluster's problems, followed by one folded line for everything that is not counted.
+import { Button } from '@mantine/core'
+import { IconChevronDown, IconChevronRight } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 import type { SwarmEvent } from '../../../shared/state/cluster.ts'
@@ -8,84 +10,88 @@ import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
 import { errorData } from '../../api/keepStreamOpen.ts'
 import { singlePointsQuery } from '../../api/queries.ts'
 import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
-import { formatPlural } from '../../ui/format.ts'
-import { Panel } from '../../ui/page/Panel.tsx'
+import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import { useNowSelector } from '../../ui/useNow.ts'
 import { useExposure } from '../exposureReview/useExposure.ts'
-import { ProblemList } from './ProblemList.tsx'
-import { buildProblemRows, buildSuggestions, type Problem, type ProblemRow } from './problemRows.ts'
-import classes from './Overview.module.css'
+import { buildUncountedGroups, toListRow } from '../problems/listRows.ts'
+import { MuteMenu } from '../problems/MuteMenu.tsx'
+import { ProblemList } from '../problems/ProblemList.tsx'
+import { useProblems } from '../problems/useProblems.ts'
+import classes from '../problems/Problems.module.css'
 
 export interface ProblemsProps {
   readonly state: ClusterSnapshot
   /** Newest first; null while loading. */
   readonly events: readonly SwarmEvent[] | null
-  readonly hostProblems: readonly Problem[]
 }
 
-export function Problems({ state, events, hostProblems }: ProblemsProps) {
+export function Problems({ state, events }: ProblemsProps) {
   const { connection, health, nodesById, services, servicesById } = state
   const connectionId = connection.id
+  const { rows, muted, error, isLoaded } = useProblems()
   // Tokens that are limited to certain stacks cannot read cluster-wide checks.
   const enabled = connection.stacks === undefined
   const { review, change } = useExposure(enabled)
   const points = useQuery({ ...singlePointsQuery(useClient(), connectionId, services.length), enabled })
   const exposure = review.data?.findings
   const now = useNowSelector((at) => at - (at % MINUTE_MS))
-  const rows = useMemo(
+  const current = useMemo(() => rows.map((row) => toListRow(row, connectionId)), [rows, connectionId])
+  const groups = useMemo(
     () =>
-      buildProblemRows({
+      buildUncountedGroups({
         connectionId,
         cluster: { health, nodesById, servicesById },
+        rows: [...rows, ...muted],
         exposure: exposure ?? [],
+        singlePoints: points.data ?? [],
         events: events ?? [],
-        hostProblems,
         now,
       }),
-    [connectionId, health, nodesById, servicesById, exposure, events, hostProblems, now],
+    [connectionId, health, nodesById, servicesById, rows, muted, exposure, points.data, events, now],
   )
-  const suggestions = useMemo(() => {
-    const listed = new Set(rows.flatMap(({ id, affected }) => [id, ...affected.map((each) => each.id)]))
-    return buildSuggestions(connectionId, health, exposure ?? [], points.data ?? [])
-      .filter(({ subject }) => subject?.kind !== 'service' || !listed.has(subject.id))
-      .map((each): ProblemRow => ({ id: each.id, status: each.status, problems: [each], affected: [] }))
-  }, [connectionId, health, exposure, points.data, rows])
   const [isOpen, setOpen] = useState(false)
   const dismiss = (finding: string) => change.mutate({ verb: 'dismiss', finding })
-  const needsAttention = rows.some(({ status }) => status !== 'busy' && status !== 'idle')
   const pointsError = points.data === undefined ? points.error : null
+  const hasMore = groups.length > 0 || pointsError !== null
+  if (error !== null) return <ErrorNotice error={error} title="Could not load the problems." />
+  if (!isLoaded || (rows.length === 0 && !hasMore)) return null
+  const Chevron = isOpen ? IconChevronDown : IconChevronRight
   return (
-    <>
+    <section className={classes.panel} aria-label="Problems">
+      <ProblemList label="Current problems" rows={current} />
+      <div className={classes.fold}>
+        {hasMore && (
+          <button
+            type="button"
+            className={classes.toggle}
+            aria-expanded={isOpen}
+            onClick={() => setOpen(!isOpen)}
+          >
+            <Chevron size={15} stroke={1.6} aria-hidden />
+            {groups[0]?.rows[0]?.status === 'warn' && <StatusGlyph status="warn" size={13} />}
+            {groups.map(({ label }) => label).join(' · ') || 'Suggestions'}
+          </button>
+        )}
+        {rows.length > 0 && (
+          <MuteMenu ids={rows.map(({ id }) => id)}>
+            <Button size="xs" variant="subtle" ml="auto">
+              Mute all…
+            </Button>
+          </MuteMenu>
+        )}
+      </div>
       {change.error !== null && <ErrorNotice error={errorData(change.error)} />}
-      {rows.length > 0 && (
-        <Panel title={needsAttention ? 'Needs attention' : 'No current problems'} flush>
-          <ProblemList rows={rows} onDismiss={dismiss} />
-        </Panel>
+      {isOpen &&
+        groups.map((group) => (
+          <ProblemList key={group.id} label={group.label} rows={group.rows} onDismiss={dismiss} />
+        ))}
+      {isOpen && pointsError !== null && (
+        <ErrorNotice
+          error={errorData(pointsError)}
+          title="Could not check for single points of failure."
+          onRetry={() => void points.refetch()}
+        />
       )}
-      {(suggestions.length > 0 || pointsError !== null) && (
-        <details
-          className={classes.suggestions}
-          aria-label="Suggestions"
-          open={isOpen}
-          onToggle={(event) => setOpen(event.currentTarget.open)}
-        >
-          <summary>
-            {suggestions.length === 0 ? 'Suggestions' : formatPlural(suggestions.length, 'suggestion')}
-          </summary>
-          {isOpen && pointsError !== null && (
-            <ErrorNotice
-              error={errorData(pointsError)}
-              title="Could not check for single points of failure."
-              onRetry={() => void points.refetch()}
-            />
-          )}
-          {isOpen && suggestions.length > 0 && (
-            <div className={classes.suggestionList}>
-              <ProblemList rows={suggestions} onDismiss={dismiss} />
-            </div>
-          )}
-        </details>
-      )}
-    </>
+    </section>
   )
 }

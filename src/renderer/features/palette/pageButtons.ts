@@ -84,9 +84,9 @@ export const pageButtons: readonly PageButton[] = [
     buttonLabel: 'New rule',
   },
   {
-    label: 'Mute all alerts…',
+    label: 'Mute all problems…',
     keywords: 'silence quiet snooze',
-    page: address.alerts,
+    page: address.overview,
     buttonLabel: 'Mute all…',
   },
   {

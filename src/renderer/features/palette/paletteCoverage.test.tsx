@@ -218,7 +218,7 @@ test.each([
   ['shortcuts', 'Keyboard shortcuts'],
   ['help', 'Manual'],
   ['settings', 'Settings'],
-  ['mute', 'Mute all alerts…'],
+  ['mute', 'Mute all problems…'],
   ['reboot', 'Update nodes…'],
   ['update nodes', 'Update nodes…'],
   ['lost quorum', 'Recovery'],

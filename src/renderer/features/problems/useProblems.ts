@@ -1,14 +1,59 @@
-import { useMemo } from 'react'
-import { useCluster } from '../../api/clusterHooks.ts'
+// The open cluster's problems. All components share one stream, so that they show the same number.
+import { useEffect } from 'react'
+import type { AppErrorData } from '../../../shared/errors.ts'
+import { isCounted, type ProblemRow } from '../../../shared/state/problem.ts'
+import { memoize } from '../../../shared/util/memoize.ts'
+import { useApi } from '../../api/ApiProvider.tsx'
+import { useClusterStore, useLiveValue } from '../../api/clusterHooks.ts'
+import type { ClusterStore } from '../../api/clusterStore.ts'
+import { keepStreamOpen } from '../../api/keepStreamOpen.ts'
+import type { LiveApi } from '../../api/liveApi.ts'
+import { liveValue } from '../../api/liveValue.ts'
+
+function summarize(all: readonly ProblemRow[] | null, error: AppErrorData | null = null) {
+  const rows = all?.filter(isCounted) ?? []
+  const resources = rows.flatMap(({ problems }) =>
+    problems.flatMap(({ link, concerns }) => [link ?? [], concerns ?? []].flat()),
+  )
+  const listIds = (wanted: string) => resources.flatMap(({ kind, id }) => (kind === wanted ? id : []))
+  return {
+    isLoaded: all !== null,
+    error,
+    /** The unmuted rows, worst first. */
+    rows,
+    count: rows.length,
+    muted: all?.filter((row) => !isCounted(row)) ?? [],
+    serviceIds: new Set([
+      ...listIds('service'),
+      ...rows.flatMap(({ affected }) => affected.map(({ id }) => id)),
+    ]),
+    /** The names of the stacks whose deploy or other operation failed. */
+    stacks: new Set(listIds('stack')),
+  }
+}
+
+const getStream = memoize((cluster: ClusterStore, { client, transportStatus }: LiveApi) => {
+  const value = liveValue(summarize(null))
+  const open = () =>
+    keepStreamOpen({
+      transportStatus,
+      open: (signal) => client.problems.watch({ connectionId: cluster.get().connection.id }, { signal }),
+      onItem: (rows) => value.set(summarize(rows)),
+      onError: (error) => value.set(summarize(null, error)),
+    })
+  let users = 0
+  let stop: (() => void) | undefined
+  const acquire = () => {
+    if (users++ === 0) stop = open()
+    return () => {
+      if (--users === 0) stop?.()
+    }
+  }
+  return { value, acquire }
+})
 
 export function useProblems() {
-  const { health, servicesById } = useCluster()
-  return useMemo(() => {
-    const services = (health?.reasons ?? []).flatMap(({ link }) => servicesById.get(link?.id ?? '') ?? [])
-    return {
-      count: health?.reasons.length ?? 0,
-      serviceIds: new Set(services.map(({ id }) => id)),
-      stacks: new Set(services.flatMap(({ stack }) => stack ?? [])),
-    }
-  }, [health, servicesById])
+  const { value, acquire } = getStream(useClusterStore(), useApi())
+  useEffect(() => acquire(), [acquire])
+  return useLiveValue(value)
 }

@@ -212,7 +212,7 @@ function AlertSelect({ trigger: { values, change }, isSubmitted }: TriggerFields
   return (
     <Select
       label="When this alert fires"
-      description="Thresholds and durations are set in the alert rule on the Alerts page."
+      description="Thresholds and durations are set in the alert rule under Automation ▸ Alerts."
       placeholder="Choose an alert"
       data={choices}
       value={values.alertRule}

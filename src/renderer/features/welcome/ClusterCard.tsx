@@ -17,7 +17,7 @@ import { phaseLabels } from '../../ui/status/status.ts'
 import { ConnectButton } from '../connections/ConnectButton.tsx'
 import { Countdown } from '../connections/Countdown.tsx'
 import { ConnectionFixButtons } from '../connections/ConnectionFixButtons.tsx'
-import { linkStatus, getClusterStatus } from '../../../shared/state/connectionStatus.ts'
+import { describeCluster, linkStatus, getClusterStatus } from '../../../shared/state/connectionStatus.ts'
 import { formatLatency } from '../connections/latency.ts'
 import { notifyError } from '../../ui/notice/notifyError.ts'
 import { DemoBadge, ReadOnlyBadge, StackScopeBadge } from '../appShell/ClusterBadges.tsx'
@@ -36,7 +36,7 @@ export function ClusterCard({ saved }: { readonly saved: SavedConnection }) {
       connection.swarmId !== undefined &&
       each.connection.swarmId === connection.swarmId,
   )
-  const { status, word } = getClusterStatus(glance)
+  const { status } = getClusterStatus(glance)
   const isConnected = useTransportStatus().state === 'open' && link.state === 'connected'
   const hasConnectionError = link.state === 'failed' || link.state === 'reconnecting'
   return (
@@ -77,7 +77,7 @@ export function ClusterCard({ saved }: { readonly saved: SavedConnection }) {
               {link.state === 'connecting'
                 ? link.step
                 : problem === null
-                  ? (getStatusText(saved) ?? word)
+                  ? describeCluster(glance)
                   : problem.message}
             </StatusLabel>
           </div>
@@ -108,12 +108,6 @@ export function ClusterCard({ saved }: { readonly saved: SavedConnection }) {
       )}
     </li>
   )
-}
-
-/** Returns the health summary while the cluster is connected, and the connection status otherwise. */
-function getStatusText({ glance }: SavedConnection): string | null {
-  if (glance.link.state !== 'connected') return linkStatus(glance.link).word
-  return glance.summary
 }
 
 function Stat({ label, value }: { readonly label: string; readonly value: string }) {

@@ -5,7 +5,7 @@ import { capitalize } from '../../../shared/text/strings.ts'
 import type { SavedConnection } from '../../api/clusterHooks.ts'
 import { Countdown } from '../connections/Countdown.tsx'
 import { useConnectionFix } from '../connections/ConnectionFixButtons.tsx'
-import { reasonAddress } from '../overview/healthSentence.ts'
+import { getProblemPage } from '../problems/problemPage.ts'
 import classes from './ClusterList.module.css'
 
 interface ClusterProblemLineProps {
@@ -25,8 +25,9 @@ export function ClusterProblemLine({ saved, onRetry }: ClusterProblemLineProps) 
   if (link.state === 'asking') return <>{link.host} is waiting for your input.</>
   if (link.state !== 'connected') return null
   if (problem !== null) return <span title={problem.hint}>{problem.message}</span>
-  if (worst === null) return glance.overall === 'degraded' ? <>{glance.summary}</> : null
+  if (worst === null) return <>{glance.summary}</>
   const { text, because, remedy } = worst
+  const page = getProblemPage(connection.id, worst)
   const summary = worst.link !== null && text.startsWith(worst.link.name) ? text : capitalize(text)
   return (
     <span className={classes.problem} title={remedy ?? undefined}>
@@ -34,15 +35,7 @@ export function ClusterProblemLine({ saved, onRetry }: ClusterProblemLineProps) 
         {summary}
         {because === null ? '' : `: ${because}`}.
       </span>
-      {worst.link !== null && (
-        <Link to={reasonAddress(connection.id, worst.kind, worst.link)}>
-          {worst.kind === 'networkBroken'
-            ? 'Network test'
-            : worst.link.kind === 'service'
-              ? 'Why?'
-              : `Open ${worst.link.name}`}
-        </Link>
-      )}
+      {page !== null && <Link to={page.to}>{page.label}</Link>}
     </span>
   )
 }

@@ -4,6 +4,7 @@ import { hexagonPath } from './hexagon.ts'
 import type { Status } from '../status/status.ts'
 import { StatusGlyph } from '../status/StatusGlyph.tsx'
 import classes from './HexBadge.module.css'
+import { CountBadge } from '../status/CountBadge.tsx'
 
 export interface HexBadgeProps {
   readonly name: string
@@ -11,6 +12,8 @@ export interface HexBadgeProps {
   readonly initials?: string | undefined
   /** Null if the status is unknown. No status icon is shown in that case. */
   readonly status: Status | null
+  /** The number of problems. It replaces the status icon. */
+  readonly count?: number
   readonly selected?: boolean
   /** Height in pixels: 34 in the cluster switcher (default), 40 on cards. */
   readonly size?: number
@@ -23,6 +26,7 @@ export function HexBadge({
   name,
   initials = clusterInitials(name),
   status,
+  count = 0,
   selected = false,
   size = 34,
   background = 'rail',
@@ -41,7 +45,8 @@ export function HexBadge({
           {initials}
         </text>
       </svg>
-      {status !== null && (
+      <CountBadge count={count} isCritical={status === 'bad'} isOnCorner />
+      {status !== null && count === 0 && (
         <span className={classes.status}>
           <StatusGlyph status={status} size={12} />
         </span>

@@ -10,7 +10,6 @@ import {
 } from '../../../../testing/alwaysOnHost/hostFixture.ts'
 import { openLinkedApps, until, windowOf } from '../../../../testing/alwaysOnHost/linkedApps.ts'
 import { alertStoreOf, raiseAlert } from '../../../../testing/alwaysOnHost/storedAlerts.ts'
-import { Clusters } from '../../../core/state/clusters.ts'
 import { Secrets } from '../../../core/store/secrets.ts'
 
 vi.setConfig({ testTimeout: 30_000 })
@@ -128,22 +127,26 @@ it('sends one message per problem, and reports the outage of the host to its cha
   expect(sentBy(laptop)).toEqual([expect.stringContaining('The always-on host server is unreachable')])
 })
 
-it('does not summarize a cluster as healthy if work failed on the host, or the host is away', async () => {
-  const { laptop, host, window, remoteId, cut } = await openLinkedApps()
-  const saved = await firstOf(laptop.client.connections.watch())
-  const watch = vi.spyOn(Clusters.prototype, 'watch').mockImplementation(async function* (signal) {
-    yield saved.map((each) => ({ ...each, glance: { ...each.glance, overall: 'healthy' as const } }))
-    await new Promise((resolve) => signal.addEventListener('abort', resolve))
-  })
-  onTestFinished(() => watch.mockRestore())
-  const readDegraded = () =>
-    until(window.connections.watch(), ([first]) => first?.glance.overall === 'degraded')
-  raiseAlert(host, remoteId, 'automation backup')
-  expect(await readDegraded()).toMatchObject([{ glance: { summary: 'automation backup' } }])
+it('lists the host’s failures and outage as problems, and mutes them there', async () => {
+  const { host, window, connectionId, remoteId, cut } = await openLinkedApps()
+  const waitForRow = (id: string, mutedUntil: string | null = null) =>
+    vi.waitFor(async () => {
+      const rows = await firstOf(window.problems.watch({ connectionId }))
+      expect(rows).toContainEqual(expect.objectContaining({ id, mutedUntil }))
+    }, 10_000)
+  const entry = { connectionName: '', who: 'ana', via: 'rest', text: '', command: null, detail: '' } as const
+  const { audit } = host.app.transferSource().store
+  // The alert rule for failed operations is off.
+  audit.add({ ...entry, connectionId: remoteId, what: 'image.pull', target: 'redis', outcome: 'failed' })
+  await waitForRow('operation redis')
+  await window.problems.mute({ connectionId, ids: ['operation redis'], until: UNTIL_RESOLVED })
+  expect(await firstOf(host.client.problems.watch({ connectionId: remoteId }))).toContainEqual(
+    expect.objectContaining({ id: 'operation redis', mutedUntil: UNTIL_RESOLVED }),
+  )
   await cut()
-  expect(await readDegraded()).toMatchObject([
-    { glance: { summary: 'The always-on host server is unreachable' } },
-  ])
+  await waitForRow('self host')
+  await window.problems.mute({ connectionId, ids: ['self host'], until: UNTIL_RESOLVED })
+  await waitForRow('self host', UNTIL_RESOLVED)
 })
 
 it('lists a copied webhook once, and changes it on both sides', async () => {

@@ -1,8 +1,4 @@
-// Adds the always-on host's alerts to the alert list, the notifications and the summary of each cluster.
-import type { Connection } from '../../../../shared/model/connection.ts'
-import { isOpenAndUnmuted } from '../../../../shared/state/alert.ts'
-import type { ConnectionSummary } from '../../../../shared/state/cluster.ts'
-import { describeHostProblem } from '../../../../shared/state/hostProblem.ts'
+// Adds the always-on host's alerts to the alert list and the notifications.
 import { watchChanges } from '../../../core/jobs/watchChanges.ts'
 import { createSharedMutes } from './alerts/sharedMutes.ts'
 import { routeSettings } from './alerts/sharedSettings.ts'
@@ -47,18 +43,6 @@ export function routeAlerts(deps: RoutingDeps): Routes {
     }
   }
 
-  function addHostProblem(summary: ConnectionSummary): ConnectionSummary {
-    if (summary.overall !== 'healthy') return summary
-    const host = link.status(summary.connectionId)
-    const problem = describeHostProblem(host)
-    const failure = hostAlerts
-      .listRemote(summary.connectionId)
-      .find((each) => each.isHostFailure === true && isOpenAndUnmuted(each, Date.now()))
-    const degraded = { ...summary, overall: 'degraded', worst: null } as const
-    if (problem !== null) return { ...degraded, summary: `The always-on host ${problem}` }
-    return failure === undefined ? summary : { ...degraded, summary: failure.text, since: failure.since }
-  }
-
   return {
     alerts: {
       ...routeSettings(deps),
@@ -79,17 +63,6 @@ export function routeAlerts(deps: RoutingDeps): Routes {
             ({ connectionId }) => connectionId === null || link.remoteId(connectionId) === null,
           )
           yield* takeDueNotices()
-        }
-      },
-    },
-    connections: {
-      async *watch(input, context) {
-        const open = (signal: AbortSignal) => local.connections.watch(input, { ...context, signal })
-        let latest: Array<{ connection: Connection; glance: ConnectionSummary }> | undefined
-        for await (const lists of watchBothSides(open, context.signal)) {
-          latest = lists.at(-1) ?? latest
-          if (latest !== undefined)
-            yield latest.map((each) => ({ ...each, glance: addHostProblem(each.glance) }))
         }
       },
     },

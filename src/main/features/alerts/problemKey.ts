@@ -1,0 +1,24 @@
+// A problem has the same key as a finding, as a failure and as an alert of any rule.
+import { NO_CLUSTER, type Alert, type AlertRule } from '../../../shared/state/alert.ts'
+
+export const HOST_OUTAGE_KEY = 'self host'
+export const UNREACHABLE_KEY = 'cluster'
+
+const USAGE_FINDINGS: Readonly<Record<string, string>> = {
+  'node disk': 'diskFull',
+  'node memory': 'memoryFull',
+  'service memory': 'memoryNearLimit',
+}
+
+export function getProblemKey(
+  { connectionId, key = '' }: Pick<Alert, 'connectionId' | 'key'>,
+  rules: readonly AlertRule[],
+): string {
+  const [ruleId, ...words] = key.split(' ')
+  const subject = words.join(' ')
+  const when = rules.find(({ id }) => id === ruleId)?.when
+  if (when?.kind === 'self' && when.what === 'host') return HOST_OUTAGE_KEY
+  if (when === undefined || connectionId === NO_CLUSTER) return key
+  if (when.kind !== 'figure') return subject
+  return `${subject} ${USAGE_FINDINGS[`${when.of} ${when.figure}`] ?? when.figure}`
+}

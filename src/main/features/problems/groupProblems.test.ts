@@ -1,0 +1,82 @@
+import { expect, test } from 'vitest'
+import type { Service } from '../../../shared/model/swarm/service.ts'
+import { UNTIL_RESOLVED } from '../../../shared/state/alert.ts'
+import type { Problem } from '../../../shared/state/problem.ts'
+import { sampleManager, sampleNode, sampleService, sampleState } from '../../../testing/state/samples.ts'
+import { clusterHealth } from '../../core/state/health/health.ts'
+import { groupProblems } from './groupProblems.ts'
+
+const healthyNodes = [
+  sampleManager('m1'),
+  sampleManager('m2'),
+  sampleNode({ id: 'drained', availability: 'drain' }),
+]
+const withLostNode = [...healthyNodes, { ...sampleManager('lost', false), state: 'down' as const }]
+const down = (name: string, unavailableNodes: string[] = [], overrides: Partial<Service> = {}) =>
+  sampleService({
+    name,
+    stack: 'shop',
+    running: 0,
+    reason: { plain: '', engine: null, unavailableNodes },
+    ...overrides,
+  })
+const failedDeploy: Problem = {
+  key: 'deploy shop',
+  kind: 'failure',
+  severity: 'degraded',
+  text: 'Deploying shop failed',
+  because: 'api: exited with code 1',
+  remedy: null,
+  link: null,
+  startedAt: '2040-01-01T00:00:00Z',
+  mutedUntil: null,
+}
+
+function describeRows(
+  services: Service[],
+  { nodes = healthyNodes, reported = [] as Problem[], muted = [] as string[] } = {},
+) {
+  const state = sampleState({ nodes, services })
+  const mutes = new Map(muted.map((key) => [key, UNTIL_RESOLVED]))
+  return groupProblems(state, clusterHealth(state), { reported, mutes }).map(
+    ({ row: { severity, mutedUntil, problems, affected } }) =>
+      `${mutedUntil === null ? severity : 'muted'}: ${[problems.map(({ key }) => key).join(' + '), ...affected.map(({ name }) => name)].join(' > ')}`,
+  )
+}
+
+test('a lost node is one row with the services that it affects', () => {
+  expect(describeRows([down('db', ['lost']), down('web')], { nodes: withLostNode })).toEqual([
+    'critical: lost nodeDown + cluster quorumTight > db',
+    'critical: web serviceDown',
+  ])
+})
+
+test('a drain is a problem only if a service cannot run elsewhere', () => {
+  expect(describeRows([])).toEqual([])
+  expect(describeRows([down('db', ['drained'])])).toEqual(['critical: drained nodeDraining > db'])
+})
+
+test('a finding and its alert are one row', () => {
+  const reported: Problem[] = [{ ...failedDeploy, kind: 'alert', key: 'db serviceDown' }]
+  expect(describeRows([down('db')], { reported })).toEqual(['critical: db serviceDown'])
+})
+
+test('a failed deploy includes the services that it names or changed, but no others', () => {
+  const services = [down('api'), down('web', [], { updatedAt: '2040-01-01T00:00:01Z' }), down('old')]
+  expect(describeRows(services, { reported: [failedDeploy] })).toEqual([
+    'critical: old serviceDown',
+    'critical: deploy shop + api serviceDown + web serviceDown',
+  ])
+})
+
+test('a deploy that failed because of a node joins the row of the node', () => {
+  expect(describeRows([down('api', ['drained'])], { reported: [failedDeploy] })).toEqual([
+    'critical: drained nodeDraining + deploy shop > api',
+  ])
+})
+
+test('a muted row counts again if it affects another service', () => {
+  const muted = ['drained nodeDraining', 'db serviceDown']
+  expect(describeRows([down('db', ['drained'])], { muted })[0]).toMatch(/^muted/)
+  expect(describeRows([down('db', ['drained']), down('api', ['drained'])], { muted })[0]).toMatch(/^critical/)
+})

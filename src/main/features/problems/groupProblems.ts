@@ -1,0 +1,142 @@
+// Turns findings, failures and alerts into one row per cause.
+import type { Service } from '../../../shared/model/swarm/service.ts'
+import { isTaskProblem } from '../../../shared/services/serviceSeverity.ts'
+import type { ClusterHealth, HealthReason } from '../../../shared/state/cluster.ts'
+import { isCounted, type Problem, type ProblemRow } from '../../../shared/state/problem.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { getFindingKey } from '../alerts/index.ts'
+
+export interface ProblemSources {
+  /** Failures, open alerts and the host's outage. Of several with one key, the first is shown. */
+  readonly reported: readonly Problem[]
+  /** The end of each current mute, by problem key. */
+  readonly mutes: ReadonlyMap<string, string>
+}
+
+export interface ProblemGroup {
+  readonly row: ProblemRow
+  /** Includes the problems of the affected services. */
+  readonly members: readonly Problem[]
+}
+
+type Cluster = Pick<ClusterState, 'nodes' | 'services'>
+/** By row ID. */
+type Groups = Map<string, Problem[]>
+
+const LOST_NODE_KINDS = new Set<Problem['kind']>(['nodeDown', 'nodeLeft', 'managerUnreachable'])
+const NODE_KINDS = new Set<Problem['kind']>([...LOST_NODE_KINDS, 'nodeDraining', 'nodePaused'])
+
+const isCritical = ({ severity }: Pick<Problem, 'severity'>): boolean => severity === 'critical'
+
+export function groupProblems(
+  cluster: Cluster,
+  { reasons, ongoing }: Pick<ClusterHealth, 'reasons' | 'ongoing'>,
+  { reported, mutes }: ProblemSources,
+): ProblemGroup[] {
+  const fromFinding = (finding: HealthReason): Problem => {
+    const { subject: _subject, cause: _cause, ...details } = finding
+    const key = getFindingKey(finding)
+    return { ...details, key, mutedUntil: mutes.get(key) ?? null }
+  }
+  const problems = reasons.map(fromFinding)
+  const byKey = new Map(problems.map((each) => [each.key, each]))
+  for (const each of reported) {
+    const known = byKey.get(each.key)
+    if (known === undefined) {
+      const added = { ...each, mutedUntil: mutes.get(each.key) ?? null }
+      byKey.set(each.key, added)
+      problems.push(added)
+    } else known.evidence ??= each.evidence
+  }
+
+  const lostManager = reasons.find(
+    ({ kind, link }) =>
+      LOST_NODE_KINDS.has(kind) && cluster.nodes.get(link?.id ?? '')?.manager?.reachability === 'unreachable',
+  )
+  const groups: Groups = Map.groupBy(problems, ({ kind, link, key }) => {
+    const subject = kind === 'quorumTight' ? lostManager?.link : link
+    return subject?.kind === 'node' || subject?.kind === 'service' ? subject.id : key
+  })
+
+  const unavailable = new Map(
+    [...ongoing, ...reasons].filter(({ kind }) => NODE_KINDS.has(kind)).map((each) => [each.link?.id, each]),
+  )
+  const missingReplicas = new Set(reasons.filter(isMissingReplicas).map(getFindingKey))
+  const effects: Groups = new Map()
+  const rowOfService = new Map<Service, string>()
+  for (const [id, group] of groups) {
+    const service = cluster.services.get(id)
+    if (service === undefined || !group.some((each) => isTaskProblem(each) || each.kind === 'siteDown'))
+      continue
+    const nodeIds = group.every(({ key }) => missingReplicas.has(key))
+      ? (service.reason?.unavailableNodes ?? []).filter((each) => unavailable.has(each))
+      : []
+    rowOfService.set(service, nodeIds[0] ?? id)
+    if (nodeIds.length > 0) groups.delete(id)
+    for (const nodeId of nodeIds) append(effects, nodeId, group)
+  }
+  // A drain is intentional, and becomes a problem only if a service cannot run elsewhere.
+  for (const id of effects.keys()) {
+    const finding = unavailable.get(id)
+    if (finding !== undefined && ongoing.includes(finding))
+      groups.set(id, [fromFinding(finding), ...(groups.get(id) ?? [])])
+  }
+  for (const each of problems) if (each.kind === 'failure') mergeFailure(each, groups, rowOfService)
+
+  return [...groups]
+    .map(([id, group]) => toGroup(id, group, effects.get(id) ?? []))
+    .sort((a, b) => Number(isCritical(b.row)) - Number(isCritical(a.row)))
+}
+
+const isMissingReplicas = ({ kind, cause }: HealthReason): boolean =>
+  kind === 'serviceDown' || kind === 'serviceDegraded' || (kind === 'siteDown' && cause === 'service')
+
+function append(groups: Groups, id: string, problems: readonly Problem[]): void {
+  const group = groups.get(id) ?? []
+  group.push(...problems)
+  groups.set(id, group)
+}
+
+/** Moves the services that a failure left broken into its row. If they already have a cause, it joins that row. */
+function mergeFailure(failure: Problem, groups: Groups, rowOfService: Map<Service, string>): void {
+  const broken = [...rowOfService].filter(([service]) => isLeftBroken(service, failure))
+  const rowId = broken.find(([{ id }, row]) => id !== row)?.[1] ?? failure.key
+  groups.delete(failure.key)
+  append(groups, rowId, [failure])
+  for (const [service] of broken) {
+    const own = groups.get(service.id)
+    if (own === undefined) continue
+    groups.delete(service.id)
+    append(groups, rowId, own)
+    rowOfService.set(service, rowId)
+  }
+}
+
+function isLeftBroken({ id, name, stack, updatedAt }: Service, failure: Problem): boolean {
+  const { key, concerns, because, startedAt } = failure
+  const isTarget = (kind: string, reference: string | null): boolean =>
+    concerns?.some((each) => each.kind === kind && each.id === reference) === true
+  if (isTarget('service', name) || isTarget('service', id)) return true
+  // An app's deploy has no `concerns`.
+  if (![name, stack].some((each) => key === `deploy ${each}`) && !isTarget('stack', stack)) return false
+  // Another service of the stack may have been broken before.
+  return (
+    Date.parse(updatedAt) >= Date.parse(startedAt ?? '') || (because ?? '').split(/[^\w-]+/).includes(name)
+  )
+}
+
+function toGroup(id: string, problems: Problem[], effects: readonly Problem[]): ProblemGroup {
+  const members = [...problems, ...effects]
+  const names = new Map(effects.flatMap(({ link }) => (link === null ? [] : [[link.id, link.name] as const])))
+  const [firstEnd = null] = members.flatMap(({ mutedUntil }) => mutedUntil ?? []).sort()
+  return {
+    members,
+    row: {
+      id,
+      severity: members.some(isCritical) ? 'critical' : 'degraded',
+      problems,
+      affected: [...names].map(([serviceId, name]) => ({ id: serviceId, name })),
+      mutedUntil: members.some(isCounted) ? null : firstEnd,
+    },
+  }
+}

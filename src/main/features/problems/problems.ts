@@ -1,0 +1,120 @@
+// Keeps each cluster's list of problems current, and mutes its rows.
+import { isDeepStrictEqual } from 'node:util'
+import { allStacksRequiredMessage } from '../../../shared/access/stackScope.ts'
+import type { Caller } from '../../../shared/contract/index.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { ProblemRow } from '../../../shared/state/problem.ts'
+import { memoize } from '../../../shared/util/memoize.ts'
+import type { Log } from '../../core/deps.ts'
+import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
+import type { Clusters } from '../../core/state/clusters.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { clusterHealth } from '../../core/state/health/health.ts'
+import { getStateForCaller } from '../../core/state/scopedState.ts'
+import { groupProblems, type ProblemGroup } from './groupProblems.ts'
+import { canUseHost, isInScope, readSources, type SourceDeps, type Sources } from './readSources.ts'
+
+interface ProblemsDeps extends SourceDeps {
+  readonly clusters: Pick<Clusters, 'snapshot' | 'all' | 'onChange'>
+  readonly log: Log
+}
+
+/** Another process can write alerts and failures, so they are polled. */
+const POLL_INTERVAL_MS = 2_000
+
+const groupState = memoize((sources: Sources, state: ClusterState) =>
+  groupProblems(state, state.synced ? clusterHealth(state) : { reasons: [], ongoing: [] }, sources),
+)
+
+export class Problems {
+  readonly #deps: ProblemsDeps
+  readonly #listeners = new Set<() => void>()
+  /** By cluster and viewer. Filled only while there are listeners. */
+  readonly #cache = new Map<string, { readonly sources: Sources; readonly read: () => Sources }>()
+  #stopPolling = (): void => {}
+  #goneAtLastCheck = new Set<string>()
+
+  constructor(deps: ProblemsDeps) {
+    this.#deps = deps
+  }
+
+  list(connectionId: string, caller: Caller): ProblemRow[] {
+    const key = `${connectionId} ${caller.via} ${caller.access?.id}`
+    const read = () => readSources(this.#deps, connectionId, caller)
+    const sources = this.#cache.get(key)?.sources ?? read()
+    if (this.#listeners.size > 0) this.#cache.set(key, { sources, read })
+    return this.#group(connectionId, caller, sources).map(({ row }) => row)
+  }
+
+  /** Also fires if a cluster or connection changes. Returns an unsubscribe function. */
+  onChange(listener: () => void): () => void {
+    if (this.#listeners.size === 0)
+      this.#stopPolling = startPeriodicJob({
+        intervalMs: POLL_INTERVAL_MS,
+        log: this.#deps.log,
+        failureMessage: 'Problems could not be read',
+        run: () => {
+          const entries = [...this.#cache.values()]
+          if (entries.some(({ sources, read }) => !isDeepStrictEqual(sources, read()))) this.#invalidate()
+        },
+      })
+    this.#listeners.add(listener)
+    const unsubscribe = this.#deps.clusters.onChange(listener)
+    return () => {
+      unsubscribe()
+      this.#listeners.delete(listener)
+      if (this.#listeners.size > 0) return
+      this.#stopPolling()
+      this.#cache.clear()
+    }
+  }
+
+  async mute(connectionId: string, ids: string[], until: string | null, caller: Caller): Promise<void> {
+    const { alerts, host } = this.#deps
+    const sources = readSources(this.#deps, connectionId, caller)
+    const wanted = new Set(ids)
+    const problems = this.#group(connectionId, caller, sources).flatMap(({ row, members }) =>
+      wanted.has(row.id) ? members : members.filter(({ key }) => wanted.has(key)),
+    )
+    if (!problems.every((each) => isInScope(caller, connectionId, each)))
+      throw new AppError('access.denied', `${allStacksRequiredMessage}.`, {
+        hint: 'The problem also affects other stacks, so nothing was muted.',
+      })
+    const keys = new Set(problems.map(({ key }) => key))
+    alerts.mutes.set(connectionId, keys, until)
+    alerts.store.mute(
+      sources.alerts.flatMap(({ id, key }) => (keys.has(key) ? id : [])),
+      until,
+    )
+    this.#invalidate()
+    if (canUseHost(caller)) await host.mute(connectionId, keys, until)
+  }
+
+  /** Ends the mutes of problems that were gone at two checks in a row, so that their next occurrence counts. */
+  endResolvedMutes(caller: Caller): void {
+    const { alerts, clusters } = this.#deps
+    const gone = new Set<string>()
+    for (const [id, mutes] of Map.groupBy(alerts.mutes.list(), ({ connectionId }) => connectionId)) {
+      const state = clusters.snapshot(id)
+      const isKnown = state?.link.state === 'connected' && state.synced && state.problem === null
+      if (!isKnown && clusters.all().some((each) => each.id === id)) continue
+      const groups = this.#group(id, caller, readSources(this.#deps, id, caller))
+      const current = new Set(groups.flatMap(({ members }) => members.map(({ key }) => key)))
+      const keys = mutes.map(({ key }) => key).filter((key) => !current.has(key))
+      const resolved = keys.filter((key) => this.#goneAtLastCheck.has(`${id} ${key}`))
+      if (resolved.length > 0) alerts.mutes.set(id, new Set(resolved), null)
+      for (const key of keys) gone.add(`${id} ${key}`)
+    }
+    this.#goneAtLastCheck = gone
+  }
+
+  #group(connectionId: string, caller: Caller, sources: Sources): ProblemGroup[] {
+    const state = this.#deps.clusters.snapshot(connectionId)
+    return state === null ? [] : groupState(sources, getStateForCaller(caller, state))
+  }
+
+  #invalidate(): void {
+    this.#cache.clear()
+    for (const listener of this.#listeners) listener()
+  }
+}

@@ -1,0 +1,55 @@
+// The bell in the header shows the number of problems, and opens their list.
+import { ActionIcon, Popover } from '@mantine/core'
+import { IconBell } from '@tabler/icons-react'
+import { lazy, Suspense, useState } from 'react'
+import { Link, useLocation } from 'react-router'
+import { formatProblemCount } from '../../../shared/state/problem.ts'
+import { useConnectionId } from '../../api/clusterHooks.ts'
+import { address } from '../../api/pageUrls.ts'
+import { HostNotice } from '../../ui/notice/HostNotice.tsx'
+import { toListRow } from './listRows.ts'
+import { ProblemCount } from './ProblemCount.tsx'
+import { useProblems } from './useProblems.ts'
+import classes from './Problems.module.css'
+
+const ProblemList = lazy(async () => ({ default: (await import('./ProblemList.tsx')).ProblemList }))
+
+export function ProblemsBell() {
+  const connectionId = useConnectionId()
+  const { rows, count, muted, isLoaded } = useProblems()
+  // Following a link changes the location, which closes the list.
+  const location = useLocation()
+  const [openedAt, setOpenedAt] = useState<typeof location | null>(null)
+  const isOpen = openedAt === location
+  const close = () => setOpenedAt(null)
+  const title = isLoaded ? formatProblemCount(count) : 'Problems'
+  return (
+    <Popover opened={isOpen} onDismiss={close} position="bottom-end" width={560} trapFocus>
+      <Popover.Target>
+        <ActionIcon
+          className={classes.bell}
+          aria-label={title}
+          onClick={() => setOpenedAt(isOpen ? null : location)}
+        >
+          <IconBell size={16} stroke={1.6} aria-hidden />
+          <ProblemCount isOnCorner />
+        </ActionIcon>
+      </Popover.Target>
+      <Popover.Dropdown className={classes.dropdown}>
+        <div className={classes.dropdownHead}>
+          <strong>{title}</strong>
+          {muted.length > 0 && <Link to={address.overview(connectionId)}>{muted.length} muted</Link>}
+          <Link to={address.alerts(connectionId)}>Alert rules and history</Link>
+        </div>
+        <HostNotice subject="alerts" inset />
+        <Suspense>
+          <ProblemList
+            label="Current problems"
+            rows={rows.map((row) => toListRow(row, connectionId))}
+            onAction={close}
+          />
+        </Suspense>
+      </Popover.Dropdown>
+    </Popover>
+  )
+}

@@ -1,0 +1,232 @@
+// Prepares problems for display, and builds the rows that are listed below them but not counted.
+import type { HealthReason, SwarmEvent } from '../../../shared/state/cluster.ts'
+import type { ExposureFinding } from '../../../shared/state/exposure.ts'
+import type { SinglePoint } from '../../../shared/state/nodeFailure.ts'
+import type { ClusterObjects } from '../../api/applyClusterChanges.ts'
+import { address } from '../../api/pageUrls.ts'
+import type { Status } from '../../ui/status/status.ts'
+import { getProblemPage } from './problemPage.ts'
+import { isCounted, type Problem, type ProblemRow } from '../../../shared/state/problem.ts'
+import { formatPlural } from '../../ui/format.ts'
+
+export interface ListLine {
+  readonly id: string
+  readonly status: Status
+  readonly text: string
+  /** True if the text may start with a name, and so must not be capitalized. */
+  readonly isVerbatim?: boolean
+  readonly subject: HealthReason['link']
+  /** The explanation and the fix. */
+  readonly details: readonly string[]
+  readonly evidence?: Problem['evidence']
+  readonly action: HealthReason['action']
+  readonly page: { readonly label: string; readonly to: string } | null
+  /** Set for an exposure finding, which the user can dismiss. */
+  readonly findingId?: string
+  /** Set for a past failure. */
+  readonly at?: string
+}
+
+export interface ListRow {
+  readonly id: string
+  readonly status: Status
+  readonly lines: readonly ListLine[]
+  /** Set if the row is a problem, which can be muted. */
+  readonly problem?: ProblemRow
+}
+
+type Cluster = Pick<ClusterObjects, 'health' | 'nodesById' | 'servicesById'>
+
+interface UncountedSources {
+  readonly connectionId: string
+  readonly cluster: Cluster
+  readonly exposure: readonly ExposureFinding[]
+  /** Newest first. */
+  readonly events: readonly SwarmEvent[]
+  readonly singlePoints: readonly SinglePoint[]
+  /** The problems, including muted ones. */
+  readonly rows: readonly ProblemRow[]
+  readonly now: number
+}
+
+const RECOVERED_VISIBLE_MS = 3_600_000
+const ONGOING_STATUSES: Readonly<Partial<Record<HealthReason['kind'], Status>>> = {
+  nodeDraining: 'hold',
+  nodePaused: 'hold',
+  serviceUpdating: 'busy',
+  rolledBack: 'busy',
+}
+
+const isAdvice = ({ kind }: HealthReason): boolean =>
+  ['versionsApart', 'namesShared', 'notBackedUp', 'engineBug', 'clockApart'].includes(kind)
+
+/** Whether these findings matter depends on the provider's firewall and network, which Swarmdeck cannot see. */
+const isExposureHint = ({ kind }: ExposureFinding): boolean =>
+  kind === 'swarmPorts' || kind === 'unencryptedOverlay'
+const isOpen = ({ serious, dismissed }: ExposureFinding): boolean => serious && !dismissed
+
+export function toListRow(problem: ProblemRow, connectionId: string): ListRow {
+  const status = !isCounted(problem) ? 'idle' : problem.severity === 'critical' ? 'bad' : 'warn'
+  const lines = problem.problems.map((each) => toLine(each, status, connectionId))
+  return { id: problem.id, status, lines, problem }
+}
+
+const toRows = (lines: readonly ListLine[]): ListRow[] =>
+  lines.map((line) => ({ id: line.id, status: line.status, lines: [line] }))
+
+/** Returns the groups that are not empty. */
+export function buildUncountedGroups({
+  connectionId,
+  cluster,
+  rows,
+  exposure,
+  singlePoints,
+  events,
+  now,
+}: UncountedSources) {
+  const listed = new Set(
+    rows.flatMap(({ problems, affected }) => [
+      ...problems.flatMap(({ link }) => link?.id ?? []),
+      ...affected.map(({ id }) => id),
+    ]),
+  )
+  const suggestions = buildSuggestions(connectionId, cluster.health, exposure, singlePoints).filter(
+    ({ subject }) => subject?.kind !== 'service' || !listed.has(subject.id),
+  )
+  const ongoing = (cluster.health?.ongoing ?? [])
+    .filter((each) => !isAdvice(each) && !listed.has(each.link?.id ?? ''))
+    .map((each) => toLine(each, ONGOING_STATUSES[each.kind] ?? 'idle', connectionId))
+  for (const { subject } of ongoing) if (subject !== null) listed.add(subject.id)
+  const recovered = events.flatMap((event) => {
+    const isRecent = event.tone === 'bad' && now - Date.parse(event.at) <= RECOVERED_VISIBLE_MS
+    if (!isRecent || listed.has(event.actorId)) return []
+    listed.add(event.actorId)
+    return fromFailure(event, cluster, connectionId) ?? []
+  })
+  const risks = exposure.filter((each) => isOpen(each) && !isExposureHint(each))
+  const muted = rows.filter((row) => !isCounted(row))
+  return [
+    toGroup(toRows(risks.map((each) => fromExposure(each, 'warn'))), 'security risk', 'security risks'),
+    toGroup(
+      muted.map((row) => toListRow(row, connectionId)),
+      'muted',
+    ),
+    toGroup(toRows(ongoing), 'ongoing'),
+    toGroup(toRows(recovered), 'recovered'),
+    toGroup(toRows(suggestions), 'suggestion', 'suggestions'),
+  ].filter((group) => group.rows.length > 0)
+}
+
+const toGroup = (rows: readonly ListRow[], singular: string, plural = singular) => ({
+  id: singular,
+  label: formatPlural(rows.length, singular, plural),
+  rows,
+})
+
+function toLine(
+  problem: Omit<Problem, 'key' | 'mutedUntil'>,
+  status: Status,
+  connectionId: string,
+): ListLine {
+  const { kind, text, because, remedy, evidence, action = null, link, host } = problem
+  // The linked page explains the fix, except for a node.
+  const details = link === null || link.kind === 'node' ? [because, remedy] : [because ?? remedy]
+  return {
+    id: `${kind} ${link?.id ?? text}`,
+    status,
+    text,
+    isVerbatim: kind === 'failure' || kind === 'alert',
+    subject: link?.kind === 'node' || link?.kind === 'service' ? { ...link, kind: link.kind } : null,
+    details: [
+      ...details.filter((each) => each !== null),
+      ...(host === undefined ? [] : [`Reported by ${host}`]),
+    ],
+    evidence,
+    action,
+    page: link?.kind === 'node' && action !== null ? null : getProblemPage(connectionId, problem),
+  }
+}
+
+const fromExposure = (
+  { id, title, reason, fix, action, service }: ExposureFinding,
+  status: Status,
+): ListLine => ({
+  id,
+  status,
+  text: title,
+  subject: service && { kind: 'service', ...service },
+  details: [reason, fix],
+  action,
+  page: null,
+  findingId: id,
+})
+
+/** Returns null if the service or node has been removed. */
+function fromFailure(
+  { type, actorId, text, at, attributes }: SwarmEvent,
+  { nodesById, servicesById }: Cluster,
+  connectionId: string,
+): ListLine | null {
+  const isNode = type === 'node'
+  const name = isNode ? nodesById.get(actorId)?.hostname : servicesById.get(actorId)?.name
+  if (name === undefined) return null
+  // Only repeated failures have these attributes.
+  const { summary = text, last } = type === 'task' ? attributes : {}
+  return {
+    id: actorId,
+    status: 'idle',
+    text: `${name} ${isNode ? summary.replace(/^is /, 'was ') : summary}`,
+    subject: { kind: isNode ? 'node' : 'service', id: actorId, name },
+    details: [last === undefined ? 'recovered' : `${last}; recovered`],
+    action: null,
+    page: isNode
+      ? { label: 'Open', to: address.node(connectionId, actorId) }
+      : { label: 'Logs', to: address.service(connectionId, name, 'logs') },
+    at,
+  }
+}
+
+/** Keeping a service with its data is the recommended setup. The node's page still shows the effect of a failure. */
+const isPinnedToData = ({ causes }: SinglePoint): boolean =>
+  causes.some(({ kind }) => kind === 'volume') && causes.some(({ kind }) => kind === 'constraint')
+
+/** Lists optional improvements. They never have a warning status. */
+function buildSuggestions(
+  connectionId: string,
+  health: Cluster['health'],
+  exposure: readonly ExposureFinding[],
+  singlePoints: readonly SinglePoint[],
+): ListLine[] {
+  return [
+    ...exposure
+      .filter((each) => isOpen(each) && isExposureHint(each))
+      .map((each) => fromExposure(each, 'idle')),
+    ...(health?.ongoing ?? []).filter(isAdvice).map((reason) => toLine(reason, 'idle', connectionId)),
+    ...singlePoints
+      .filter((each) => !isPinnedToData(each))
+      .map((each) => fromSinglePoint(each, connectionId)),
+  ]
+}
+
+function fromSinglePoint(
+  { service, nodes: [node], text, effect, causes }: SinglePoint,
+  connectionId: string,
+): ListLine {
+  return {
+    id: text,
+    status: 'idle',
+    text,
+    subject:
+      service === null
+        ? node === undefined
+          ? null
+          : { kind: 'node', ...node }
+        : { kind: 'service', ...service },
+    details: [effect, ...new Set(causes.map(({ remedy }) => remedy))],
+    action: causes.find(({ action }) => action !== null)?.action ?? null,
+    page:
+      service === null && node !== undefined
+        ? { label: 'Open', to: address.node(connectionId, node.id, 'failure') }
+        : null,
+  }
+}

@@ -1,0 +1,25 @@
+import type { Problem } from '../../../shared/state/problem.ts'
+import { address } from '../../api/pageUrls.ts'
+
+/** The page that explains a problem, and the label of the button that opens it. */
+export function getProblemPage(
+  connectionId: string,
+  { kind, link }: Pick<Problem, 'kind' | 'link'>,
+): { readonly label: string; readonly to: string } | null {
+  if (kind === 'host') return { label: 'Show host', to: address.settings }
+  if (kind === 'networkBroken') return { label: 'Network test', to: address.networkTest(connectionId) }
+  if (kind === 'notBackedUp' || link?.kind === 'backups')
+    return { label: 'Show backups', to: address.backups(connectionId) }
+  if (kind === 'shareHung' || kind === 'shareFull')
+    return { label: 'Show storage', to: address.storage(connectionId) }
+  if (link === null)
+    return kind === 'failure' ? { label: 'Show activity', to: address.activity(connectionId) } : null
+  if (link.kind === 'rule') return { label: 'Show runs', to: address.rule(connectionId, link.id) }
+  if (link.kind === 'stack')
+    return { label: 'Show plan', to: address.newestPlan(connectionId, link.name, true) }
+  if (link.kind === 'node') return { label: 'Open', to: address.node(connectionId, link.id) }
+  return {
+    label: kind === 'serviceUpdating' ? 'Follow' : 'Why?',
+    to: address.service(connectionId, link.name),
+  }
+}
