@@ -7,7 +7,7 @@ import { contrast } from '../src/testing/renderer/contrast.ts'
 import { formatLogoCredits } from './logoCredits.ts'
 import { root } from './nodeVersion.mjs'
 
-const css = readFileSync(join(root, 'src/renderer/ui/logo/Logo.css'), 'utf8')
+const css = readFileSync(join(root, 'src/renderer/ui/logo/Logo.module.css'), 'utf8')
 const findAll = (pattern: RegExp) => [...css.matchAll(pattern)].map(([, found = '']) => found)
 
 test('exactly the credited logos are bundled', () => {

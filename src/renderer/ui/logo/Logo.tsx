@@ -1,4 +1,4 @@
-import './Logo.css'
+import classes from './Logo.module.css'
 import { findImageLogo, findTemplateLogo } from './logos.ts'
 
 export interface LogoProps {
@@ -13,8 +13,8 @@ export interface LogoProps {
 export function Logo({ image = '', template = '', size }: LogoProps) {
   const slug = findTemplateLogo(template) ?? findImageLogo(image)
   return size === undefined ? (
-    <span className="sd-logo" data-logo={slug} />
+    <span className={classes.inline} data-logo={slug} />
   ) : (
-    <span className="sd-logo-tile" data-logo={slug} style={{ width: size, height: size }} />
+    <span className={classes.tile} data-logo={slug} style={{ width: size, height: size }} />
   )
 }

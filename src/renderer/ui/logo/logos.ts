@@ -1,5 +1,5 @@
 // Finds the logo of an image or a template. Each key is a slug from `simple-icons` with a rule in
-// Logo.css, and lists its other names: repositories, their owners and template IDs.
+// Logo.module.css, and lists its other names: repositories, their owners and template IDs.
 import { isApp, readAppRecord } from '../../../shared/apps/appStateLabels.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 
