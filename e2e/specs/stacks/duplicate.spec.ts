@@ -6,11 +6,11 @@ test('duplicates a stack to the same and to another cluster', async ({ cluster, 
   const { page, dialog } = demo
   const editor = new StackScreen(demo)
   const name = dialog.getByRole('textbox', { name: 'Name' })
-  const openDialog = async () => {
-    await demo.goTo('stacks/auth')
-    await demo.button('More actions for auth').click()
+  const openDialog = async (stack = 'auth') => {
+    await demo.goTo(`stacks/${stack}`)
+    await demo.button(`More actions for ${stack}`).click()
     await page.getByRole('menuitem', { name: 'Duplicate…' }).click()
-    await name.fill('auth')
+    await name.fill(stack)
   }
   await openDialog()
   await name.press('Enter')
@@ -25,20 +25,22 @@ test('duplicates a stack to the same and to another cluster', async ({ cluster, 
   await editor.deploy('staging')
   await expect(editor.outcome).toHaveAttribute('data-state', 'converged', { timeout: 30_000 })
 
-  await openDialog()
+  await openDialog('edge')
   await dialog.getByRole('combobox', { name: 'Cluster' }).click()
   await page.getByRole('option', { name: 'lab' }).click()
   await name.press('Enter')
+  await expect(dialog).toContainText('The copy also mounts /var/run/docker.sock')
+  await dialog.getByRole('button', { name: 'Continue' }).click()
   await editor.plan()
   expect(page.url()).toContain(cluster.id)
-  await expect(demo.button('Create secret auth_db-password…')).toBeVisible()
+  await expect(editor.item('traefik')).toBeVisible()
 })
 
 test('join tokens and a new NFS volume are one click away', async ({ demo }) => {
   const worker = demo.dialog.getByRole('region', { name: 'Worker' })
   const showToken = async (path: string) => {
     await demo.goTo(path)
-    await demo.button('Join tokens').click()
+    await demo.button('Join tokens…').click()
     await worker.getByRole('button', { name: 'Show the token' }).click()
     await expect(worker).toContainText(/SWMTKN-1-\w+-\w+ /)
     return worker.innerText()

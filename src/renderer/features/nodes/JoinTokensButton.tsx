@@ -8,19 +8,13 @@ const JoinTokensDialog = lazy(async () => ({
   default: (await import('./addNode/JoinTokensDialog.tsx')).JoinTokensDialog,
 }))
 
-export function JoinTokensButton({
-  size,
-  variant = 'default',
-}: {
-  readonly size?: 'xs'
-  readonly variant?: 'default' | 'subtle'
-}) {
+export function JoinTokensButton() {
   const [isOpen, { open, close }] = useDisclosure(false)
   return (
     <>
       <DisabledReason reason={useDisabledReason('admin')}>
-        <Button variant={variant} size={size ?? 'sm'} onClick={open}>
-          Join tokens
+        <Button variant="default" onClick={open}>
+          Join tokens…
         </Button>
       </DisabledReason>
       <Suspense>{isOpen && <JoinTokensDialog onClose={close} />}</Suspense>

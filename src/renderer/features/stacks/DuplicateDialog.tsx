@@ -1,6 +1,6 @@
 // Opens a copy of a stack as a draft in the editor of the chosen cluster.
-import { Select, TextInput } from '@mantine/core'
-import { useEffect, useRef } from 'react'
+import { Select, Text, TextInput } from '@mantine/core'
+import { useEffect, useRef, useState } from 'react'
 import { useNavigate } from 'react-router'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
@@ -15,6 +15,7 @@ import { plainText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { mapErrorToFields, validate } from '../../ui/form/validation.ts'
 import { formatList } from '../../ui/format.ts'
+import { AttentionNotice } from '../../ui/notice/AttentionNotice.tsx'
 import { stackDraftKey, startDraft } from '../stackDrafts/stackDraft.ts'
 
 const copySchema = z.object({ name: stackName, target: z.string().min(1, 'Choose a cluster.') })
@@ -42,6 +43,7 @@ function DuplicateDialog({ connectionId, stack, onClose }: DuplicateDialogProps)
   const navigate = useNavigate()
   const targets = useDeployTargets()
   const scope = useStackScope()
+  const [warnings, setWarnings] = useState<readonly string[]>([])
   const request = useRef<AbortController | null>(null)
   useEffect(() => () => request.current?.abort(), [])
   const form = useFormState({
@@ -65,7 +67,8 @@ function DuplicateDialog({ connectionId, stack, onClose }: DuplicateDialogProps)
         field: 'name',
       })
     const copy = { name, isOtherCluster: target !== connectionId }
-    const { source } = await client.stacks.export({ connectionId, stack, copy }, { signal })
+    const { source, notes } = await client.stacks.export({ connectionId, stack, copy }, { signal })
+    if (notes.some((note) => !warnings.includes(note))) return setWarnings(notes)
     const showDraft = () => void navigate(address.stackDraft(target))
     await startDraft(drafts.open(stackDraftKey(target, null)), { name, source, isUnedited: true }, showDraft)
     onClose()
@@ -76,7 +79,7 @@ function DuplicateDialog({ connectionId, stack, onClose }: DuplicateDialogProps)
       form={form}
       onSubmit={openCopy}
       onCancel={onClose}
-      submitLabel="Open in editor"
+      submitLabel={warnings.length === 0 ? 'Open in editor' : 'Continue'}
       intro="The copy starts with empty volumes. You review it before it is deployed."
     >
       <TextInput label="Name" {...form.text('name')} {...plainText} data-autofocus />
@@ -88,6 +91,15 @@ function DuplicateDialog({ connectionId, stack, onClose }: DuplicateDialogProps)
           value={form.values.target}
           onChange={(target) => form.set({ target: target ?? '' })}
         />
+      )}
+      {warnings.length > 0 && (
+        <AttentionNotice tone="warn" title="Check this in the editor">
+          {warnings.map((warning) => (
+            <Text key={warning} span inherit display="block" mt={4}>
+              {warning}
+            </Text>
+          ))}
+        </AttentionNotice>
       )}
     </DialogForm>
   )

@@ -42,12 +42,15 @@ export function duplicateStack(
     ...[...notes, 'Addresses outside the stack, such as an external database, are unchanged.'].map(
       (note) => `- ${note}`,
     ),
-  ].map((line) => `# ${line}`.replace(/\s+/g, ' ').trim())
+  ].flatMap(toCommentLines)
   const files = source.files.map((file) =>
     file.path === exportedFile ? { ...file, text: `${header.join('\n')}\n\n${file.text}` } : file,
   )
   return { source: { ...source, files, env }, notes }
 }
+
+const toCommentLines = (text: string): string[] =>
+  text.match(/\S.{0,68}(?=\s|$)|\S+/g)?.map((line) => `# ${line}`) ?? ['#']
 
 /** Also updates references to the services, networks and domains. Returns the function that does so. */
 function renameServices(context: CopyContext, copy: LiveStack, networks: ReadonlyMap<string, string>) {
@@ -106,7 +109,7 @@ function renameSecrets(context: CopyContext, copy: LiveStack): void {
   )
   for (const use of uses) {
     use.SecretName = rename(use.SecretName)
-    context.changes.add(`The secret ${use.SecretName} is not copied. The plan asks for its value.`)
+    context.changes.add(`The plan asks for the value of the secret ${use.SecretName}.`)
   }
 }
 

@@ -5,6 +5,7 @@ import { useMemo } from 'react'
 import { getFindingTone, sortWorstFirst } from '../../../../shared/compose/planSummary.ts'
 import type { ComposeLocation, PlanFinding } from '../../../../shared/model/swarm/stack.ts'
 import { useClusterSelect } from '../../../api/clusterHooks.ts'
+import { keys } from '../../../api/queries.ts'
 import { Panel } from '../../../ui/page/Panel.tsx'
 import { StatusGlyph } from '../../../ui/status/StatusGlyph.tsx'
 import typography from '../../../ui/typography.module.css'
@@ -85,7 +86,11 @@ function CreateMissingButton({ finding: { code, item } }: { readonly finding: Pl
   const queryClient = useQueryClient()
   const kind = code === 'plan.secretMissing' ? 'secret' : code === 'plan.configMissing' ? 'config' : null
   if (kind === null || item === null) return null
-  const onCreated = () => void queryClient.invalidateQueries({ queryKey: ['c', connectionId, 'stackPlan'] })
+  const onCreated = () =>
+    void queryClient.invalidateQueries({
+      queryKey: keys.connection(connectionId),
+      predicate: ({ queryKey }) => queryKey.includes('plan'),
+    })
   return (
     <Button
       variant="default"
