@@ -7,7 +7,7 @@ test(
   async ({ cluster }) => {
     const screen = await cluster.open('automation/alerts')
     const { page } = screen
-    await screen.button('New alert rule').click()
+    await screen.button('New alert rule…').click()
     const dialog = page.getByRole('dialog')
     await dialog.getByLabel('Name').fill('Any memory')
     await dialog.getByRole('combobox', { name: 'When' }).click()

@@ -5,38 +5,41 @@ test('every place shows the same number of problems, before and after muting', a
   const rows = demo.main.getByRole('list', { name: 'Current problems' }).getByRole('listitem')
   const bell = page.getByRole('button', { name: /^\d+ problems?$/ })
   const badge = page.getByRole('link', { name: /^Demo swarm \(demo\):/ })
-  const expectEverywhere = async (count: number) => {
-    const text = `${count} problems`
-    await expect(rows).toHaveCount(count)
-    await expect(demo.title).toHaveText(text)
-    await expect(page.getByRole('link', { name: 'Overview', exact: true })).toHaveText(`Overview${count}`)
-    await expect(page.getByRole('region', { name: 'Operations', exact: true })).toContainText(text)
-    await expect(bell).toHaveText(String(count))
+  const expectSoon = expect.configure({ timeout: 5000 })
+  const compareCounts = async (searchRows: number) => {
+    await demo.goTo('overview')
+    await expectSoon(rows.filter({ hasText: 'Clear expired sessions' })).toHaveCount(1)
+    await expectSoon(rows.filter({ hasText: 'shop_search' })).toHaveCount(searchRows)
+    const count = await rows.count()
+    const text = count === 1 ? '1 problem' : `${count} problems`
+    await expectSoon(demo.title).toHaveText(text)
+    await expectSoon(page.getByRole('link', { name: 'Overview', exact: true })).toHaveText(`Overview${count}`)
+    await expectSoon(page.getByRole('region', { name: 'Operations', exact: true })).toContainText(text)
+    await expectSoon(bell).toHaveText(String(count))
     await bell.click()
-    await expect(demo.dialog.getByRole('listitem')).toHaveCount(count)
+    await expectSoon(demo.dialog.getByRole('listitem')).toHaveCount(count)
     await page.evaluate(() => (location.hash = '/'))
-    await expect(demo.main).toContainText(`${text}: `)
-    await expect(badge).toHaveText(new RegExp(`: ${text}: .*\\D${count}$`))
+    await expectSoon(demo.main).toContainText(`${text}: `)
+    await expectSoon(badge).toHaveText(new RegExp(`: ${text}: .*\\D${count}$`))
     await badge.click()
   }
+  // Some of the demo's problems come and go, so a comparison may have to start again.
+  const expectOneCount = ({ isMuted }: { isMuted: boolean }) =>
+    expect(() => compareCounts(isMuted ? 0 : 1)).toPass({ timeout: 60_000 })
 
   // Opening Automation runs the demo's rules, one of which fails.
   await demo.goTo('automation')
   await expect(demo.main).toContainText('Clear expired sessions')
-  await demo.goTo('overview')
-  const failedRule = rows.filter({ hasText: 'Clear expired sessions' })
-  await expect(failedRule).toHaveCount(1)
-  const count = await rows.count()
-  await expectEverywhere(count)
+  await expectOneCount({ isMuted: false })
 
   await bell.click()
   await demo.dialog.getByRole('button', { name: /^More actions: shop_search/ }).click()
   await page.getByRole('menuitem', { name: 'Mute until resolved' }).click()
   await bell.click()
-  await expectEverywhere(count - 1)
+  await expectOneCount({ isMuted: true })
 
   await demo.main.getByRole('button', { name: '1 muted' }).click()
   await demo.main.getByRole('button', { name: /^More actions: shop_search/ }).click()
   await page.getByRole('menuitem', { name: 'Unmute' }).click()
-  await expectEverywhere(count)
+  await expectOneCount({ isMuted: false })
 })

@@ -74,7 +74,7 @@ export function AlertsPage() {
                   edit(newRule(channels), true)
                 }}
               >
-                New alert rule
+                New alert rule…
               </Button>
             </DisabledReason>
           )

@@ -29,7 +29,7 @@ export function RulesPanel({
 }: RulesPanelProps) {
   return (
     <Panel
-      title="Rules"
+      title="Alert rules"
       count={`${rules.filter(({ on }) => on).length} of ${rules.length} are on, for all clusters${host?.differingRules.length ? `; ${host.differingRules.length} not the same on ${host.name}` : ''}`}
       action={
         <Button size="xs" variant="default" aria-expanded={isOpen} onClick={onToggle}>

@@ -75,7 +75,7 @@ export const pageButtons: readonly PageButton[] = [
     label: 'New alert rule…',
     keywords: 'add create notify warn',
     page: address.alerts,
-    buttonLabel: 'New alert rule',
+    buttonLabel: 'New alert rule…',
   },
   {
     label: 'New automation rule…',

@@ -4,7 +4,7 @@ import { IconBell } from '@tabler/icons-react'
 import { lazy, Suspense, useState } from 'react'
 import { Link, useLocation } from 'react-router'
 import { formatProblemCount } from '../../../shared/state/problem.ts'
-import { useConnectionId } from '../../api/clusterHooks.ts'
+import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
 import { address } from '../../api/pageUrls.ts'
 import { HostNotice } from '../../ui/notice/HostNotice.tsx'
 import { toListRow } from './listRows.ts'
@@ -22,9 +22,18 @@ export function ProblemsBell() {
   const [openedAt, setOpenedAt] = useState<typeof location | null>(null)
   const isOpen = openedAt === location
   const close = () => setOpenedAt(null)
-  const title = isLoaded ? formatProblemCount(count) : 'Problems'
+  const isLive = useClusterSelect(({ live }) => live)
+  const title = count > 0 || (isLoaded && isLive) ? formatProblemCount(count) : 'Problems'
   return (
-    <Popover opened={isOpen} onDismiss={close} position="bottom-end" width={560} trapFocus>
+    // The default transition leaves a transform, which would clip the rows' menus.
+    <Popover
+      transitionProps={{ transition: 'fade' }}
+      opened={isOpen}
+      onDismiss={close}
+      position="bottom-end"
+      width={560}
+      trapFocus
+    >
       <Popover.Target>
         <ActionIcon
           className={classes.bell}

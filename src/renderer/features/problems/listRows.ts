@@ -129,8 +129,9 @@ function toLine(
   connectionId: string,
 ): ListLine {
   const { kind, text, because, remedy, evidence, action = null, link, host } = problem
-  // The linked page explains the fix, except for a node.
-  const details = link === null || link.kind === 'node' ? [because, remedy] : [because ?? remedy]
+  // The remedy explains the action. Without an action, the linked page has the fix, except for a node.
+  const details =
+    action !== null || link === null || link.kind === 'node' ? [because, remedy] : [because ?? remedy]
   return {
     id: `${kind} ${link?.id ?? text}`,
     status,
@@ -142,7 +143,7 @@ function toLine(
       ...(host === undefined ? [] : [`Reported by ${host}`]),
     ],
     evidence,
-    action,
+    action: action && { ...action, label: action.label.replace(/…?$/, '…') },
     page: link?.kind === 'node' && action !== null ? null : getProblemPage(connectionId, problem),
   }
 }
