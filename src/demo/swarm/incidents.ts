@@ -35,7 +35,8 @@ export function scheduleIncidents(
     const task = runningTask(cluster, name)
     if (task) failTask(cluster, task, exitCode, `task: non-zero exit (${exitCode})`)
   })
-  every(70_000, 150_000, () => {
+  // Too rare to count as a crash loop, so that the demo does not fill up with problems.
+  every(360_000, 600_000, () => {
     const task = runningTask(cluster, random.pick(config.unhealthy) ?? '')
     if (task) failTask(cluster, task, 137, 'task: non-zero exit (137): dockerexec: unhealthy container')
   })

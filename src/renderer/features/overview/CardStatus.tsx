@@ -1,7 +1,7 @@
 import type { LabeledStatus } from '../../ui/status/status.ts'
 import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
-import classes from './Cards.module.css'
+import classes from './Overview.module.css'
 
 /** A healthy card shows only the icon. */
 export const CardStatus = ({ status, word }: LabeledStatus) => (

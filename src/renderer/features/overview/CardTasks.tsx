@@ -7,7 +7,7 @@ import { PhaseBar } from '../../ui/status/PhaseBar.tsx'
 import { taskStatus } from '../../ui/status/status.ts'
 import { countPhases } from '../../ui/status/taskPhases.ts'
 import { slotKeyOf } from '../services/resolveTask.ts'
-import classes from './Cards.module.css'
+import classes from './Overview.module.css'
 
 const WIDTH_PX = 150
 /** Two rows of hexagons. */

@@ -9,7 +9,7 @@ import { Logo } from '../../ui/logo/Logo.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { RebuildButton } from '../backups/clusterRebuild/RebuildButton.tsx'
 import { NETWORK_TEST_TITLE } from '../../../shared/model/setup/setup.ts'
-import classes from './Cards.module.css'
+import classes from './Overview.module.css'
 
 /** nginx is small and serves a page without any configuration. */
 const createSample: ActionInput = {

@@ -11,7 +11,7 @@ import timeline from '../activity/Timeline.module.css'
 import { buildTimeline } from '../activity/timeline.ts'
 import { keyOf, TimelineItem, useTimelineRows } from '../activity/Timeline.tsx'
 import type { Events } from '../activity/useEvents.ts'
-import classes from './Cards.module.css'
+import classes from './Overview.module.css'
 import { Section } from './Section.tsx'
 
 const MAX_ROWS = 5
@@ -32,12 +32,13 @@ export function LatestEvents({ history: { events: all, error } }: { readonly his
         const isResolved = (event.tone === 'bad' || event.tone === 'warn') && !unhealthy.has(event.actorId)
         return isResolved ? { ...event, tone: 'idle' } : event
       })
-    return buildTimeline(events, actions ?? [], 'all', '')
+    const changes = (actions ?? []).filter(({ what }) => !what.startsWith('connection.'))
+    return buildTimeline(events, changes, 'all', '')
   }, [all, actions, reasons])
   const rows = useTimelineRows(entries)
   if (all === null && error !== null)
     return <ErrorNotice error={error} title="Could not load the cluster events." />
-  if (rows.length === 0) return null
+  if (all === null || rows.length === 0) return null
   return (
     <Section title="Latest activity" actions={<Link to={address.activity(connectionId)}>Activity</Link>}>
       <ul className={`${timeline.rows} ${classes.frame}`}>

@@ -6,7 +6,8 @@ import { address } from '../../api/pageUrls.ts'
 import { formatBytes, formatCores, formatPlural } from '../../ui/format.ts'
 import { AddNodeButton } from '../nodes/addNode/AddNodeButton.tsx'
 import { JoinTokensButton } from '../nodes/JoinTokensButton.tsx'
-import classes from './Cards.module.css'
+import { useProblems } from '../problems/useProblems.ts'
+import classes from './Overview.module.css'
 import { NodeTile } from './NodeTile.tsx'
 import { nodeTiles } from './nodeTiles.ts'
 import { QuorumTile } from './QuorumTile.tsx'
@@ -17,10 +18,11 @@ const MAX_TILES = 8
 export function NodeMap({ state }: { readonly state: ClusterSnapshot }) {
   const { connection, nodes, tasksByNode, health } = state
   const navigate = useNavigate()
-  const { tiles, hidden, hiddenUnhealthy } = useMemo(
-    () => nodeTiles({ nodes, tasksByNode }, MAX_TILES),
-    [nodes, tasksByNode],
-  )
+  const { rows } = useProblems()
+  const { tiles, hidden, hiddenUnhealthy } = useMemo(() => {
+    const problemIds = new Set(rows.flatMap(({ problems }) => problems.map(({ link }) => link?.id)))
+    return nodeTiles({ nodes, tasksByNode }, MAX_TILES, problemIds)
+  }, [nodes, tasksByNode, rows])
   const cores = formatCores(nodes.reduce((sum, node) => sum + node.nanoCpus, 0))
   const memory = formatBytes(nodes.reduce((sum, node) => sum + node.memoryBytes, 0))
   const isScoped = connection.stacks !== undefined

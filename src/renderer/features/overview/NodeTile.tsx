@@ -9,7 +9,7 @@ import { formatBytes, formatCores } from '../../ui/format.ts'
 import type { LabeledStatus } from '../../ui/status/status.ts'
 import { NodeGauges } from '../metrics/MetricCells.tsx'
 import { formatNoTasks } from '../nodeConnections/nodeHelpers.ts'
-import classes from './Cards.module.css'
+import classes from './Overview.module.css'
 import { CardStatus } from './CardStatus.tsx'
 import { CardTasks } from './CardTasks.tsx'
 

@@ -12,7 +12,7 @@ import { LatestEvents } from './LatestEvents.tsx'
 import { NodeMap } from './NodeMap.tsx'
 import { Problems } from './Problems.tsx'
 import { WorkloadCards } from './WorkloadCards.tsx'
-import classes from './Cards.module.css'
+import classes from './Overview.module.css'
 
 /** The list of problems searches these events for recent failures. */
 const MAX_EVENTS = 200

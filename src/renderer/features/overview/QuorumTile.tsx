@@ -9,7 +9,7 @@ import { QuorumDiagram } from '../../ui/chart/QuorumDiagram.tsx'
 import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
 import { describeQuorum } from './describeQuorum.ts'
 import { stripCommonPrefix } from '../../ui/shortHostnames.ts'
-import classes from './Cards.module.css'
+import classes from './Overview.module.css'
 
 export interface QuorumTileProps {
   readonly quorum: ClusterHealth['quorum']

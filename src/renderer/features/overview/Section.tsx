@@ -1,5 +1,5 @@
 import { useId, type ReactNode } from 'react'
-import classes from './Cards.module.css'
+import classes from './Overview.module.css'
 
 interface SectionProps {
   readonly title: string

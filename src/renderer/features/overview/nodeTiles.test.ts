@@ -27,6 +27,11 @@ test('if the map is truncated, down nodes come before healthy nodes', () => {
   expect(nodeTiles(objects({ nodes: down }), 2)).toMatchObject({ hidden: 2, hiddenUnhealthy: 2 })
 })
 
+test('a ready node with a problem stays visible', () => {
+  const { tiles } = nodeTiles(objects({ nodes }), 2, new Set(['a']))
+  expect(tiles.map((tile) => tile.node.id)).toEqual(['d', 'a'])
+})
+
 test('omits finished tasks', () => {
   const tasks = [
     task({ id: 't1', nodeId: 'a' }),

@@ -24,8 +24,15 @@ export interface NodeTiles {
 /**
  * Returns up to `max` tiles, with managers first and then by name. If not all nodes fit, unhealthy nodes move
  * to the front so that they stay visible.
+ * @param problemIds the objects that have a problem, such as a ready node with a full disk
  */
-export function nodeTiles(objects: Pick<ClusterObjects, 'nodes' | 'tasksByNode'>, max: number): NodeTiles {
+export function nodeTiles(
+  objects: Pick<ClusterObjects, 'nodes' | 'tasksByNode'>,
+  max: number,
+  problemIds?: ReadonlySet<string | undefined>,
+): NodeTiles {
+  const rank = ({ node, status: { status } }: NodeTileData): number =>
+    status === 'bad' ? 0 : problemIds?.has(node.id) ? 1 : status === 'ok' ? 3 : 2
   const all = objects.nodes.map((node): NodeTileData => {
     const tasks = currentTasks(objects.tasksByNode.get(node.id) ?? [])
     return { node, tasks, status: nodeStatus(node, tasks.length) }
@@ -45,6 +52,3 @@ export function nodeTiles(objects: Pick<ClusterObjects, 'nodes' | 'tasksByNode'>
 }
 
 const roleRank = ({ node }: NodeTileData): number => (node.manager === null ? 1 : 0)
-
-const rank = ({ status }: NodeTileData): number =>
-  status.status === 'bad' ? 0 : status.status === 'ok' ? 2 : 1

@@ -2,6 +2,7 @@
 import { nonDatabasePorts } from '../../../shared/databases/databasePorts.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { findProxyOf } from '../../../shared/network/findProxyOf.ts'
+import { isTraefik } from '../../../shared/network/proxyService.ts'
 import { publishedPortUrl } from '../../../shared/network/publishedPortUrl.ts'
 import { findSiteTargets, mayHaveSites } from '../../../shared/network/siteCheckUrls.ts'
 import type { ClusterObjects } from '../../api/applyClusterChanges.ts'
@@ -41,7 +42,8 @@ function findSiteUrl(services: readonly Service[], { servicesById }: Cluster): s
 }
 
 function findPortUrl(services: readonly Service[], { nodes, tasksByService }: Cluster): string | undefined {
-  for (const service of services)
+  // Traefik responds with 404 to a request without a domain.
+  for (const service of services.filter(({ image }) => !isTraefik(image)))
     for (const port of nonDatabasePorts(service)) {
       if (NON_HTTP_PORTS.has(port.target)) continue
       const running = (tasksByService.get(service.id) ?? []).filter(({ phase }) => phase === 'running')

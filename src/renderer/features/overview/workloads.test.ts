@@ -39,8 +39,9 @@ test('links to a domain, or else to a web port', () => {
   expect(addressOf({ ports }).url).toBe('http://10.0.0.1:81')
 })
 
-test('does not link to an unreachable port, a health endpoint or an invalid URL', () => {
+test('does not link to an unreachable port, Traefik, a health endpoint or an invalid URL', () => {
   expect(addressOf({ ports: [publish(80)] }, '10.9.9.9')).toEqual({ text: 'Port 81', url: null })
+  expect(addressOf({ ports: [publish(80)], image: 'traefik:v3' }).url).toBeNull()
   const labels = { 'swarmdeck.check': 'https://shop.example.test/health file:///notes' }
   expect(addressOf({ labels })).toEqual({ text: 'No public address', url: null })
 })
