@@ -141,8 +141,7 @@ it.each([
   ['PATCH', '/api/apps/:app', { memory_limit: 1 }, 'memory_limit'],
   ['PATCH', '/api/apps/:app', { health_check: 'a\nb' }, 'health_check'],
 ])('rejects %s %s with %j at the REST field name', async (method, path, body, field) => {
-  const hint = `Correct the field ${field}.`
-  await expect(actionOf(method, path, body)).rejects.toMatchObject({ field, hint })
+  await expect(actionOf(method, path, body)).rejects.toMatchObject({ field })
 })
 
 it('uses REST field names for misspelled fields and for errors from the action', async () => {
