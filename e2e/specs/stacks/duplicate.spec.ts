@@ -25,15 +25,15 @@ test('duplicates a stack to the same and to another cluster', async ({ cluster, 
   await editor.deploy('staging')
   await expect(editor.outcome).toHaveAttribute('data-state', 'converged', { timeout: 30_000 })
 
-  await openDialog('edge')
+  await openDialog('monitoring')
   await dialog.getByRole('combobox', { name: 'Cluster' }).click()
   await page.getByRole('option', { name: 'lab' }).click()
   await name.press('Enter')
-  await expect(dialog).toContainText('The copy also mounts /var/run/docker.sock')
+  await expect(dialog).toContainText('The copy also mounts /proc')
   await dialog.getByRole('button', { name: 'Continue' }).click()
   await editor.plan()
   expect(page.url()).toContain(cluster.id)
-  await expect(editor.item('traefik')).toBeVisible()
+  await expect(editor.item('grafana')).toBeVisible()
 })
 
 test('join tokens and a new NFS volume are one click away', async ({ demo }) => {
