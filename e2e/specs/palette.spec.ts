@@ -69,7 +69,9 @@ test('the palette knows the panels and the buttons of objects', async ({ swarmde
 
   const panels = [
     ...clusterPanels.map((panel) => ({ ...panel, url: panel.page(id) })),
-    ...settingsPanels.map((panel) => ({ ...panel, url: address.settings })),
+    ...settingsPanels
+      .filter(({ onlyIn }) => onlyIn !== 'browser')
+      .map((panel) => ({ ...panel, url: address.settings })),
   ]
   for (const [url, known] of Map.groupBy(panels, (panel) => panel.url)) {
     await open(url)

@@ -21,6 +21,8 @@ interface ColumnActions {
   readonly blocked: string | null
   /** If true, data without a backup is not shown as a problem. */
   readonly isQuiet: boolean
+  /** If true, each row has only the Restore button. */
+  readonly isAllBackedUp: boolean
   /** Null hides the button. */
   readonly onBackUp: ((data: DataWithBackups) => void) | null
   readonly onAcceptSize: (data: DataWithBackups) => void
@@ -32,6 +34,7 @@ const sizeOf = ({ sizeBytes, copies }: DataWithBackups): number | null => copies
 export const backupColumns = ({
   blocked,
   isQuiet,
+  isAllBackedUp,
   onBackUp,
   onAcceptSize,
   onRestore,
@@ -145,7 +148,7 @@ export const backupColumns = ({
     id: 'deeds',
     label: 'Back up and restore',
     hideLabel: true,
-    width: 180,
+    width: isAllBackedUp ? 96 : 180,
     align: 'right',
     hideable: false,
     cell: (data) => (

@@ -106,16 +106,18 @@ export function BackupsPage() {
       backUp({ kind: 'sources', sources: rows.map(({ source }) => source) }),
     [backUp],
   )
+  const isAllBackedUp = reading?.data.every(({ state }) => state === 'backedUp') === true
   const columns = useMemo(
     () =>
       backupColumns({
         blocked,
         isQuiet,
+        isAllBackedUp,
         onBackUp: isFirstUse ? null : (data) => backUpRows([data]),
         onAcceptSize: acceptSize,
         onRestore: restore,
       }),
-    [blocked, isQuiet, isFirstUse, backUpRows, acceptSize, restore],
+    [blocked, isQuiet, isAllBackedUp, isFirstUse, backUpRows, acceptSize, restore],
   )
   const bulk = useCallback(
     (rows: readonly DataWithBackups[]) => {

@@ -78,10 +78,10 @@ test('finds every page', () => {
     .flatMap(find)
     .map(({ effect }) => effect.kind === 'open' && matchClusterPage(effect.to)?.page.path)
   expect(clusterPages.map(({ path }) => path).filter((path) => !found.includes(path))).toEqual([
-    // Needs a selection of services.
-    'logs',
     // Needs a revision, which the user picks in the stack's history.
     'stacks/:stack/history/:revision',
+    // Needs a selection of services.
+    'logs',
   ])
 })
 

@@ -77,6 +77,7 @@ export function taskColumns(input: TaskColumnsInput): readonly Column<Task>[] {
     id: 'service',
     label: 'Service',
     width: 160,
+    priority: 1,
     characters: (task) => servicesById.get(task.serviceId)?.name.length ?? 0,
     sortBy: (task) => servicesById.get(task.serviceId)?.name ?? null,
     cell: (task) => {
