@@ -1,5 +1,5 @@
 // Shows a few nodes with their tasks, and the quorum if a manager is unreachable.
-import { useMemo } from 'react'
+import { memo, useMemo } from 'react'
 import { Link, useNavigate } from 'react-router'
 import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
 import { address } from '../../api/pageUrls.ts'
@@ -14,14 +14,20 @@ import { QuorumTile } from './QuorumTile.tsx'
 import { Section } from './Section.tsx'
 
 const MAX_TILES = 8
+/** A larger swarm gets one row. */
+const TRUNCATED_TILES = 4
 
-export function NodeMap({ state }: { readonly state: ClusterSnapshot }) {
+export const NodeMap = memo(function Nodes({ state }: { readonly state: ClusterSnapshot }) {
   const { connection, nodes, tasksByNode, health } = state
   const navigate = useNavigate()
   const { rows } = useProblems()
   const { tiles, hidden, hiddenUnhealthy } = useMemo(() => {
     const problemIds = new Set(rows.flatMap(({ problems }) => problems.map(({ link }) => link?.id)))
-    return nodeTiles({ nodes, tasksByNode }, MAX_TILES, problemIds)
+    return nodeTiles(
+      { nodes, tasksByNode },
+      nodes.length > MAX_TILES ? TRUNCATED_TILES : MAX_TILES,
+      problemIds,
+    )
   }, [nodes, tasksByNode, rows])
   const cores = formatCores(nodes.reduce((sum, node) => sum + node.nanoCpus, 0))
   const memory = formatBytes(nodes.reduce((sum, node) => sum + node.memoryBytes, 0))
@@ -57,4 +63,4 @@ export function NodeMap({ state }: { readonly state: ClusterSnapshot }) {
       )}
     </Section>
   )
-}
+})

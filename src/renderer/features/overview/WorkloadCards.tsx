@@ -1,4 +1,4 @@
-import { useMemo } from 'react'
+import { memo } from 'react'
 import { Link } from 'react-router'
 import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
 import { address } from '../../api/pageUrls.ts'
@@ -12,11 +12,11 @@ import { groupWorkloads, hasProblem, pickWorkloads } from './workloads.ts'
 
 const MAX_CARDS = 6
 
-export function WorkloadCards({ state }: { readonly state: ClusterSnapshot }) {
+export const WorkloadCards = memo(function Cards({ state }: { readonly state: ClusterSnapshot }) {
   const { connection, services } = state
   const problems = useProblems()
-  const all = useMemo(() => groupWorkloads(services), [services])
-  const picked = useMemo(() => pickWorkloads(all, problems, MAX_CARDS), [all, problems])
+  const all = groupWorkloads(services)
+  const picked = pickWorkloads(all, problems, MAX_CARDS)
   const { items, handlers } = useStableList(picked, ({ id }) => id)
   if (all.length === 0) return null
   const stackCount = all.filter(({ kind }) => kind === 'stack').length
@@ -44,7 +44,7 @@ export function WorkloadCards({ state }: { readonly state: ClusterSnapshot }) {
       </ul>
     </Section>
   )
-}
+})
 
 const formatAll = (count: number, noun: string): string =>
   `${count > 2 ? 'All ' : ''}${formatPlural(count, noun)}`

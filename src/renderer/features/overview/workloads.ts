@@ -2,6 +2,7 @@
 import { isApp } from '../../../shared/apps/appStateLabels.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { mayHaveSites } from '../../../shared/network/siteCheckUrls.ts'
+import { memoize } from '../../../shared/util/memoize.ts'
 
 export interface Workload {
   /** An app that belongs to a stack is part of the stack's card. */
@@ -17,26 +18,28 @@ interface Affected {
   readonly stacks: ReadonlySet<string>
 }
 
-export const groupWorkloads = (all: readonly Service[]): Workload[] =>
+export const groupWorkloads = memoize((all: readonly Service[]): Workload[] =>
   [...Map.groupBy(all, (service) => service.stack ?? service)].map(([key, services]) =>
     typeof key === 'string'
       ? { kind: 'stack', id: key, name: key, services }
       : { kind: isApp(key.labels) ? 'app' : 'service', id: key.id, name: key.name, services },
-  )
+  ),
+)
 
 export const hasProblem = ({ id, services }: Workload, { stacks, serviceIds }: Affected): boolean =>
   stacks.has(id) || services.some((service) => serviceIds.has(service.id))
 
 /** Picks the workloads with problems, then the websites, and then the largest. Stopped ones are shown last. */
-export function pickWorkloads(all: readonly Workload[], affected: Affected, max: number): Workload[] {
-  return all
-    .map((workload) => {
-      const rank = hasProblem(workload, affected) ? 0 : workload.services.some(mayHaveSites) ? 1 : 2
-      const tasks = workload.services.reduce((sum, { desired }) => sum + desired, 0)
-      return { workload, rank, tasks, isLast: rank > 0 && tasks === 0 }
-    })
-    .sort((a, b) => a.rank - b.rank || b.tasks - a.tasks)
-    .slice(0, max)
-    .sort((a, b) => Number(a.isLast) - Number(b.isLast))
-    .map(({ workload }) => workload)
-}
+export const pickWorkloads = memoize(
+  (all: readonly Workload[], affected: Affected, max: number): Workload[] =>
+    all
+      .map((workload) => {
+        const rank = hasProblem(workload, affected) ? 0 : workload.services.some(mayHaveSites) ? 1 : 2
+        const tasks = workload.services.reduce((sum, { desired }) => sum + desired, 0)
+        return { workload, rank, tasks, isLast: rank > 0 && tasks === 0 }
+      })
+      .sort((a, b) => a.rank - b.rank || b.tasks - a.tasks)
+      .slice(0, max)
+      .sort((a, b) => Number(a.isLast) - Number(b.isLast))
+      .map(({ workload }) => workload),
+)

@@ -47,7 +47,7 @@ export function Honeycomb<Task extends HoneycombTask>({
   const size = tasks.length > 60 ? Math.min(radius, 5) : radius
   const layout = layoutHoneycomb(tasks.length, size, available)
   return (
-    <div ref={ref} className={classes.comb}>
+    <div ref={width === undefined ? ref : undefined} className={classes.comb}>
       {tasks.length > 0 && (
         <svg
           role="img"

@@ -15,6 +15,8 @@ export function Logo({ image = '', template = '', size }: LogoProps) {
   return size === undefined ? (
     <span className={classes.inline} data-logo={slug} />
   ) : (
-    <span className={classes.tile} data-logo={slug} style={{ width: size, height: size }} />
+    <span className={classes.tile} data-logo={slug} style={{ width: size, height: size }}>
+      <span data-logo={slug} />
+    </span>
   )
 }
