@@ -42,7 +42,7 @@ export const clusterPanels: readonly (PagePanel & { readonly page: (connectionId
     heading: 'Channels',
     keywords: 'alerts notify slack discord mattermost teams telegram email webhook quiet hours',
   },
-  { page: address.alerts, label: 'Alert rules', heading: 'Rules', keywords: 'thresholds' },
+  { page: address.alerts, label: 'Alert rules', keywords: 'thresholds' },
   { page: address.alerts, label: 'Alert history', heading: 'History', keywords: 'resolved past' },
   {
     page: address.apps,
