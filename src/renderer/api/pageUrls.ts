@@ -51,9 +51,11 @@ export const address = {
   /** The Deploy page with a template's form open. */
   template: (connectionId: string, template: string) =>
     `${clusterPath(connectionId, 'deploy')}?template=${encodeURIComponent(template)}`,
-  /** The form for a new stack, with the Git repository filled in. */
-  stackFromGit: (connectionId: string, source: { url: string; ref: string; path: string }) =>
-    `${clusterPath(connectionId, 'deploy')}?${new URLSearchParams({ ...source }).toString()}`,
+  /** The form for a stack in Git. */
+  stackFromGit: (connectionId: string) => `${clusterPath(connectionId, 'deploy')}?url=`,
+  /** The same form, with the repository of an app's draft. A repository URL can contain a password. */
+  stackFromAppDraft: (connectionId: string, subject: string) =>
+    `${clusterPath(connectionId, 'deploy')}?app=${encodeURIComponent(subject)}`,
   /** The deploy plan for restoring the revision with this ID. */
   restoreStack: (connectionId: string, stack: string, revision: string) =>
     clusterPath(connectionId, 'stacks', stack, 'history', revision),

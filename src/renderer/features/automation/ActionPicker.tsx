@@ -82,7 +82,7 @@ export function ActionPicker(props: ActionPickerProps) {
       note={
         isStack &&
         !isForExistingRule && (
-          <Link to={address.stackFromGit(connectionId, { url: '', ref: '', path: '' })} onClick={onCancel}>
+          <Link to={address.stackFromGit(connectionId)} onClick={onCancel}>
             Deploy a new stack from Git
           </Link>
         )

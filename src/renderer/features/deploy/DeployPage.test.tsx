@@ -1,9 +1,12 @@
 import { fireEvent, screen, waitFor } from '@testing-library/react'
+import { Route, Routes } from 'react-router'
 import { expect, it } from 'vitest'
+import { AppError } from '../../../shared/errors.ts'
 import { UNCHECKED_FIRST_VISIT, type TemplateEntry } from '../../../shared/model/apps/template.ts'
 import { connection } from '../../../testing/renderer/apiFixtures.ts'
 import { fakeDrafts } from '../../../testing/renderer/fakeDrafts.ts'
 import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
+import { NewAppPage } from '../apps/new/NewAppPage.tsx'
 import { DeployPage } from './DeployPage.tsx'
 
 const type = (value: string) =>
@@ -54,4 +57,23 @@ it('offers only stacks to a token that is limited to stacks', () => {
   type('https://git.test/acme/shop.git')
   pressEnter()
   expect(screen.getByLabelText('Repository')).toHaveValue('https://git.test/acme/shop.git')
+})
+
+it('takes a repository back from the app form without putting it in a URL', async () => {
+  const isStack = new AppError('input.invalid', 'This is a stack.', { details: { compose: 'compose.yml' } })
+  renderCluster(
+    <Routes>
+      <Route path="/c/c1/apps/+new" element={<NewAppPage />} />
+      <Route path="*" element={<DeployPage />} />
+    </Routes>,
+    { answers: { 'apps.look': () => Promise.reject(isStack) } },
+  )
+  type('https://t0ken@git.test/acme/shop.git')
+  pressEnter()
+  fireEvent.click(await screen.findByText('Read repository'))
+  const link = await screen.findByRole('link', { name: 'Open as stack' })
+  expect(link.getAttribute('href')).not.toContain('t0ken')
+  fireEvent.click(link)
+  await screen.findByText('Stack file in Git')
+  expect(screen.getByLabelText('Repository')).toHaveValue('https://t0ken@git.test/acme/shop.git')
 })

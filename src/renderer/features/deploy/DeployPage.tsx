@@ -6,7 +6,7 @@ import { useQuery } from '@tanstack/react-query'
 import { useMemo, useRef, useState, type DragEvent, type KeyboardEvent } from 'react'
 import { Link, useSearchParams } from 'react-router'
 import type { GitLocation } from '../../../shared/model/swarm/stack.ts'
-import { useClient } from '../../api/ApiProvider.tsx'
+import { useApi } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/clusterHooks.ts'
 import { errorData } from '../../api/keepStreamOpen.ts'
 import { address } from '../../api/pageUrls.ts'
@@ -16,6 +16,7 @@ import { findImageLogo } from '../../ui/logo/logos.ts'
 import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
 import { PageHeader } from '../../ui/page/PageHeader.tsx'
+import type { AppDraft } from '../apps/new/NewAppPage.tsx'
 import { useDraft } from '../drafts/useDraft.ts'
 import { stackDraftKey } from '../stackDrafts/stackDraft.ts'
 import { selectionFromDrop } from '../stacks/editor/readFiles.ts'
@@ -38,13 +39,17 @@ export function DeployPage() {
 }
 
 function Deploy({ connectionId }: { readonly connectionId: string }) {
-  const client = useClient()
+  const { client, drafts } = useApi()
   const forms = useDeployForms()
   const { data, error, refetch } = useQuery(templatesQuery(client))
   const [{ value: draft }] = useDraft(stackDraftKey(connectionId, null))
   const [search, setSearch] = useSearchParams()
   const [text, setText] = useState('')
-  const [gitStack, setGitStack] = useState(() => readLinkedRepository(search))
+  const [gitStack, setGitStack] = useState(() => {
+    const subject = search.get('app')
+    if (subject === null) return readLinkedRepository(search)
+    return drafts.open<AppDraft>({ connectionId, form: 'app', subject }).get().value?.source ?? null
+  })
   // Each template has its own form values, so that no input is lost when the user switches templates.
   const [templateForms, setTemplateForms] = useState<Readonly<Record<string, TemplateForm>>>({})
   const [isDragOver, setDragOver] = useState(false)

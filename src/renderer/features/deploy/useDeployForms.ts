@@ -52,13 +52,13 @@ export function useDeployForms() {
         },
       }),
     openService: (image?: string) => {
-      const show = () => void navigate(address.newService(connectionId))
+      const show = (): void => void navigate(address.newService(connectionId))
       if (image === undefined) return show()
       const draft = drafts.open<FormValues>({ connectionId, form: 'service', subject: '' })
       void prefillDraft(draft, { ...emptyForm, image, name: suggestServiceName(image) }, show)
     },
     openApp: (source?: GitLocation) => {
-      const show = () => void navigate(address.newApp(connectionId))
+      const show = (): void => void navigate(address.newApp(connectionId))
       if (source === undefined) return show()
       const draft = drafts.open<AppDraft>({ connectionId, form: 'app', subject: '' })
       void prefillDraft(draft, { source, edits: {} }, show)

@@ -8,6 +8,7 @@ import { address } from '../../api/pageUrls.ts'
 import { keys } from '../../api/queries.ts'
 import { Panel } from '../../ui/page/Panel.tsx'
 import { SimpleTable } from '../../ui/table/SimpleTable.tsx'
+import table from '../setup/SetupTable.module.css'
 
 export function DraftList() {
   const client = useClient()
@@ -30,6 +31,7 @@ export function DraftList() {
         rows={rows}
         rowId={({ link }) => link.to}
         muted
+        className={table.table}
         columns={[
           { isRowHeader: true, render: ({ link }) => <Link to={link.to}>{link.label}</Link> },
           { render: ({ cluster }) => cluster },

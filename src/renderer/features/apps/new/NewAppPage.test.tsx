@@ -211,7 +211,7 @@ it('links to the stack editor if the folder contains a Compose file', async () =
   await enterRepository()
   expect(await screen.findByRole('link', { name: 'Open as stack' })).toHaveAttribute(
     'href',
-    expect.stringContaining('returns.git'),
+    '/c/c1/deploy?app=',
   )
 })
 

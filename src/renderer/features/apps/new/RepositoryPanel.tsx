@@ -1,7 +1,7 @@
 // The repository fields, which are the only required input for a new app.
 import { Autocomplete, Button, Loader, TextInput } from '@mantine/core'
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
-import { Link } from 'react-router'
+import { Link, useSearchParams } from 'react-router'
 import type { AppSource } from '../../../../shared/model/apps/app.ts'
 import { address } from '../../../api/pageUrls.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
@@ -126,6 +126,7 @@ function UrlCredentialsNotice({ login: credentials, onSaved }: UrlCredentialsNot
 
 function RepositoryStatus({ source, repository }: Omit<RepositoryPanelProps, 'onChange'>) {
   const connectionId = useConnectionId()
+  const [search] = useSearchParams()
   const { found, refs, isCurrent, isReading, error, read, stop } = repository
   const isFolder = refs?.branches.length === 0
   const server = URL.parse(source.url)?.origin
@@ -146,7 +147,11 @@ function RepositoryStatus({ source, repository }: Omit<RepositoryPanelProps, 'on
         tone="hold"
         title={`${compose} describes several services, so it must be deployed as a stack`}
         actions={
-          <Button component={Link} to={address.stackFromGit(connectionId, source)} size="xs">
+          <Button
+            component={Link}
+            to={address.stackFromAppDraft(connectionId, search.get('again') ?? '')}
+            size="xs"
+          >
             Open as stack
           </Button>
         }

@@ -110,6 +110,9 @@ export function EditStep(props: EditStepProps) {
                 value={draft.name}
                 onChange={(event) => onDraft({ ...draft, name: event.currentTarget.value })}
                 onBlur={() => setNameTouched(true)}
+                onKeyDown={({ key }) => {
+                  if (key === 'Enter' && roleDisabledReason === null) plan()
+                }}
                 error={isNameTouched && nameError !== null ? true : null}
                 autoComplete="off"
                 spellCheck={false}
