@@ -14,8 +14,8 @@ import { StackScreen } from '../pages/stackScreen.ts'
 const NODES = ['node1', 'node2', 'node3']
 /** Alert rules are evaluated every 5 seconds. */
 const ALERT_DELAY_MS = 15_000
-/** The cluster's badge names the problem without its cause. A second problem would follow after a semicolon. */
-const NO_IPVS_PATTERN = /ip_vs|^My swarm: published ports of shop_web are not responding on [^;]+$/i
+/** The footer only counts the problem. The spec ends by checking its row on Overview. */
+const NO_IPVS_PATTERN = /ip_vs|^1 problem$/i
 const REGISTRY = 'registry.lab:5000'
 
 /** The servers cannot reach Docker Hub, so their registry mirrors it with substitutes for the guide's images. */
@@ -118,6 +118,8 @@ test(
     await expect(screen.region('History')).toBeHidden()
     await screen.goTo('overview')
     await expect(screen.region('Stacks and apps')).toContainText('shop')
-    await expect(screen.main.getByRole('heading', { level: 1 })).not.toContainText(/\d+ problem/)
+    await expect(screen.main.getByRole('heading', { level: 1 })).toHaveText(/^(No problems|1 problem)$/)
+    const problems = screen.main.getByRole('list', { name: 'Current problems' }).getByRole('listitem')
+    await expect(problems.filter({ hasNotText: NO_IPVS_PATTERN })).toHaveCount(0)
   },
 )

@@ -47,8 +47,8 @@ const screenshots: readonly Screenshot[] = [
   {
     name: 'overview',
     path: 'overview',
-    // The headline says "is starting" for a moment after a service has started. Wait for that text to disappear.
-    act: (page) => page.getByRole('heading', { name: 'is starting' }).waitFor({ state: 'hidden' }),
+    // The demo's second problem is a crash loop, which takes a while to develop.
+    act: (page) => page.getByRole('heading', { name: '2 problems' }).waitFor({ timeout: 300_000 }),
     narrow: true,
   },
   { name: 'topology', path: 'topology?sel=service%3Ashop_api', narrow: true },
