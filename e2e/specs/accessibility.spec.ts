@@ -186,7 +186,7 @@ for (const { colorScheme, ...size } of windows) {
       await page.keyboard.press('Escape')
       await expect(screen.dialog).toBeHidden()
     }
-    for (const tab of ['Logs', 'Settings', 'Spec', 'History']) {
+    for (const tab of ['Logs', 'Settings', 'History']) {
       await screen.tab(tab).click()
       await expect(screen.main.getByRole('tabpanel', { name: tab })).not.toBeEmpty()
       await scan(`service, ${tab}`)
