@@ -66,7 +66,7 @@ test('everyday tasks stay within their click limits', { tag: '@core' }, async ({
   })
 
   await task('find an error', 2, async (mouse) => {
-    await mouse.click(main.getByRole('link', { name: /^Logs of / }).first())
+    await mouse.click(main.getByRole('link', { name: /^Logs/ }).first())
     await mouse.click(main.getByRole('group', { name: 'Levels' }).getByRole('button', { name: /^Error/ }))
     await expect(main.getByRole('region', { name: 'Logs' })).toContainText('error')
   })
