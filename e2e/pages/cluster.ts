@@ -87,7 +87,7 @@ export class Screen {
     return this.main.getByRole('tab', { name })
   }
 
-  button(name: string): Locator {
+  button(name: string | RegExp): Locator {
     return this.main.getByRole('button', { name, exact: true })
   }
 

@@ -32,7 +32,7 @@ export class StackScreen {
   /** On the Deploy page, fills in a template with its defaults and opens the plan. Takes two clicks. */
   async planTemplate(template: string, stack: string): Promise<void> {
     const { main, page } = this.#screen
-    await main.getByRole('link', { name: template, exact: true }).click()
+    await main.getByRole('link').getByText(template, { exact: true }).click()
     await expect(main.getByRole('textbox', { name: 'Name', exact: true })).toBeFocused()
     await page.keyboard.type(stack)
     await this.#screen.button(`Create ${stack}`).click()

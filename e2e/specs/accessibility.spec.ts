@@ -151,7 +151,7 @@ for (const { colorScheme, ...size } of windows) {
     await expect(screen.main.getByRole('heading', { name: 'No revisions yet' })).toBeVisible()
     await scan('history of a stack')
     await screen.goTo('deploy')
-    await expect(screen.button('Compose file')).toBeVisible()
+    await expect(screen.button(/^Compose file/)).toBeVisible()
     await scan('deploy')
     await screen.goTo('stacks/shop/edit')
     const code = new StackScreen(screen)

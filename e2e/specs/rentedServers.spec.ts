@@ -73,7 +73,7 @@ test(
     await test.step('deploy a stack', async () => {
       const stack = new StackScreen(screen)
       await screen.goTo('deploy')
-      await screen.button('Compose file').click()
+      await screen.button(/^Compose file/).click()
       await stack.name.fill('shop')
       await stack.write(stackFile)
       await stack.expectValid()

@@ -47,8 +47,8 @@ const screenshots: readonly Screenshot[] = [
   {
     name: 'overview',
     path: 'overview',
-    // The demo's second problem is a crash loop, which takes a while to develop.
-    act: (page) => page.getByRole('heading', { name: '2 problems' }).waitFor({ timeout: 300_000 }),
+    // Wait for the sparklines.
+    act: (page) => page.waitForTimeout(10_000),
     narrow: true,
   },
   { name: 'topology', path: 'topology?sel=service%3Ashop_api', narrow: true },

@@ -75,7 +75,7 @@ test(
       return await cluster.open(route)
     }
     let screen = await launch('automation/alerts')
-    const button = (name: string) => screen.page.getByRole('button', { name, exact: true })
+    const button = (name: string | RegExp) => screen.page.getByRole('button', { name, exact: true })
     const header = () => new ConnectionStatus(screen.page).status
 
     await test.step('install the host from the offer', async () => {
@@ -123,7 +123,7 @@ test(
     await test.step('deploy a volume there', async () => {
       const stack = new StackScreen(screen)
       await screen.goTo('deploy')
-      await button('Compose file').click()
+      await button(/^Compose file/).click()
       await stack.name.fill('shop')
       await stack.write(STACK_FILE)
       await stack.plan()
@@ -193,9 +193,7 @@ test(
         for (const route of ['overview', 'automation', 'backups', 'automation/alerts']) {
           await screen.goTo(route)
           await expect(screen.main).toContainText(/node3 is unreachable/)
-          await expect(screen.main).not.toContainText(
-            /No (problems|backups|automation rules)/,
-          )
+          await expect(screen.main).not.toContainText(/No (problems|backups|automation rules)/)
         }
       }
       await expectWarnings()

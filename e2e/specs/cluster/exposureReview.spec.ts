@@ -28,7 +28,7 @@ test('a security finding is dismissed on the overview, then restored and fixed o
 test('the deployment plan offers to remove a published database port', async ({ demo }) => {
   const stack = new StackScreen(demo)
   await demo.goTo('deploy')
-  await demo.button('Compose file').click()
+  await demo.button(/^Compose file/).click()
   await stack.name.fill('blog')
   await stack.write('services: { db: { image: "postgres:15", ports: ["5432:5432"] } }')
   await stack.plan()

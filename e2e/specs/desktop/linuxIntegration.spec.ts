@@ -97,7 +97,7 @@ test('a draft survives a crash and a quit, and its password is never on disk in 
   }
 
   const first = await start('deploy')
-  await first.screen.button('Compose file').click()
+  await first.screen.button(/^Compose file/).click()
   await first.stack.name.fill('blog')
   await first.stack.write(
     `services: { web: { image: nginx, environment: { A: ${password}, B: "\${DB_PASSWORD}" } } }`,

@@ -115,7 +115,7 @@ test(
       await page.getByRole('textbox', { name: 'Image', exact: true }).press('Control+Enter')
       await expect.poll(async () => (await docker.list('service', 'ls'))[0]?.['Image']).toBe('nginx:1.28')
       await screen.goTo('deploy')
-      await screen.button('Compose file').click()
+      await screen.button(/^Compose file/).click()
     })
 
     await test.step('without a tray, it asks', async () => {

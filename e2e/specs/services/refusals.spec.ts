@@ -21,7 +21,7 @@ test('a harmful change needs a fix or a confirmation', async ({ demo }) => {
   const stack = new StackScreen(demo)
   const dialog = new ActionDialog(demo.page)
   await demo.goTo('deploy')
-  await demo.button('Compose file').click()
+  await demo.button(/^Compose file/).click()
   await stack.name.fill('notes')
   await stack.write(file('1.27'))
   await stack.expectValid()

@@ -49,7 +49,7 @@ test(
     // The setup wizard chose subnets that do not overlap node2's bridge network. A stack file can still
     // request an overlapping subnet, and the service's page must then explain the conflict.
     await page.getByRole('link', { name: 'Deploy your first stack' }).click()
-    await page.getByRole('button', { name: 'Compose file' }).click()
+    await page.getByRole('button', { name: /^Compose file/ }).click()
     await page.getByLabel('Stack name').fill('shop')
     await main.locator('.cm-content').press('ControlOrMeta+a')
     await page.keyboard.insertText(stackFile)

@@ -48,7 +48,7 @@ test('writes, fixes, deploys, updates and rolls back a stack, then removes it wi
   const dialog = new ActionDialog(screen.page)
 
   // Clicking an error jumps to its line.
-  await screen.button('Compose file').click()
+  await screen.button(/^Compose file/).click()
   await stack.name.fill('shop')
   await stack.write(file('1.0', withCache).replace('image:', 'imagee:'))
   await expect(stack.problems.locator('[data-severity=error]').first()).toBeVisible()
@@ -176,7 +176,7 @@ test('the editor suggests names from the swarm and compares the files with the r
   const stack = new StackScreen(screen)
 
   // When the user picks an existing network from the suggestions, the editor also declares it as external.
-  await screen.button('Compose file').click()
+  await screen.button(/^Compose file/).click()
   await stack.name.fill('wiki')
   await stack.write(`${file('1.0').replace('replicas: 2', 'replicas: 1')}    networks:\n      - `)
   await screen.page.keyboard.press('ControlOrMeta+Space')
@@ -228,7 +228,7 @@ test('deploys a stack and its referenced files from a Git branch', async ({ clus
   const screen = await cluster.open('deploy')
   const stack = new StackScreen(screen)
   await screen.main.getByRole('textbox', { name: 'Search or paste' }).fill(repository)
-  await screen.button('Stack file in Git').click()
+  await screen.button(/^Stack file in Git/).click()
   const form = screen.main.getByRole('form', { name: 'Stack file in Git' })
   await form.getByRole('textbox', { name: 'Path in the repository' }).fill('deploy')
   await form.getByRole('button', { name: 'Read repository' }).click()

@@ -38,17 +38,17 @@ test('the Deploy page opens the right form for each kind of input', async ({ dem
   await test.step('a Git URL', async () => {
     const url = `https://ada:${PASSWORD}@127.0.0.1/acme/shop.git`
     await textbox('Search or paste').fill(url)
-    await demo.button('Stack file in Git').click()
+    await demo.button(/^Stack file in Git/).click()
     await expect(textbox('Repository')).toHaveValue(url)
     await expectNoPassword()
-    await demo.button('Source code').click()
+    await demo.button(/^Source code/).click()
     await expect(main).toContainText('The password in this URL would be visible')
     await expectNoPassword()
   })
 
   await test.step('pasting replaces the example file', async () => {
     await demo.goTo('stacks/+new')
-    await demo.button('Compose file').click()
+    await demo.button(/^Compose file/).click()
     await expect(stack.code).toBeFocused()
     await page.keyboard.insertText('services: {}')
     await expect(stack.code).toHaveText('services: {}')

@@ -4,7 +4,7 @@ import { StackScreen } from '../../pages/stackScreen.ts'
 test('the deployment plan points to Traefik mistakes and fixes them', async ({ demo }) => {
   const stack = new StackScreen(demo)
   await demo.goTo('deploy')
-  await demo.button('Compose file').click()
+  await demo.button(/^Compose file/).click()
   await stack.name.fill('blog')
   await stack.write(`services:
   web:

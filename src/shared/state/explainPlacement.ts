@@ -328,7 +328,7 @@ function suggestRemedies(
       title: `Allow ${more} replicas per node`,
       detail: `${full.node.hostname} could then run another replica. If that node fails, ${more} replicas will go down at once.`,
       button: {
-        label: `Allow ${more}…`,
+        label: `Allow ${more} per node…`,
         does: edit({ field: 'maxPerNode', from: needs.maxPerNode, to: more }),
       },
     })

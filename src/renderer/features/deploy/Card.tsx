@@ -30,13 +30,7 @@ export function CardContent({ icon, name, description, note, isDefault }: CardCo
 export function CardButton(props: CardContentProps & ComponentProps<'button'>) {
   const { icon, name, description, isDefault, ...button } = props
   return (
-    <button
-      type="button"
-      aria-label={name}
-      aria-description={description}
-      {...button}
-      className={classes.card}
-    >
+    <button type="button" {...button} className={classes.card}>
       <CardContent
         icon={<span className={classes.tile}>{icon}</span>}
         {...{ name, description, isDefault }}

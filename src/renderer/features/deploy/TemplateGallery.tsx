@@ -73,12 +73,6 @@ export function TemplateGallery({ templates, selected, isFirstDefault }: Templat
               className={classes.card}
               to={address.template(connectionId, templateKey(template))}
               replace
-              aria-label={
-                template.catalogue === ''
-                  ? template.name
-                  : `${template.name} (${getCatalogName(template.catalogue)})`
-              }
-              aria-description={template.sentence}
               aria-current={template === selected}
             >
               <CardContent

@@ -49,8 +49,8 @@ export const NodeMap = memo(function Nodes({ state }: { readonly state: ClusterS
         <QuorumTile quorum={health.quorum} nodes={nodes} />
       )}
       <ul className={classes.nodes} data-count={tiles.length}>
-        {tiles.map(({ node, status, tasks }) => (
-          <NodeTile key={node.id} node={node} tasks={tasks} {...status} />
+        {tiles.map(({ node, status, tasks, hasProblem }) => (
+          <NodeTile key={node.id} node={node} tasks={tasks} {...status} hasProblem={hasProblem} />
         ))}
       </ul>
       {hidden > 0 && (

@@ -15,10 +15,11 @@ import { CardTasks } from './CardTasks.tsx'
 
 interface NodeTileProps extends LabeledStatus {
   readonly node: SwarmNode
+  readonly hasProblem: boolean
   readonly tasks: readonly Task[]
 }
 
-export const NodeTile = memo(function Tile({ node, status, word, tasks }: NodeTileProps) {
+export const NodeTile = memo(function Tile({ node, status, word, tasks, hasProblem }: NodeTileProps) {
   const { hostname, manager } = node
   const connectionId = useConnectionId()
   const hasMetrics = useStacksBlock() === null
@@ -32,7 +33,7 @@ export const NodeTile = memo(function Tile({ node, status, word, tasks }: NodeTi
         <span className={classes.note}>
           {manager === null ? 'Worker' : manager.leader ? 'Leader' : 'Manager'}
         </span>
-        <CardStatus status={status} word={word} />
+        <CardStatus status={status} word={word} hasProblem={hasProblem} />
       </div>
       {tasks.length === 0 ? (
         <span className={classes.note}>{formatNoTasks(node)}</span>

@@ -11,7 +11,9 @@ it('lists six problems with their actions and output, and expands to show the re
   const rows = ['web', 'api', 'db', 'cache', 'mail', 'cron', 'proxy', 'auth'].map((id) => ({
     id,
     severity: 'degraded',
-    problems: [{ ...reason({ action, evidence: `panic in ${id}` }), key: id, mutedUntil: null }],
+    problems: [
+      { ...reason({ action, evidence: `panic in ${id}` }), kind: 'failure', key: id, mutedUntil: null },
+    ],
     affected: [],
     mutedUntil: null,
   }))

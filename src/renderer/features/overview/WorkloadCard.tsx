@@ -7,7 +7,6 @@ import { address } from '../../api/pageUrls.ts'
 import { Logo } from '../../ui/logo/Logo.tsx'
 import { findMainImage } from '../../ui/logo/logos.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import type { LabeledStatus } from '../../ui/status/status.ts'
 import { currentTasks } from '../../ui/status/taskPhases.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { ServicesLoad } from '../metrics/MetricCells.tsx'
@@ -25,9 +24,6 @@ interface WorkloadCardProps {
   readonly state: ClusterSnapshot
   readonly hasProblem: boolean
 }
-
-/** For a problem that the tasks do not show, such as a site that is down. */
-const problemStatus: LabeledStatus = { status: 'warn', word: 'Problem' }
 
 export function WorkloadCard({
   workload: { kind, id, name, services },
@@ -51,7 +47,7 @@ export function WorkloadCard({
             <Link to={page} className={classes.name} title={name}>
               {name}
             </Link>
-            <CardStatus {...(hasProblem && status.status === 'ok' ? problemStatus : status)} />
+            <CardStatus {...status} hasProblem={hasProblem} />
           </div>
           {url === null ? (
             <div className={classes.note}>{text}</div>

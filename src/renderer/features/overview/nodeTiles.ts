@@ -8,6 +8,7 @@ import { nodeStatus, type LabeledStatus } from '../../ui/status/status.ts'
 
 export interface NodeTileData {
   readonly node: SwarmNode
+  readonly hasProblem: boolean
   readonly status: LabeledStatus
   /** Excludes finished tasks. */
   readonly tasks: readonly Task[]
@@ -31,11 +32,16 @@ export function nodeTiles(
   max: number,
   problemIds?: ReadonlySet<string | undefined>,
 ): NodeTiles {
-  const rank = ({ node, status: { status } }: NodeTileData): number =>
-    status === 'bad' ? 0 : problemIds?.has(node.id) ? 1 : status === 'ok' ? 3 : 2
+  const rank = ({ hasProblem, status: { status } }: NodeTileData): number =>
+    status === 'bad' ? 0 : hasProblem ? 1 : status === 'ok' ? 3 : 2
   const all = objects.nodes.map((node): NodeTileData => {
     const tasks = currentTasks(objects.tasksByNode.get(node.id) ?? [])
-    return { node, tasks, status: nodeStatus(node, tasks.length) }
+    return {
+      node,
+      tasks,
+      status: nodeStatus(node, tasks.length),
+      hasProblem: problemIds?.has(node.id) === true,
+    }
   })
   const sorted = [...all].sort(
     (a, b) =>

@@ -1,7 +1,7 @@
 // The bell in the header shows the number of problems, and opens their list.
 import { ActionIcon, Popover } from '@mantine/core'
 import { IconBell } from '@tabler/icons-react'
-import { lazy, Suspense, useState } from 'react'
+import { useState } from 'react'
 import { Link, useLocation } from 'react-router'
 import { formatProblemCount } from '../../../shared/state/problem.ts'
 import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
@@ -11,8 +11,7 @@ import { toListRow } from './listRows.ts'
 import { ProblemCount } from './ProblemCount.tsx'
 import { useProblems } from './useProblems.ts'
 import classes from './Problems.module.css'
-
-const ProblemList = lazy(async () => ({ default: (await import('./ProblemList.tsx')).ProblemList }))
+import { ProblemList } from './ProblemList.tsx'
 
 export function ProblemsBell() {
   const connectionId = useConnectionId()
@@ -51,13 +50,12 @@ export function ProblemsBell() {
           <Link to={address.alerts(connectionId)}>Alert rules and history</Link>
         </div>
         <HostNotice subject="alerts" inset />
-        <Suspense>
-          <ProblemList
-            label="Current problems"
-            rows={rows.map((row) => toListRow(row, connectionId))}
-            onAction={close}
-          />
-        </Suspense>
+
+        <ProblemList
+          label="Current problems"
+          rows={rows.map((row) => toListRow(row, connectionId))}
+          onAction={close}
+        />
       </Popover.Dropdown>
     </Popover>
   )

@@ -129,9 +129,9 @@ function toLine(
   connectionId: string,
 ): ListLine {
   const { kind, text, because, remedy, evidence, action = null, link, host } = problem
-  // The remedy explains the action. Without an action, the linked page has the fix, except for a node.
-  const details =
-    action !== null || link === null || link.kind === 'node' ? [because, remedy] : [because ?? remedy]
+  // A row stays short if its action or its linked page has the fix. A node's page has none.
+  const hasFix = action !== null || (link !== null && link.kind !== 'node')
+  const details = hasFix ? [because ?? remedy] : [because, remedy]
   return {
     id: `${kind} ${link?.id ?? text}`,
     status,
@@ -142,7 +142,7 @@ function toLine(
       ...details.filter((each) => each !== null),
       ...(host === undefined ? [] : [`Reported by ${host}`]),
     ],
-    evidence,
+    evidence: hasFix && kind !== 'failure' && kind !== 'alert' ? null : evidence,
     action: action && { ...action, label: action.label.replace(/…?$/, '…') },
     page: link?.kind === 'node' && action !== null ? null : getProblemPage(connectionId, problem),
   }

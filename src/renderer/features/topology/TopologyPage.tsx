@@ -59,7 +59,7 @@ const facetsOf = (nodes: Topology['nodes']): readonly Facet<LinkedService>[] => 
       label: 'State',
       kind: 'joined',
       of: (each) => (isUnhealthy(each) ? ['problems'] : []),
-      render: () => <StatusLabel status="warn">Problems</StatusLabel>,
+      render: () => <StatusLabel status="warn">Unhealthy</StatusLabel>,
     },
   ]
 }
@@ -315,7 +315,7 @@ function optionsOf({ services, nodes }: Topology, facet: string): readonly Facet
     return toCountedOptions(services.map(({ stack }) => (stack === '' ? noStack : stack)))
   if (facet === 'label') return toCountedOptions(nodes.flatMap(labelsOf))
   const unhealthy = countUnhealthy(services)
-  const label = <StatusLabel status={unhealthy === 0 ? 'ok' : 'warn'}>Problems</StatusLabel>
+  const label = <StatusLabel status={unhealthy === 0 ? 'ok' : 'warn'}>Unhealthy</StatusLabel>
   return [{ value: 'problems', label, count: unhealthy }]
 }
 

@@ -8,7 +8,7 @@ import { address } from '../../../api/pageUrls.ts'
 import { DetailHeader } from '../../../ui/page/DetailHeader.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/notice/ErrorNotice.tsx'
-import { formatBytes } from '../../../ui/format.ts'
+import { formatPlural, formatBytes } from '../../../ui/format.ts'
 import { DriftNotice } from '../DriftNotice.tsx'
 import { SwarmAdaptationPanel } from './SwarmAdaptationPanel.tsx'
 import { CodeEditor, MAX_HIGHLIGHT_CHARS, type JumpTarget } from '../../codeEditor/CodeEditor.tsx'
@@ -177,10 +177,18 @@ export function EditStep(props: EditStepProps) {
       )}
       {starting !== null && starting.notes.length > 0 && !isChanged && (
         <div className={classes.banner} role="status">
-          <span>
-            {starting.unavailable === undefined && 'Generated from the running stack. '}
-            {starting.notes.join(' ')}
-          </span>
+          {starting.unavailable === undefined ? (
+            <details>
+              <summary>
+                Generated from the running stack, with {formatPlural(starting.notes.length, 'note')}
+              </summary>
+              {starting.notes.map((note) => (
+                <p key={note}>{note}</p>
+              ))}
+            </details>
+          ) : (
+            <span>{starting.notes.join(' ')}</span>
+          )}
         </div>
       )}
       {stack !== null && <DriftNotice connectionId={connectionId} stack={stack} />}

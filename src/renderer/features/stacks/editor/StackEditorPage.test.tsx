@@ -60,7 +60,7 @@ describe('a new stack', () => {
     const view = renderEditor('/c/c1/deploy', { 'stacks.plan': () => plan() })
     expect(await screen.findByRole('heading', { name: 'Deploy' })).toBeVisible()
     expect(await accessibilityFindings()).toEqual([])
-    await userEvent.click(screen.getByRole('button', { name: 'Compose file' }))
+    await userEvent.click(screen.getByRole('button', { name: /^Compose file/ }))
     expect(await findEditor()).toHaveTextContent('image: nginx')
     expect(await accessibilityFindings()).toEqual([])
     await userEvent.click(screen.getByRole('button', { name: 'Plan' }))
@@ -134,7 +134,7 @@ describe('a new stack', () => {
     const view = renderEditor('/c/c1/deploy', {
       'stacks.readGit': () => source('services: {a: {image: b}}'),
     })
-    await userEvent.click(await screen.findByLabelText('Git repository'))
+    await userEvent.click(await screen.findByText('Git repository'))
     await userEvent.click(await screen.findByText('Stack file in Git'))
     const form = within(await screen.findByRole('form', { name: 'Stack file in Git' }))
     await userEvent.type(form.getByRole('textbox', { name: 'Repository' }), 'https://x.example/shop.git')
