@@ -42,7 +42,7 @@ test(
     await dialog.getByRole('textbox', { name: 'Name' }).fill('shop_db-again')
     await expect(dialog).toContainText(/shop_db-again.*node1/)
     await dialog.getByRole('button', { name: 'Restore into new volume' }).click()
-    await screen.main.getByRole('link', { name: 'Volumes', exact: true }).click()
+    await screen.page.getByRole('link', { name: 'Storage', exact: true }).click()
     await expect(screen.main.getByRole('row', { name: /shop_db-again/ })).toBeVisible({ timeout: 30_000 })
   },
 )

@@ -143,7 +143,8 @@ test('saving secrets requires a keyring, and uses the same keyring entry as the 
   writeApp,
 }) => {
   const desktop = customApp()
-  const openAlerts = async () => new Screen(await desktop.open(`/c/${cluster.id}/alerts`), cluster.id)
+  const openAlerts = async () =>
+    new Screen(await desktop.open(`/c/${cluster.id}/automation/alerts`), cluster.id)
   const received: string[] = []
   const origin = await serve((request, response) => {
     received.push(request.url ?? '')

@@ -63,7 +63,7 @@ for (const { title, tag, usesSignal } of [
     const preventsSleep = () => app.evaluate(({ powerSaveBlocker }) => powerSaveBlocker.isStarted(0))
     expect(await preventsSleep()).toBe(false)
 
-    await screen.main.getByRole('button', { name: /^Back up (files|uploads)/ }).click()
+    await screen.chooseAction('Back up…', 'uploads')
     await screen.dialog.getByRole('textbox', { name: 'Name' }).fill('disk')
     await screen.dialog.getByRole('textbox', { name: 'Folder' }).fill(folder)
     await screen.dialog.getByRole('button', { name: 'Add destination' }).click()
