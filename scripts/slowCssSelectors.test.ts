@@ -12,6 +12,10 @@ it.each([
     'restyles all rows when one scrolls into view (use :not(:first-child) instead)',
     /(\b(t[rdh]|div|span)|[*)]) [+~] ((t[rdh]|div|span)\b|\*|:is)/,
   ],
+  [
+    'counts the siblings of every element, which also restyles all rows (name a tag or class)',
+    /(^|[\s>])\*?(:[\w-]+\(?)*:(nth-|\w+-of-type)/,
+  ],
   ['adds two pseudo-element styles to every element', /^\s*\*?::(before|after)/m],
 ])('no selector %s', (_, slow) => {
   expect(sheets.length).toBeGreaterThan(0)

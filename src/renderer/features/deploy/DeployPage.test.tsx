@@ -53,7 +53,7 @@ it('can bring back the draft that a pasted image replaced', async () => {
 
 it('offers only stacks to a token that is limited to stacks', () => {
   renderCluster(<DeployPage />, { snapshot: { connection: connection({ stacks: ['shop'] }) } })
-  expect(screen.getByLabelText('Image')).toHaveAccessibleDescription(/token/)
+  expect(screen.getByRole('button', { name: /^Image/ })).toHaveAccessibleDescription(/token/)
   type('https://git.test/acme/shop.git')
   pressEnter()
   expect(screen.getByLabelText('Repository')).toHaveValue('https://git.test/acme/shop.git')

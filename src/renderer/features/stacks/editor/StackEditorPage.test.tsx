@@ -163,6 +163,7 @@ describe('an existing stack', () => {
       }),
     })
     expect(await findEditor()).toHaveTextContent('live')
+    await userEvent.click(screen.getByText(/with 1 note/))
     expect(screen.getByText(/Secrets hold no value/)).toBeVisible()
   })
 
