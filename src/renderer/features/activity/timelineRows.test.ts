@@ -41,7 +41,7 @@ const deploy = {
   outcome: 'converged',
   detail: '',
 } as const
-const rowsFor = (events: readonly SwarmEvent[], entries: readonly (typeof deploy)[] = []) =>
+const rowsFor = (events: readonly SwarmEvent[], entries: Parameters<typeof buildTimeline>[1] = []) =>
   buildTimelineRows(buildTimeline(events, entries, 'all', ''), new Set(['shop'])).map(({ head, details }) => [
     head.kind === 'event' ? `${head.event.actorName} ${head.event.text}` : head.entry.text,
     details.length,
@@ -93,4 +93,11 @@ test('a revision heads the events of its deploy or edit, unless the audit log ha
   expect(rowsFor([revision(1, 'true'), update], [deploy])[0]).toEqual(['shop revision 2', 1])
   expect(rowsFor([update, revision(3, 'true')])).toEqual([['shop revision 2', 1]])
   expect(rowsFor([update, revision(30, 'true')])).toHaveLength(2)
+})
+
+test('an action heads the event that Docker sent just before it was recorded', () => {
+  const scale = { ...deploy, what: 'service.scale', target: 'shop_web', text: 'scaled' }
+  expect(rowsFor([event(-1, 'shop_web')], [scale])).toEqual([['scaled', 1]])
+  expect(rowsFor([event(-1, 'shop_api')], [scale])).toHaveLength(2)
+  expect(rowsFor([event(-1, 'shop_web')], [{ ...scale, outcome: 'refused' }])).toHaveLength(2)
 })

@@ -70,10 +70,14 @@ function belongsToGroup(item: TimelineEntry, group: EntryGroup): boolean {
   if (item.kind === 'deed' || isRevision(item)) {
     const isRecent = Date.parse(item.at) - Date.parse(group[0].at) < SAVE_WINDOW_MS
     if (!isRecent || group.some(({ kind }) => kind === 'deed')) return false
+    if (item.kind !== 'deed') return !group.some(isRevision)
+    // An action is recorded after Docker accepts it, so its event can come first.
+    const { target, outcome } = item.entry
+    const isOwnEvent = (each: TimelineEntry): boolean =>
+      each.kind === 'event' && each.event.type === 'service' && each.event.actorName === target
+    if (outcome !== 'refused' && group.every(isOwnEvent)) return true
     // The audit log has only the actions of this installation.
-    return item.kind === 'deed'
-      ? group.some((each) => each.kind === 'event' && each.event.attributes['imported'] === 'false')
-      : !group.some(isRevision)
+    return group.some((each) => each.kind === 'event' && each.event.attributes['imported'] === 'false')
   }
   const objectEvents = group.flatMap((each) =>
     each.kind === 'event' && each.event.actorId === item.event.actorId ? [each.event] : [],
