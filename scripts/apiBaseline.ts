@@ -1,4 +1,4 @@
-// `npm run api:baseline`: saves the current OpenAPI document as the released one. Run it only for a release.
+// `npm run api:baseline`: adds the current OpenAPI document to the released ones. Run it only for a release.
 import { writeFileSync } from 'node:fs'
 import { gzipSync } from 'node:zlib'
 import manifest from '../package.json' with { type: 'json' }
@@ -6,4 +6,5 @@ import { buildOpenApi } from '../src/main/server/rest/openApi.ts'
 import { routes } from '../src/main/server/rest/routes.ts'
 
 const document = JSON.stringify(buildOpenApi(routes, manifest.version))
-writeFileSync(new URL('../src/testing/data/releasedOpenApi.json.gz', import.meta.url), gzipSync(document))
+const file = new URL(`../src/testing/data/releasedOpenApi/${manifest.version}.json.gz`, import.meta.url)
+writeFileSync(file, gzipSync(document), { flag: 'wx' })

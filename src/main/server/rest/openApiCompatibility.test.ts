@@ -1,6 +1,6 @@
-// Compares the REST API with the last release. If this test fails, restore the API. Only a release replaces
-// the baseline, with `npm run api:baseline`.
-import { readFileSync } from 'node:fs'
+// Compares the REST API with every release. If this test fails, restore the API. Only a release adds a
+// baseline, with `npm run api:baseline`.
+import { readdirSync, readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import { expect, it } from 'vitest'
 import { getPath, type Json, recordOf, withPath } from '../../../shared/util/json.ts'
@@ -8,11 +8,11 @@ import { findApiBreaks } from '../../../testing/server/findApiBreaks.ts'
 import { buildOpenApi } from './openApi.ts'
 import { routes } from './routes.ts'
 
-const baseline = readFileSync(new URL('../../../testing/data/releasedOpenApi.json.gz', import.meta.url))
-const released = recordOf(JSON.parse(gunzipSync(baseline).toString()))
+const baselines = new URL('../../../testing/data/releasedOpenApi/', import.meta.url)
 const current = buildOpenApi(routes, '1.2.3')
 
-it('keeps the released API working', () => {
+it.each(readdirSync(baselines))('keeps the API of %s working', (name) => {
+  const released = recordOf(JSON.parse(gunzipSync(readFileSync(new URL(name, baselines))).toString()))
   expect(findApiBreaks(released, current)).toEqual([])
 })
 
