@@ -5,6 +5,14 @@
 //   --only restore,rule    skips steps of other kinds        --keep-going    continues after a violation
 //   --app FOLDER           tests the build in another checkout
 //   --destination incremental    backs up to S3 with restic instead of to a folder
+//
+// The test starts its own lab, and drives the built browser host through REST. Meanwhile, clients write to a pinned
+// volume, an unpinned volume, a host folder and PostgreSQL. Each step runs one action from e2e/chaos/actions, and about
+// half of the steps inject a failure. e2e/chaos/invariants.ts lists what must hold afterward.
+// Shares, SSH destinations and full backups on S3 are not covered.
+//
+// Each run prints the command that replays it. The steps repeat exactly, but their timing does not. A failed run saves
+// Swarmdeck's log in test-results. Up to eight runs can share a machine.
 import { randomInt } from 'node:crypto'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'

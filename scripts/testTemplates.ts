@@ -2,6 +2,10 @@
 // That swarm runs a separate Docker Engine, so a Docker installation on this computer is not used.
 //   npm run test:templates -- ntfy ghost       only these templates
 //   npm run test:templates -- --image IMAGE    replaces every image with IMAGE, to test this script itself
+//
+// While the test runs, IP forwarding and one NAT rule connect the lab to the internet. A template passes if its tasks
+// stay healthy and every address in its first-visit note responds. The lab's kernel may lack IPVS, so the test uses DNS
+// round robin and host ports. It does not cover the routing mesh, domains, certificates or logging in.
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'

@@ -8,16 +8,27 @@ import type { Write } from './writer.ts'
 
 export interface Violation {
   readonly invariant:
+    // The service still has every acknowledged write, unless a backup was restored.
     | 'writes-survive'
+    // No content of a host folder is deleted on any node. A restore or move may only set it aside.
     | 'old-data-survives'
+    // A new backup restores every write from before it started. Older backups still match their checksums.
     | 'backup-restores'
+    // A backup disappears only when its own rule has made enough newer ones.
     | 'backups-survive'
+    // Every service accepts writes again within `RECOVERY_TIMEOUT_MS`.
     | 'services-run'
+    // A service that Swarmdeck stopped runs within `RESTART_TIMEOUT_MS` of a failure, unless its node was killed.
     | 'stops-are-short'
+    // A successful action did what it was asked to do.
     | 'success-is-true'
+    // Without a failure, an action succeeds or is refused with status 409. With a failure, it still finishes.
     | 'actions-complete'
+    // An image rule deploys only a newly pushed image, and only once. It restarts no running or unchanged job.
     | 'rules-do-no-harm'
+    // Without a failure, a move's data goes from the old node's sshd straight to the new node.
     | 'moves-are-direct'
+    // No transfer key, login, temporary folder or restic container outlives its limit in leftovers.ts.
     | 'nothing-left-behind'
   readonly detail: string
 }

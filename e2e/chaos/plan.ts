@@ -21,7 +21,8 @@ import type { Action, ScheduledFailure, Step } from './step.ts'
 
 /**
  * To add a kind of action, write a file in actions/ and list it here. `weight` sets how often the action
- * occurs, relative to the other actions.
+ * occurs, relative to the other actions. A new kind changes the steps of every seed, so turn each finding into a
+ * regular test.
  */
 const actionKinds: ReadonlyArray<{ kind: string; weight: number; create: (random: Random) => Action }> = [
   { kind: 'backup', weight: 2, create: backup },

@@ -162,7 +162,8 @@ export function followUnchanged(
   const { state } = service.update
   if (runsToCompletion(service) || (isUnattended && !isUpdateInProgress(state)))
     return { kind: 'nothing', detail }
-  // A rollback that has already started leads to the requested spec, so it is not a failure.
+  // The service already has the requested spec. If Docker is rolling back to that spec, wait for the rollback
+  // instead of reporting it as a failed update.
   return {
     kind: 'serviceConverges',
     serviceId: service.id,

@@ -224,7 +224,10 @@ const getDataKey = (instance: VolumeInstance): string => {
   return (isShared ? getVolumeLocation(instance) : null) ?? instance.node.id
 }
 
-/** Services that are not stopped for the copy get a rolling update. */
+/**
+ * Describes the migration to the preflight. Every service restarts: those in `stops` are stopped during the copy,
+ * and the others get a rolling update.
+ */
 export async function proposeMigration(
   { services, stops }: MigrationPlan,
   context: ActionContext,

@@ -10,7 +10,7 @@ export interface ObjectPage<Target = string> extends PageControl {
   readonly to: (connectionId: string, target: Target) => string
   /** Omitted on a read-only connection. */
   readonly isChange?: true
-  /** The shortcut that does the same on the object's page. */
+  /** The keyboard shortcut for this command. It works only while the object's page is open. */
   readonly key?: string
   /** The button is an item of the page's More actions menu. */
   readonly isInMenu?: true

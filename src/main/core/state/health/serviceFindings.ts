@@ -114,7 +114,7 @@ function checkService(service: Service): Finding[] {
     text: string,
     because = common.because,
   ) => [finding({ ...common, severity, kind, text, because })]
-  // `text` already names a crash loop or a pause, so `because` omits that prefix.
+  // Remove a prefix such as "Crash looping: " from the cause, because the finding's text already says that.
   const cause = common.because?.replace(/^(?:Crash looping|The \w+ is paused)(?:: |$)/, '') || null
   if (health === 'crashLooping') return report('critical', 'crashLooping', `${name} is crash looping`, cause)
   if (serviceSeverity(service) === 'critical')
