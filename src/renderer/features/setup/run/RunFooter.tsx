@@ -177,8 +177,8 @@ function undoConsequences(
       : []),
     {
       tone: 'ok',
-      text: 'Software will stay installed, and ports will stay open.',
-      detail: 'Docker, its packages and the added firewall rules will not be removed.',
+      text: 'Docker will stay installed.',
+      detail: 'Any firewall rules that Swarmdeck added for the swarm ports will be removed.',
     },
   ]
 }
