@@ -70,14 +70,14 @@ export const ruleProblem = z.object({
   code: z
     .enum([
       'clusterUnreachable',
-      'previousRun',
-      'jobStalled',
-      'serviceMissing',
-      'serviceUnsettled',
+      'previousRun', // The previous run, or the rule's job, is still running.
+      'jobStalled', // No task of the job can start.
+      'serviceMissing', // A load rule's service was removed. Other rules fail their next run instead.
+      'serviceUnsettled', // Not all tasks of a load rule's service are running.
       'alertRuleMissing',
       'noCapacity',
-      'staleData',
-      'repository',
+      'staleData', // A load rule has no current metrics.
+      'repository', // The Git repository cannot be read.
       'tokenRevoked',
       'tokenExpired',
       'internal',
