@@ -349,6 +349,8 @@ describe.skipIf(!canStartLab)('swarm actions, on the lab', () => {
   })
 
   it('lets a worker leave, but not a manager that the quorum needs', async () => {
+    // The previous test restarted node2, and the connection may still be waiting for its next attempt.
+    await eventually(async () => void (await preview('node2', { kind: 'swarm.leave' })))
     await expectConverged('node2', { kind: 'swarm.leave' })
     expect(await localState('node2')).toBe('inactive')
     await expect(health('node2')).rejects.toMatchObject({ code: 'swarm.none' })
