@@ -26,6 +26,7 @@ const partsByPrefix: ReadonlyArray<readonly [prefix: string, part: string]> = [
   ['operations/', 'nodes'],
   ['images/', 'stacks'],
   ['tasks/', 'services'],
+  ['files/', 'storage'],
   ['compose/', 'stacks'],
 ]
 

@@ -24,10 +24,28 @@ export function filesOf(task: DemoTask, name: string): DemoFiles {
   return files
 }
 
+const filesByCluster = new WeakMap<object, Map<string, DemoFiles>>()
+
+/** Every volume and host folder starts with the files of a small app. */
+export function filesOfVolume(cluster: object, name: string, mountPath: string): DemoFiles {
+  const volumes = filesByCluster.get(cluster) ?? new Map<string, DemoFiles>()
+  filesByCluster.set(cluster, volumes)
+  const cached = volumes.get(name)
+  if (cached !== undefined) return cached
+  const files = new DemoFiles(
+    { id: name, containerId: null, createdMs: Date.now() - 3600_000, addressTail: 0 },
+    name,
+  )
+  files.move('/app', mountPath)
+  files.move('/usr/bin/node', `${mountPath}/data.bin`)
+  volumes.set(name, files)
+  return files
+}
+
 export class DemoFiles {
   readonly #all = new Map<string, DemoFile>()
 
-  constructor(task: DemoTask, name: string) {
+  constructor(task: Pick<DemoTask, 'id' | 'containerId' | 'createdMs' | 'addressTail'>, name: string) {
     const imageBuiltMs = task.createdMs - 9 * 86_400_000
     const add = (path: string, overrides: Partial<DemoFile>): void => {
       const isAppFile = path.startsWith('/app')
@@ -95,6 +113,15 @@ export class DemoFiles {
 
   put(path: string, file: DemoFile): void {
     this.#all.set(path, file)
+  }
+
+  /** Moves a file or a folder with its contents. Deletes it if `to` is null. */
+  move(from: string, to: string | null): void {
+    for (const path of [from, ...this.listRecursive(from)]) {
+      const file = this.#all.get(path)
+      this.#all.delete(path)
+      if (file !== undefined && to !== null) this.#all.set(to + path.slice(from.length), file)
+    }
   }
 
   /** Normalizes the path and follows symbolic links. */

@@ -52,6 +52,7 @@ import { createSiteChecksFeature } from './features/siteChecks/index.ts'
 import { createStacksFeature } from './features/stacks/index.ts'
 import { createStandaloneFeature } from './features/composeProjects/index.ts'
 import { createMoveFeature, createStorageFeature } from './features/storage/index.ts'
+import { createFilesFeature } from './features/files/index.ts'
 import { createTasksFeature } from './features/tasks/index.ts'
 import { createTerminalsFeature } from './features/terminals/index.ts'
 import { waitAtMost } from '../shared/util/withTimeout.ts'
@@ -320,6 +321,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
       copyAppImage: copyImage,
     }),
     createTasksFeature(core),
+    createFilesFeature(core, registries.logins),
     createSecretsFeature(core),
     createNetworksFeature(core),
     createLogsFeature(core),

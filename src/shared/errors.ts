@@ -135,6 +135,7 @@ export const hints = {
   'data.atRisk':
     'To keep the data, leave the service on the same node and volume. To continue without the data, confirm the data loss (acceptDataLoss: true).',
   'data.leftBehind': 'Add a constraint that moves the service back to the node that stores its data.',
+  'file.changed': 'Copy your changes, then open the file again.',
   'object.inUse':
     'First remove the secret or config from the services that use it. To change its value, rotate it instead.',
   'object.name': 'This name is already in use. Choose a different one.',

@@ -1,6 +1,7 @@
 // Container routes for processes, files and lifecycle.
+import type { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
-import { extract, pack } from 'tar-stream'
+import { extract, pack, type Pack } from 'tar-stream'
 import { filesOf, type DemoFiles } from '../containerFiles.ts'
 import type { DemoTask } from '../swarmObjectSchemas.ts'
 import { DockerApiError } from '../dockerApiError.ts'
@@ -109,19 +110,25 @@ async function sendArchive(call: RouteContext): Promise<'streamed'> {
     response.end()
     return 'streamed'
   }
+  for await (const chunk of packFiles(files, path)) response.write(chunk)
+  response.end()
+  return 'streamed'
+}
+
+export function packFiles(files: DemoFiles, path: string): Pack {
   const archive = pack()
-  const base = path === '/' ? '' : path.slice(0, path.length - name.length)
+  const base = path === '/' ? '' : path.slice(0, path.lastIndexOf('/') + 1)
   for (const each of [path, ...files.listRecursive(path)]) {
-    const { kind, mode, uid, gid, modifiedMs, content, target } = files.get(each) ?? file
+    const file = files.get(each)
+    if (file === undefined) continue
+    const { kind, mode, uid, gid, modifiedMs, content, target } = file
     const header = { name: each.slice(base.length) || '/', mode, uid, gid, mtime: new Date(modifiedMs) }
     if (kind === 'folder') archive.entry({ ...header, type: 'directory' })
     else if (kind === 'link') archive.entry({ ...header, type: 'symlink', linkname: target })
     else archive.entry(header, content)
   }
   archive.finalize()
-  for await (const chunk of archive) response.write(chunk)
-  response.end()
-  return 'streamed'
+  return archive
 }
 
 async function receiveArchive(call: RouteContext): Promise<RouteResponse> {
@@ -132,11 +139,16 @@ async function receiveArchive(call: RouteContext): Promise<RouteResponse> {
   const files = getContainerFiles(call)
   const folder = files.resolve(call.query.get('path') ?? '/')
   if (files.list(folder) === null) throw new DockerApiError(404, `Could not find the file ${folder}`)
+  await extractFiles(files, folder, call.request)
+  return {}
+}
+
+export async function extractFiles(files: DemoFiles, folder: string, archive: Readable): Promise<void> {
   const tar = extract()
-  call.request.on('error', () => tar.destroy())
-  call.request.pipe(tar)
+  archive.on('error', () => tar.destroy())
+  archive.pipe(tar)
   for await (const entry of tar) {
-    const { name, mode, uid, gid, mtime } = entry.header
+    const { name, mode, uid, gid, mtime, type } = entry.header
     const common = { uid, gid, modifiedMs: mtime.getTime(), target: '' }
     const path = files.resolve(`${folder}/${name}`)
     for (
@@ -148,9 +160,13 @@ async function receiveArchive(call: RouteContext): Promise<RouteResponse> {
       if (files.get(parent) === undefined)
         files.put(parent, { ...common, kind: 'folder', mode: 0o755, content: Buffer.alloc(0) })
     }
-    files.put(path, { ...common, kind: 'file', mode, content: await buffer(entry) })
+    files.put(path, {
+      ...common,
+      kind: type === 'directory' ? 'folder' : 'file',
+      mode,
+      content: await buffer(entry),
+    })
   }
-  return {}
 }
 
 function exitContainer(call: RouteContext, code: number): RouteResponse {

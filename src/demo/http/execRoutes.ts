@@ -16,16 +16,21 @@ import type { RouteContext, Route } from './router.ts'
 import {
   databaseOutput,
   getDebuggedContainer,
+  getHelperVolume,
   isHelperContainer,
   moveOutput,
   removeHelperContainer,
 } from './helperContainers.ts'
+import { filesOf, filesOfVolume } from '../containerFiles.ts'
+import { isFileScript, runFileScript } from './fileScripts.ts'
 
 interface Exec {
   readonly id: string
   readonly pid: number
   /** Null for a standalone container. */
   readonly task: DemoTask | null
+  /** The volume or host path that a helper container mounts. */
+  readonly volume: string
   readonly command: readonly string[]
   readonly user: string
   readonly tty: boolean
@@ -90,6 +95,7 @@ export const execRoutes: readonly Route[] = [
         id,
         pid,
         task: task ?? null,
+        volume: getHelperVolume(reference),
         command: Cmd,
         user: User || 'root',
         tty: Tty,
@@ -102,14 +108,19 @@ export const execRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/exec/*/start',
-    handle: (call) => {
+    handle: async (call) => {
       const exec = find(call.simulation.cluster, call.params[0] ?? '')
       if (exec.mark !== undefined && exec.task !== null) return startCommand(call, exec, exec.task)
+      if (isFileScript(exec.command)) {
+        const frames = await execFileScript(call.simulation.cluster, exec, Buffer.alloc(0))
+        call.response.writeHead(200, { 'Content-Type': 'application/vnd.docker.raw-stream' }).end(frames)
+        return 'streamed'
+      }
       const secret = readSecret(exec)
       const output =
         secret ?? databaseOutput(exec.command.join(' ')) ?? Buffer.from(runHelperScript(call, exec))
       call.response.writeHead(200, { 'Content-Type': 'application/vnd.docker.raw-stream' })
-      call.response.end(toStdoutFrame(output))
+      call.response.end(toFrame(output))
       // Any other command exits with 127 (command not found).
       exec.exitCode = secret !== null || exec.command[0] === 'sh' ? 0 : 127
       return 'streamed'
@@ -134,6 +145,21 @@ export const execRoutes: readonly Route[] = [
   },
 ]
 
+async function execFileScript(cluster: Cluster, exec: Exec, input: Buffer): Promise<Buffer> {
+  const { task, volume, command } = exec
+  if (task !== null && !hasShell(task)) {
+    exec.exitCode = 127
+    return toFrame(Buffer.from(programNotFound('sh')))
+  }
+  const files =
+    task === null
+      ? filesOfVolume(cluster, volume, command[4] ?? '')
+      : filesOf(task, cluster.services.get(task.serviceId)?.Spec.Name ?? task.serviceId)
+  const { code = 0, stdout = '', stderr = '' } = await runFileScript(files, command, input)
+  exec.exitCode = code
+  return Buffer.concat([toFrame(Buffer.from(stdout)), toFrame(Buffer.from(stderr), 'stderr')])
+}
+
 /** Simulates `cat` on a mounted secret. The output is a placeholder that is derived from the secret's name. */
 function readSecret({ task, command: [program, path] }: Exec): Buffer | null {
   if (program !== 'cat' || task === null || !hasShell(task)) return null
@@ -149,7 +175,7 @@ function startCommand(
   task: DemoTask,
 ): 'streamed' {
   const { command, user, workdir } = exec
-  const print = (text: string): void => void response.write(toStdoutFrame(Buffer.from(text)))
+  const print = (text: string): void => void response.write(toFrame(Buffer.from(text)))
   const onEnd = (code: number): void => {
     exec.running = false
     exec.exitCode = code
@@ -169,9 +195,9 @@ function startCommand(
   return 'streamed'
 }
 
-function toStdoutFrame(output: Buffer): Buffer {
+function toFrame(output: Buffer, stream: 'stdout' | 'stderr' = 'stdout'): Buffer {
   if (output.length === 0) return output
-  const head = Buffer.from([1, 0, 0, 0, 0, 0, 0, 0])
+  const head = Buffer.from([stream === 'stdout' ? 1 : 2, 0, 0, 0, 0, 0, 0, 0])
   head.writeUInt32BE(output.length, 4)
   return Buffer.concat([head, output])
 }
@@ -213,14 +239,14 @@ function consumeInput(exec: Exec, socket: Duplex): void {
   socket.resume()
   socket.once('end', () => {
     exec.exitCode = 0
-    socket.end(toStdoutFrame(databaseOutput(exec.command.join(' ')) ?? moveOutput(exec.command)))
+    socket.end(toFrame(databaseOutput(exec.command.join(' ')) ?? moveOutput(exec.command)))
   })
 }
 
 /** A debug container reports the task's user, and is removed when its input ends. */
 function holdDebugContainer(id: string, socket: Duplex): void {
   socket.write(UPGRADE_RESPONSE)
-  socket.write(toStdoutFrame(Buffer.from('user 0:0\n')))
+  socket.write(toFrame(Buffer.from('user 0:0\n')))
   socket.resume().once('end', () => socket.end())
   socket.once('close', () => removeHelperContainer(id))
 }
@@ -248,6 +274,19 @@ export function startTerminal(
   if (attached !== undefined) return holdDebugContainer(attached, socket)
   const id = /\/exec\/([^/]+)\/start$/.exec(request.url ?? '')?.[1] ?? ''
   const exec = execsOf(cluster).get(id)
+  if (exec !== undefined && isFileScript(exec.command)) {
+    const chunks = [head]
+    socket.write(UPGRADE_RESPONSE)
+    socket.on('data', (chunk: Buffer) => chunks.push(chunk))
+    socket.once('end', () => {
+      const input = Buffer.concat(chunks).subarray(Number(request.headers['content-length'] ?? 0))
+      execFileScript(cluster, exec, input).then(
+        (frames) => socket.end(frames),
+        () => socket.destroy(),
+      )
+    })
+    return
+  }
   if (exec !== undefined && !exec.tty) return consumeInput(exec, socket)
   if (exec === undefined || exec.task === null) {
     const message = JSON.stringify({ message: 'page not found' })

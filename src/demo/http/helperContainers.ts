@@ -36,12 +36,16 @@ export function createHelperContainer({
 }: z.infer<typeof helperContainerBodySchema>): string {
   const id = randomBytes(32).toString('hex')
   const sharesWith = HostConfig?.PidMode?.split(':')[1]
-  const isJob = sharesWith === undefined && [...(Entrypoint ?? []), ...(Cmd ?? [])][0] === 'sh'
+  const isJob =
+    sharesWith === undefined &&
+    Entrypoint?.[3] !== 'swarmdeck-files' &&
+    [...(Entrypoint ?? []), ...(Cmd ?? [])][0] === 'sh'
   containers.set(id, { volume: HostConfig?.Mounts?.[0]?.Source ?? '', isJob, sharesWith, state: 'created' })
   return id
 }
 
 export const isHelperContainer = (id: string): boolean => containers.has(id)
+export const getHelperVolume = (id: string): string => containers.get(id)?.volume ?? ''
 export const getDebuggedContainer = (id: string): string | undefined => containers.get(id)?.sharesWith
 export const removeHelperContainer = (id: string): boolean => containers.delete(id)
 

@@ -46,8 +46,9 @@ it('gives each method these rules', () => {
     admin:
       nodeUpdates.check stacks.readFolder templates.addCatalogue templates.refreshCatalogue
       templates.removeCatalogue sites.configure alerts.addChannel alerts.changeChannel
-      alerts.removeChannel alerts.setQuietHours swarm.joinToken swarm.unlockKey swarm.keepUnlockKey
-      swarm.readBackup swarm.removeBackup people.add people.revoke
+      alerts.removeChannel alerts.setQuietHours alerts.findTelegramChats swarm.joinToken
+      swarm.unlockKey swarm.keepUnlockKey swarm.readBackup swarm.removeBackup people.add
+      people.revoke
     operator, all of the clusters:
       registries.logIn backups.files backups.download
     operator, any stack:
@@ -63,16 +64,18 @@ it('gives each method these rules', () => {
       connections.test connections.disconnect connections.provideSecret connections.answer
       builds.hold standalone.hold
     operator, none of the clusters, any stack:
-      connections.connectAll tasks.uploadPiece tasks.uploadEnd tasks.uploadCancel
+      connections.connectAll files.uploadPiece files.uploadEnd files.uploadCancel
     operator, none of the clusters, depends on the input, any stack:
       stacks.readGit
     operator, none of the clusters, depends on the input:
       apps.refs apps.look
     operator, none of the clusters:
       builds.forget apps.plan
+    operator, own stacks, like a change:
+      files.list files.read files.warning files.save files.createFolder files.rename files.remove
+      files.download files.upload
     operator, own stacks:
-      tasks.files tasks.download tasks.upload templates.files drafts.get drafts.save drafts.remove
-      forwards.open
+      templates.files drafts.get drafts.save drafts.remove forwards.open
     operator:
       exposure.check exposure.dismiss exposure.restore nodes.testNetwork nodes.setNetworkInterval
       nodes.testLink nodes.answerLink apps.lookUp apps.saveLogin apps.forgetLogin webhooks.secret

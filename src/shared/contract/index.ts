@@ -14,6 +14,7 @@ import { configsContract } from './configs.ts'
 import { connectionsContract } from './connections.ts'
 import { draftsContract } from './drafts.ts'
 import { exposureContract } from './exposure.ts'
+import { filesContract } from './files.ts'
 import { forwardsContract } from './forwards.ts'
 import type { Contract, InputOf, Method, OutputOf, ParsedInputOf } from './defineMethod.ts'
 import { imagesContract } from './images.ts'
@@ -48,6 +49,7 @@ export const contract = {
   nodeUpdates: nodeUpdatesContract,
   services: servicesContract,
   tasks: tasksContract,
+  files: filesContract,
   stacks: stacksContract,
   templates: templatesContract,
   drafts: draftsContract,

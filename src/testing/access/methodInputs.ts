@@ -63,9 +63,10 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
     channels: [],
     remindHours: 0,
   }
-  const upload = { ...target, folder: '/tmp', files: [{ name: 'a', bytes: 1 }], replace: true }
+  const inTask = { connectionId, location: { kind: 'task', task: target.task } } as const
+  const upload = { ...inTask, folder: '/tmp', files: [{ name: 'a', bytes: 1 }], replace: true }
   const startUpload = () =>
-    client.tasks.upload(upload).then(
+    client.files.upload(upload).then(
       ({ id }) => ({ id: id ?? 'none' }),
       () => ({ id: 'none' }),
     )
@@ -143,13 +144,21 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
       inspect: [target, { ...target, of: 'container' }],
       addresses: [target],
       processes: [target],
-      files: [{ ...target, path: '/' }],
-      download: [{ ...target, path: '/etc/hostname' }],
+    },
+    files: {
+      list: [{ ...inTask, path: '/' }],
+      read: [{ ...inTask, path: '/etc/hostname' }],
+      warning: [{ ...inTask, path: '/' }],
+      save: [{ ...inTask, path: '/etc/hostname', text: '', version: '' }],
+      createFolder: [{ ...inTask, folder: '/tmp', name: 'new' }],
+      rename: [{ ...inTask, path: '/tmp/new', name: 'old' }],
+      remove: [{ ...inTask, path: '/tmp/old' }],
+      download: [{ ...inTask, path: '/etc/hostname' }],
       upload: [upload],
       uploadPiece: async () => [{ ...(await startUpload()), base64: 'YQ==' }],
       uploadEnd: async () => {
         const { id } = await startUpload()
-        await client.tasks.uploadPiece({ id, base64: 'YQ==' }).catch(() => {})
+        await client.files.uploadPiece({ id, base64: 'YQ==' }).catch(() => {})
         return [{ id }]
       },
       uploadCancel: async () => [await startUpload()],
@@ -317,6 +326,7 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
       removeRule: [alertRule],
       addChannel: 'adminOnly',
       changeChannel: 'adminOnly',
+      findTelegramChats: 'adminOnly',
       removeChannel: 'adminOnly',
       setQuietHours: 'adminOnly',
       testChannel: async () => (await admin.alerts.rules(undefined)).channels,

@@ -4,7 +4,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { inspectImage } from '../../core/docker/api/images.ts'
 import { deleteContainer, createContainerWithoutPull } from '../../core/docker/api/containers.ts'
 import { orNull } from '../../core/docker/notFound.ts'
-import { statPath } from '../tasks/index.ts'
+import { statPath } from '../../core/containers/statPath.ts'
 
 export interface ImageCapabilities {
   readonly hasShell: boolean

@@ -58,9 +58,9 @@ export {
   resolveHostTarget,
   type PathToKeep,
 } from './replaceData/replaceHostPath.ts'
-export { assertNotCopying, assertNotRestoring, RestoreLock } from './replaceData/restoreLock.ts'
+export { assertNotCopying, assertNotRestoring, LOCK_SCRIPT, RestoreLock } from './replaceData/restoreLock.ts'
 export { findOverlapping, hostMounts, listBoundVolumes, readDataMounts, usesPath } from './hostMounts.ts'
-export { resolveVolumeOptions } from './resolveVolumeOptions.ts'
+export { findMountOptions, resolveVolumeOptions } from './resolveVolumeOptions.ts'
 export { movedSpec, moveServiceStep, type PrepareFileSave, type VolumeMove } from './switchVolume.ts'
 export {
   checkPin,
@@ -78,7 +78,7 @@ export { createPinStore, type PinStore } from './serviceLocationStore.ts'
 export { readVolumes, type ReadVolumesDeps } from './readVolumes.ts'
 export { describeLeftoverVolume } from './leftoverVolume.ts'
 export { assertNotMounted } from './removeVolumes.ts'
-export { groupByVolume, volumeMounts, type ServiceMounts } from './serviceMounts.ts'
+export { groupByVolume, parseMounts, volumeMounts, type ServiceMounts } from './serviceMounts.ts'
 export { getVolumeLocation, compareLocations, type DriverConfig } from './volumeLocation.ts'
 export type { ShareProfiles } from './shareProfiles.ts'
 export {

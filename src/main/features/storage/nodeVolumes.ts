@@ -10,6 +10,7 @@ import { list, parseRecord, text, numberOrZero } from '../../core/docker/fieldSc
 import { listVolumes } from '../../core/docker/api/volumes.ts'
 import { listContainers } from '../../core/docker/api/containers.ts'
 import { passwordFingerprint } from './passwordFingerprint.ts'
+import { FILE_HELPER_LABEL, isPassiveFileHelper } from '../../core/containers/fileHelpers.ts'
 
 const stringMap = z
   .record(z.string(), z.string())
@@ -81,7 +82,8 @@ export async function listNodeContainers(
   includeSizes = false,
 ): Promise<EngineContainer[]> {
   const response = await listContainers(engine, signal, { all: true, size: includeSizes })
-  return response.map((each) => {
+  return response.flatMap((each) => {
+    if (isPassiveFileHelper(each)) return []
     const container = parseRecord(containerRecord, each, 'a container')
     const { Id, Names, State, Labels, Mounts, Ports, NetworkSettings } = container
     const anonymous = Mounts.filter(({ Name }) => /^[0-9a-f]{64}$/.test(Name))
@@ -148,7 +150,9 @@ const isShare = ({ Driver, Options }: z.infer<typeof volumeRecord>): boolean =>
   ['nfs', 'cifs'].includes(volumeKind(Driver, Options))
 
 const parseVolumes = (response: readonly unknown[]): Array<z.infer<typeof volumeRecord>> =>
-  response.map((each) => parseRecord(volumeRecord, each, 'a volume'))
+  response
+    .map((each) => parseRecord(volumeRecord, each, 'a volume'))
+    .filter(({ Labels }) => !(FILE_HELPER_LABEL in Labels))
 
 function usersByVolume(containers: readonly EngineContainer[]): ReadonlyMap<string, NodeVolume['users']> {
   const users = new Map<string, Array<NodeVolume['users'][number]>>()

@@ -1,11 +1,12 @@
 // Tests NFS volumes on a real kernel. It covers sharing a volume among nodes, migrating to a share and a
 // failed mount.
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { share as shareSchema } from '../../../shared/model/data/networkShare.ts'
 import { shareOptions } from '../../../shared/storage/shareOptions.ts'
 import { formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import {
+  addExport,
   dockerIn,
   hasVm,
   image,
@@ -15,6 +16,8 @@ import {
   cleanVm,
   vmApp,
 } from '../../../testing/lab/vmLab.ts'
+import { filesAt } from '../../../testing/storage/filesAt.ts'
+import { HELPER_IMAGE } from '../../core/images/helperImage.ts'
 
 const validShare = { kind: 'nfs', server: nfsServer, path: '/', version: '4.2' } as const
 const lines = (text: string): string[] => text.split('\n').filter(Boolean)
@@ -72,6 +75,22 @@ describe.skipIf(!hasVm)('storage, on the virtual machine', { timeout: 1_200_000 
       differs: [],
       drifted: [],
     })
+  })
+
+  it('changes private files on a root_squash share that only a spec defines', async () => {
+    const path = addExport('private', 'root_squash')
+    inVm('sh', '-ec', `cd ${path}; mkdir -m 700 own; echo old >own/a; chown -R 12:34 own`)
+    dockerIn(1, 'tag', image, HELPER_IMAGE)
+    onTestFinished(() => void dockerIn(1, 'rmi', HELPER_IMAGE))
+    const mount = `source=private,target=/www,volume-opt=type=nfs,volume-opt=device=:${path},"volume-opt=o=addr=${nfsServer},nfsvers=3,nolock"`
+    dockerIn(1, 'service', 'create', '-d', '--replicas=0', '--mount', mount, image)
+    const node = dockerIn(1, 'info', '-f', '{{.Swarm.NodeID}}')
+    const volume = filesAt(lab, { kind: 'volume', volume: 'private', node })
+    await volume.edit('/own/a', 'new\n')
+    await volume.upload('/own', 'b', Buffer.from('b'))
+    expect(String(await volume.download('/own/b'))).toBe('b')
+    await eventually(() => expect(dockerIn(1, 'volume', 'ls', '-q')).toBe(''), VM_TIMEOUT_MS)
+    expect(inVm('sh', '-ec', `cd ${path}/own; cat a; stat -c %u:%g a b`)).toBe('new\n12:34\n12:34')
   })
 
   it('migrates a local volume with its data to the share', async () => {

@@ -18,6 +18,7 @@ import { cleanPath, isHostPath } from '../../../shared/storage/hostPaths.ts'
 import { TASK_ID_LABEL } from '../../../shared/util/dockerLabels.ts'
 import { isScratch } from './replaceData/scratchContainers.ts'
 import { listBoundVolumes, usesPath } from './hostMounts.ts'
+import { isPassiveFileHelper, removePassiveFileHelpers } from '../../core/containers/fileHelpers.ts'
 
 /** Returns the engine of a manager. */
 export type GetManager = (signal: AbortSignal) => Promise<Engine>
@@ -177,6 +178,7 @@ export async function listVolumeContainers(
   })
   const boundVolumes = isHostPath(volume) ? await listBoundVolumes(engine, signal) : null
   const containers = response.flatMap((raw) => {
+    if (isPassiveFileHelper(raw)) return []
     const record = parseRecord(container, raw, subject)
     if (boundVolumes === null) return { ...record, access: {} }
     const mounts = record.Mounts.filter(({ Type, Name, Source, RW }) => {
@@ -238,6 +240,7 @@ export async function removeVolume(
   if (blockingContainers.length > 0) throw inUseError(name, blockingContainers)
   for (const { id } of removable)
     await orNull(deleteContainer(engine, id, signal, { about: 'a stopped container' }))
+  await removePassiveFileHelpers(engine, { volume: [name] }, signal)
   return (await orNull(removeDockerVolume(engine, name, signal))) !== null
 }
 

@@ -1,17 +1,16 @@
-// Inspects and replaces tasks, and provides access to the files in their containers.
+// Inspects and replaces tasks.
 import type { Core } from '../../core/core.ts'
-import { Uploads } from './files/uploads.ts'
 import { tasksHandlers } from './handlers.ts'
 import { taskActions } from './actions.ts'
 
-export { statPath } from './files/archive.ts'
-export { readContainerExit, readRawTask } from './taskContainer.ts'
+export {
+  explainMissingContainer,
+  findTaskContainer,
+  readContainerExit,
+  readRawTask,
+  type TaskContainer,
+} from './taskContainer.ts'
 
-export function createTasksFeature({ store, clusters, nodeConnections, work }: Core) {
-  const uploads = new Uploads()
-  work.signal.addEventListener('abort', () => uploads.close())
-  return {
-    handlers: { tasks: tasksHandlers({ clusters, nodeConnections, uploads, audit: store.audit, work }) },
-    actions: taskActions,
-  }
+export function createTasksFeature(core: Core) {
+  return { handlers: { tasks: tasksHandlers(core) }, actions: taskActions }
 }

@@ -57,26 +57,28 @@ describe.skipIf(!hasLab)('a task on a worker', () => {
     return running
   }
   const taskRef = () => ({ connectionId: lab.connectionId, task: task.id })
+  const filesRef = () =>
+    ({ connectionId: lab.connectionId, location: { kind: 'task', task: task.id } }) as const
   const inContainer = (...args: string[]): string => dockerOn(node, 'exec', task.containerId ?? '', ...args)
   const list = async (path: string) => {
-    const { files } = await lab.app.handlers.tasks.files({ ...taskRef(), path }, lab.context)
+    const { files } = await lab.app.handlers.files.list({ ...filesRef(), path }, lab.context)
     return files
   }
 
   async function put(folder: string, name: string, bytes: Buffer, replace = false): Promise<void> {
-    const { tasks } = lab.app.handlers
+    const handlers = lab.app.handlers.files
     const files = [{ name, bytes: bytes.length }]
-    const { id } = await tasks.upload({ ...taskRef(), folder, files, replace }, lab.context)
+    const { id } = await handlers.upload({ ...filesRef(), folder, files, replace }, lab.context)
     if (id === null) throw new Error('The file already exists.')
     for (let at = 0; at < bytes.length; at += 768 * 1024) {
       const base64 = bytes.subarray(at, at + 768 * 1024).toString('base64')
-      await tasks.uploadPiece({ id, base64 }, lab.context)
+      await handlers.uploadPiece({ id, base64 }, lab.context)
     }
-    await tasks.uploadEnd({ id }, lab.context)
+    await handlers.uploadEnd({ id }, lab.context)
   }
   async function get(path: string): Promise<Buffer> {
     const chunks: Buffer[] = []
-    for await (const item of lab.app.handlers.tasks.download({ ...taskRef(), path }, lab.context))
+    for await (const item of lab.app.handlers.files.download({ ...filesRef(), path }, lab.context))
       if (item.kind === 'piece') chunks.push(Buffer.from(item.base64, 'base64'))
     return Buffer.concat(chunks)
   }
@@ -97,11 +99,11 @@ describe.skipIf(!hasLab)('a task on a worker', () => {
     await put('/tmp', 'conf', Buffer.from('after\n'), true)
     expect(inContainer('stat', '-c', '%u %g %a', '/tmp/conf')).toBe('12 34 600')
     const files = [{ name: 'conf', bytes: 2_000_000 }]
-    const request = { ...taskRef(), folder: '/tmp', files, replace: true }
-    const { id } = await lab.app.handlers.tasks.upload(request, lab.context)
+    const request = { ...filesRef(), folder: '/tmp', files, replace: true }
+    const { id } = await lab.app.handlers.files.upload(request, lab.context)
     const base64 = randomBytes(500_000).toString('base64')
-    await lab.app.handlers.tasks.uploadPiece({ id: id ?? '', base64 }, lab.context)
-    await lab.app.handlers.tasks.uploadCancel({ id: id ?? '' }, lab.context)
+    await lab.app.handlers.files.uploadPiece({ id: id ?? '', base64 }, lab.context)
+    await lab.app.handlers.files.uploadCancel({ id: id ?? '' }, lab.context)
     expect(inContainer('cat', '/tmp/conf')).toBe('after')
     expect(inContainer('ls', '-A', '/tmp')).not.toContain('swarmdeck')
   })
@@ -114,8 +116,8 @@ describe.skipIf(!hasLab)('a task on a worker', () => {
     )
     inContainer('chown', '12:34', '/srv')
     const files = ['site/conf', 'site/css/main.css', 'new/one'].map((name) => ({ name, bytes: 1 }))
-    const request = { ...taskRef(), folder: '/srv', files }
-    const { upload, uploadPiece, uploadEnd } = lab.app.handlers.tasks
+    const request = { ...filesRef(), folder: '/srv', files }
+    const { upload, uploadPiece, uploadEnd } = lab.app.handlers.files
     const first = await upload({ ...request, replace: false }, lab.context)
     expect(first).toEqual({ id: null, existing: ['site'] })
     const { id } = await upload({ ...request, replace: true }, lab.context)
@@ -146,26 +148,29 @@ describe.skipIf(!hasLab)('a task on a worker', () => {
 
   it('works without a shell', async () => {
     const { connectionId, context, app } = lab
-    const bareTaskRef = { connectionId, task: (await runningTask(bare)).id }
-    const { files, missing } = await app.handlers.tasks.files({ ...bareTaskRef, path: '/' }, context)
+    const bareTaskRef = {
+      connectionId,
+      location: { kind: 'task', task: (await runningTask(bare)).id },
+    } as const
+    const { files, missing } = await app.handlers.files.list({ ...bareTaskRef, path: '/' }, context)
     expect([files.map(({ name }) => name), missing]).toEqual([
       expect.arrayContaining(['bin', 'web', 'www']),
       null,
     ])
-    const linked = await app.handlers.tasks.files({ ...bareTaskRef, path: '/web' }, context)
+    const linked = await app.handlers.files.list({ ...bareTaskRef, path: '/web' }, context)
     expect(linked.files.map(({ name }) => name)).toEqual(['index.html'])
     const request = { ...bareTaskRef, folder: '/www', files: [{ name: 'index.html', bytes: 3 }] }
-    expect(await app.handlers.tasks.upload({ ...request, replace: false }, context)).toEqual({
+    expect(await app.handlers.files.upload({ ...request, replace: false }, context)).toEqual({
       id: null,
       existing: ['index.html'],
     })
-    const { id } = await app.handlers.tasks.upload({ ...request, replace: true }, context)
-    await app.handlers.tasks.uploadPiece(
+    const { id } = await app.handlers.files.upload({ ...request, replace: true }, context)
+    await app.handlers.files.uploadPiece(
       { id: id ?? '', base64: Buffer.from('new').toString('base64') },
       context,
     )
-    await app.handlers.tasks.uploadEnd({ id: id ?? '' }, context)
-    const now = await app.handlers.tasks.files({ ...bareTaskRef, path: '/www' }, context)
+    await app.handlers.files.uploadEnd({ id: id ?? '' }, context)
+    const now = await app.handlers.files.list({ ...bareTaskRef, path: '/www' }, context)
     expect(now.files).toMatchObject([{ name: 'index.html', bytes: 3, mode: 0o644 }])
   })
 

@@ -1,4 +1,4 @@
-// Runs against the demo engine. Its containers have no `stat`, so file access uses the archive API.
+// Runs against the demo engine.
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import type { HandlerContext } from '../../../shared/contract/index.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
@@ -27,12 +27,13 @@ afterAll(async () => {
 })
 
 const taskRef = () => ({ connectionId, task: task.id })
+const filesRef = () => ({ connectionId, location: { kind: 'task', task: task.id } }) as const
 const listNames = async (path: string) =>
-  (await app.handlers.tasks.files({ ...taskRef(), path }, context)).files.map(({ name }) => name)
+  (await app.handlers.files.list({ ...filesRef(), path }, context)).files.map(({ name }) => name)
 async function download(path: string): Promise<{ name: string; bytes: Buffer }> {
   const chunks: Buffer[] = []
   let name = ''
-  for await (const item of app.handlers.tasks.download({ ...taskRef(), path }, context)) {
+  for await (const item of app.handlers.files.download({ ...filesRef(), path }, context)) {
     if (item.kind === 'begin') name = item.name
     else chunks.push(Buffer.from(item.base64, 'base64'))
   }
@@ -40,13 +41,13 @@ async function download(path: string): Promise<{ name: string; bytes: Buffer }> 
 }
 async function upload(name: string, bytes: Buffer, replace = false): Promise<readonly string[]> {
   const files = [{ name, bytes: bytes.length }]
-  const { id, existing } = await app.handlers.tasks.upload(
-    { ...taskRef(), folder: '/app', files, replace },
+  const { id, existing } = await app.handlers.files.upload(
+    { ...filesRef(), folder: '/app', files, replace },
     context,
   )
   if (id === null) return existing
-  await app.handlers.tasks.uploadPiece({ id, base64: bytes.toString('base64') }, context)
-  await app.handlers.tasks.uploadEnd({ id }, context)
+  await app.handlers.files.uploadPiece({ id, base64: bytes.toString('base64') }, context)
+  await app.handlers.files.uploadEnd({ id }, context)
   return []
 }
 
@@ -54,7 +55,7 @@ test('lists folders and follows links to folders', async () => {
   expect(await listNames('/')).toEqual(expect.arrayContaining(['app', 'bin', 'etc', 'usr']))
   expect(await listNames('/bin')).toContain('cat')
   const listLinks = async (path: string) => {
-    const { files } = await app.handlers.tasks.files({ ...taskRef(), path }, context)
+    const { files } = await app.handlers.files.list({ ...filesRef(), path }, context)
     return files.flatMap(({ name, kind, opens }) => (kind === 'link' ? [[name, opens]] : []))
   }
   expect(await listLinks('/')).toEqual([
@@ -82,40 +83,46 @@ test('uploads and downloads a file unchanged, and replaces an existing file only
 
 test('uploads a folder recursively', async () => {
   const files = ['site/index.html', 'site/css/main.css'].map((name) => ({ name, bytes: 1 }))
-  const request = { ...taskRef(), folder: '/app', files, replace: false }
-  const { id } = await app.handlers.tasks.upload(request, context)
-  await app.handlers.tasks.uploadPiece({ id: id ?? '', base64: btoa('ab') }, context)
-  await app.handlers.tasks.uploadEnd({ id: id ?? '' }, context)
+  const request = { ...filesRef(), folder: '/app', files, replace: false }
+  const { id } = await app.handlers.files.upload(request, context)
+  await app.handlers.files.uploadPiece({ id: id ?? '', base64: btoa('ab') }, context)
+  await app.handlers.files.uploadEnd({ id: id ?? '' }, context)
   expect((await download('/app/site/css/main.css')).bytes.toString()).toBe('b')
-  expect((await app.handlers.tasks.upload(request, context)).existing).toEqual(['site'])
+  expect((await app.handlers.files.upload(request, context)).existing).toEqual(['site'])
 })
 
 test.each(['', 'ab'])('fails an upload that ends early, after %j', async (sent) => {
-  const request = { ...taskRef(), folder: '/app', files: [{ name: 'short.txt', bytes: 5 }], replace: false }
-  const id = (await app.handlers.tasks.upload(request, context)).id ?? ''
-  if (sent !== '') await app.handlers.tasks.uploadPiece({ id, base64: btoa(sent) }, context)
-  await expect(app.handlers.tasks.uploadEnd({ id }, context)).rejects.toMatchObject({ code: 'input.invalid' })
+  const request = { ...filesRef(), folder: '/app', files: [{ name: 'short.txt', bytes: 5 }], replace: false }
+  const id = (await app.handlers.files.upload(request, context)).id ?? ''
+  if (sent !== '') await app.handlers.files.uploadPiece({ id, base64: btoa(sent) }, context)
+  await expect(app.handlers.files.uploadEnd({ id }, context)).rejects.toMatchObject({ code: 'input.invalid' })
   expect(await listNames('/app')).not.toContain('short.txt')
 })
 
 test('rejects data beyond the declared size of an upload', async () => {
-  const request = { ...taskRef(), folder: '/app', files: [{ name: 'long.txt', bytes: 1 }], replace: false }
-  const id = (await app.handlers.tasks.upload(request, context)).id ?? ''
+  const request = { ...filesRef(), folder: '/app', files: [{ name: 'long.txt', bytes: 1 }], replace: false }
+  const id = (await app.handlers.files.upload(request, context)).id ?? ''
   const base64 = Buffer.alloc(2 ** 18).toString('base64')
   const send = async (): Promise<void> => {
-    for (let count = 0; count < 12; count++) await app.handlers.tasks.uploadPiece({ id, base64 }, context)
+    for (let count = 0; count < 12; count++) await app.handlers.files.uploadPiece({ id, base64 }, context)
   }
   await expect(send()).rejects.toMatchObject({ code: 'input.invalid' })
-  await app.handlers.tasks.uploadCancel({ id }, context)
+  await app.handlers.files.uploadCancel({ id }, context)
 })
 
 test('fails a download if reading stops partway through an in-memory file', async () => {
-  const exec = vi.spyOn(containerExec, 'execStream').mockImplementationOnce(async function* () {
-    yield await Promise.resolve(Buffer.from('first half'))
-    return { code: 137, stderr: '' }
-  })
+  const exec = vi
+    .spyOn(containerExec, 'execStream')
+    .mockImplementationOnce(async function* () {
+      yield await Promise.resolve(Buffer.from('20'))
+      return { code: 0, stderr: '' }
+    })
+    .mockImplementationOnce(async function* () {
+      yield await Promise.resolve(Buffer.from('first half'))
+      return { code: 137, stderr: '' }
+    })
   onTestFinished(() => exec.mockRestore())
-  await expect(download('/dev/shm/dump')).rejects.toThrow('The download of /dev/shm/dump is incomplete')
+  await expect(download('/dev/shm/dump')).rejects.toThrow('was interrupted')
 })
 
 test('downloads a folder as a tar archive', async () => {

@@ -45,6 +45,7 @@ const statuses: Readonly<Record<Exclude<ErrorCode, ConnectionErrorCode>, number>
   'rpc.unknownMethod': 404,
   'rest.methodNotAllowed': 405,
   'engine.conflict': 409,
+  'file.changed': 409,
   'volume.inUse': 409,
   'data.atRisk': 409,
   'data.leftBehind': 409,

@@ -33,7 +33,10 @@ export function FileView({ connectionId, taskId, path, bytes, onDownload, onClos
       const sizeLimit = new AbortController()
       const combined = AbortSignal.any([signal, sizeLimit.signal])
       try {
-        const items = client.tasks.download({ connectionId, task: taskId, path }, { signal: combined })
+        const items = client.files.download(
+          { connectionId, location: { kind: 'task', task: taskId }, path },
+          { signal: combined },
+        )
         const { blob } = await receiveFile(items, combined, ({ done }) => {
           if (done > MAX_PREVIEW_BYTES) sizeLimit.abort()
         })

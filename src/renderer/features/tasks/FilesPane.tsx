@@ -58,7 +58,8 @@ export function FilesPane({ connectionId, task }: FilesPaneProps) {
   const filter = filters.path === path ? filters.text : ''
   const { data, error, refetch } = useQuery({
     queryKey: folderKey(connectionId, task.id, path),
-    queryFn: ({ signal }) => client.tasks.files({ connectionId, task: task.id, path }, { signal }),
+    queryFn: ({ signal }) =>
+      client.files.list({ connectionId, location: { kind: 'task', task: task.id }, path }, { signal }),
     staleTime: 0,
     retry: false,
   })
@@ -229,7 +230,7 @@ function useDownload(connectionId: string, { id, name }: Task): (path: string) =
   return useMemo(
     () => (path) =>
       downloadFile(baseNameOf(path) || name, (signal) =>
-        client.tasks.download({ connectionId, task: id, path }, { signal }),
+        client.files.download({ connectionId, location: { kind: 'task', task: id }, path }, { signal }),
       ),
     [client, connectionId, id, name],
   )

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { UPLOAD_CHUNK_BYTES } from '../../../shared/contract/tasks.ts'
+import { UPLOAD_CHUNK_BYTES } from '../../../shared/contract/files.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { sendFiles } from './fileTransfer.ts'
 
@@ -10,7 +10,7 @@ const file = new File([new Uint8Array(UPLOAD_CHUNK_BYTES * 9 + 5)], 'big')
 function createFakeBackend(onChunk: (count: number) => Promise<void>) {
   const pieces: number[] = []
   const received = { pieces, ended: false, cancelled: false }
-  const tasks = {
+  const files = {
     upload: async () => ({ id: 'u', existing: [] }),
     uploadPiece: async ({ base64 }: { base64: string }) => {
       received.pieces.push(atob(base64).length)
@@ -19,7 +19,7 @@ function createFakeBackend(onChunk: (count: number) => Promise<void>) {
     uploadEnd: async () => void (received.ended = true),
     uploadCancel: async () => void (received.cancelled = true),
   }
-  return { heard: received, client: { tasks } }
+  return { heard: received, client: { files } }
 }
 
 it('sends several chunks at once and reports the acknowledged bytes', async () => {

@@ -1,6 +1,6 @@
 // Uploads files to a container in chunks.
 import type { Client } from '../../../shared/contract/index.ts'
-import { UPLOAD_CHUNK_BYTES } from '../../../shared/contract/tasks.ts'
+import { UPLOAD_CHUNK_BYTES } from '../../../shared/contract/files.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { encodeBase64 } from '../../ui/download/saveFile.ts'
 import type { OnProgress } from '../../ui/download/showTransferProgress.tsx'
@@ -58,7 +58,7 @@ const isFolderEntry = (entry: FileSystemEntry): entry is FileSystemDirectoryEntr
 const MAX_CHUNKS_IN_FLIGHT = 6
 
 interface Uploader {
-  readonly tasks: Pick<Client['tasks'], 'upload' | 'uploadPiece' | 'uploadEnd' | 'uploadCancel'>
+  readonly files: Pick<Client['files'], 'upload' | 'uploadPiece' | 'uploadEnd' | 'uploadCancel'>
 }
 
 /**
@@ -76,13 +76,16 @@ export async function sendFiles(
   const manifest = files.map(({ name, file }) => ({ name, bytes: file.size }))
   const total = manifest.reduce((sum, { bytes }) => sum + bytes, 0)
   onProgress({ done: 0, total })
-  const { id, existing } = await client.tasks.upload({ ...request, files: manifest }, { signal })
+  const { id, existing } = await client.files.upload(
+    { ...request, location: { kind: 'task', task: request.task }, files: manifest },
+    { signal },
+  )
   if (id === null) return existing
   try {
     let done = 0
     const inFlight: Promise<void>[] = []
     const send = async (id: string, { size }: Blob, base64: string): Promise<void> => {
-      await client.tasks.uploadPiece({ id, base64 }, { signal })
+      await client.files.uploadPiece({ id, base64 }, { signal })
       done += size
       onProgress({ done, total })
     }
@@ -97,11 +100,11 @@ export async function sendFiles(
       }
     }
     await Promise.all(inFlight)
-    await client.tasks.uploadEnd({ id }, { signal })
+    await client.files.uploadEnd({ id }, { signal })
     return []
   } catch (error) {
     // If this request fails, the backend cancels the upload after its idle timeout.
-    await client.tasks.uploadCancel({ id }).catch(() => {})
+    await client.files.uploadCancel({ id }).catch(() => {})
     throw signal.aborted ? new AppError('cancelled', 'The upload was canceled.') : error
   }
 }

@@ -6,6 +6,33 @@ export const absolutePath = z
   .max(4096)
   .regex(/^\/[^\0]*$/, 'The path must start with /.')
 
+export const fileName = z
+  .string()
+  .min(1, 'Enter a name.')
+  .regex(/^[^/\0]*$/, 'The name must not contain a slash.')
+  .refine((name) => name !== '.' && name !== '..', 'This name is reserved.')
+  .refine((name) => new TextEncoder().encode(name).length <= 255, 'The name is too long.')
+
+const id = z.string().min(1).max(255)
+/** `task` and `node` are IDs. */
+export const fileLocation = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('task'), task: id }),
+  z.object({ kind: z.literal('volume'), volume: id.regex(/^\w/, 'This is not a volume name.'), node: id }),
+  /** `target` is the mount's path in the container. A mounted file appears as the only entry of the root. */
+  z.object({ kind: z.literal('bind'), service: id, target: absolutePath, node: id }),
+])
+export type FileLocation = z.infer<typeof fileLocation>
+
+/** Larger files can only be downloaded. */
+export const MAX_TEXT_BYTES = 2 * 2 ** 20
+
+export const fileContent = z.discriminatedUnion('kind', [
+  /** `text` has no byte order mark, and its lines end with LF. Saving restores the file's own format. */
+  z.object({ kind: z.literal('text'), text: z.string(), version: z.string() }),
+  z.object({ kind: z.enum(['binary', 'large']) }),
+])
+export type FileContent = z.infer<typeof fileContent>
+
 export const containerFile = z.object({
   name: z.string(),
   /** `other`: a device, socket or pipe. */
@@ -28,6 +55,10 @@ export const containerFolder = z.object({
   files: z.array(containerFile),
   /** Why the listing is incomplete. Null if it is complete. */
   missing: z.string().nullable(),
+  /** Why files cannot be saved, renamed or deleted here, or null. Uploads may still work. */
+  readOnlyReason: z.string().nullable(),
+  /** True if the location is one mounted file, which can only be read and saved. */
+  isSingleFile: z.boolean(),
 })
 
 /**

@@ -7,6 +7,7 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import { flag, labelMap, list, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
 import { listContainers, inspectContainer } from '../../../core/docker/api/containers.ts'
 import { consequence, pluralize, formatList } from '../../../core/actions/previewText.ts'
+import { FILE_HELPER_LABEL } from '../../../core/containers/fileHelpers.ts'
 
 const containerListSchema = list(z.object({ Id: text, Names: list(z.string()), Labels: labelMap }))
 const containerDetailsSchema = z.object({ HostConfig: z.object({ AutoRemove: flag }).nullish() })
@@ -46,7 +47,9 @@ export async function previewStandaloneContainers(
 async function listStandaloneContainers(engine: Engine, signal: AbortSignal): Promise<StandaloneContainer[]> {
   const about = 'its containers'
   const all = parseRecord(containerListSchema, await listContainers(engine, signal, { about }), about)
-  const standalone = all.filter(({ Labels }) => Labels[TASK_ID_LABEL] === undefined)
+  const standalone = all.filter(
+    ({ Labels }) => Labels[TASK_ID_LABEL] === undefined && Labels[FILE_HELPER_LABEL] !== 'read',
+  )
   return Promise.all(
     standalone.map(async ({ Id, Names }) => {
       const raw = await inspectContainer(engine, Id, signal, { about })

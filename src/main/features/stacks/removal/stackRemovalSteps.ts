@@ -25,6 +25,7 @@ import { removeObject } from '../deploy/applyObjects.ts'
 import type { ObjectInUse } from './planStackRemoval.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import { pollAttempts, retry } from '../../../core/jobs/waitUntil.ts'
+import { removePassiveFileHelpers } from '../../../core/containers/fileHelpers.ts'
 
 /** Collects results for the final message, which is also shown if the removal is stopped early. */
 export interface RemovalReport {
@@ -283,6 +284,7 @@ async function removeVolume(
   const remove = async (): Promise<void> => {
     const requestSignal = withTimeout(signal, VOLUME_TIMEOUT_MS)
     const engine = await (await deps.nodeHost(node, requestSignal)).engine(requestSignal)
+    await removePassiveFileHelpers(engine, { volume: [name] }, requestSignal)
     await removeDockerVolume(engine, name, requestSignal)
   }
   try {

@@ -1,33 +1,34 @@
 // Downloads a file or folder from a container. A folder is downloaded as a tar archive.
 import { extract } from 'tar-stream'
-import { AppError } from '../../../../shared/errors.ts'
-import { MAX_TRANSFER_BYTES, baseNameOf } from '../../../../shared/model/containers/containerFile.ts'
-import type { DownloadItem } from '../../../../shared/model/containers/download.ts'
-import { execStream } from '../../../core/docker/containerExec.ts'
-import { isNotFound } from '../../../core/docker/notFound.ts'
-import { toPieces } from '../../../core/downloads/toPieces.ts'
-import type { TaskContainer } from '../taskContainer.ts'
-import { readArchive, statPath, type PathStat } from './archive.ts'
+import { AppError } from '../../../shared/errors.ts'
+import { MAX_TRANSFER_BYTES, baseNameOf } from '../../../shared/model/containers/containerFile.ts'
+import type { DownloadItem } from '../../../shared/model/containers/download.ts'
+import { isNotFound } from '../../core/docker/notFound.ts'
+import { toPieces } from '../../core/downloads/toPieces.ts'
+import { readArchive } from './archive.ts'
+import { statPath, type PathStat } from '../../core/containers/statPath.ts'
+import { isNoShell, runFileScript, streamFileScript, type FileContainer } from './runFileScript.ts'
 
 /** Throws AppError `engine.notFound` if the path does not exist, and `input.invalid` if the download is too large. */
 export async function* download(
-  container: TaskContainer,
+  container: FileContainer,
   path: string,
   signal: AbortSignal,
 ): AsyncGenerator<DownloadItem> {
-  const name = baseNameOf(path) || container.name
+  const name = baseNameOf(path) || baseNameOf(container.name)
+  // The archive API follows links out of a volume, and cannot read private files on a share with root_squash.
+  if (container.root !== undefined) return yield* downloadWithShell(container, path, name, signal)
   let stat: PathStat
   try {
     stat = await statPath(container, path, signal)
   } catch (error) {
     if (!isNotFound(error) || !container.isRunning) throw error
     // The archive API cannot see in-memory files such as secrets and /proc, but a process in the container can.
-    const bytes = readWithExec(container, path, error, signal)
-    // Read before yielding `begin`, so that a missing file causes an error instead of an empty download.
-    const first = await bytes.next()
-    yield { kind: 'begin', name, bytes: null }
-    if (first.done !== true) yield* toPieces(limitSize(prepend(first.value, bytes), container, path))
-    return
+    try {
+      return yield* downloadWithShell(container, path, name, signal)
+    } catch (thrown) {
+      throw isNoShell(thrown) ? error : thrown
+    }
   }
   if (stat.kind === 'file') {
     if (stat.bytes > MAX_TRANSFER_BYTES) throw tooLargeError(container, path)
@@ -44,8 +45,8 @@ export async function* download(
   }
 }
 
-async function* readFromArchive(
-  container: TaskContainer,
+export async function* readFromArchive(
+  container: FileContainer,
   { path, bytes }: PathStat,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
@@ -71,40 +72,24 @@ async function* readFromArchive(
     })
 }
 
-async function* readWithExec(
-  { engine, id }: TaskContainer,
+async function* downloadWithShell(
+  container: FileContainer,
   path: string,
-  notFoundError: AppError,
+  name: string,
   signal: AbortSignal,
-): AsyncGenerator<Uint8Array> {
-  let isEmpty = true
-  const running = execStream(engine, id, ['sh', '-c', 'exec cat "$1"', 'sh', path], { signal, user: '0' })
-  for (;;) {
-    const next = await running.next().catch((error: unknown) => {
-      throw error instanceof AppError && error.code === 'terminal.noShell' ? notFoundError : error
-    })
-    if (next.done === true) {
-      const { code, stderr } = next.value
-      if (code === 0) return
-      if (isEmpty) throw notFoundError
-      const reason = stderr.trim() || 'the read was interrupted'
-      throw new AppError('engine.failed', `The download of ${path} is incomplete: ${reason}.`, {
-        hint: 'Try the download again.',
-      })
-    }
-    isEmpty = false
-    yield next.value
-  }
-}
-
-async function* prepend(first: Uint8Array, rest: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  yield first
-  yield* rest
+): AsyncGenerator<DownloadItem> {
+  const size = (await runFileScript(container, { script: 'size', path }, signal)).output.toString().trim()
+  const isFolder = size === 'folder'
+  if (Number(size) > MAX_TRANSFER_BYTES) throw tooLargeError(container, path)
+  // Files in /proc report a size of 0.
+  yield { kind: 'begin', name: isFolder ? `${name}.tar` : name, bytes: Number(size) || null }
+  const bytes = streamFileScript(container, { script: isFolder ? 'archive' : 'read', path }, signal)
+  yield* toPieces(limitSize(bytes, container, path))
 }
 
 async function* limitSize(
   source: AsyncIterable<unknown>,
-  container: TaskContainer,
+  container: FileContainer,
   path: string,
 ): AsyncGenerator<Uint8Array> {
   let total = 0
@@ -116,7 +101,9 @@ async function* limitSize(
   }
 }
 
-const tooLargeError = ({ id, node }: TaskContainer, path: string): AppError =>
+const tooLargeError = ({ id, node, root }: FileContainer, path: string): AppError =>
   new AppError('input.invalid', `${path} is larger than ${MAX_TRANSFER_BYTES / 2 ** 30} GiB.`, {
-    hint: `To copy it, run this command on ${node}: docker cp ${id.slice(0, 12)}:PATH .`,
+    hint: root
+      ? `Copy it from ${node} with a tool such as rsync.`
+      : `To copy it, run this command on ${node}: docker cp ${id.slice(0, 12)}:PATH .`,
   })

@@ -2,18 +2,17 @@
 // names and then moved into place, so an interrupted upload leaves existing files intact.
 import { randomBytes, randomUUID } from 'node:crypto'
 import { Readable } from 'node:stream'
-import { AppError } from '../../../../shared/errors.ts'
+import { AppError } from '../../../shared/errors.ts'
 import {
   joinPath,
   MAX_TRANSFER_BYTES,
   firstSegmentOf,
-} from '../../../../shared/model/containers/containerFile.ts'
-import { execInContainer } from '../../../core/docker/containerExec.ts'
-import { toAppError } from '../../../core/docker/toAppError.ts'
-import { createFileEntry, createTarStream, type TarEntry } from '../../../core/docker/tar.ts'
-import { isNotFound } from '../../../core/docker/notFound.ts'
-import type { TaskContainer } from '../taskContainer.ts'
+} from '../../../shared/model/containers/containerFile.ts'
+import { toAppError } from '../../core/docker/toAppError.ts'
+import { createFileEntry, createTarStream, type TarEntry } from '../../core/docker/tar.ts'
+import { isNotFound, orNull } from '../../core/docker/notFound.ts'
 import { listFolder, type ListedFile } from './listFolder.ts'
+import { runFileScript, type FileContainer } from './runFileScript.ts'
 
 export interface NewFile {
   /** Relative to the target folder, such as `note.txt` or `site/css/main.css`. */
@@ -50,9 +49,9 @@ export class Uploads {
    * false, no upload is started and the ID is null.
    */
   async start(
-    container: TaskContainer,
+    container: FileContainer,
     options: UploadOptions,
-    onEnd: (error: AppError | null) => void,
+    onEnd: (error: AppError | null) => Promise<void>,
     signal: AbortSignal,
   ): Promise<{ readonly id: string | null; readonly existing: string[] }> {
     const { folder, files, replace } = options
@@ -62,10 +61,16 @@ export class Uploads {
         'input.invalid',
         `A single upload is limited to ${MAX_TRANSFER_BYTES / 2 ** 30} GiB.`,
         {
-          hint: `Copy the files with this command on ${container.node}: docker cp FILE ${container.id.slice(0, 12)}:${folder}`,
+          hint: container.root
+            ? `Copy the files to ${container.node} with a tool such as rsync.`
+            : `Copy the files with this command on ${container.node}: docker cp FILE ${container.id.slice(0, 12)}:${folder}`,
         },
       )
-    const { files: entries, self, hasShell } = await listFolder(container, folder, signal)
+    const { files: entries, self, hasShell, missing } = await listFolder(container, folder, signal)
+    if (hasShell && missing !== null && !replace)
+      throw new AppError('input.invalid', `${folder} has too many entries to check for existing files.`, {
+        hint: 'Upload the files to another folder.',
+      })
     const existingFiles = new Map(entries.map((each) => [each.name, each]))
     const topLevel = new Map(files.map(({ name }) => [firstSegmentOf(name), name.includes('/')]))
     const existing = [...topLevel.keys()].flatMap((name) => existingFiles.get(name) ?? [])
@@ -78,23 +83,25 @@ export class Uploads {
       )
     if (existing.length > 0 && !replace) return { id: null, existing: existing.map(({ name }) => name) }
     const tempPrefix = hasShell ? `.swarmdeck-${randomBytes(6).toString('hex')}-` : null
-    if (tempPrefix !== null) await assertUploadVisible(container, folder, `${tempPrefix}probe`, signal)
+    const user =
+      tempPrefix === null ? '0' : await probeFolder(container, folder, `${tempPrefix}probe`, signal)
     const id = randomUUID()
     const buffer = new UploadBuffer()
     const stop = new AbortController()
     const owner = self === null ? { uid: 0, gid: 0 } : { uid: self.uid, gid: self.gid }
     const done = write(
-      { container, folder, files, known: existingFiles, owner, tempPrefix, buffer },
+      { container, folder, files, known: existingFiles, owner, tempPrefix, buffer, user },
       stop.signal,
-    )
-    done.then(
+    ).then(
       () => onEnd(null),
-      (error: unknown) => {
+      async (error: unknown) => {
         const appError = toAppError(error, `Uploading to ${container.name}`)
         buffer.end(appError)
-        onEnd(appError)
+        await onEnd(appError)
+        throw appError
       },
     )
+    done.catch(() => {}) // The client gets the error from its next call.
     this.#uploads.set(id, { buffer, stop, done, remainingBytes: totalBytes, timer: null })
     this.#resetIdleTimer(id)
     return { id, existing: existing.map(({ name }) => name) }
@@ -156,57 +163,43 @@ export class Uploads {
 }
 
 interface WriteJob {
-  readonly container: TaskContainer
+  readonly container: FileContainer
   readonly folder: string
   readonly files: readonly NewFile[]
   readonly known: ReadonlyMap<string, ListedFile>
   readonly owner: { readonly uid: number; readonly gid: number }
   /** If null, files are written directly under their final names. */
   readonly tempPrefix: string | null
+  readonly user: string
   readonly buffer: UploadBuffer
 }
 
 async function write(job: WriteJob, signal: AbortSignal): Promise<void> {
-  const { container, folder, files, tempPrefix } = job
-  const { engine, id } = container
+  const { container, folder, files, tempPrefix, user } = job
   const topLevel = [...new Set(files.map(({ name }) => firstSegmentOf(name)))]
   const tempNames = new Map(
     topLevel.map((name, index) => [name, tempPrefix === null ? name : `${tempPrefix}${index}`]),
   )
   try {
-    await putArchive(container, folder, entriesOf(job, tempNames), signal)
+    const entries = entriesOf(job, tempNames)
+    const input = () => createTarStream(entries)
+    // The archive API writes as root, which fails on a share with root_squash.
+    if (container.root === undefined) await putArchive(container, folder, entries, signal)
+    else await runFileScript(container, { script: 'extract', path: folder, input, user }, signal)
     if (tempPrefix === null) return
-    const { uid, gid } = job.owner
     // Move the files in batches, to stay below the size limit for command-line arguments.
     for (let index = 0; index < topLevel.length; index += 200) {
-      const pairs = topLevel
-        .slice(index, index + 200)
-        .flatMap((name) => [`./${tempNames.get(name) ?? ''}`, `./${name}`])
-      const command = ['sh', '-c', moveScript, 'sh', folder, `${uid}:${gid}`, ...pairs]
-      const { code, stderr } = await execInContainer(engine, id, command, { signal, user: '0' })
-      if (code !== 0) throw moveFailedError(stderr)
+      const args = topLevel.slice(index, index + 200).flatMap((name) => [tempNames.get(name) ?? '', name])
+      await runFileScript(container, { script: 'place', path: folder, args, user }, signal)
     }
   } catch (error) {
-    if (tempPrefix !== null) await removeTempFiles(container, folder, tempPrefix).catch(() => {})
+    if (tempPrefix !== null) {
+      const discard = { script: 'discard', path: folder, args: [tempPrefix] } as const
+      await runFileScript(container, discard, AbortSignal.timeout(CLEANUP_TIMEOUT_MS)).catch(() => {})
+    }
     throw signal.aborted ? signal.reason : error
   }
 }
-
-/**
- * Renames the uploaded files from their temporary names to their final names. If a folder already exists, the
- * upload is merged into it, and existing files and folders keep their owner and mode.
- */
-export const moveScript = [
-  'cd "$1" || exit 1; O=$2; F=$PWD; export O; shift 2',
-  'while [ $# -gt 0 ]; do',
-  'if [ -d "$1" ] && [ -d "$2" ]; then',
-  'T=$F/$2; export T; cd "$1" || exit 1',
-  `find . -type d -exec sh -c 'for d; do [ -d "$T/$d" ] || { mkdir "$T/$d" && chown "$O" "$T/$d"; } || exit 1; done' sh {} + || exit 1`,
-  `find . -type f -exec sh -c 'for f; do if [ -e "$T/$f" ]; then cat "$f" >"$T/$f"; else mv "$f" "$T/$f"; fi || exit 1; done' sh {} + || exit 1`,
-  'cd "$F" && rm -rf "$1" || exit 1',
-  'else mv -f "$1" "$2" || exit 1; fi',
-  'shift 2; done',
-].join('\n')
 
 /** @param tempNames maps each top-level file or folder name to its temporary name */
 function* entriesOf(
@@ -238,19 +231,8 @@ function* entriesOf(
   }
 }
 
-async function removeTempFiles(
-  { engine, id }: TaskContainer,
-  folder: string,
-  tempPrefix: string,
-): Promise<void> {
-  await execInContainer(engine, id, ['sh', '-c', 'cd "$1" && rm -rf "./$2"*', 'sh', folder, tempPrefix], {
-    signal: AbortSignal.timeout(CLEANUP_TIMEOUT_MS),
-    user: '0',
-  })
-}
-
 async function putArchive(
-  { engine, id, name }: TaskContainer,
+  { engine, id, name }: FileContainer,
   folder: string,
   entries: Iterable<TarEntry>,
   signal: AbortSignal,
@@ -269,36 +251,31 @@ async function putArchive(
 }
 
 /**
- * Throws if the folder is a tmpfs mount. Docker accepts uploads to such a folder, but the container cannot
- * see the files. To detect this, upload an empty file and run `rm` on it inside the container. If `rm` fails,
- * the container cannot see the file.
+ * Returns a user that can write to the folder. Throws if a task's folder is a tmpfs mount: Docker accepts uploads
+ * to it, but the container cannot see the files.
  */
-async function assertUploadVisible(
-  container: TaskContainer,
+async function probeFolder(
+  container: FileContainer,
   folder: string,
-  file: string,
+  name: string,
   signal: AbortSignal,
-): Promise<void> {
-  await putArchive(container, folder, [createFileEntry(file, new Uint8Array())], signal)
-  const { engine, id, name } = container
-  const { code } = await execInContainer(engine, id, ['sh', '-c', 'rm "$1"', 'sh', joinPath(folder, file)], {
-    signal,
-    user: '0',
-  })
-  if (code !== 0)
-    throw new AppError(
-      'engine.invalid',
-      `Docker cannot write to ${folder} in ${name}: the folder is in memory (tmpfs).`,
-      {
-        hint: 'Upload the files to another folder, then use a terminal to move them to this folder.',
-      },
-    )
+): Promise<string> {
+  const path = joinPath(folder, name)
+  if (container.root !== undefined) {
+    const { user } = await runFileScript(container, { script: 'createFolder', path }, signal)
+    return (await runFileScript(container, { script: 'remove', path, user }, signal)).user
+  }
+  await putArchive(container, folder, [createFileEntry(name, new Uint8Array())], signal)
+  const removed = await orNull(runFileScript(container, { script: 'remove', path }, signal))
+  if (removed !== null) return removed.user
+  throw new AppError(
+    'engine.invalid',
+    `Docker cannot write to ${folder} in ${container.name}: the folder is in memory (tmpfs).`,
+    {
+      hint: 'Upload the files to another folder, then use a terminal to move them to this folder.',
+    },
+  )
 }
-
-const moveFailedError = (stderr: string): AppError =>
-  new AppError('engine.invalid', `The files could not be moved into place: ${stderr.trim()}`, {
-    hint: 'Individually mounted files, such as configs and secrets, cannot be replaced inside a container.',
-  })
 
 function toUploadError(error: unknown, name: string, folder: string): AppError {
   const appError = toAppError(error, `Uploading to ${folder} in ${name}`)

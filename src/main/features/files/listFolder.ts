@@ -1,10 +1,9 @@
 // Lists a container's folder by running `stat` in it, which is fast for any folder. If the container is stopped
 // or has no shell, falls back to Docker's archive API, which transfers the whole subtree.
-import { AppError } from '../../../../shared/errors.ts'
-import type { ContainerFile } from '../../../../shared/model/containers/containerFile.ts'
-import { execInContainer, type ExecResult } from '../../../core/docker/containerExec.ts'
-import type { TaskContainer } from '../taskContainer.ts'
+import type { ContainerFile } from '../../../shared/model/containers/containerFile.ts'
 import { listArchive } from './archive.ts'
+import { MAX_LISTED_FILES } from './fileScripts.ts'
+import { isNoShell, runFileScript, type FileContainer } from './runFileScript.ts'
 
 export interface ListedFile extends ContainerFile {
   readonly uid: number
@@ -20,65 +19,37 @@ export interface Listing {
   readonly hasShell: boolean
 }
 
-/**
- * A script that lists the folder `$1`. Each name in the output ends with `//`, which cannot occur in a file
- * name. The script then prints a `////` line, followed by the symlinks that point to folders.
- */
-export const listScript = [
-  'cd "$1" || exit 41',
-  'f="%f|%s|%Y|%u|%g|%U|%G|%n//%N//"',
-  'if command -v find >/dev/null 2>&1; then find . -maxdepth 1 -exec stat -c "$f" {} +; else stat -c "$f" . ./* ./.[!.]* ./..?*; fi 2>/dev/null',
-  'echo ////',
-  'for l in ./* ./.[!.]* ./..?*; do if [ -L "$l" ] && [ -d "$l" ]; then printf "%s//" "$l"; fi; done',
-  'exit 0',
-].join('\n')
-
 /** Throws AppError `engine.notFound` if the path does not exist, and `engine.invalid` if it is not a readable folder. */
 export async function listFolder(
-  container: TaskContainer,
+  container: FileContainer,
   path: string,
   signal: AbortSignal,
 ): Promise<Listing> {
-  const output = container.isRunning ? await runListScript(container, path, signal) : null
-  if (output?.code === 41) throw toOpenError(container, path, output.stderr)
-  const all = parseStatOutput(output?.stdout.toString('utf8') ?? '')
-  // Even an empty folder lists itself (`.`). No output therefore means that the script could not run or that
-  // the image has no `stat`.
-  if (all.length === 0) return { ...(await listArchive(container, path, signal)), hasShell: false }
+  const text = await runFileScript(container, { script: 'list', path }, signal).then(
+    ({ output }) => output.toString(),
+    (error: unknown) => {
+      if (isNoShell(error) && container.root === undefined) return ''
+      throw error
+    },
+  )
+  const all = parseStatOutput(text)
+  // Even an empty folder lists itself (`.`), so no entries mean that the script could not run.
+  if (all.length === 0 && container.root === undefined)
+    return { ...(await listArchive(container, path, signal)), hasShell: false }
+  const isCutOff = text.slice(0, text.lastIndexOf('\n////\n')).split('\n').length > MAX_LISTED_FILES + 1
   return {
-    files: all.filter(({ name }) => name !== '.'),
+    files: all.filter(({ name }) => name !== '.').slice(0, MAX_LISTED_FILES),
     self: all.find(({ name }) => name === '.') ?? null,
-    missing: null,
+    missing: isCutOff
+      ? `Only ${MAX_LISTED_FILES.toLocaleString('en-US')} of this folder’s entries are listed.`
+      : null,
     hasShell: true,
   }
 }
 
-/** Returns null if there is no shell, the container has just stopped, or a socket proxy blocks exec. */
-async function runListScript(
-  { engine, id }: TaskContainer,
-  path: string,
-  signal: AbortSignal,
-): Promise<ExecResult | null> {
-  try {
-    return await execInContainer(engine, id, ['sh', '-c', listScript, 'sh', path], { signal, user: '0' })
-  } catch (error) {
-    const isExecUnavailable =
-      error instanceof AppError && /^(?:terminal\.noShell|engine\.(?:conflict|invalid))$/.test(error.code)
-    if (isExecUnavailable) return null
-    throw error
-  }
-}
-
-function toOpenError({ name }: TaskContainer, path: string, output: string): AppError {
-  if (/no such file|can't cd|nonexistent/i.test(output) && !/not a directory|permission/i.test(output))
-    return new AppError('engine.notFound', `There is no folder ${path} in ${name}.`)
-  return new AppError('engine.invalid', `${path} in ${name} cannot be opened: ${output.trim()}`)
-}
-
 const kinds: Readonly<Record<number, ContainerFile['kind']>> = { 4: 'folder', 8: 'file', 10: 'link' }
 
-/** Parses the output of `listScript`. */
-export function parseStatOutput(text: string): ListedFile[] {
+function parseStatOutput(text: string): ListedFile[] {
   const end = text.lastIndexOf('\n////\n')
   const folderLinks = new Set(
     end === -1
@@ -124,7 +95,7 @@ export function parseStatOutput(text: string): ListedFile[] {
   return found
 }
 
-/** `listScript` prefixes names with `./`, so that a name starting with a dash is not parsed as an option. */
+/** The script prefixes names with `./`, so that a name starting with a dash is not parsed as an option. */
 const stripDotSlash = (path: string): string => (path.startsWith('./') ? path.slice(2) : path)
 const nameOrId = (name: string, id: string): string => (name === '' || name === 'UNKNOWN' ? id : name)
 /** `stat` prints a link as `'./lib' -> 'usr/lib'`. */
