@@ -84,6 +84,7 @@ test(
       await expect(page.getByRole('heading', { name: 'Channels' })).toBeVisible()
       await expect(offer).toBeHidden()
       await button('Add…').last().click()
+      await dialog.getByText('Webhook', { exact: true }).click()
       await dialog.getByLabel('Name').fill('Chat')
       await dialog.getByLabel('Address').fill(webhook.url)
       await button('Add').click()

@@ -23,8 +23,8 @@ export function createNotifier(windows: Windows, log: Log): (notice: Notice, onC
     isFailureReported = true
     const hint =
       process.platform === 'darwin'
-        ? 'Allow notifications in System Settings ▸ Notifications ▸ Swarmdeck, or add a webhook under Automation ▸ Alerts.'
-        : 'Allow notifications in your system settings, or add a webhook under Automation ▸ Alerts.'
+        ? 'Allow notifications in System Settings ▸ Notifications ▸ Swarmdeck, or add a channel under Automation ▸ Alerts.'
+        : 'Allow notifications in your system settings, or add a channel under Automation ▸ Alerts.'
     windows.sendQuietly({ kind: 'notificationRefused', title, body, reason, hint })
   }
 

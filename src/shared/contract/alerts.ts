@@ -11,6 +11,7 @@ import {
   quietHours,
   rulePreview,
 } from '../state/alert.ts'
+import { botToken } from '../state/channelEndpoint.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './defineMethod.ts'
 import { toStackResources } from '../access/stackScope.ts'
@@ -71,6 +72,12 @@ export const alertsContract = {
   }),
   /** Sends a test message and returns the response. Throws AppError `alert.undelivered` if sending fails. */
   testChannel: command(z.object({ id: z.string() }), z.object({ detail: z.string() })),
+  /** The chats that have written to a Telegram bot, or added it, in the last 24 hours. */
+  findTelegramChats: command(
+    z.object({ token: botToken }),
+    z.array(z.object({ id: z.string(), name: z.string() })),
+    { role: 'admin' },
+  ),
   /** Pass `until: null` to unmute. */
   mute: command(z.object({ ids: z.array(z.number().int()), until: z.iso.datetime().nullable() }), z.void(), {
     needs: ({ ids }, find) => find('alert', ids),

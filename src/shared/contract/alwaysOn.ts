@@ -68,7 +68,7 @@ export const alwaysOnContract = {
    */
   plan: query(z.void(), z.array(alwaysOnMove), admin),
   /**
-   * Called on the always-on host. Returns hashes of its webhook and heartbeat URLs, so that the desktop app
+   * Called on the always-on host. Returns hashes of its channels and heartbeat URL, so that the desktop app
    * can tell which are already there. The URLs themselves are secret.
    */
   urlDigests: query(

@@ -1,7 +1,7 @@
 // Alert rules, notification channels and alerts.
 import { z } from 'zod'
 import { toStackResources, type StackResource, type StackResources } from '../access/stackScope.ts'
-import { isLoopbackUrl } from '../util/loopback.ts'
+import { channelSettings, endpointWith, findMissingCredentials, webAddress } from './channelEndpoint.ts'
 import { healthReason } from './cluster.ts'
 
 /**
@@ -76,13 +76,15 @@ export type QuietHours = z.infer<typeof quietHours>
 export const alertChannel = z.object({
   id: z.string(),
   name: z.string(),
-  kind: z.enum(['webhook', 'command']),
-  /** For a command channel, the command line. For a webhook, only the host name, because the full URL is a secret. */
+  kind: z.enum(['email', 'ntfy', 'telegram', 'webhook', 'command']),
+  /** The recipients, chat ID or command line. For a webhook or ntfy, only the host, because the full URL is a secret. */
   target: z.string(),
+  /** Webhooks and commands have none. */
+  settings: channelSettings.optional(),
   quiet: quietHours.nullable().default(null),
   /** Swarmdeck's URL, used for links in messages. If empty, messages have no link. */
   page: z.string().default(''),
-  /** False if the webhook URL was not saved or can no longer be decrypted. The user must enter it again. */
+  /** False if the credentials were not saved or can no longer be decrypted. The user must enter them again. */
   usable: z.boolean(),
   /** The name of the always-on host, if it has this channel. */
   host: z.string().optional(),
@@ -91,33 +93,28 @@ export const alertChannel = z.object({
 })
 export type AlertChannel = z.infer<typeof alertChannel>
 
-const webAddress = z.url({
-  protocol: /^https?$/,
-  error: 'Enter a URL that starts with https:// or http://.',
-})
 const channelFields = {
   name: z.string().trim().min(1, 'Enter a name.').max(100),
-  page: webAddress.or(z.literal('')).default(''),
+  page: webAddress.max(500, 'Enter at most 500 characters.').or(z.literal('')).default(''),
   /** IDs of the rules that notify this channel. Null means all rules. */
   rules: z.array(z.string()).nullable().default(null),
+  /** Applies only to a new channel. */
+  quiet: quietHours.nullish(),
 }
-const commandLine = z.string().trim().min(1, 'Enter a command.').max(4000)
 
-export const channelDraft = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('webhook'), ...channelFields, target: webAddress, quiet: quietHours.nullish() }),
-  z.object({ kind: z.literal('command'), ...channelFields, target: commandLine }),
-])
+/** An empty credential keeps the saved value, unless the server changes. */
+export const channelChange = z
+  .discriminatedUnion('kind', endpointWith(channelFields))
+  .refine((channel) => !(channel.kind === 'email' && channel.hasLogin && channel.security === 'none'), {
+    path: ['hasLogin'],
+    error: 'Swarmdeck sends a password only with encryption. Select STARTTLS or TLS, or turn off the login.',
+  })
+
+export const channelDraft = channelChange.superRefine((draft, context) => {
+  for (const { field, message } of findMissingCredentials(draft))
+    context.addIssue({ code: 'custom', path: [field], message })
+})
 export type ChannelDraft = z.infer<typeof channelDraft>
-
-export const needsThisComputer = ({ kind, target }: Pick<ChannelDraft, 'kind' | 'target'>): boolean =>
-  kind === 'command' || isLoopbackUrl(target)
-
-/** For a webhook, an empty URL keeps the saved one. */
-export const channelChange = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('webhook'), ...channelFields, target: webAddress.or(z.literal('')) }),
-  z.object({ kind: z.literal('command'), ...channelFields, target: commandLine }),
-])
-export type ChannelChange = z.infer<typeof channelChange>
 
 export const alert = healthReason.pick({ severity: true, text: true, because: true, remedy: true }).extend({
   /**

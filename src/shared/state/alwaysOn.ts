@@ -49,7 +49,7 @@ export const alwaysOnMove = z.object({
   registryLogins: z.array(z.string()),
   /** Backup destinations that the moved rules use. They are copied with their keys and passphrases. */
   destinations: z.array(z.string()),
-  /** Webhook channels that are copied to the host. They also remain on this computer. */
+  /** Channels that are copied to the host. They also remain on this computer. */
   channels: z.array(z.string()),
   /** Notification channels that are not copied, because they would not work on the always-on host. */
   localChannels: z.array(z.object({ name: z.string(), why: z.string() })),

@@ -101,7 +101,7 @@ export async function startS3Server(network?: S3Network): Promise<S3Server> {
   }
 }
 
-async function freePorts(count: number): Promise<number[]> {
+export async function freePorts(count: number): Promise<number[]> {
   const servers = Array.from({ length: count }, () => createServer().listen(0, loopback))
   await Promise.all(servers.map((server) => once(server, 'listening')))
   const addresses = servers.map((server) => server.address())

@@ -36,7 +36,7 @@ export const owners = {
   setupSwarm: (setupId: string): string => `setup:${setupId}:node:swarm`,
   /** A registry password or token. */
   registry: (server: string): string => `registry:${server}`,
-  /** The webhook URL of an alert channel. */
+  /** An alert channel's webhook URL, or its endpoint as JSON. */
   alertChannel: (channelId: string): string => `alertChannel:${channelId}`,
   /** `USER:TOKEN` for a Git server such as `https://github.com`. */
   gitServer: (origin: string): string => `git:${origin}`,

@@ -118,8 +118,9 @@ function formatAlert({ alert: { text, because }, isReminder = false }: AlertNoti
   return `${isReminder ? 'Still firing: ' : ''}${text}${why}`
 }
 
-const truncate = (text: string, maxLength: number): string =>
-  text.length <= maxLength ? text : `${text.slice(0, maxLength - 1)}…`
+/** Never splits a surrogate pair, because Telegram rejects invalid Unicode. */
+export const truncate = (text: string, maxLength: number): string =>
+  text.length <= maxLength ? text : `${text.slice(0, maxLength - 1).replace(/\p{Surrogate}$/u, '')}…`
 
 /** Local time, such as `23:14 GMT+1`. Includes the date if it is not today. */
 function formatTime(at: string): string {

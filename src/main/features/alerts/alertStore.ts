@@ -16,7 +16,7 @@ import { FIRST_RELEASE_RULE_IDS, defaultAlertRules, withLegacyName } from './def
 
 const settings = z.object({
   rules: z.array(alertRule),
-  /** Webhook URLs are secrets and are stored separately. */
+  /** Credentials, which include webhook URLs, are stored separately. */
   channels: z.array(alertChannel.omit({ usable: true })),
   /** The IDs of the default rules added so far. Each is added only once, so a deleted rule stays deleted. */
   offered: z.array(z.string()).default(FIRST_RELEASE_RULE_IDS),

@@ -22,10 +22,12 @@ import {
   sampleService,
   sampleState,
 } from '../../../testing/state/samples.ts'
+import { startSmtpServer } from '../../../testing/alerts/smtpServer.ts'
 import { openStore, type Store } from '../../core/store/store.ts'
 import { WakeDetector } from '../../core/jobs/wakeDetector.ts'
 import { createAlertStore, upsertRule, type AlertStore } from './alertStore.ts'
 import { Alerts, type AlertsDeps } from './alerts.ts'
+import * as email from './channels/email.ts'
 import { findFailures } from './failedOperations.ts'
 import { isQuiet } from './notifier.ts'
 import type { SelfCheck } from './evaluateRules.ts'
@@ -435,7 +437,7 @@ it('honors Retry-After, then resends only the undelivered messages', async () =>
       later(seconds)
       return [names().join(), queuedReplies.length]
     })
-  await pollAt(41).toEqual(['prod', 0])
+  await pollAt(55).toEqual(['prod', 0])
   await poll(() => [...alertStore.listFiring('a').values()].every(({ told: by }) => id in by)).toBe(true)
 
   // The first of two messages is delivered, and the second is rejected.
@@ -448,6 +450,44 @@ it('honors Retry-After, then resends only the undelivered messages', async () =>
   queuedReplies.push({ status: 200, text: 'ok' }, { status: 429, headers: { 'Retry-After': '1' }, text: '' })
   await pollAt(130).toEqual(['prod', 0])
   await pollAt(140).toEqual(['prod,stage', 0])
+})
+
+/** Lets an alert fire, and returns a function that gives the number of attempts and the reported failure at a time. */
+async function alertByEmail(...to: string[]) {
+  const { endpoint, recipients, close } = await startSmtpServer({ disabledCommands: ['AUTH', 'STARTTLS'] })
+  onTestFinished(close)
+  await add({ ...endpoint, name: 'Mail', security: 'none', hasLogin: false, to })
+  setNodesDown('w1')
+  for (const minutes of [-2, -1]) alerts.evaluate(startTime + minutes * MINUTE_MS)
+  const deliveries = vi.spyOn(email, 'sendEmail')
+  return async (minutes: number) => {
+    alerts.evaluate(startTime + minutes * MINUTE_MS)
+    await Promise.allSettled(deliveries.mock.results.map(({ value }) => value))
+    await new Promise(setImmediate)
+    alerts.evaluate(startTime + minutes * MINUTE_MS)
+    const failure = alertStore.listRecent('a').find(({ ruleId }) => ruleId === 'channel')
+    return [recipients.length / to.length, failure?.because]
+  }
+}
+
+it('reports a rejected recipient, and does not send the email to the others again', async () => {
+  const attemptsAt = await alertByEmail('ana@lab.test', '550@lab.test')
+  for (const minutes of [0, 60])
+    expect(await attemptsAt(minutes)).toEqual([1, expect.stringContaining('rejected 550@lab.test')])
+})
+
+it('reports a permanent rejection at once, and retries rarely', async () => {
+  const attemptsAt = await alertByEmail('550@lab.test')
+  for (const minutes of [0, 14])
+    expect(await attemptsAt(minutes)).toEqual([1, expect.stringContaining('550')])
+  expect(await attemptsAt(16)).toContain(2)
+})
+
+it('reports a temporary rejection only if it persists', async () => {
+  const attemptsAt = await alertByEmail('451@lab.test')
+  for (const [index, minutes] of [0, 2, 5, 10].entries())
+    expect(await attemptsAt(minutes)).toEqual([index + 1, undefined])
+  expect(await attemptsAt(19)).toEqual([5, expect.stringContaining('451')])
 })
 
 it('subscribes a new channel to all or selected rules, and keeps its subscriptions after an edit', async () => {

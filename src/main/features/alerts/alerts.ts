@@ -6,20 +6,21 @@ import {
   type Alert,
   type AlertChannel,
   type AlertRule,
-  type ChannelChange,
   type ChannelDraft,
   type QuietHours,
   isOpenAndUnmuted,
   NO_CLUSTER,
 } from '../../../shared/state/alert.ts'
+import { findMissingCredentials } from '../../../shared/state/channelEndpoint.ts'
 import type { Log } from '../../core/deps.ts'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
 import type { WakeDetector } from '../../core/jobs/wakeDetector.ts'
 import type { AlertStore } from './alertStore.ts'
+import { mergeCredentials, readEndpoint, saveEndpoint, toPublicFields } from './channels/savedEndpoint.ts'
 import { FAILURE_ALERT_DURATION_MS } from './failedOperations.ts'
 import { buildDesktopNotification, type AlertNotification } from './alertMessage.ts'
 import {
-  missingAddressError,
+  missingCredentialsError,
   isStillGrouping,
   Notifier,
   type ClusterAlerts,
@@ -203,17 +204,16 @@ export class Alerts {
       rules,
       channels: channels.map((channel) => ({
         ...channel,
-        usable: this.#notifier.address(channel) !== null,
+        usable: readEndpoint(channel, this.#deps.secrets) !== null,
       })),
     }
   }
 
   async addChannel(draft: ChannelDraft): Promise<AlertChannel> {
-    const { kind, name, target, page, rules: ruleIds } = draft
-    const quiet = (kind === 'webhook' && draft.quiet) || null
+    const { name, page, rules: ruleIds, quiet = null } = draft
     const id = randomUUID()
-    const channel = { id, name, kind, target: displayTarget(kind, target), quiet, page }
-    if (kind === 'webhook') await this.#deps.secrets.save(owners.alertChannel(id), 0, target)
+    const channel = { id, name, ...toPublicFields(draft), quiet, page }
+    await saveEndpoint(id, mergeCredentials(draft, null), this.#deps.secrets)
     this.#deps.alertStore.updateSettings(({ rules, channels }) => ({
       rules: subscribeChannel(rules, id, ruleIds),
       channels: [...channels, channel],
@@ -222,20 +222,20 @@ export class Alerts {
   }
 
   /** Throws AppError `engine.notFound` if the channel does not exist. */
-  async changeChannel(
-    id: string,
-    { kind, name, target, page, rules: ruleIds }: ChannelChange,
-  ): Promise<void> {
+  async changeChannel(id: string, change: ChannelDraft): Promise<void> {
+    const { kind, name, page, rules: ruleIds } = change
     const existing = this.#deps.alertStore.settings().channels.find((each) => each.id === id)
     if (existing?.kind !== kind) throw new AppError('engine.notFound', 'This channel no longer exists.')
-    const keepsUrl = kind === 'webhook' && target === ''
-    if (kind === 'webhook' && !keepsUrl) await this.#deps.secrets.save(owners.alertChannel(id), 0, target)
-    const displayedTarget = keepsUrl ? existing.target : displayTarget(kind, target)
+    const saved = readEndpoint(existing, this.#deps.secrets)
+    const endpoint = mergeCredentials(change, saved)
+    const [missing] = findMissingCredentials(endpoint)
+    if (missing === undefined) await saveEndpoint(id, endpoint, this.#deps.secrets)
+    // A channel whose credentials are lost stays editable, because the always-on host may still have them.
+    else if (saved !== null) throw new AppError('input.invalid', missing.message, { field: missing.field })
+    const publicFields = kind === 'webhook' && missing !== undefined ? {} : toPublicFields(endpoint)
     this.#deps.alertStore.updateSettings(({ rules, channels }) => ({
       rules: subscribeChannel(rules, id, ruleIds),
-      channels: channels.map((each) =>
-        each.id === id ? { ...each, name, page, target: displayedTarget } : each,
-      ),
+      channels: channels.map((each) => (each.id === id ? { ...each, name, page, ...publicFields } : each)),
     }))
     this.#notifier.resetBackoff(id)
   }
@@ -367,17 +367,17 @@ export class Alerts {
         link: null,
       },
     })
-    // Wait a minute before alerting on a missing webhook URL, because the keychain may be slow to provide it.
-    const missingAddresses = this.rules()
+    // Wait a minute before alerting on missing credentials, because the keychain may be slow to provide them.
+    const unusable = this.rules()
       .channels.filter(({ usable }) => !usable && clusterId !== NO_CLUSTER)
       .filter(({ id }) => this.#deps.isChannelOnHost?.(clusterId, id) !== true)
-      .map((channel) => toObservation(channel, missingAddressError(channel), 1))
-    const existing = new Set(missingAddresses.map(({ key }) => key))
+      .map((channel) => toObservation(channel, missingCredentialsError(channel), 1))
+    const existing = new Set(unusable.map(({ key }) => key))
     const failed = this.#notifier
       .failures(clusterId)
       .map(({ channel, error }) => toObservation(channel, error, 0))
       .filter(({ key }) => !existing.has(key))
-    return [...missingAddresses, ...failed]
+    return [...unusable, ...failed]
   }
 }
 
@@ -396,10 +396,6 @@ const NODE_LOSS_FINDINGS = ['quorumLost', 'nodeDown', 'managerUnreachable'] as c
 const DEPENDENT_FINDINGS = ['serviceDown', 'serviceDegraded', 'crashLooping'] as const
 const isIn = (kinds: readonly Observation['finding'][], kind: Observation['finding']): boolean =>
   kind !== undefined && kinds.includes(kind)
-
-/** A webhook URL is a secret, so only its host is shown. */
-const displayTarget = (kind: AlertChannel['kind'], target: string): string =>
-  kind === 'webhook' ? new URL(target).host : target
 
 /**
  * Adds the channel to the rules in `ruleIds` and removes it from all other rules. Null selects every rule.

@@ -4,6 +4,7 @@ import type { ChannelDraft } from '../../../shared/state/alert.ts'
 import type { AppDeps } from '../../core/deps.ts'
 import type { Alerts } from './alerts.ts'
 import { upsertRule, type AlertStore } from './alertStore.ts'
+import { findTelegramChats } from './channels/telegram.ts'
 import { previewRule, type PreviewDeps } from './previewRule.ts'
 import type { Metrics } from '../metrics/index.ts'
 
@@ -11,17 +12,17 @@ export const alertsHandlers = (
   alerts: Alerts,
   alertStore: AlertStore,
   metrics: Pick<Metrics, 'charts'>,
-  confirm: AppDeps['confirm'],
+  { confirm, fetch: fetchUrl = fetch }: Pick<AppDeps, 'confirm' | 'fetch'>,
 ): Handlers['alerts'] => {
   /**
    * Asks the user to confirm a "command" notification channel, because it runs a shell command on this
    * computer.
    * @throws AppError `cancelled` if the user declines
    */
-  async function confirmCommand({ kind, target }: Pick<ChannelDraft, 'kind' | 'target'>): Promise<void> {
-    if (kind !== 'command' || confirm === undefined) return
+  async function confirmCommand(draft: ChannelDraft): Promise<void> {
+    if (draft.kind !== 'command' || confirm === undefined) return
     const question = 'Run this command on this computer when an alert fires or resolves?'
-    if (!(await confirm(question, target, 'Allow')))
+    if (!(await confirm(question, draft.target, 'Allow')))
       throw new AppError('cancelled', 'Permission to run the command was declined.')
   }
   return {
@@ -48,13 +49,14 @@ export const alertsHandlers = (
     changeChannel: async ({ id, to }) => {
       const isSame = alertStore
         .settings()
-        .channels.some((each) => each.id === id && each.target === to.target)
+        .channels.some((each) => each.id === id && to.kind === 'command' && each.target === to.target)
       if (!isSame) await confirmCommand(to)
       await alerts.changeChannel(id, to)
     },
     removeChannel: async ({ id }) => alerts.removeChannel(id),
     setQuietHours: async ({ id, quiet }) => alerts.setQuietHours(id, quiet),
     testChannel: async ({ id }) => ({ detail: await alerts.test(id) }),
+    findTelegramChats: ({ token }) => findTelegramChats(token, fetchUrl),
     mute: async ({ ids, until }) => alertStore.mute(ids, until),
   }
 }

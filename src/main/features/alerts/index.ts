@@ -20,7 +20,8 @@ export type { AlertStore } from './alertStore.ts'
 export { buildDesktopNotification } from './alertMessage.ts'
 export { crossesInterval, shouldReportResolution } from './alerts.ts'
 export { isStillGrouping } from './notifier.ts'
-export { splitCredentials } from './deliverMessage.ts'
+export { splitCredentials } from './channels/webhook.ts'
+export { readEndpoint } from './channels/savedEndpoint.ts'
 export { RULE_USER, type Failure } from './failedOperations.ts'
 export { getProblemKey, HOST_OUTAGE_KEY, UNREACHABLE_KEY } from './problemKey.ts'
 export {
@@ -94,7 +95,7 @@ export function createAlertsFeature(
     log: deps.log,
   })
   return {
-    handlers: { alerts: alertsHandlers(alerts, alertStore, metrics, deps.confirm) },
+    handlers: { alerts: alertsHandlers(alerts, alertStore, metrics, deps) },
     store: alertStore,
     mutes,
     findSnapshot: (id: string) => listSnapshots(clusters.all().filter((each) => each.id === id))[0],

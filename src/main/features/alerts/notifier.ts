@@ -6,10 +6,11 @@ import type { Alert, AlertChannel, AlertRule, QuietHours } from '../../../shared
 import { HOUR_MS } from '../../../shared/util/unitSizes.ts'
 import type { Log } from '../../core/deps.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
-import { owners, type Secrets } from '../../core/store/secrets.ts'
+import type { Secrets } from '../../core/store/secrets.ts'
 import type { AlertStore, StoredAlert } from './alertStore.ts'
-import { callWebhook, runCommand } from './deliverMessage.ts'
-import { MAX_TEXT_LENGTH, buildMessage, type Message, type AlertNotification } from './alertMessage.ts'
+import { readEndpoint } from './channels/savedEndpoint.ts'
+import { deliverMessage, getMaxTextLength } from './deliverMessage.ts'
+import { buildMessage, type Message, type AlertNotification } from './alertMessage.ts'
 
 export interface NotifierDeps {
   readonly alertStore: Pick<AlertStore, 'settings' | 'markNotified'>
@@ -54,8 +55,8 @@ const GROUP_WAIT_MS = 10_000
 const MAX_GROUP_WAIT_MS = 30_000
 /** How long to delay a "resolved" message, so that it can be grouped with other resolutions. */
 const RESOLVED_GROUP_WAIT_MS = 2 * 60_000
-/** Retried messages are truncated to this length, in case the original was rejected as too long. */
-const RETRY_TEXT_LENGTH = 500
+/** A rate limit or a temporary rejection counts as a failure only after this many attempts. */
+const TOLERATED_ATTEMPTS = 4
 
 /**
  * Returns true if sending should wait for more alerts. `times` holds the firing times of the pending alerts.
@@ -121,25 +122,24 @@ export class Notifier {
     this.#backoffs.delete(channelId)
   }
 
-  /** The command or webhook URL. Null if the URL is not available to this process. */
-  address({ id, kind, target }: Pick<Channel, 'id' | 'kind' | 'target'>): string | null {
-    return kind === 'command' ? target : this.#deps.secrets.get(owners.alertChannel(id))
-  }
-
   async #send(channel: Channel, all: readonly DueMessage[], now: number): Promise<void> {
+    const startedAt = performance.now()
     for (const [index, { cluster, state, notifications }] of all.entries()) {
       if (index > 0) await pause(SEND_INTERVAL_MS)
-      const failure = this.#backoffs.get(channel.id)?.failure ?? null
-      const maxLength = failure === null ? MAX_TEXT_LENGTH : RETRY_TEXT_LENGTH
+      const maxLength = getMaxTextLength(channel.kind, Boolean(this.#backoffs.get(channel.id)?.failure))
       try {
         await this.#deliver(
           channel,
           buildMessage(state, notifications, { cluster, page: channel.page }, maxLength),
         )
+        this.#backoffs.delete(channel.id)
       } catch (thrown) {
-        return this.#backOff(channel, cluster.id, toAppError(thrown, `Notifying ${channel.name}`), now)
+        const error = toAppError(thrown, `Notifying ${channel.name}`)
+        // A server's waiting time starts with its response.
+        if (error.details?.['rejection'] !== 'partial')
+          return this.#backOff(channel, cluster.id, error, now + performance.now() - startedAt)
+        this.#backoffs.set(channel.id, { until: 0, attempts: 0, failure: { clusterId: cluster.id, error } })
       }
-      this.#backoffs.delete(channel.id)
       const at = state === 'firing' ? new Date(now).toISOString() : null
       this.#deps.alertStore.markNotified(
         notifications.map(({ alert }) => alert.id),
@@ -152,33 +152,34 @@ export class Notifier {
   #backOff({ id, name }: Channel, clusterId: string, error: AppError, now: number): void {
     const { attempts: previousAttempts = 0, failure = null } = this.#backoffs.get(id) ?? {}
     const attempts = previousAttempts + 1
-    const waitMs = error.details?.['waitMs']
-    // Rate limiting counts as a failure only if it persists.
-    if (typeof waitMs === 'number' && waitMs <= INITIAL_BACKOFF_MS && attempts < 5) {
-      this.#backoffs.set(id, { until: now + waitMs, attempts, failure })
+    const { waitMs, rejection } = error.details ?? {}
+    const backoffMs =
+      rejection === 'permanent'
+        ? MAX_BACKOFF_MS
+        : Math.min(INITIAL_BACKOFF_MS * 2 ** (attempts - 1), MAX_BACKOFF_MS)
+    const delayMs = typeof waitMs === 'number' ? waitMs : backoffMs
+    const isTemporary = typeof waitMs === 'number' ? waitMs <= INITIAL_BACKOFF_MS : rejection === 'temporary'
+    if (isTemporary && attempts <= TOLERATED_ATTEMPTS) {
+      this.#backoffs.set(id, { until: now + delayMs, attempts, failure })
       return
     }
-    const delayMs =
-      typeof waitMs === 'number' ? waitMs : Math.min(INITIAL_BACKOFF_MS * 2 ** (attempts - 1), MAX_BACKOFF_MS)
     this.#backoffs.set(id, { until: now + delayMs, attempts, failure: { clusterId, error } })
     this.#deps.log('warn', 'An alert could not be delivered', { channel: name, error: error.message })
   }
 
   async #deliver(channel: Channel, message: Message): Promise<string> {
-    const address = this.address(channel)
-    if (address === null) throw missingAddressError(channel)
-    return channel.kind === 'webhook'
-      ? callWebhook(address, message, this.#deps.fetch)
-      : runCommand(address, message)
+    const endpoint = readEndpoint(channel, this.#deps.secrets)
+    if (endpoint === null) throw missingCredentialsError(channel)
+    return deliverMessage(endpoint, message, this.#deps.fetch)
   }
 }
 
-export const missingAddressError = ({ name }: Pick<Channel, 'name'>): AppError =>
+export const missingCredentialsError = ({ name, kind }: Channel): AppError =>
   new AppError(
     'alert.undelivered',
-    `The address of the channel “${name}” was lost when Swarmdeck closed, because it was not stored permanently.`,
+    `The credentials of the channel “${name}” were lost when Swarmdeck closed, because they were not stored permanently.`,
     {
-      hint: 'On the Alerts page, edit the channel and enter its address again.',
+      hint: `Under Automation ▸ Alerts, edit the channel and enter its ${kind === 'webhook' ? 'address' : 'credentials'} again.`,
     },
   )
 

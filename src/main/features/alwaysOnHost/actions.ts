@@ -75,7 +75,7 @@ export class Moves {
           : `${name}’s rules${heartbeat ? ' and the heartbeat' : ''} will move to ${host}.`
         const detail = resume
           ? ''
-          : 'The host reads stacks from the swarm. Missing credentials, webhooks and the stack variables that rules need will be copied.'
+          : 'The host reads stacks from the swarm. Missing credentials, alert channels and the stack variables that rules need will be copied.'
         return {
           title: `Move ${name} to ${host}?`,
           intro: 'To see which items would move, open Settings ▸ Always-on host.',

@@ -6,9 +6,9 @@ import { pluralize } from '../../core/actions/previewText.ts'
 import type { Core } from '../../core/core.ts'
 import type { Registries } from '../registries/index.ts'
 import { importRevisions, type StackStores } from '../stacks/index.ts'
-import { owners } from '../../core/store/secrets.ts'
 import type { RuleTransfer } from '../automation/index.ts'
-import { digestUrl, type AlertDeps } from './moveAlerts.ts'
+import { readEndpoint } from '../alerts/index.ts'
+import { digestEndpoint, digestUrl, type AlertDeps } from './moveAlerts.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
 import { createBuildSecretStore } from '../apps/index.ts'
 
@@ -53,9 +53,9 @@ export function clusterImportHandlers({
   }
   return {
     urlDigests: async () => {
-      const channels = (await localClient().alerts.rules()).channels.flatMap(({ id }) => {
-        const url = store.secrets.get(owners.alertChannel(id))
-        return url === null ? [] : [[id, digestUrl(url)] as const]
+      const channels = (await localClient().alerts.rules()).channels.flatMap((channel) => {
+        const endpoint = readEndpoint(channel, store.secrets)
+        return endpoint === null ? [] : [[channel.id, digestEndpoint(endpoint)] as const]
       })
       const url = heartbeat.url()
       return { channels: Object.fromEntries(channels), heartbeat: url === null ? null : digestUrl(url) }

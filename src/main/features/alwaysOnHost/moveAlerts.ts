@@ -1,14 +1,15 @@
-// Copies webhooks and alert rules to the always-on host. Nothing is deleted on this computer, which sends the
+// Copies channels and alert rules to the always-on host. Nothing is deleted on this computer, which sends the
 // alerts that the host does not send.
 import { createHash } from 'node:crypto'
 import type { Client } from '../../../shared/contract/index.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
-import type { AlertChannel, AlertRule } from '../../../shared/state/alert.ts'
+import { AppError } from '../../../shared/errors.ts'
+import type { AlertRule, ChannelDraft } from '../../../shared/state/alert.ts'
+import { needsThisComputer, type ChannelEndpoint } from '../../../shared/state/channelEndpoint.ts'
 import type { AlwaysOnMove } from '../../../shared/state/alwaysOn.ts'
 import type { AutomationState } from '../../../shared/state/automation.ts'
-import { defaultAlertRules, withLegacyName } from '../alerts/index.ts'
+import { defaultAlertRules, readEndpoint, withLegacyName } from '../alerts/index.ts'
 import type { Core } from '../../core/core.ts'
-import { owners } from '../../core/store/secrets.ts'
 import type { RemoteHost } from './remoteHost.ts'
 import type { Heartbeats } from './heartbeat.ts'
 import { isLoopbackUrl } from '../../../shared/util/loopback.ts'
@@ -25,12 +26,30 @@ export interface AlertPlan {
   >
   /** The alert rules to save on the always-on host. */
   readonly rules: readonly AlertRule[]
-  readonly webhooks: ReadonlyArray<{ channel: AlertChannel; url: string; ruleIds: string[] }>
+  readonly drafts: readonly ChannelDraft[]
   /** Ids of the enabled alert rules that trigger one of the automation rules being moved. */
   readonly triggerIds: readonly string[]
 }
 
 export const digestUrl = (url: string): string => createHash('sha256').update(url).digest('hex')
+
+/** Identifies a channel on both sides. It omits the password, which could be guessed from a hash. */
+export const digestEndpoint = (endpoint: ChannelEndpoint): string =>
+  digestUrl(endpoint.kind === 'webhook' ? endpoint.target : stableStringify({ ...endpoint, password: '' }))
+
+export const withoutLocalLink = (draft: ChannelDraft): ChannelDraft =>
+  isLoopbackUrl(draft.page) ? { ...draft, page: '' } : draft
+
+export async function addChannelToHost(draft: ChannelDraft, { client, name }: RemoteHost): Promise<void> {
+  await client.alerts.addChannel(withoutLocalLink(draft)).catch((error: unknown) => {
+    // Builds with the same version number can know different kinds.
+    if (!(error instanceof AppError) || error.field !== 'kind') throw error
+    throw new AppError(
+      'host.otherVersion',
+      `${name} runs an older build of Swarmdeck, which cannot send to the channel “${draft.name}”.`,
+    )
+  })
+}
 
 export const hasSameSettings = (one: AlertRule, other: AlertRule): boolean =>
   stableStringify({ ...withLegacyName(one), channels: [] }) ===
@@ -51,17 +70,18 @@ export async function planAlerts(
       ? [{ name: 'Desktop notifications', why: 'the host cannot show desktop notifications' }]
       : []
   const portableChannels = local.channels.flatMap((channel) => {
-    const url = store.secrets.get(owners.alertChannel(channel.id))
-    if (url !== null && !isLoopbackUrl(url)) {
-      const remoteId = Object.keys(digests.channels).find((id) => digests.channels[id] === digestUrl(url))
-      return [{ channel, url, remoteId }]
+    const endpoint = readEndpoint(channel, store.secrets)
+    if (endpoint !== null && !needsThisComputer(endpoint)) {
+      const digest = digestEndpoint(endpoint)
+      const remoteId = Object.keys(digests.channels).find((id) => digests.channels[id] === digest)
+      return [{ channel, endpoint, digest, remoteId }]
     }
     const why =
       channel.kind === 'command'
         ? 'it runs a command on this computer'
-        : url === null
-          ? 'its URL was not saved'
-          : 'its URL points to this computer'
+        : endpoint === null
+          ? 'its credentials were not saved'
+          : 'its address points to this computer'
     localChannels.push({ name: channel.name, why })
     return []
   })
@@ -82,12 +102,15 @@ export async function planAlerts(
     return []
   })
   const missing = portableChannels.filter(({ remoteId }) => remoteId === undefined)
-  // Merge channels that have the same URL.
-  const webhooks = [...new Map(missing.map((each) => [each.url, each])).values()].map(({ channel, url }) => ({
-    channel,
-    url,
-    ruleIds: local.rules
-      .filter((rule) => subscribed(rule).some((each) => each.url === url))
+  // Merge channels that have the same endpoint.
+  const unique = [...new Map(missing.map((each) => [each.digest, each])).values()]
+  const drafts = unique.map(({ channel: { name, page, quiet }, endpoint, digest }) => ({
+    ...endpoint,
+    name,
+    page,
+    quiet,
+    rules: local.rules
+      .filter((rule) => subscribed(rule).some((each) => each.digest === digest))
       .map(({ id }) => id),
   }))
 
@@ -97,7 +120,7 @@ export async function planAlerts(
       on &&
       when.kind === 'failed' &&
       when.what === 'automation' &&
-      (channels.some((each) => usable.has(each)) || webhooks.some(({ ruleIds }) => ruleIds.includes(id))),
+      (channels.some((each) => usable.has(each)) || drafts.some((draft) => draft.rules.includes(id))),
   )
   const heartbeatUrl = heartbeat.url()
   const planHeartbeat = (): AlwaysOnMove['heartbeat'] => {
@@ -107,7 +130,7 @@ export async function planAlerts(
   }
   return {
     summary: {
-      channels: webhooks.map(({ channel }) => channel.name),
+      channels: drafts.map(({ name }) => name),
       localChannels,
       alertRules: rules.map(({ name }) => name),
       keptAlertRules,
@@ -115,31 +138,22 @@ export async function planAlerts(
       heartbeat: planHeartbeat(),
     },
     rules,
-    webhooks,
+    drafts,
     triggerIds: local.rules.flatMap(({ id, on }) => (on && triggers.has(id) ? id : [])),
   }
 }
 
 /**
- * Copies the alert rules and webhooks to the always-on host.
+ * Copies the alert rules and channels to the always-on host.
  * @returns the `triggerIds` whose alert rules are still missing or disabled on the host
  */
 export async function moveAlerts(
-  { rules, webhooks, triggerIds }: AlertPlan,
-  { client }: RemoteHost,
+  { rules, drafts, triggerIds }: AlertPlan,
+  remote: RemoteHost,
 ): Promise<ReadonlySet<string>> {
+  const { client } = remote
   for (const rule of rules) await client.alerts.saveRule(rule)
-  for (const { channel, url, ruleIds } of webhooks) {
-    const { name, page, quiet } = channel
-    await client.alerts.addChannel({
-      kind: 'webhook',
-      name,
-      target: url,
-      page: isLoopbackUrl(page) ? '' : page,
-      rules: ruleIds,
-      quiet,
-    })
-  }
+  for (const draft of drafts) await addChannelToHost(draft, remote)
   const saved = (await client.alerts.rules()).rules
   return new Set(triggerIds.filter((id) => !saved.some((rule) => rule.id === id && rule.on)))
 }

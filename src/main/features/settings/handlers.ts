@@ -15,7 +15,7 @@ export function appHandlers(
     const connection = connections.list().find((each) => each.id === (kind === 'node' ? id : owner))
     if (connection !== undefined) return connection.name
     if (kind === 'registry') return owner.slice('registry:'.length)
-    if (kind === 'alertChannel') return 'a webhook for alerts'
+    if (kind === 'alertChannel') return 'an alert channel'
     if (kind === 'heartbeat') return 'the heartbeat'
     return kind === 'share' ? 'a file share' : 'a cluster setup'
   }

@@ -1,24 +1,26 @@
 // Adds or edits a notification channel, and selects the alert rules that notify it.
 import { Checkbox, SegmentedControl, TextInput } from '@mantine/core'
 import {
-  channelChange,
-  channelDraft,
-  needsThisComputer,
+  alertChannel,
   type AlertChannel,
   type AlertRule,
   type ChannelDraft,
 } from '../../../shared/state/alert.ts'
+import { needsThisComputer } from '../../../shared/state/channelEndpoint.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
+import { openDialog } from '../../ui/dialog/openDialog.tsx'
 import { DialogForm } from '../../ui/form/DialogForm.tsx'
 import { plainText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
-import { validate } from '../../ui/form/validation.ts'
+import { mapErrorToFields } from '../../ui/form/validation.ts'
 import { useSecretStorageNote } from '../connections/secretStorageNote.ts'
+import { ChannelFields } from './ChannelFields.tsx'
+import { canKeepCredentials, KIND_LABELS, startKind, toFormValues, validateChannel } from './channelValues.ts'
 import { useRuleChange } from './useAlerts.ts'
 import classes from './Alerts.module.css'
 import { useHostOffer } from '../../api/hostOffer.ts'
 
-export interface ChannelFormProps {
+interface ChannelFormProps {
   /** Null when adding a channel. */
   readonly channel: AlertChannel | null
   readonly rules: readonly AlertRule[]
@@ -27,54 +29,54 @@ export interface ChannelFormProps {
   readonly onClose: () => void
 }
 
-/** Returns an empty string in the desktop app, which has no URL that other people could open. */
-const getCurrentPageUrl = (): string =>
-  window.location.protocol.startsWith('http') ? `${window.location.origin}${window.location.pathname}` : ''
+export const openChannelForm = (props: Omit<ChannelFormProps, 'onClose'>): void =>
+  openDialog(
+    props.channel === null ? 'Add a channel' : `Edit ${props.channel.name}`,
+    ({ close }) => <ChannelForm {...props} onClose={close} />,
+    600,
+  )
 
-export function ChannelForm({ channel, rules, hostName, onClose }: ChannelFormProps) {
+function ChannelForm({ channel, rules, hostName, onClose }: ChannelFormProps) {
   const client = useClient()
   const hostOffer = useHostOffer()
   const secretStorageNote = useSecretStorageNote()
   const isNew = channel === null
-  const subscribedRuleIds = rules
-    .filter((rule) => isNew || rule.channels.includes(channel.id))
-    .map(({ id }) => id)
   const form = useFormState({
-    initial: {
-      kind: channel?.kind ?? 'webhook',
-      name: channel?.name ?? '',
-      target: channel?.kind === 'command' ? channel.target : '',
-      page: channel?.page ?? getCurrentPageUrl(),
-      isAll: subscribedRuleIds.length === rules.length,
-      chosen: subscribedRuleIds,
-    },
-    validate: ({ isAll, chosen, ...fields }) =>
-      // If the channel's saved URL is no longer available, require the user to enter it again.
-      validate(isNew || !channel.usable ? channelDraft : channelChange, {
-        ...fields,
-        rules: isAll ? null : chosen,
-      }),
+    initial: toFormValues(channel, rules),
+    validate: (values) => validateChannel(values, channel),
+    toFieldErrors: mapErrorToFields('user', 'password', 'topic', 'token'),
     showErrors: 'afterSubmit',
   })
   const save = useRuleChange(async (to: ChannelDraft) => {
     await (isNew ? client.alerts.addChannel(to) : client.alerts.changeChannel({ id: channel.id, to }))
-    if (isNew && to.kind === 'webhook') hostOffer.make()
-  }, onClose)
-  const isWebhook = form.values.kind === 'webhook'
+    if (isNew && to.kind !== 'command') hostOffer.make()
+  })
+  const { kind, hasLogin } = form.values
+  const hasCredentials = kind === 'email' ? hasLogin : kind !== 'command'
   const sender = isNew && !needsThisComputer(form.values) ? hostName : channel?.host
   return (
     <DialogForm
       form={form}
-      onSubmit={(draft) => save.mutateAsync(draft)}
+      onSubmit={(draft) => save.mutateAsync(draft).then(onClose)}
       onCancel={onClose}
       submitLabel={isNew ? 'Add' : 'Save'}
+      showDetails={form.errors['page'] !== undefined}
+      details={
+        <TextInput
+          label="Link to include in messages"
+          description="The URL at which recipients can open Swarmdeck. Leave empty for no link."
+          placeholder="https://swarmdeck.example.com"
+          {...form.text('page')}
+          {...plainText}
+        />
+      }
       note={
-        isWebhook &&
+        hasCredentials &&
         (sender === undefined ? (
           secretStorageNote
         ) : (
           <>
-            {sender} saves the address. This computer’s copy: {secretStorageNote}
+            {sender} saves the credentials. This computer’s copy: {secretStorageNote}
           </>
         ))
       }
@@ -82,41 +84,13 @@ export function ChannelForm({ channel, rules, hostName, onClose }: ChannelFormPr
       {isNew && (
         <SegmentedControl
           aria-label="Channel type"
-          {...form.field('kind')}
-          data={[
-            { value: 'webhook', label: 'Webhook' },
-            { value: 'command', label: 'Command' },
-          ]}
+          value={kind}
+          onChange={(next) => form.set(startKind(next))}
+          data={alertChannel.shape.kind.options.map((value) => ({ value, label: KIND_LABELS[value] }))}
         />
       )}
-      <TextInput
-        label="Name"
-        placeholder={isWebhook ? '#ops' : 'On call'}
-        {...form.text('name')}
-        data-autofocus
-      />
-      <TextInput
-        label={isWebhook ? 'Address' : 'Command'}
-        description={
-          isWebhook
-            ? 'Swarmdeck sends a JSON POST request to this address. The format works with Slack, Mattermost and Discord.'
-            : `${hostName === undefined ? 'Runs on the same computer as Swarmdeck. ' : ''}The message is in $ALERT_TEXT (%ALERT_TEXT% on Windows), and the cluster name is in $ALERT_CLUSTER.`
-        }
-        placeholder={
-          isWebhook && channel?.usable
-            ? `Leave empty to keep the saved address (${channel.target})`
-            : undefined
-        }
-        {...form.text('target')}
-        {...plainText}
-      />
-      <TextInput
-        label="Link to include in messages"
-        description="The URL at which recipients can open Swarmdeck. Leave empty for no link."
-        placeholder="https://swarmdeck.example.com"
-        {...form.text('page')}
-        {...plainText}
-      />
+      <TextInput label="Name" placeholder={KIND_LABELS[kind]} {...form.text('name')} data-autofocus />
+      <ChannelFields form={form} saved={canKeepCredentials(form.values, channel) ? channel : null} />
       <Checkbox label="Send alerts from all rules" {...form.checkbox('isAll')} />
       {!form.values.isAll && (
         <Checkbox.Group label="Send alerts from these rules" {...form.field('chosen')}>

@@ -1,4 +1,4 @@
-// Lists the notification channels: webhooks and local commands.
+// Lists the notification channels.
 import { Button } from '@mantine/core'
 import { useMutation, useQuery } from '@tanstack/react-query'
 import type { AlertChannel, AlertRule } from '../../../shared/state/alert.ts'
@@ -10,7 +10,7 @@ import { openDialog } from '../../ui/dialog/openDialog.tsx'
 import { Panel } from '../../ui/page/Panel.tsx'
 import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
 import typography from '../../ui/typography.module.css'
-import { ChannelForm } from './ChannelForm.tsx'
+import { openChannelForm } from './ChannelForm.tsx'
 import { QuietHoursForm } from './QuietHoursForm.tsx'
 import { useRuleChange } from './useAlerts.ts'
 import classes from './Alerts.module.css'
@@ -23,10 +23,7 @@ export interface ChannelsPanelProps {
 }
 
 export function ChannelsPanel({ channels, rules, hostName }: ChannelsPanelProps) {
-  const edit = (channel: AlertChannel | null) =>
-    openDialog(channel === null ? 'Add a channel' : `Edit ${channel.name}`, ({ close }) => (
-      <ChannelForm channel={channel} rules={rules} hostName={hostName} onClose={close} />
-    ))
+  const edit = (channel: AlertChannel | null) => openChannelForm({ channel, rules, hostName })
   return (
     <Panel
       title="Channels"
@@ -40,8 +37,8 @@ export function ChannelsPanel({ channels, rules, hostName }: ChannelsPanelProps)
     >
       {channels.length === 0 ? (
         <p className={typography.muted}>
-          The desktop app shows notifications. To also be notified elsewhere, add a webhook (Slack,
-          Mattermost, Discord or your own) or a command.
+          The desktop app shows notifications. To get alerts on your phone or in a team chat, add a channel:
+          email, ntfy, Telegram, a webhook (Slack, Mattermost or Discord) or a command.
         </p>
       ) : (
         <ul className={classes.rules} aria-label="Channels">
@@ -59,6 +56,14 @@ export function ChannelsPanel({ channels, rules, hostName }: ChannelsPanelProps)
   )
 }
 
+const TARGET_PREFIXES = {
+  email: 'Email to',
+  ntfy: 'ntfy at',
+  telegram: 'Telegram chat',
+  webhook: 'Webhook at',
+  command: 'Command',
+}
+
 interface ChannelProps {
   readonly channel: AlertChannel
   readonly hasHost: boolean
@@ -66,12 +71,12 @@ interface ChannelProps {
 }
 
 function Channel({ channel, hasHost, onEdit }: ChannelProps) {
-  const { id, name, kind, target, quiet, usable, host, isHostOnly } = channel
+  const { id, name, kind, target, settings, quiet, usable, host, isHostOnly } = channel
   const client = useClient()
   const app = useQuery(appInfoQuery(client))
-  // Webhook URLs are secrets. If secrets cannot be stored on disk, the URL is lost when Swarmdeck closes.
-  const isTemporary =
-    kind === 'webhook' && usable && host === undefined && app.data?.secrets.persistent === false
+  const hasCredentials = settings?.kind === 'email' ? settings.hasLogin : kind !== 'command'
+  const credentials = kind === 'webhook' ? 'address' : 'credentials'
+  const isTemporary = hasCredentials && usable && host === undefined && app.data?.secrets.persistent === false
   const test = useMutation({ mutationFn: () => client.alerts.testChannel({ id }) })
   const remove = useRuleChange(() => client.alerts.removeChannel({ id }))
   const error = test.error ?? remove.error
@@ -81,20 +86,31 @@ function Channel({ channel, hasHost, onEdit }: ChannelProps) {
         <div className={classes.ruleText}>
           <strong>{name}</strong>
           <span>
-            {kind === 'webhook' ? 'Webhook at' : 'Command'} <code>{target}</code>
+            {TARGET_PREFIXES[kind]} <code>{target}</code>
             {hasHost && `, sent by ${host ?? 'this computer'}`}
             {quiet !== null && `, quiet from ${quiet.from} to ${quiet.to}`}
           </span>
-          {isHostOnly === true && kind === 'webhook' && (
-            <span>To be notified if {host} is down, choose Edit… and enter the address again.</span>
+          {isHostOnly === true && kind !== 'command' && (
+            <span>
+              To be notified if {host} is down, choose Edit… and{' '}
+              {hasCredentials ? `enter the ${credentials}` : 'save the channel'} again.
+            </span>
           )}
         </div>
-        {!usable && <StatusLabel status="bad">Webhook URL is missing. Enter it again</StatusLabel>}
+        {!usable && <StatusLabel status="bad">Enter the {credentials} again</StatusLabel>}
         {isTemporary && (
-          <StatusLabel status="warn">Webhook URL will be lost when Swarmdeck closes</StatusLabel>
+          <StatusLabel status="warn">The {credentials} will be lost when Swarmdeck closes</StatusLabel>
         )}
         {test.data !== undefined && <StatusLabel status="ok">{test.data.detail}</StatusLabel>}
-        <Button size="xs" variant="default" aria-label={`Edit ${name}`} onClick={onEdit}>
+        <Button
+          size="xs"
+          variant="default"
+          aria-label={`Edit ${name}`}
+          onClick={() => {
+            test.reset()
+            onEdit()
+          }}
+        >
           Edit…
         </Button>
         <Button

@@ -76,7 +76,7 @@ it('lets the user re-enter a lost webhook address, and keeps the rules of the ch
       'alerts.watch': () => [[]],
     },
   })
-  expect(await screen.findByText('Webhook URL is missing. Enter it again')).toBeVisible()
+  expect(await screen.findByText('Enter the address again')).toBeVisible()
   await press('Edit #ops')
   await userEvent.click(await screen.findByRole('button', { name: 'Save' }))
   expect(await screen.findByText(/Enter a URL that starts/)).toBeVisible()

@@ -57,7 +57,7 @@ export function MoveNotifications({ moves: { selected, withHeartbeat, setWithHea
       {selected.some(({ notifies }) => !notifies) && (
         <div className={classes.notice} role="alert">
           <StatusGlyph status="warn" size={14} />
-          <span>Without a webhook, alerts reach you only while this app runs.</span>
+          <span>Without a channel such as email, alerts reach you only while this app runs.</span>
         </div>
       )}
     </>
@@ -74,9 +74,9 @@ export function MoveNotes({ moves: { selected }, host }: MoveProps) {
     ...selected.flatMap((plan) =>
       describeCopies(plan, host).map((line) => (selected.length > 1 ? `${plan.name}: ${line}` : line)),
     ),
-    channels && `Webhooks to copy: ${channels}.`,
+    channels && `Channels to copy: ${channels}.`,
     selected.some(({ notifies }) => !notifies) &&
-      'To hear of failed rules at any time, add a webhook for “Automation failed” under Automation ▸ Alerts.',
+      'To hear of failed rules at any time, add a channel for “Automation failed” under Automation ▸ Alerts.',
     `The clusters stay available on this computer. Passwords and variables are sent over SSH, and stored encrypted on ${host}.`,
     alertRules && `Alert rules to copy: ${alertRules}.`,
     keptAlertRules && `${host} will keep its own settings for these alert rules: ${keptAlertRules}.`,

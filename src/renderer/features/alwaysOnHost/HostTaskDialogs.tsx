@@ -38,7 +38,7 @@ export const openUninstallDialog = (host: string): void =>
     intro: `The rules will return to this computer, and run only while Swarmdeck is open here. The service and its SSH key will be removed.`,
     notes: [
       `Running operations on ${host} finish first.`,
-      'The destinations, stacks, webhooks and credentials that the rules need are copied to this computer.',
+      'The destinations, stacks, alert channels and credentials that the rules need are copied to this computer.',
       `The data folder stays on ${host}, with its history and saved passwords.`,
     ],
     confirm: 'Uninstall',

@@ -1,11 +1,12 @@
 // The layout around every page: cluster rail, header, sidebar, terminals, operations tray and command palette.
-import { memo, useEffect, useRef } from 'react'
+import { memo, useEffect, useRef, type ReactNode } from 'react'
 import { NavigationType, Outlet, useLocation, useMatch, useNavigationType } from 'react-router'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { ClusterContext, useLiveCluster, useTransportStatus } from '../../api/clusterHooks.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
 import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
 import typography from '../../ui/typography.module.css'
+import { ChannelOffer } from '../alerts/ChannelOffer.tsx'
 import { HostOfferBar } from '../alwaysOnHost/HostOfferBar.tsx'
 import { ConnectionDialogs } from '../connections/ConnectionDialogs.tsx'
 import { DesktopEvents } from '../desktop/DesktopEvents.tsx'
@@ -87,12 +88,12 @@ function ClusterFrame({ connectionId }: { readonly connectionId: string }) {
     <ClusterContext value={store}>
       <ClusterHeader />
       <Sidebar />
-      <Content />
+      <Content banner={<ChannelOffer />} />
     </ClusterContext>
   )
 }
 
-function Content() {
+function Content({ banner }: { readonly banner?: ReactNode }) {
   const ref = useScrollAndFocusRestoration()
   const { pathname } = useLocation()
   return (
@@ -101,6 +102,7 @@ function Content() {
       <BackendLostBanner />
       <OfflineBanner />
       <DeletedPasswordsBanner />
+      {banner}
       <div ref={ref} className={classes.scroll} tabIndex={-1}>
         <Outlet />
       </div>

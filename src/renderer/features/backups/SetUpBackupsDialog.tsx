@@ -7,6 +7,7 @@ import type { AutomationRule } from '../../../shared/state/automation.ts'
 import { isAvailable, type DestinationState } from '../../../shared/storage/backupOverview.ts'
 import { capitalize } from '../../../shared/text/strings.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
+import { useChannelOffer } from '../../api/channelOffer.ts'
 import { useLiveCluster } from '../../api/clusterHooks.ts'
 import { errorData } from '../../api/keepStreamOpen.ts'
 import { appInfoQuery } from '../../api/queries.ts'
@@ -112,6 +113,7 @@ interface FormProps extends SetUpBackupsProps {
 function SetUpBackupsForm({ connectionId, destinations, rules, onClose }: FormProps) {
   const client = useClient()
   const hostOffer = useHostOffer()
+  const channelOffer = useChannelOffer()
   const queryClient = useQueryClient()
   const { reading } = useBackups(connectionId)
   const isAdmin = useIsAdmin(connectionId)
@@ -231,6 +233,7 @@ function SetUpBackupsForm({ connectionId, destinations, rules, onClose }: FormPr
       hostOffer.make(connectionId)
     } else if (!rule.on) await client.automation.change({ id: rule.id, to: { on: true } })
     await client.automation.run({ id: rule.id })
+    if (addBlock === null) channelOffer.make()
     onClose()
   }
   const contents = isEncrypted

@@ -40,7 +40,8 @@ export const clusterPanels: readonly (PagePanel & { readonly page: (connectionId
     page: address.alerts,
     label: 'Notification channels',
     heading: 'Channels',
-    keywords: 'alerts notify slack discord mattermost teams telegram email webhook quiet hours',
+    keywords:
+      'alerts notify slack discord mattermost teams telegram ntfy phone smtp email webhook quiet hours',
   },
   { page: address.alerts, label: 'Alert rules', keywords: 'thresholds' },
   { page: address.alerts, label: 'Alert history', heading: 'History', keywords: 'resolved past' },

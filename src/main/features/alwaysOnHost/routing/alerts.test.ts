@@ -1,7 +1,10 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { z } from 'zod'
 import type { Client } from '../../../../shared/contract/index.ts'
+import { AppError } from '../../../../shared/errors.ts'
 import { NO_CLUSTER, UNTIL_RESOLVED } from '../../../../shared/state/alert.ts'
 import { firstOf } from '../../../../shared/util/streams.ts'
+import { emailEndpoint } from '../../../../testing/alerts/smtpServer.ts'
 import {
   advance,
   fakePolling,
@@ -11,10 +14,12 @@ import {
 import { openLinkedApps, until, windowOf } from '../../../../testing/alwaysOnHost/linkedApps.ts'
 import { alertStoreOf, raiseAlert } from '../../../../testing/alwaysOnHost/storedAlerts.ts'
 import { Secrets } from '../../../core/store/secrets.ts'
+import { Alerts } from '../../alerts/alerts.ts'
 
 vi.setConfig({ testTimeout: 30_000 })
 
 const webhook = { kind: 'webhook', name: 'Chat', target: 'https://chat.invalid/hook' } as const
+const email = { ...emailEndpoint, name: 'Mail', server: 'mail.invalid' }
 const findRule = async ({ alerts }: Client, id: string) =>
   (await alerts.rules()).rules.find((each) => each.id === id)!
 const listChannels = async ({ alerts }: Client) => (await alerts.rules()).channels
@@ -185,6 +190,25 @@ it('shows what only the host has, and copies a webhook whose address is entered 
     .toMatchObject({ channels: [{ id, isHostOnly: true }], host: { differingRules: ['node'] } })
   await window.alerts.changeChannel({ id, to: webhook })
   expect(await listChannels(window)).toMatchObject([{ isHostOnly: false }])
+})
+
+it('shares an email channel and its password, unless its server is on this computer', async () => {
+  const { laptop, host, window } = await openLinkedApps()
+  const { id } = await window.alerts.addChannel(email)
+  const relay = await window.alerts.addChannel({ ...email, server: 'localhost' })
+  await window.alerts.changeChannel({ id, to: { ...email, user: '', password: '', to: ['bo@lab.test'] } })
+  const changed = { target: 'bo@lab.test', usable: true }
+  expect(await listChannels(host.client)).toMatchObject([changed])
+  expect(await listChannels(laptop.client)).toMatchObject([changed, relay])
+  expect(await listChannels(window)).toMatchObject([{ id, host: 'server', isHostOnly: false }, relay])
+})
+
+it('asks for an update if the host does not know the kind of channel', async () => {
+  const { laptop, window } = await openLinkedApps()
+  const { error } = z.discriminatedUnion('kind', [z.object({ kind: z.literal('webhook') })]).safeParse(email)
+  vi.spyOn(Alerts.prototype, 'addChannel').mockRejectedValueOnce(AppError.fromZod(error!))
+  await expect(window.alerts.addChannel(email)).rejects.toThrow('server runs an older build')
+  expect(await listChannels(laptop.client)).toEqual([])
 })
 
 it('changes no shared setting while the host is away', async () => {

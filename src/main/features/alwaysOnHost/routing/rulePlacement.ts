@@ -58,7 +58,7 @@ export async function prepareHost(
   if (when.kind === 'alert') {
     const plan = await planAlerts([rule], remote, deps)
     const rules = plan.rules.filter(({ id }) => id === when.rule)
-    if ((await moveAlerts({ ...plan, rules, webhooks: [] }, remote)).size > 0)
+    if ((await moveAlerts({ ...plan, rules, drafts: [] }, remote)).size > 0)
       problems.push(`The alert rule is turned off on ${remote.name}. Turn it on, then try again.`)
   }
   if (problems.length > 0)

@@ -11,13 +11,12 @@ import {
   type Alert,
 } from '../../../../../shared/state/alert.ts'
 import type { Client } from '../../../../../shared/contract/index.ts'
-import { isLoopbackUrl } from '../../../../../shared/util/loopback.ts'
+import { needsThisComputer } from '../../../../../shared/state/channelEndpoint.ts'
 import type { Core } from '../../../../core/core.ts'
 import { startPeriodicJob } from '../../../../core/jobs/periodicJob.ts'
 import { storedDocument } from '../../../../core/store/database.ts'
-import { owners } from '../../../../core/store/secrets.ts'
-import type { AlertStore } from '../../../alerts/index.ts'
-import { digestUrl } from '../../moveAlerts.ts'
+import { readEndpoint, type AlertStore } from '../../../alerts/index.ts'
+import { digestEndpoint } from '../../moveAlerts.ts'
 import type { HostLink } from '../hostLink.ts'
 import { followHost } from '../hostStreams.ts'
 import { isSentByHost } from './hostDelivery.ts'
@@ -32,7 +31,7 @@ const hostCopy = z.object({
   /** Null until the host has responded. */
   rules: z.array(alertRule).nullable().default(null),
   channels: z.array(alertChannel).default([]),
-  /** The webhooks that both sides have. */
+  /** The channels that both sides have. */
   pairs: z
     .array(z.object({ localId: z.string(), remoteId: z.string(), hasSameUrl: z.boolean() }))
     .default([]),
@@ -89,7 +88,7 @@ export class HostAlerts {
   /** The host's alerts in a local cluster. Their IDs are negated, so that they differ from local IDs. */
   listRemote(connectionId: string): Alert[] {
     const { host, rules, alerts, pairs } = this.copy
-    // A webhook that fails on both sides is one problem.
+    // A channel that fails on both sides is one problem.
     const localKeys = new Map(
       pairs.map(({ localId, remoteId }) => [`channel ${remoteId}`, `channel ${localId}`]),
     )
@@ -163,13 +162,13 @@ export class HostAlerts {
       .catch(() => null)
     if (response === null || this.#core.work.signal.aborted) return
     const [{ rules, channels }, { channels: digests }] = response
-    const pairs = this.localStore.settings().channels.flatMap(({ id: localId }) => {
-      const url = this.#core.store.secrets.get(owners.alertChannel(localId))
-      const hasSameUrl = ({ id }: { id: string }): boolean => url !== null && digests[id] === digestUrl(url)
+    const pairs = this.localStore.settings().channels.flatMap((channel) => {
+      const localId = channel.id
+      const endpoint = readEndpoint(channel, this.#core.store.secrets)
+      const digest = endpoint === null || needsThisComputer(endpoint) ? null : digestEndpoint(endpoint)
+      const hasSameUrl = ({ id }: { id: string }): boolean => digests[id] === digest
       const known = this.copy.pairs.find((each) => each.localId === localId)
-      const remote =
-        channels.find(({ id }) => id === known?.remoteId) ??
-        (isLoopbackUrl(url ?? '') ? undefined : channels.findLast(hasSameUrl))
+      const remote = channels.find(({ id }) => id === known?.remoteId) ?? channels.findLast(hasSameUrl)
       return remote === undefined ? [] : { localId, remoteId: remote.id, hasSameUrl: hasSameUrl(remote) }
     })
     const hasOpenAlert = Object.values(this.copy.alerts).flat().some(isOpen)

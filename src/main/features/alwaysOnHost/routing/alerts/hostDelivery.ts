@@ -1,4 +1,4 @@
-// Decides which side sends an alert to a webhook that both sides have. The host sends it whenever it can.
+// Decides which side sends an alert to a channel that both sides have. The host sends it whenever it can.
 import { type Alert, type AlertRule } from '../../../../../shared/state/alert.ts'
 import { isOpen, isSameProblem } from './mergeAlerts.ts'
 

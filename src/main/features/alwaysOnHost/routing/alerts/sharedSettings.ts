@@ -1,11 +1,11 @@
 // One list of alert rules and channels for both sides. A change goes to the host first, so that nothing changes
-// while the host is away. This computer keeps a copy of each webhook for the alerts that the host cannot send.
+// while the host is away. This computer keeps a copy of each channel for the alerts that the host cannot send.
 import type { Client } from '../../../../../shared/contract/index.ts'
 import { AppError } from '../../../../../shared/errors.ts'
-import { needsThisComputer, type AlertRule } from '../../../../../shared/state/alert.ts'
-import { isLoopbackUrl } from '../../../../../shared/util/loopback.ts'
+import type { AlertRule } from '../../../../../shared/state/alert.ts'
+import { findMissingCredentials, needsThisComputer } from '../../../../../shared/state/channelEndpoint.ts'
 import { waitAtMost } from '../../../../../shared/util/withTimeout.ts'
-import { hasSameSettings } from '../../moveAlerts.ts'
+import { addChannelToHost, hasSameSettings, withoutLocalLink } from '../../moveAlerts.ts'
 import type { Routes, RoutingDeps } from '../route.ts'
 
 /** After this time, the list uses the stored copy of the host's settings. */
@@ -13,9 +13,6 @@ const REFRESH_WAIT_MS = 300
 
 /** Only this computer evaluates such a rule, and it must stay editable while the host is away. */
 const watchesHost = ({ when }: AlertRule): boolean => when.kind === 'self' && when.what === 'host'
-
-const withoutLocalLink = <T extends { page: string }>(channel: T): T =>
-  isLoopbackUrl(channel.page) ? { ...channel, page: '' } : channel
 
 export function routeSettings({ link, local: { alerts: local }, hostAlerts }: RoutingDeps): Routes['alerts'] {
   // A channel that both sides have is listed under its local ID.
@@ -88,7 +85,7 @@ export function routeSettings({ link, local: { alerts: local }, hostAlerts }: Ro
     addChannel: async (draft, context) => {
       const { name } = link
       if (name === null || needsThisComputer(draft)) return local.addChannel(draft, context)
-      await onHost((alerts) => alerts.addChannel(withoutLocalLink(draft)))
+      await link.use((remote) => addChannelToHost(draft, remote))
       const channel = await local.addChannel(draft, context)
       await hostAlerts.refreshSettings()
       return { ...channel, host: name }
@@ -106,7 +103,7 @@ export function routeSettings({ link, local: { alerts: local }, hostAlerts }: Ro
         )
       await onHost((alerts) => alerts.changeChannel({ id: remote.id, to: withoutLocalLink(to) }))
       if (isLocal(id)) await local.changeChannel({ id, to }, context)
-      else if (to.kind === 'webhook' && to.target !== '' && !needsThisComputer(to))
+      else if (findMissingCredentials(to).length === 0 && !needsThisComputer(to))
         await local.addChannel({ ...to, quiet: remote.quiet }, context)
       await hostAlerts.refreshSettings()
     },
