@@ -107,7 +107,7 @@ export const clusterRoutes: RouteObject[] = [
     lazy: async () => ({ Component: (await import('./features/backupsPage/BackupsPage.tsx')).BackupsPage }),
   },
   {
-    path: 'storage/:volume',
+    path: 'storage/:volume/:tab?',
     lazy: async () => ({ Component: (await import('./features/storage/VolumePage.tsx')).VolumePage }),
   },
   {

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from '../../fixtures/swarmdeck.ts'
 import { ActionDialog } from '../../pages/actionDialog.ts'
 import { Screen } from '../../pages/cluster.ts'
+import { Files } from '../../pages/files.ts'
 
 test.use({ acceptDownloads: true })
 
@@ -39,8 +40,10 @@ test('inspects a task, transfers files, and replaces the task', async ({ swarmde
   const files = screen.table('Files of shop_api.2')
   await files.rows.getByRole('button', { name: 'app', exact: true }).click()
   await files.rows.getByRole('button', { name: 'config.yml', exact: true }).click()
-  await expect(screen.dialog).toContainText('service: shop_api')
-  await screen.dialog.getByRole('button', { name: 'Close' }).click()
+  const pane = new Files(screen)
+  await expect(pane.editor).toContainText('service: shop_api')
+  await pane.closeFile()
+  await expect(files.row('config.yml')).toBeFocused()
   const upload = async (text: string): Promise<void> => {
     const chooser = page.waitForEvent('filechooser')
     await screen.button('Upload').click()
@@ -88,4 +91,17 @@ test('inspects a task, transfers files, and replaces the task', async ({ swarmde
   await screen.operations.expectDone('Replacing shop_api.2')
   await expect(screen.fact('Container')).not.toHaveText(container)
   await expect(main.getByText('Running', { exact: true })).toBeVisible()
+})
+
+test('unsaved changes to a file survive a reload', { tag: '@browser' }, async ({ swarmdeck }) => {
+  const id = await swarmdeck.save({ name: 'tasks', endpoint: { kind: 'demo', nodes: 3, services: 12 } })
+  const screen = new Screen(await swarmdeck.open(`/c/${id}/services/shop_api/tasks/2/files?path=/app`), id)
+  const files = new Files(screen)
+  await files.replaceFirstLine('config.yml', 'service: edited')
+  await screen.page.reload()
+  await expect(files.editor).toContainText('service: edited')
+  await files.save()
+  await screen.page.reload()
+  await expect(files.editor).toContainText('service: edited')
+  await expect(screen.button('Discard changes')).toBeHidden()
 })

@@ -167,7 +167,7 @@ export const clusterPages: readonly ClusterPage[] = [
     manual: 'storage#nfs-and-cifs-shares',
     keywords: 'nfs cifs smb samba nas',
   },
-  { path: 'storage/:volume', title: ':name', manual: 'storage', ...scoped },
+  { path: 'storage/:volume/:tab?', title: ':name', manual: 'storage', ...scoped },
   {
     path: 'backups',
     title: 'Backups',

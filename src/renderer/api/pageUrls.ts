@@ -34,6 +34,9 @@ export const address = {
   /** The service's log, filtered to one task. */
   taskLogs: (connectionId: string, service: string, taskId: string) =>
     `${clusterPath(connectionId, 'services', service, 'logs')}?task=${encodeURIComponent(taskId)}`,
+  /** @param target the mount's path in the container */
+  serviceFiles: (connectionId: string, service: string, target: string) =>
+    `${clusterPath(connectionId, 'services', service, 'files')}?mount=${encodeURIComponent(target)}`,
   editService: (connectionId: string, service: string) =>
     clusterPath(connectionId, 'services', service, 'edit'),
   /** The combined logs of several services. */
@@ -82,6 +85,8 @@ export const address = {
   openOnBackups: (connectionId: string, open: 'setup' | 'backUpAll' | 'destinations' | 'advanced') =>
     `${clusterPath(connectionId, 'backups')}?open=${open}`,
   volume: (connectionId: string, volume: string) => clusterPath(connectionId, 'storage', volume),
+  volumeFiles: (connectionId: string, volume: string) =>
+    clusterPath(connectionId, 'storage', volume, 'files'),
   /** Secrets and configs. */
   secrets: (connectionId: string) => clusterPath(connectionId, 'secrets'),
   secret: (connectionId: string, secret: string) => clusterPath(connectionId, 'secrets', 'secret', secret),

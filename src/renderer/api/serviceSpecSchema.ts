@@ -9,6 +9,7 @@ const flag = lenient(z.boolean())
 const texts = lenient(z.array(z.string()))
 const labels = lenient(z.record(z.string(), z.string()))
 const reference = z.object({ File: lenient(z.object({ Name: text })), SecretName: text, ConfigName: text })
+const volumeOptions = lenient(z.object({ DriverConfig: lenient(z.object({ Options: labels })) }))
 
 const containerSpec = z.object({
   Image: text,
@@ -17,7 +18,11 @@ const containerSpec = z.object({
   Env: texts,
   Groups: texts,
   Hosts: texts,
-  Mounts: lenient(z.array(z.object({ Type: text, Source: text, Target: text, ReadOnly: flag }))),
+  Mounts: lenient(
+    z.array(
+      z.object({ Type: text, Source: text, Target: text, ReadOnly: flag, VolumeOptions: volumeOptions }),
+    ),
+  ),
   Secrets: lenient(z.array(reference)),
   Configs: lenient(z.array(reference)),
   CapabilityAdd: texts,

@@ -7,11 +7,15 @@ import { stackIndependent } from './stackAccessRules.ts'
 
 /** Leaves room in an RPC frame for escaping the text. */
 export const MAX_DRAFT_CHARS = 10_000_000
+export const MAX_DRAFT_SUBJECT_CHARS = 255
 
 export const draftId = onConnection.extend({
-  form: z.enum(['stack', 'service', 'app', 'appSettings', 'config', 'rule']),
-  /** The edited object's ID, or its name if it has no ID. It may be empty for a new object. */
-  subject: z.string().max(255),
+  form: z.enum(['stack', 'service', 'app', 'appSettings', 'config', 'rule', 'files']),
+  /**
+   * The edited object's ID, or its name if it has no ID. It may be empty for a new object. For `files`, it is
+   * the URL of their page.
+   */
+  subject: z.string().max(MAX_DRAFT_SUBJECT_CHARS),
 })
 export type DraftId = z.infer<typeof draftId>
 

@@ -42,7 +42,7 @@ export interface PlacementRemedy {
     /** The action to run, or the page to open. */
     readonly does:
       | ActionInput
-      | { readonly open: 'node' | 'service' | 'logs' | 'edit' | 'restore'; readonly name: string }
+      | { readonly open: 'node' | 'service' | 'logs' | 'files' | 'edit' | 'restore'; readonly name: string }
   }
 }
 

@@ -221,6 +221,7 @@ const voidMethods: readonly string[] = [
   'connections.trustHostKey',
   'desktop.showDownload',
   'drafts.remove',
+  'files.rename',
 ]
 const isVoid = (name: string): boolean => voidMethods.includes(name)
 const isIterable = (value: unknown): value is AsyncIterable<unknown> | Iterable<unknown> =>

@@ -32,7 +32,7 @@ import {
 } from '@codemirror/view'
 import { useEffect, useLayoutEffect, useRef } from 'react'
 import type { ComposeProblem } from '../../../shared/model/swarm/stack.ts'
-import { composeCompletion, composeHover, type CompletionNames } from './composeLanguageSupport.ts'
+import { composeCompletion, composeHover, noNames, type CompletionNames } from './composeLanguageSupport.ts'
 import { codeTheme } from './codeTheme.ts'
 import { isYaml } from './sourceEdits.ts'
 import { getChildIndent } from './yamlPath.ts'
@@ -69,20 +69,24 @@ export interface CodeEditorProps {
   readonly text: string
   readonly onChange: (path: string, text: string) => void
   /** Called on Ctrl+S or Cmd+S. */
-  readonly onPlan: () => void
+  readonly onSave?: () => void
   /** Called on F8 and Shift+F8 with the cursor's 1-based line and column. */
-  readonly onNextProblem: (line: number, column: number, backward: boolean) => void
-  readonly problems: readonly ComposeProblem[]
-  readonly names: CompletionNames
-  readonly jump: JumpTarget | null
+  readonly onNextProblem?: (line: number, column: number, backward: boolean) => void
+  readonly problems?: readonly ComposeProblem[]
+  /** If set, YAML files get the completions and help texts of Compose. */
+  readonly names?: CompletionNames
+  readonly jump?: JumpTarget | null
   readonly label: string
   readonly describedBy: string
   /** Focuses the editor and selects its text when it first appears. */
   readonly startsSelected?: boolean
+  readonly autoFocus?: boolean
+  /** Changes after the first render are ignored. */
+  readonly readOnly?: boolean
 }
 
 export function CodeEditor(props: CodeEditorProps) {
-  const { path, text, problems, jump } = props
+  const { path, text, problems, jump = null } = props
   const parent = useRef<HTMLDivElement>(null)
   const latestProps = useRef(props)
   useLayoutEffect(() => {
@@ -102,10 +106,9 @@ export function CodeEditor(props: CodeEditorProps) {
       state: createEditorState(latestProps.current.path, latestProps.current.text, latestProps, reportedText),
     })
     view.current = editor
-    if (latestProps.current.startsSelected === true) {
-      selectAll(editor)
-      editor.focus()
-    }
+    const { startsSelected = false, autoFocus = startsSelected } = latestProps.current
+    if (startsSelected) selectAll(editor)
+    if (autoFocus) editor.focus()
     openPath.current = latestProps.current.path
     return () => {
       editor.destroy()
@@ -133,7 +136,7 @@ export function CodeEditor(props: CodeEditorProps) {
 
   useEffect(() => {
     const editor = view.current
-    if (editor !== null)
+    if (editor !== null && problems !== undefined)
       editor.dispatch(setDiagnostics(editor.state, toDiagnostics(editor.state.doc, path, problems)))
   }, [path, problems])
 
@@ -234,7 +237,11 @@ function createExtensions(
   }
   const goToProblem = (editor: EditorView, backward: boolean): boolean => {
     const line = editor.state.doc.lineAt(editor.state.selection.main.head)
-    latestProps.current.onNextProblem(line.number, editor.state.selection.main.head - line.from + 1, backward)
+    latestProps.current.onNextProblem?.(
+      line.number,
+      editor.state.selection.main.head - line.from + 1,
+      backward,
+    )
     return true
   }
   return [
@@ -245,6 +252,7 @@ function createExtensions(
     drawSelection(),
     rectangularSelection(),
     EditorState.allowMultipleSelections.of(true),
+    EditorState.readOnly.of(latestProps.current.readOnly === true),
     indentOnInput(),
     closeBrackets(),
     search({ top: true }),
@@ -264,7 +272,7 @@ function createExtensions(
           bracketMatching(),
           foldGutter(),
           highlightSelectionMatches(),
-          isYaml(path) ? composeSupport(latestProps) : isDockerfile(path) ? dockerfileLanguage : [],
+          isYaml(path) ? yamlSupport(latestProps) : isDockerfile(path) ? dockerfileLanguage : [],
         ],
     keymap.of([
       {
@@ -272,7 +280,7 @@ function createExtensions(
         preventDefault: true,
         run: () => {
           flushChange()
-          latestProps.current.onPlan()
+          latestProps.current.onSave?.()
           return true
         },
       },
@@ -315,11 +323,18 @@ function newLineUnderKey(editor: EditorView): boolean {
   return true
 }
 
-const composeSupport = (latestProps: LatestPropsRef): Extension => [
+const yamlSupport = (latestProps: LatestPropsRef): Extension => [
   yaml(),
   keymap.of([{ key: 'Enter', run: newLineUnderKey }]),
-  autocompletion({ override: [composeCompletion(() => latestProps.current.names)], icons: false }),
-  composeHover,
+  latestProps.current.names === undefined
+    ? []
+    : [
+        autocompletion({
+          override: [composeCompletion(() => latestProps.current.names ?? noNames)],
+          icons: false,
+        }),
+        composeHover,
+      ],
 ]
 
 /**

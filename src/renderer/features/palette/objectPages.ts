@@ -23,6 +23,7 @@ export interface TaskReference {
 
 const logs = { label: 'Logs of', keywords: 'log errors output' }
 const metrics = { label: 'Metrics of', keywords: 'charts graphs stats cpu memory usage' }
+const files = { label: 'Files of', keywords: 'browse upload download' }
 const history = { label: 'History of', keywords: 'changes versions revisions' }
 const spec = { label: 'Spec of', keywords: 'inspect json' }
 const labels = { label: 'Labels of', keywords: '' }
@@ -44,6 +45,7 @@ export const servicePages: readonly ObjectPage[] = [
   { ...logs, key: 'L', to: serviceTab('logs') },
   { ...metrics, to: serviceTab('metrics') },
   { label: 'Tasks of', keywords: 'containers ps', to: serviceTab() },
+  { ...files, to: serviceTab('files') },
   { label: 'Settings of', keywords: 'configuration mounts volumes', to: serviceTab('settings') },
   serviceSetting('Environment', 'env variables'),
   serviceSetting('Secrets and configs', '', 'Secrets of'),
@@ -137,7 +139,7 @@ const taskTab =
 export const taskPages: readonly ObjectPage<TaskReference>[] = [
   { ...logs, to: taskTab() },
   { label: 'Processes of', keywords: 'top ps', to: taskTab('processes') },
-  { label: 'Files of', keywords: 'browse upload download', to: taskTab('files') },
+  { ...files, to: taskTab('files') },
   { ...metrics, to: taskTab('metrics') },
   { ...history, to: taskTab('history') },
   { label: 'Inspect', keywords: 'json spec', to: taskTab('inspect') },
@@ -153,6 +155,7 @@ export const secretPages = secretOrConfigPages(address.secret)
 export const configPages = secretOrConfigPages(address.config)
 
 export const volumePages: readonly ObjectPage[] = [
+  { ...files, to: address.volumeFiles },
   { ...backUp, to: address.volume, ...press('Back up…') },
   { label: 'Migrate', keywords: 'move copy', to: address.volume, ...press('Migrate…') },
   { label: 'Mount', keywords: 'attach', to: address.volume, ...press('Mount in a service…') },

@@ -78,9 +78,8 @@ export interface ConfigView {
 const MAX_HEX_BYTES = 4096
 const MAX_TEXT_CHARS = 200_000
 
-export const configView = (base64: string): ConfigView => contentView(decodeBase64(base64))
-
-export function contentView(bytes: Uint8Array<ArrayBuffer>): ConfigView {
+export function configView(base64: string): ConfigView {
+  const bytes = decodeBase64(base64)
   const text = asText(bytes)
   if (text !== null) {
     const shown = text.slice(0, MAX_TEXT_CHARS)

@@ -3,7 +3,7 @@
 import { Button, UnstyledButton } from '@mantine/core'
 import { useMemo, useState } from 'react'
 import { Link } from 'react-router'
-import type { Service } from '../../../shared/model/swarm/service.ts'
+import { localData, type Service } from '../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
 import { isTaskProblem, serviceSeverity } from '../../../shared/services/serviceSeverity.ts'
 import type { HealthReason } from '../../../shared/state/cluster.ts'
@@ -139,7 +139,7 @@ function hrefOf(connectionId: string, { open, name }: RemedyLink): string {
   if (open === 'node') return address.node(connectionId, name)
   if (open === 'restore') return `${address.backups(connectionId)}?restore=${encodeURIComponent(name)}`
   if (open === 'edit') return address.editService(connectionId, name)
-  return address.service(connectionId, name, open === 'logs' ? 'logs' : undefined)
+  return address.service(connectionId, name, open === 'service' ? undefined : open)
 }
 
 /**
@@ -168,6 +168,7 @@ function getSuggestedFixes(
       : []),
     ...(fix === null ? [] : [fix]),
     ...(action?.kind === 'service.rollback' ? [rollbackRemedy(name)] : suggestRollback(service)),
+    ...(specificRemedy === undefined ? suggestFiles(service, tasks) : []),
     ...(mode.kind === 'replicated' && mode.replicas > 0
       ? [
           {
@@ -197,6 +198,28 @@ function suggestFix(
       ? { title, detail, button: { label: `${offer.label}…`, does: offer.action } }
       : { title, detail, button: { label: 'Edit settings', does: { open: 'edit', name } } }
   }
+  return hasExitedWithError(tasks)
+    ? {
+        title: 'Find the cause',
+        detail: 'The logs include the output of stopped tasks.',
+        button: { label: 'Open logs', does: { open: 'logs', name } },
+      }
+    : null
+}
+
+function suggestFiles({ name, data }: Service, tasks: readonly Task[] | null): PlacementRemedy[] {
+  const mounts = [localData(data), data.written, data.readOnlyPaths ?? [], data.shares ?? []].flat()
+  if (mounts.length === 0 || !hasExitedWithError(tasks)) return []
+  return [
+    {
+      title: 'Fix a file',
+      detail: 'You can edit mounted files while the service is down.',
+      button: { label: 'Open files', does: { open: 'files', name } },
+    },
+  ]
+}
+
+function hasExitedWithError(tasks: readonly Task[] | null): boolean {
   const lastFailedTask = (tasks ?? [])
     .filter(({ phase }) => phase === 'failed')
     .reduce<Task | null>(
@@ -204,10 +227,4 @@ function suggestFix(
       null,
     )
   return /non-zero exit/.test(lastFailedTask?.error ?? '')
-    ? {
-        title: 'Find the cause',
-        detail: 'The logs include the output of stopped tasks.',
-        button: { label: 'Open logs', does: { open: 'logs', name } },
-      }
-    : null
 }

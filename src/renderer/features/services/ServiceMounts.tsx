@@ -7,6 +7,7 @@ import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import { MountDialog } from '../storage/MountDialog.tsx'
 import { serviceSpecRecord } from '../../api/serviceSpecSchema.ts'
+import { findBrowsableMounts } from './browsableMounts.ts'
 import classes from './ServicePage.module.css'
 
 export interface ServiceMountsProps {
@@ -22,6 +23,7 @@ export function ServiceMounts({ connectionId, service, raw }: ServiceMountsProps
   const blocked = useDisabledReason()
   const cannotMount = useDisabledReason('cluster')
   const mounts = serviceSpecRecord.parse(raw).Spec?.TaskTemplate?.ContainerSpec?.Mounts ?? []
+  const browsable = new Set(findBrowsableMounts(raw).map(({ target }) => target))
   const add = () =>
     openDialog(`Mount a volume in ${service}`, (control) => (
       <MountDialog connectionId={connectionId} service={service} control={control} />
@@ -51,6 +53,17 @@ export function ServiceMounts({ connectionId, service, raw }: ServiceMountsProps
                   {` ${formatMountType(Type, Source)}${ReadOnly === true ? ', read-only' : ''}`}
                 </span>
               </span>
+              {browsable.has(target) && (
+                <Button
+                  component={Link}
+                  to={address.serviceFiles(connectionId, service, target)}
+                  size="xs"
+                  variant="default"
+                  aria-label={`Files in ${target}`}
+                >
+                  Files
+                </Button>
+              )}
               <DisabledReason reason={blocked}>
                 <Button
                   size="xs"

@@ -38,8 +38,9 @@ import { ServiceNotFound } from './ServiceNotFound.tsx'
 const ServiceEditor = lazy(async () => ({
   default: (await import('./form/ServiceEditor.tsx')).ServiceEditor,
 }))
+const ServiceFiles = lazy(async () => ({ default: (await import('./ServiceFiles.tsx')).ServiceFiles }))
 
-const tabs = ['tasks', 'logs', 'metrics', 'settings', 'history', 'database'] as const
+const tabs = ['tasks', 'logs', 'metrics', 'files', 'settings', 'history', 'database'] as const
 type Tab = (typeof tabs)[number]
 
 export function ServicePage() {
@@ -128,6 +129,15 @@ function Detail({ service, connectionId }: DetailProps) {
             tools: <MetricsControls kind="service" />,
             content: (
               <MetricsPane subject={{ kind: 'service', id: service.id }} name={service.name} tasks={tasks} />
+            ),
+          },
+          {
+            id: 'files',
+            label: 'Files',
+            content: (
+              <Suspense fallback={<LoadingRows label="Loading mounts" />}>
+                <ServiceFiles service={service} tasks={tasks ?? (error === null ? null : [])} />
+              </Suspense>
             ),
           },
           {

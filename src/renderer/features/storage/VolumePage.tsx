@@ -1,4 +1,4 @@
-// A volume's details: its nodes and options, the services that use it, and failed mounts.
+// A volume's details: its nodes and options, the services that use it, failed mounts and its files.
 import { Button } from '@mantine/core'
 import { useState } from 'react'
 import { Link, useParams } from 'react-router'
@@ -7,7 +7,7 @@ import { address } from '../../api/pageUrls.ts'
 import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { DetailHeader } from '../../ui/page/DetailHeader.tsx'
-import { DetailPage } from '../../ui/page/DetailPage.tsx'
+import { DetailPage, DetailTabs } from '../../ui/page/DetailPage.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { SummaryBar } from '../../ui/page/SummaryBar.tsx'
 import { Page } from '../../ui/page/Page.tsx'
@@ -27,6 +27,7 @@ import { MountDialog } from './MountDialog.tsx'
 import { UnreachableNodesNotice } from '../nodeConnections/UnreachableNodesNotice.tsx'
 import { formatReadProgress } from '../nodeConnections/nodeHelpers.ts'
 import classes from './Storage.module.css'
+import { VolumeFiles } from './VolumeFiles.tsx'
 import { VolumeOnNodes, type VolumeOnNodesProps } from './VolumeOnNodes.tsx'
 import { useVolumes } from './useVolumes.ts'
 import { formatVolumeKind, getVolumeSource, volumeStatus } from './volumeLabels.ts'
@@ -34,7 +35,7 @@ import { HeaderActions } from '../../ui/page/ObjectActions.tsx'
 import { useVolumeActions } from './useVolumeActions.tsx'
 
 export function VolumePage() {
-  const { volume: name = '' } = useParams()
+  const { volume: name = '', tab } = useParams()
   const connectionId = useConnectionId()
   const [measureSizes, setMeasureSizes] = useState(false)
   const { reading, isReading, error, refresh } = useVolumes(connectionId, measureSizes)
@@ -81,7 +82,6 @@ export function VolumePage() {
   }
   return (
     <DetailPage
-      scrolls
       head={<VolumeHeader connectionId={connectionId} volume={volume} isComplete={reading?.ended ?? false} />}
     >
       {reading !== null && (
@@ -92,12 +92,32 @@ export function VolumePage() {
           onRetry={refresh}
         />
       )}
-      <VolumeDetails
-        connectionId={connectionId}
-        volume={volume}
-        isComplete={reading?.ended ?? false}
-        isMeasuring={measureSizes && isReading}
-        onMeasure={() => (measureSizes ? refresh() : setMeasureSizes(true))}
+      <Facts volume={volume} />
+      <DetailTabs
+        current={tab === 'files' ? tab : 'details'}
+        href={(id) => (id === 'files' ? address.volumeFiles : address.volume)(connectionId, name)}
+        tabs={[
+          {
+            id: 'details',
+            label: 'Details',
+            content: (
+              <div className={classes.details}>
+                <VolumeDetails
+                  connectionId={connectionId}
+                  volume={volume}
+                  isComplete={reading?.ended ?? false}
+                  isMeasuring={measureSizes && isReading}
+                  onMeasure={() => (measureSizes ? refresh() : setMeasureSizes(true))}
+                />
+              </div>
+            ),
+          },
+          {
+            id: 'files',
+            label: 'Files',
+            content: <VolumeFiles volume={volume} isComplete={reading?.ended ?? false} />,
+          },
+        ]}
       />
     </DetailPage>
   )
@@ -118,6 +138,7 @@ export function VolumePane({ row, isBeside, onClose }: PaneProps<Volume>) {
       isBeside={isBeside}
       onClose={onClose}
     >
+      <Facts volume={volume} />
       <VolumeDetails
         connectionId={connectionId}
         volume={volume}
@@ -132,14 +153,11 @@ export function VolumePane({ row, isBeside, onClose }: PaneProps<Volume>) {
 function VolumeDetails(props: VolumeOnNodesProps) {
   const { connectionId, volume } = props
   return (
-    <>
-      <Facts volume={volume} />
-      <div className={classes.panels}>
-        <FailedMounts connectionId={connectionId} failures={volume.failures} />
-        <VolumeOnNodes {...props} />
-        <VolumeServices connectionId={connectionId} volume={volume} />
-      </div>
-    </>
+    <div className={classes.panels}>
+      <FailedMounts connectionId={connectionId} failures={volume.failures} />
+      <VolumeOnNodes {...props} />
+      <VolumeServices connectionId={connectionId} volume={volume} />
+    </div>
   )
 }
 

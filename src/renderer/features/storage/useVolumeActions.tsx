@@ -1,6 +1,7 @@
-import { IconArchive, IconArrowsRightLeft, IconStack2, IconTrash } from '@tabler/icons-react'
+import { IconArchive, IconArrowsRightLeft, IconFolder, IconStack2, IconTrash } from '@tabler/icons-react'
 import type { Volume } from '../../../shared/model/data/volume.ts'
 import { useConnectionId } from '../../api/clusterHooks.ts'
+import { address } from '../../api/pageUrls.ts'
 import { useStacksBlock } from '../../api/useStackScope.ts'
 import type { ObjectActions } from '../../ui/page/ObjectActions.tsx'
 import { openDialog } from '../../ui/dialog/openDialog.tsx'
@@ -23,6 +24,7 @@ export function useVolumeActions(volume: Volume, isComplete: boolean): ObjectAct
   const blocked = useDisabledReason() ?? loading
   const onNoNode = on.length === 0 ? 'No reachable node has this volume' : null
   const actions = [
+    { label: 'Files', icon: IconFolder, isRowOnly: true, to: address.volumeFiles(connectionId, name) },
     {
       label: 'Use in a stack…',
       icon: IconStack2,

@@ -19,7 +19,7 @@ import { Pill } from '../../ui/status/Pill.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { taskStatus } from '../../ui/status/status.ts'
 import typography from '../../ui/typography.module.css'
-import { useRoleBlock } from '../actions/useDisabledReason.ts'
+import { FilesPane } from '../files/FilesPane.tsx'
 import { LogsPane } from '../logs/LogsPane.tsx'
 import { MetricsControls } from '../metrics/MetricsControls.tsx'
 import { MetricsPane } from '../metrics/MetricsPane.tsx'
@@ -27,7 +27,6 @@ import { RecentTaskExits } from '../services/RecentTaskExits.tsx'
 import { getMissingDataWarning, explainTaskState } from '../../ui/status/explainTaskState.ts'
 import { TaskTable } from '../services/TaskTable.tsx'
 import { useServiceTasks } from '../services/useServiceTasks.ts'
-import { FilesPane } from './FilesPane.tsx'
 import { ProcessesPane } from './ProcessesPane.tsx'
 import { slotKeyOf, findCurrentTask, resolveTask } from '../services/resolveTask.ts'
 import { changeDock, terminalOnPage } from '../terminals/dockState.ts'
@@ -94,7 +93,6 @@ function Detail({ service, task, tasks, connectionId }: DetailProps) {
   const params = useParams()
   const navigate = useNavigate()
   const tab: Tab = tabs.find((each) => each === params['tab']) ?? 'logs'
-  const roleReason = useRoleBlock()
   const node = useNode(task.nodeId ?? '')
   const slotKey = slotKeyOf(task)
   const slotTasks = useMemo(
@@ -145,10 +143,15 @@ function Detail({ service, task, tasks, connectionId }: DetailProps) {
             content:
               task.containerId === null ? (
                 <EmptyState title="No files">{task.name} has no container.</EmptyState>
-              ) : roleReason !== null ? (
-                <EmptyState title="No access to files">{roleReason}.</EmptyState>
               ) : (
-                <FilesPane key={task.id} connectionId={connectionId} task={task} />
+                <FilesPane
+                  source={{
+                    scope: { connectionId, location: { kind: 'task', task: task.id } },
+                    name: task.name,
+                    pageUrl: address.task(connectionId, service.name, slotKey, 'files'),
+                    uploadDisabledReason: task.phase === 'running' ? null : 'This task is not running',
+                  }}
+                />
               ),
           },
           {

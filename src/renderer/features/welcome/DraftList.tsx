@@ -1,9 +1,10 @@
-// Lists the unfinished stacks, services and apps of all clusters, so that the user finds them after a restart.
+// Lists the unfinished stacks, services, apps and files of all clusters, so that the user finds them after a restart.
 import { useQueries } from '@tanstack/react-query'
 import { Link } from 'react-router'
 import type { DraftId } from '../../../shared/contract/drafts.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnections } from '../../api/clusterHooks.ts'
+import { matchClusterPage } from '../../api/clusterPages.ts'
 import { address } from '../../api/pageUrls.ts'
 import { keys } from '../../api/queries.ts'
 import { Panel } from '../../ui/page/Panel.tsx'
@@ -51,5 +52,7 @@ function toLink({ connectionId, form, subject }: DraftId): { label: string; to: 
     return subject === ''
       ? { label: 'New service', to: address.newService(connectionId) }
       : { label: 'Changes to a service', to: address.editService(connectionId, subject) }
+  if (form === 'files')
+    return { label: `Changes to files of ${matchClusterPage(subject)?.name ?? 'a mount'}`, to: subject }
   return form === 'app' && subject === '' ? { label: 'New app', to: address.newApp(connectionId) } : null
 }

@@ -11,7 +11,7 @@ import { showTransferProgress, type OnProgress } from './showTransferProgress.ts
 const BLOB_BATCH_BYTES = 32 * 2 ** 20
 
 /** Throws `cancelled` if the signal aborts, and `link.lost` if the stream ends early. */
-export async function receiveFile(
+async function receiveFile(
   items: AsyncIterable<DownloadItem>,
   signal: AbortSignal,
   onProgress: OnProgress,

@@ -41,6 +41,11 @@ export interface PaneProps<Row> {
   readonly onClose: () => void
 }
 
+export interface TableFilter {
+  readonly text: string
+  readonly onChange: (text: string) => void
+}
+
 export interface DataTableProps<Row extends object> {
   /** The accessible name, such as `Services`. Also part of the storage key for the column selection. */
   readonly label: string
@@ -53,6 +58,8 @@ export interface DataTableProps<Row extends object> {
   readonly parentName?: (row: Row) => string | undefined
   /** Defaults to the `name` column, ascending. */
   readonly defaultSort?: TableSort
+  /** A filter field outside the table, for a table without a `title`. */
+  readonly filter?: TableFilter
   readonly facets?: readonly Facet<Row>[]
   /** Returns an explanation to show as a second line of the row, starting under the `name` column. */
   readonly reason?: (row: Row) => RowReason | null
@@ -122,7 +129,9 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
   const menu = useRowMenu({ columns: props.columns, menu: props.menu, byId, rowName })
   const { columns } = menu
   const facetIds = useMemo(() => facets.map((facet) => facet.id), [facets])
-  const [state, set] = useTableState(facetIds, props.defaultSort ?? BY_NAME, isPage)
+  const [ownState, set] = useTableState(facetIds, props.defaultSort ?? BY_NAME, isPage)
+  const state = props.filter === undefined ? ownState : { ...ownState, filter: props.filter.text }
+  const setFilter = props.filter?.onChange ?? set.setFilter
   const model = useTableModel({ rows, columns, facets, rowName, parentName: props.parentName, state })
 
   const inUse = useHoverOrFocus()
@@ -189,7 +198,7 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
   const escape = () => {
     if (!isBeside && paneRow !== undefined) close()
     else if (state.selected.size > 0) clear()
-    else set.setFilter('')
+    else setFilter('')
   }
 
   const reasonColumn = (shown.find(({ id }) => id === 'name') ?? shown[0])?.id ?? ''
@@ -316,7 +325,11 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
           {rows.length > 0 && ids.length === 0 && loading === null && isFiltered && (
             <p className={classes.nothing} role="status">
               No rows match.{' '}
-              <button type="button" className={classes.link} onClick={set.showAll}>
+              <button
+                type="button"
+                className={classes.link}
+                onClick={props.filter === undefined ? set.showAll : () => setFilter('')}
+              >
                 Show all {rows.length}
               </button>
             </p>

@@ -10,7 +10,6 @@ import type { FieldErrors } from '../../../ui/form/validation.ts'
 import { Panel } from '../../../ui/page/Panel.tsx'
 import { useSecretStorageNote } from '../../connections/secretStorageNote.ts'
 import { CodeEditor } from '../../codeEditor/CodeEditor.tsx'
-import { noNames } from '../../codeEditor/composeLanguageSupport.ts'
 import { typeNames } from '../appDisplay.ts'
 import classes from './NewApp.module.css'
 import type { Edits, SaveDockerfileOption } from './newAppForm.ts'
@@ -31,7 +30,6 @@ const monoInputProps = {
   spellCheck: false,
   classNames: { input: classes.mono ?? '' },
 } as const
-const noop = (): void => {}
 
 export function DetectedSettingsPanel({
   plan,
@@ -204,11 +202,6 @@ export function DetectedSettingsPanel({
                 onChange={(_, dockerfile) =>
                   onChange({ dockerfile: dockerfile === plan.dockerfile ? undefined : dockerfile })
                 }
-                onPlan={noop}
-                onNextProblem={noop}
-                problems={[]}
-                names={noNames}
-                jump={null}
                 label="Dockerfile"
                 describedBy={keyboardHintId}
               />

@@ -224,7 +224,7 @@ export function EditStep(props: EditStepProps) {
                 path={path}
                 text={file.text}
                 onChange={(filePath, text) => onDraft({ ...draft, source: withText(source, filePath, text) })}
-                onPlan={plan}
+                onSave={plan}
                 onNextProblem={goToNextProblem}
                 problems={problems}
                 names={names}

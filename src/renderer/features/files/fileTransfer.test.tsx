@@ -3,7 +3,12 @@ import { UPLOAD_CHUNK_BYTES } from '../../../shared/contract/files.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { sendFiles } from './fileTransfer.ts'
 
-const asked = { connectionId: 'c', task: 't', folder: '/tmp', replace: false }
+const asked = {
+  connectionId: 'c',
+  location: { kind: 'task', task: 't' },
+  folder: '/tmp',
+  replace: false,
+} as const
 const signal = new AbortController().signal
 const file = new File([new Uint8Array(UPLOAD_CHUNK_BYTES * 9 + 5)], 'big')
 

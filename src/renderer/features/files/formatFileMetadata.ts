@@ -18,7 +18,3 @@ export function formatPermissions({ kind, mode }: Pick<ContainerFile, 'kind' | '
   })
   return `${kindLetters[kind]}${triples.join('')}`
 }
-
-/** Sorts folders and links to folders before files. */
-export const fileSortKey = ({ name, kind, opens }: ContainerFile): string =>
-  `${kind === 'folder' || (kind === 'link' && opens) ? 0 : 1}${name}`

@@ -1,15 +1,15 @@
-// Uploads files to a container in chunks.
+// Downloads files, and uploads them in chunks.
 import type { Client } from '../../../shared/contract/index.ts'
 import { UPLOAD_CHUNK_BYTES } from '../../../shared/contract/files.ts'
 import { AppError } from '../../../shared/errors.ts'
+import { baseNameOf } from '../../../shared/model/containers/containerFile.ts'
+import { downloadFile } from '../../ui/download/downloadFile.ts'
 import { encodeBase64 } from '../../ui/download/saveFile.ts'
 import type { OnProgress } from '../../ui/download/showTransferProgress.tsx'
+import type { FileScope, FileSource } from './fileSource.ts'
 
-export interface TaskRef {
-  readonly connectionId: string
-  /** The task ID. */
-  readonly task: string
-}
+export const downloadPath = (client: Client, { scope, name }: FileSource, path: string): void =>
+  downloadFile(baseNameOf(path) || name, (signal) => client.files.download({ ...scope, path }, { signal }))
 
 export interface UploadFile {
   /** Relative to the target folder, such as `note.txt` or `site/css/main.css`. */
@@ -68,7 +68,7 @@ interface Uploader {
  */
 export async function sendFiles(
   client: Uploader,
-  request: TaskRef & { readonly folder: string; readonly replace: boolean },
+  request: FileScope & { readonly folder: string; readonly replace: boolean },
   files: readonly UploadFile[],
   signal: AbortSignal,
   onProgress: OnProgress,
@@ -76,10 +76,7 @@ export async function sendFiles(
   const manifest = files.map(({ name, file }) => ({ name, bytes: file.size }))
   const total = manifest.reduce((sum, { bytes }) => sum + bytes, 0)
   onProgress({ done: 0, total })
-  const { id, existing } = await client.files.upload(
-    { ...request, location: { kind: 'task', task: request.task }, files: manifest },
-    { signal },
-  )
+  const { id, existing } = await client.files.upload({ ...request, files: manifest }, { signal })
   if (id === null) return existing
   try {
     let done = 0
