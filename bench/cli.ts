@@ -1,6 +1,8 @@
 // Times two CLI commands from process start to exit. `swarmdeck --help` is compared with a Node.js process
 // that does nothing. `swarmdeck deploy` is compared with `docker stack deploy --detach=false`. Both deploy
 // commands wait until every task is running.
+// BENCH_DOCKER names a Docker CLI of version 26 or newer. Set BENCH_SERVICES to try another number of services.
+// Such a run does not overwrite results/cli.md.
 import { execFile } from 'node:child_process'
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { cpus, loadavg } from 'node:os'

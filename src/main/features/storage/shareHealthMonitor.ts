@@ -1,5 +1,7 @@
 // Checks mounted network shares in the background, so that a hung or full share is reported even if no
 // Swarmdeck page is open. Also reads the file system of each host path that a task writes to.
+// The checks use each node's shell, because Docker's volume list blocks while a share hangs. The results are not
+// stored, so each process runs its own checks.
 import type { MountedShare } from '../../../shared/model/data/networkShare.ts'
 import { volumeNames } from '../../../shared/model/swarm/service.ts'
 import type { HostPathInfo } from '../../../shared/storage/classifyMount.ts'

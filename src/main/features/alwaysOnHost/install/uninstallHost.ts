@@ -1,5 +1,5 @@
 // The steps that remove the always-on host. The rules come back from a copy of its database, so this also works if the
-// service is broken or runs an older build.
+// service is broken or runs an older build. The host's API then needs no method that returns secrets.
 //
 // The service is removed before any rule is imported, so no rule runs in both places. The data folder keeps a
 // temporary name until the last step, so an interrupted uninstall continues from it.

@@ -22,7 +22,10 @@ const MAX_DETAIL_CHARS = 1000
 /** Config names are limited to 64 characters and ignore case, so they contain a hash of the stack's name. */
 export const toKey = (name: string): string => createHash('sha256').update(name).digest('hex').slice(0, 16)
 
-/** A record holds a revision. The newest revision has a second config with its values. */
+/**
+ * A record holds a revision. Configs are immutable, so the newest revision's values are in a second config, which the
+ * next revision deletes.
+ */
 export const RECORD_PREFIX = 'rev-'
 export const VALUES_PREFIX = 'env-'
 /** The history is not shared while a config of this name exists. */
