@@ -97,6 +97,9 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
   beforeAll(async () => {
     labScript('databases')
     await removeVolumes()
+    // If the first test's outage marked node2 as down, Swarm would later start a second PostgreSQL server on
+    // the folder of the one that is still shutting down, which can corrupt it.
+    dockerOn(1, 'swarm', 'update', '--dispatcher-heartbeat', '30s')
     lab = await labApp([1, 2, 3], true)
     storage = await openDestination(destination)
     await storage.addTo(lab)
@@ -146,6 +149,7 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
   const backUp = { kind: 'backup.create', sources: [], destination } as const
 
   it('restarts a dump after a lost connection, and leaves no partial file', async () => {
+    onTestFinished(() => void dockerOn(1, 'swarm', 'update', '--dispatcher-heartbeat', '5s'))
     sql('CREATE TABLE IF NOT EXISTS held ()')
     // Lock this table to block the dump partway through.
     const db = tryOn(2, 'docker', 'ps', '-q', '--filter', `name=${stack}_db.1.`).trim()
@@ -215,7 +219,7 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
 
   /** Runs a scheduled backup, kills the stack's node, and restores all data on the other worker. */
   async function survivesLostNode(place: string): Promise<void> {
-    // The node that was disconnected in an earlier test may still be restarting its tasks.
+    // The node that was killed in an earlier test may still be restarting its tasks.
     let before: ReturnType<typeof content> | null = null
     await eventually(() => {
       const replicas = dockerOn(1, 'stack', 'services', '--format', '{{.Replicas}}', stack)
