@@ -149,7 +149,11 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
       list: [{ ...inTask, path: '/' }],
       read: [{ ...inTask, path: '/etc/hostname' }],
       warning: [{ ...inTask, path: '/' }],
-      save: [{ ...inTask, path: '/etc/hostname', text: '', version: '' }],
+      save: async () => {
+        const file = { ...inTask, path: '/etc/hostname' }
+        const content = await client.files.read(file).catch(() => null)
+        return [{ ...file, text: '', version: content?.kind === 'text' ? content.version : '' }]
+      },
       createFolder: [{ ...inTask, folder: '/tmp', name: 'new' }],
       rename: [{ ...inTask, path: '/tmp/new', name: 'old' }],
       remove: [{ ...inTask, path: '/tmp/old' }],

@@ -28,7 +28,11 @@ async function find(
   onTestFinished(() => fake.close())
   const host = fakeHost({ engine: fake.engine, run: () => ({ stdout: `path 0 ${stat}\npath 1 ${FOLDER}|` }) })
   const location = { kind, volume: 'data', service: 'web', target: '/data', node: 'id' }
-  return findDataSource({ manager: fake.engine, host, node: 'node1' }, location, new AbortController().signal)
+  return findDataSource(
+    { manager: fake.engine, host, node: 'node1', readOnly: true },
+    location,
+    new AbortController().signal,
+  )
 }
 
 test.each(['/etc', '/mnt/disk', '/mnt/disk/docker/volumes', '/home/ana'])(
@@ -55,11 +59,13 @@ test('refuses data that is missing or cannot be checked', async () => {
 
 test('mounts the checked path of a file', async () => {
   const source = await find('bind', { stat: '81a4 0:0 644|/opt/real' })
-  expect(source).toMatchObject({ fileName: 'data', mount: { Source: '/opt/real' } })
+  expect(source).toMatchObject({ fileName: 'data', mount: { Source: '/opt/real', ReadOnly: true } })
 })
 
 test('mounts a share from a spec without creating the named volume', async () => {
   const { mount } = await find('volume', { inSpec: share })
-  expect(mount).toMatchObject({ VolumeOptions: { NoCopy: true, DriverConfig: { Options: share } } })
+  expect(mount).toMatchObject({
+    VolumeOptions: { NoCopy: true, DriverConfig: { Options: { ...share, o: 'addr=127.0.0.1,ro' } } },
+  })
   expect(mount).not.toHaveProperty('Source')
 })

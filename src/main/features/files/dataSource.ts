@@ -28,6 +28,7 @@ export interface DataSource {
 }
 
 interface SourceContext {
+  readonly readOnly: boolean
   readonly manager: Engine
   readonly host: Host
   /** The hostname. */
@@ -51,7 +52,7 @@ export async function findDataSource(
   if (name === undefined)
     throw new AppError('engine.notFound', `The service mounts no host folder at ${target}.`)
   const { realPath, kind } = await checkHostPath(context, name, signal)
-  const mount = { Type: 'bind', Source: realPath } as const
+  const mount = { Type: 'bind', Source: realPath, ReadOnly: context.readOnly } as const
   return {
     name,
     aliases: [realPath],
@@ -62,7 +63,7 @@ export async function findDataSource(
 }
 
 async function findVolume(context: SourceContext, name: string, signal: AbortSignal): Promise<DataSource> {
-  const { manager, host, node } = context
+  const { manager, host, node, readOnly } = context
   const existing = await inspectVolume(await host.engine(signal), name, signal)
   const [{ driver, options } = { driver: 'local', options: {} }] =
     existing === null
@@ -79,8 +80,10 @@ async function findVolume(context: SourceContext, name: string, signal: AbortSig
       throw new AppError('engine.notFound', `There is no volume named ${name} on ${node}.`, {
         hint: 'Choose a node that has the volume.',
       })
-    // An anonymous volume mounts the share, and is removed with the container.
-    const DriverConfig = { Name: 'local', Options: options }
+    // An anonymous volume mounts the share, and is removed with the container. Docker refuses
+    // `ReadOnly` for such a volume.
+    const o = [options['o'], readOnly && 'ro'].filter(Boolean).join(',')
+    const DriverConfig = { Name: 'local', Options: { ...options, o } }
     const VolumeOptions = { NoCopy: true, Labels: { [FILE_HELPER_LABEL]: '' }, DriverConfig }
     return { name, aliases, stack: null, mount: { Type: 'volume', VolumeOptions } }
   }
@@ -93,7 +96,12 @@ async function findVolume(context: SourceContext, name: string, signal: AbortSig
   // Docker ignores the options if the volume exists. If it has just been removed, this invalid option keeps
   // Docker from creating it again.
   const mustExist = isLocal && { DriverConfig: { Name: 'local', Options: { 'volume-was-removed': '' } } }
-  const mount = { Type: 'volume', Source: name, VolumeOptions: { NoCopy: true, ...mustExist } } as const
+  const mount = {
+    Type: 'volume',
+    Source: name,
+    ReadOnly: readOnly,
+    VolumeOptions: { NoCopy: true, ...mustExist },
+  } as const
   return { name, aliases, stack: stackOf(existing.Labels ?? {}), mount }
 }
 

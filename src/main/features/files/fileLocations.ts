@@ -80,12 +80,16 @@ export function createFileLocations(
     const kept = mode === 'read' ? readers.get(key) : undefined
     const inspected = kept && (await orNull(inspectContainer(engine, kept.helper.id, signal)))
     const reused = getPath(inspected, 'State', 'Running') === true ? readers.get(key)?.helper : undefined
-    const source = reused?.source ?? (await findDataSource({ manager, host, node }, location, signal))
+    const source =
+      reused?.source ??
+      (await findDataSource({ manager, host, node, readOnly: mode === 'read' }, location, signal))
     const { name, stack, fileName } = source
     // The access check goes by name, but volumes with one name can belong to a different stack on each node.
     if (stack !== null && caller.access?.stacks?.names.has(stack) === false)
       throw new AppError('engine.notFound', `There is no volume ${name} in your stacks on ${node}.`)
     const helper = reused ?? (await startHelperContainer({ host, node, source, mode, logins }, signal))
+    // Each anonymous volume mounts the share separately, so the reader's cache would hide the change.
+    if (mode === 'write' && !('Source' in source.mount)) void readers.get(key)?.drop()
     const isSingleFile = fileName !== undefined
     // Editors on the node replace a file, which an existing mount of that file does not show.
     if (mode === 'read' && reused === undefined && !isSingleFile) keepForReuse(key, helper)

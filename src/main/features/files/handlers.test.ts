@@ -5,7 +5,7 @@ import { testApp, type TestApp } from '../../../testing/appFixture.ts'
 import { filesAt } from '../../../testing/storage/filesAt.ts'
 import { stub } from '../../../testing/stub.ts'
 import * as containers from '../../core/docker/api/containers.ts'
-import { scratchLabels } from '../storage/index.ts'
+import { listVolumeContainers, scratchLabels } from '../storage/index.ts'
 
 let app: TestApp
 let connectionId = ''
@@ -102,4 +102,10 @@ test('starts no container on a read-only connection', async () => {
   onTestFinished(() => setReadOnly(false))
   await expect((await open('auth_db', 'auth_db-data')).list('/')).rejects.toThrow('read-only')
   expect(await (await open('auth_db')).list('/')).toContain('app')
+})
+
+test('only a helper that changes files counts as a user of the volume', async () => {
+  const helpers = ['read', 'write'].map((Id) => ({ Id, State: 'running', Labels: { 'swarmdeck.files': Id } }))
+  vi.spyOn(containers, 'listContainers').mockResolvedValue(helpers)
+  expect(await listVolumeContainers(stub({}), 'data', app.context.signal)).toMatchObject([{ id: 'write' }])
 })

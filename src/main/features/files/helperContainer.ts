@@ -66,9 +66,7 @@ const toBody = (Image: string, { mount, fileName }: DataSource, mode: AccessMode
     // With SELinux, the files would otherwise be unreadable or have to be relabeled.
     SecurityOpt: ['no-new-privileges', 'label=disable'],
     ...(mount.Type === 'bind' && { UsernsMode: 'host' }),
-    Mounts: [
-      { ...mount, Target: fileName ? `${HELPER_ROOT}/${fileName}` : HELPER_ROOT, ReadOnly: mode === 'read' },
-    ],
+    Mounts: [{ ...mount, Target: fileName ? `${HELPER_ROOT}/${fileName}` : HELPER_ROOT }],
   },
 })
 
@@ -77,7 +75,7 @@ export async function startHelperContainer(
   { host, node, source, mode, logins }: HelperOptions,
   signal: AbortSignal,
 ): Promise<HelperContainer> {
-  const about = `${source.name} on ${node}`
+  const about = `the files of ${source.name} on ${node}`
   const engine = await host.engine(signal)
   const tryRequest = async (send: (engine: Engine, limit: AbortSignal) => Promise<unknown>) => {
     const limit = AbortSignal.timeout(REQUEST_TIMEOUT_MS)
@@ -128,8 +126,7 @@ export async function startHelperContainer(
 function explainFailure(error: unknown, about: string, image: string): AppError {
   const { code, message, hint } = toAppError(error, about)
   const failure = parseMountFailure(message)
-  if (failure !== null)
-    return new AppError('volume.mountFailed', `${about} cannot be opened: ${failure.cause}.`)
+  if (failure !== null) return new AppError('volume.mountFailed', `Cannot open ${about}: ${failure.cause}.`)
   const offlineHint = `If the node cannot reach Docker Hub, load BusyBox on it and tag the image as ${image}.`
   return new AppError(code, withoutMountPasswords(message), {
     hint: code === 'image.unresolved' ? offlineHint : hint,

@@ -284,8 +284,10 @@ async function removeVolume(
   const remove = async (): Promise<void> => {
     const requestSignal = withTimeout(signal, VOLUME_TIMEOUT_MS)
     const engine = await (await deps.nodeHost(node, requestSignal)).engine(requestSignal)
-    await removePassiveFileHelpers(engine, { volume: [name] }, requestSignal)
-    await removeDockerVolume(engine, name, requestSignal)
+    await removeDockerVolume(engine, name, requestSignal).catch(async (error: unknown) => {
+      if (isInUse(error)) await removePassiveFileHelpers(engine, { volume: [name] }, requestSignal)
+      throw error
+    })
   }
   try {
     await retry(remove, {
