@@ -28,10 +28,10 @@ export function filesAt({ app, connectionId, context }: ConnectedApp, location: 
       await files.uploadEnd({ id }, context)
     },
     async download(path: string) {
-      const items = await Array.fromAsync(files.download({ ...ref, path }, context))
-      return Buffer.concat(
-        items.map((item) => Buffer.from(item.kind === 'piece' ? item.base64 : '', 'base64')),
-      )
+      const chunks: Buffer[] = []
+      for await (const item of files.download({ ...ref, path }, context))
+        if (item.kind === 'piece') chunks.push(Buffer.from(item.base64, 'base64'))
+      return Buffer.concat(chunks)
     },
   }
 }

@@ -17,7 +17,10 @@ export async function* download(
 ): AsyncGenerator<DownloadItem> {
   const name = baseNameOf(path) || baseNameOf(container.name)
   // The archive API follows links out of a volume, and cannot read private files on a share with root_squash.
-  if (container.root !== undefined) return yield* downloadWithShell(container, path, name, signal)
+  if (container.root !== undefined) {
+    yield* downloadWithShell(container, path, name, signal)
+    return
+  }
   let stat: PathStat
   try {
     stat = await statPath(container, path, signal)
@@ -25,7 +28,8 @@ export async function* download(
     if (!isNotFound(error) || !container.isRunning) throw error
     // The archive API cannot see in-memory files such as secrets and /proc, but a process in the container can.
     try {
-      return yield* downloadWithShell(container, path, name, signal)
+      yield* downloadWithShell(container, path, name, signal)
+      return
     } catch (thrown) {
       throw isNoShell(thrown) ? error : thrown
     }

@@ -4,6 +4,7 @@ import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
+import { Readable } from 'node:stream'
 import { buffer, text } from 'node:stream/consumers'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { MAX_TEXT_BYTES } from '../../../shared/model/containers/containerFile.ts'
@@ -78,13 +79,13 @@ function createVolume(
     list: async (path: string) => (await listFolder(container, path, signal)).files,
     run: (script: ScriptName, path: string, ...args: string[]) =>
       runFileScript(container, { script, path, args }, signal),
-    download: (path: string) => Array.fromAsync(download(container, path, signal)),
-    async edit(path: string, newText: string, meanwhile = ':') {
+    download: (path: string) => Readable.from(download(container, path, signal)).toArray(),
+    edit: async (path: string, newText: string, meanwhile = ':') => {
       const content = await read(path)
       sh(meanwhile)
       await saveText(container, path, { version: '', ...content, text: newText }, signal)
     },
-    async upload(folder: string, ...names: string[]) {
+    upload: async (folder: string, ...names: string[]) => {
       const uploads = new Uploads()
       const files = names.map((name) => ({ name, bytes: 3 }))
       const { id } = await uploads.start(container, { folder, files, replace: true }, async () => {}, signal)

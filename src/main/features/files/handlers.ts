@@ -144,7 +144,10 @@ export function filesHandlers(deps: FilesDeps): Handlers['files'] {
       const { container, release } = opened
       let endTransfer = (_error: AppError | null): void => {}
       const options = { folder: normalizePath(folder), files, replace }
-      const onEnd = (error: AppError | null) => release().then(() => endTransfer(error))
+      const onEnd = async (error: AppError | null) => {
+        await release()
+        endTransfer(error)
+      }
       const started = await uploads
         .start(container, options, onEnd, context.signal)
         .catch(async (error: unknown) => {
