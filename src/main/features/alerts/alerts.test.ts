@@ -462,7 +462,7 @@ async function alertByEmail(...to: string[]) {
   const deliveries = vi.spyOn(email, 'sendEmail')
   return async (minutes: number) => {
     alerts.evaluate(startTime + minutes * MINUTE_MS)
-    await Promise.allSettled(deliveries.mock.results.map(({ value }) => value))
+    await Promise.allSettled(deliveries.mock.results.map(({ value }): unknown => value))
     await new Promise(setImmediate)
     alerts.evaluate(startTime + minutes * MINUTE_MS)
     const failure = alertStore.listRecent('a').find(({ ruleId }) => ruleId === 'channel')

@@ -96,12 +96,12 @@ function Channel({ channel, hasHost, onEdit }: ChannelProps) {
               {hasCredentials ? `enter the ${credentials}` : 'save the channel'} again.
             </span>
           )}
+          {!usable && <StatusLabel status="bad">Enter the {credentials} again</StatusLabel>}
+          {isTemporary && (
+            <StatusLabel status="warn">The {credentials} will be lost when Swarmdeck closes</StatusLabel>
+          )}
+          {test.data !== undefined && <StatusLabel status="ok">{test.data.detail}</StatusLabel>}
         </div>
-        {!usable && <StatusLabel status="bad">Enter the {credentials} again</StatusLabel>}
-        {isTemporary && (
-          <StatusLabel status="warn">The {credentials} will be lost when Swarmdeck closes</StatusLabel>
-        )}
-        {test.data !== undefined && <StatusLabel status="ok">{test.data.detail}</StatusLabel>}
         <Button
           size="xs"
           variant="default"

@@ -26,7 +26,7 @@ const randomTopic = (): string => `swarmdeck-${randomText('abcdefghjkmnpqrstuvwx
 const getCurrentPageUrl = (): string =>
   window.location.protocol.startsWith('http') ? `${window.location.origin}${window.location.pathname}` : ''
 
-/** Resets all fields that depend on the kind, so that no credential carries over to another service. */
+/** Resets the fields of the previous kind, so that no credential carries over to another service. */
 export const startKind = (kind: AlertChannel['kind']) => ({
   kind,
   target: '',
@@ -34,7 +34,6 @@ export const startKind = (kind: AlertChannel['kind']) => ({
   hasLogin: kind === 'email',
   user: '',
   password: '',
-  topic: kind === 'ntfy' ? randomTopic() : '',
   token: '',
   chat: '',
 })
@@ -50,7 +49,7 @@ export function toFormValues(channel: AlertChannel | null, rules: readonly Alert
   }
   return {
     ...fields,
-    topic: '',
+    topic: channel === null ? randomTopic() : '',
     name: channel?.name ?? '',
     target: channel?.kind === 'command' ? channel.target : '',
     security: email?.security ?? 'starttls',
