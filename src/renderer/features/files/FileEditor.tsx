@@ -9,6 +9,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterSelect } from '../../api/clusterHooks.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
+import { saveFile } from '../../ui/download/saveFile.ts'
 import { formatBytes } from '../../ui/format.ts'
 import { commandKey } from '../../ui/navigation/shortcuts.ts'
 import { Banner } from '../../ui/notice/Banner.tsx'
@@ -48,7 +49,10 @@ export function FileEditor({ source, path, readOnlyReason, onClose }: FileEditor
     event.preventDefault()
   }
   useHotkeys([['mod+S', saveOutsideEditor, { preventDefault: false }]])
-  const download = () => downloadPath(client, source, path)
+  const download = () =>
+    edit.isDirty
+      ? saveFile(new Blob([edit.text ?? '']), baseNameOf(path))
+      : downloadPath(client, source, path)
   const kind = edit.content.data?.kind
   const loading = <LoadingRows label={`Loading ${path}`} rows={6} />
   return (
@@ -74,7 +78,7 @@ export function FileEditor({ source, path, readOnlyReason, onClose }: FileEditor
           <>
             <CopyButton text={edit.text} label="Copy content" variant="text" size="sm" />
             <Button variant="default" onClick={download}>
-              Download
+              {edit.isDirty ? 'Download draft' : 'Download'}
             </Button>
             <DisabledReason reason={saveDisabledReason ?? (edit.isDirty ? null : 'There are no changes')}>
               <Button loading={edit.isSaving} onClick={save}>
@@ -106,6 +110,9 @@ export function FileEditor({ source, path, readOnlyReason, onClose }: FileEditor
           <p className={classes.hint} id={hintId}>
             {blocked ?? `${commandKey}+S to save`} · {commandKey}+F to find · Esc, then Tab to leave the
             editor
+            {source.scope.location.kind === 'task' &&
+              !isReadOnly &&
+              ' · Changes outside a mount are lost when the task is replaced'}
           </p>
         </Suspense>
       ) : (

@@ -54,6 +54,20 @@ export function FileTable({
   const open = useCallbackRef(table.onOpen)
   const download = useCallbackRef(onDownload)
   const columns = useMemo(() => createColumns(open, download), [open, download])
+  const renderMenu = (file: FileRow) => (
+    <ActionMenuItems
+      actions={[
+        { label: 'Rename…', icon: IconPencil, disabledReason, run: () => onRename(file) },
+        {
+          label: 'Delete…',
+          icon: IconTrash,
+          disabledReason,
+          isDestructive: true,
+          run: () => onDelete(file),
+        },
+      ]}
+    />
+  )
   return (
     <DataTable
       {...table}
@@ -62,20 +76,7 @@ export function FileTable({
       rowId={nameOf}
       rowName={nameOf}
       loading={files === undefined ? 'Loading files' : null}
-      menu={(file) => (
-        <ActionMenuItems
-          actions={[
-            { label: 'Rename…', icon: IconPencil, disabledReason, run: () => onRename(file) },
-            {
-              label: 'Delete…',
-              icon: IconTrash,
-              disabledReason,
-              isDestructive: true,
-              run: () => onDelete(file),
-            },
-          ]}
-        />
-      )}
+      menu={renderMenu}
     />
   )
 }

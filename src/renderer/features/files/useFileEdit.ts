@@ -25,11 +25,11 @@ export function useFileEdit(source: FileSource, path: string) {
       const latestText = unsaved.find(path)?.text ?? text
       if (latestText === text) unsaved.remove(path)
       else unsaved.set(path, latestText, version)
-      void queryClient.invalidateQueries({ queryKey: foldersKey(scope) })
     },
     onError: async (error) => {
       if (errorData(error).code === 'file.changed') await content.refetch()
     },
+    onSettled: () => void queryClient.invalidateQueries({ queryKey: foldersKey(scope) }),
     gcTime: 0,
   })
 

@@ -44,7 +44,7 @@ export function ServiceFiles({ service, tasks }: ServiceFilesProps) {
     const task = tasks.find(({ phase }) => phase === 'running')
     return (
       <EmptyState title="No volumes or host folders">
-        {service.name} keeps its files in its containers.{' '}
+        {service.name} mounts no named volume and no host folder with data.{' '}
         {task !== undefined && (
           <Link to={address.task(connectionId, service.name, slotKeyOf(task), 'files')}>
             Show the files of {task.name}
