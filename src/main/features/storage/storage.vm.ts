@@ -77,7 +77,7 @@ describe.skipIf(!hasVm)('storage, on the virtual machine', { timeout: 1_200_000 
     })
   })
 
-  it('changes private files on a root_squash share that only a spec defines', async () => {
+  it('changes private files on a root_squash share, before and after the node has its volume', async () => {
     const path = addExport('private', 'root_squash')
     inVm('sh', '-ec', `cd ${path}; mkdir -m 700 own; echo old >own/a; chown -R 12:34 own`)
     dockerIn(1, 'tag', image, HELPER_IMAGE)
@@ -91,6 +91,16 @@ describe.skipIf(!hasVm)('storage, on the virtual machine', { timeout: 1_200_000 
     expect(String(await volume.download('/own/b'))).toBe('b')
     await eventually(() => expect(dockerIn(1, 'volume', 'ls', '-q')).toBe(''), VM_TIMEOUT_MS)
     expect(inVm('sh', '-ec', `cd ${path}/own; cat a; stat -c %u:%g a b`)).toBe('new\n12:34\n12:34')
+
+    const options = ['type=nfs', `device=:${path}`, `o=addr=${nfsServer},nfsvers=3,nolock`]
+    dockerIn(1, 'volume', 'create', ...options.map((option) => `--opt=${option}`), 'private')
+    await volume.edit('/own/a', 'newer\n')
+    await volume.createFolder('/own', 'folder')
+    await volume.rename('/own/a', 'c')
+    await volume.remove('/own/b')
+    expect((await volume.list('/own')).toSorted()).toEqual(['c', 'folder'])
+    expect(inVm('sh', '-ec', `cd ${path}/own; cat c; stat -c %u:%g c folder`)).toBe('newer\n12:34\n12:34')
+    await eventually(() => expect(dockerIn(1, 'ps', '-aq')).toBe(''), VM_TIMEOUT_MS)
   })
 
   it('migrates a local volume with its data to the share', async () => {
