@@ -22,17 +22,25 @@ const expect = baseExpect.configure({ timeout: TIMEOUT_MS })
 const WEBHOOK_PORT = 18_462
 
 export async function checkAlwaysOnHost(app: HostTestApp): Promise<void> {
-  await using cleanup = new AsyncDisposableStack()
+  const cleanups: Array<() => unknown> = []
+  try {
+    await runChecks(app, (cleanup) => cleanups.unshift(cleanup))
+  } finally {
+    for (const cleanup of cleanups) await cleanup()
+  }
+}
+
+async function runChecks(app: HostTestApp, defer: (cleanup: () => unknown) => void): Promise<void> {
   const lab = await freshLab({ hosts: 1, system: 'server', managers: 1 })
-  cleanup.defer(() => lab.down())
+  defer(() => lab.down())
   const registry = await startNodeRegistry()
-  cleanup.defer(registry.close)
+  defer(registry.close)
   const messages: string[] = []
   const webhook = createServer((request, response) => {
     void text(request).then((body) => messages.push(body) && response.end())
   })
   await once(webhook.listen(WEBHOOK_PORT, `${lab.net}.1`), 'listening')
-  cleanup.defer(() => webhook.close().closeAllConnections())
+  defer(() => webhook.close().closeAllConnections())
 
   const sh = async (script: string) => (await lab.exec('node1', 'sh', '-ec', script)).trim()
   const rest = (path: string, options = '') =>
