@@ -21,7 +21,7 @@ it('reports the distinct messages and hints of all items that failed', async () 
   })
   await expect(Readable.from(statuses).toArray()).rejects.toMatchObject({
     code: 'engine.notFound',
-    message: 'A is gone. B refused the login. 1 more failed. Backed up 0.',
+    message: 'A is gone. B refused the login. 1 other step also failed. Backed up 0.',
     hint: 'Deploy it. Correct the password.',
   })
 })

@@ -3,6 +3,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { StepStatus, StepTools } from './acceptedAction.ts'
 import { runSteps, type StepsSummary, type StepProgress, type Step } from './steps.ts'
+import { formatPlural } from '../../../renderer/ui/format.ts'
 
 interface BatchItemResult {
   readonly state: 'done' | 'skipped'
@@ -81,7 +82,10 @@ const MAX_LISTED_ERRORS = 4
 function describeOtherErrors(errors: readonly AppError[]): string[] {
   const messages = [...new Set(errors.map(({ message }) => message))].slice(0, MAX_LISTED_ERRORS)
   const unlisted = errors.length - messages.length
-  return [...messages.slice(1), ...(unlisted > 0 ? [`${unlisted} more failed.`] : [])]
+  return [
+    ...messages.slice(1),
+    ...(unlisted > 0 ? [`${formatPlural(unlisted, 'other step')} also failed.`] : []),
+  ]
 }
 
 /**
