@@ -2,8 +2,8 @@
 import { AppError } from '../../../shared/errors.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { StepStatus, StepTools } from './acceptedAction.ts'
+import { pluralize } from './previewText.ts'
 import { runSteps, type StepsSummary, type StepProgress, type Step } from './steps.ts'
-import { formatPlural } from '../../../renderer/ui/format.ts'
 
 interface BatchItemResult {
   readonly state: 'done' | 'skipped'
@@ -84,7 +84,7 @@ function describeOtherErrors(errors: readonly AppError[]): string[] {
   const unlisted = errors.length - messages.length
   return [
     ...messages.slice(1),
-    ...(unlisted > 0 ? [`${formatPlural(unlisted, 'other step')} also failed.`] : []),
+    ...(unlisted > 0 ? [`${pluralize(unlisted, 'other step')} also failed.`] : []),
   ]
 }
 
