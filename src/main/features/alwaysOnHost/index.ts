@@ -96,6 +96,7 @@ export function createAlwaysOnFeature(
     localClient: localClient(),
     heartbeat,
     handovers,
+    pairChannels: ({ client }) => hostAlerts.readSettings(client),
   })
   const tasks = new HostTasks(core)
   const moves = new Moves(hostConnection, getMoveDeps, assertIdle, (id) => void watched.onMoved(id))

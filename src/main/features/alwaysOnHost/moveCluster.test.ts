@@ -117,6 +117,7 @@ describe('moving a cluster', () => {
       savedCredentials: () => null,
       heartbeat,
       handovers,
+      pairChannels: async () => {},
     }
     const { signal } = local.app.context
     const options = { heartbeat: true, operationId: () => 'move', signal }

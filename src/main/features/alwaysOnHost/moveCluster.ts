@@ -24,6 +24,7 @@ import { authorizeOnCluster } from './authorizeHost.ts'
 
 export interface MoveDeps extends PlanDeps {
   readonly handovers: Handovers
+  readonly pairChannels: (remote: RemoteHost) => Promise<void>
 }
 
 const REQUEST_TIMEOUT_MS = 60_000
@@ -167,6 +168,8 @@ export async function prepareMove(
 
   async function copyAlerts(remote: RemoteHost): Promise<string[]> {
     const disabled = await moveAlerts(movePlan.alerts, remote)
+    // Pairing needs the local credentials. Without a keyring, they are gone after the app quits.
+    await deps.pairChannels(remote)
     const problems = rulesToMove.flatMap(({ name, when }) =>
       when.kind === 'alert' && disabled.has(when.rule)
         ? `“${name}” stays on this computer, because the alert rule that triggers it is turned off on ${remote.name}.`

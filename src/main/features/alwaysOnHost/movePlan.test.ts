@@ -101,6 +101,7 @@ it('keeps the rules whose destination, stack or repository does not work on the 
   const deps = {
     store: { secrets: { forEndpoint: () => ({ hops: [] }) } },
     handovers: { start, describe: () => null },
+    pairChannels: async () => {},
   }
   async function move() {
     const { steps, closing } = await prepareMove(

@@ -11,7 +11,8 @@ import { moveStacks } from '../moveStacks.ts'
 import type { RemoteHost } from '../remoteHost.ts'
 import { Handovers, readRules, type HandoverDeps } from '../ruleHandover.ts'
 
-export type TransferSource = Omit<MoveDeps, 'handovers'> & Pick<HandoverDeps, 'rules' | 'heartbeat'>
+export type TransferSource = Omit<MoveDeps, 'handovers' | 'pairChannels'> &
+  Pick<HandoverDeps, 'rules' | 'heartbeat'>
 
 export interface ReturnPlan {
   /** The ID of the cluster's connection in the source. */

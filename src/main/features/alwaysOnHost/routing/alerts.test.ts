@@ -211,6 +211,18 @@ it('asks for an update if the host does not know the kind of channel', async () 
   expect(await listChannels(laptop.client)).toEqual([])
 })
 
+it('lists a moved channel once, even if its credentials are lost right after the move', async () => {
+  const { laptop, window, connectionId } = await openLinkedApps()
+  const { id } = await laptop.client.alerts.addChannel(webhook)
+  const { actions } = laptop.client
+  const { id: operationId } = await actions.run({ connectionId, action: { kind: 'alwaysOn.move' } })
+  await expect
+    .poll(() => actions.get({ operationId }), { timeout: 20_000 })
+    .toMatchObject({ state: 'converged' })
+  vi.spyOn(Secrets.prototype, 'get').mockReturnValue(null)
+  await expect.poll(() => listChannels(window)).toMatchObject([{ id, host: 'server' }])
+})
+
 it('changes no shared setting while the host is away', async () => {
   const { laptop, window, cut } = await openLinkedApps()
   const { id } = await window.alerts.addChannel(webhook)

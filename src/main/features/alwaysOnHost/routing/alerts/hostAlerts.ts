@@ -157,10 +157,13 @@ export class HostAlerts {
   /** Keeps the previous copy if the host does not respond. The link's status reports that. */
   async refreshSettings(): Promise<void> {
     if (this.#link.session === null) return
-    const response = await this.#link
-      .use(({ client }) => Promise.all([client.alerts.rules(), client.alwaysOn.urlDigests()]))
-      .catch(() => null)
-    if (response === null || this.#core.work.signal.aborted) return
+    await this.#link.use(({ client }) => this.readSettings(client)).catch(() => {})
+  }
+
+  /** Copies the host's rules and channels, and pairs its channels with the local ones. */
+  async readSettings(client: Client): Promise<void> {
+    const response = await Promise.all([client.alerts.rules(), client.alwaysOn.urlDigests()])
+    if (this.#core.work.signal.aborted) return
     const [{ rules, channels }, { channels: digests }] = response
     const pairs = this.localStore.settings().channels.flatMap((channel) => {
       const localId = channel.id
