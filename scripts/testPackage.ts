@@ -158,7 +158,7 @@ async function testAlwaysOnHost(session: DesktopSession, executable: string): Pr
 
 async function connectToApp(child: ChildProcessWithoutNullStreams): Promise<RunningApp> {
   const { browser, page } = await connectToWindow(child, /"title": ".*\(demo\)/)
-  await page.getByRole('main').getByText('demo-node1').first().waitFor()
+  await page.getByRole('main').getByText('demo-node1', { exact: true }).first().waitFor()
   const client = await connectClient(page)
   const { id: connectionId } = await client.connections.openDemo(undefined)
   return { browser, client, connectionId, folders }

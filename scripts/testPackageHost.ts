@@ -114,7 +114,9 @@ async function runChecks(app: HostTestApp, defer: (cleanup: () => unknown) => vo
     await page.getByRole('link', { name: 'Automation' }).click()
     await expect(page.getByRole('row', { name: /Nightly backup/ }).first()).toContainText('Backed up pages')
     await page.getByRole('link', { name: /^Alerts/ }).click()
-    await expect(page.getByRole('main')).toContainText('broken')
+    await expect(page.getByRole('main').getByText('Webhook at')).toHaveText([/sent by node1/])
+    await page.getByRole('link', { name: 'Overview', exact: true }).click()
+    await expect(page.getByRole('list', { name: 'Current problems' })).toContainText('broken')
   })
 
   await sh('docker service rm broken; sleep 60')
