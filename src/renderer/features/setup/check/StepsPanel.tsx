@@ -69,7 +69,7 @@ export function StepsPanel() {
       </ol>
       {hiddenCount > 0 && (
         <Button size="xs" variant="subtle" onClick={() => setShowAll(true)}>
-          {hiddenCount} more steps
+          {formatPlural(hiddenCount, 'more step')}
         </Button>
       )}
     </Panel>
