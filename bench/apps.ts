@@ -1,6 +1,6 @@
 // Measures the time from a Git commit until every node serves the new version of an app. Swarmdeck is
-// compared with `docker build`, `docker save | docker load` and `docker service update`. Each commit changes
-// one small file on top of a large base image.
+// compared with `docker build` and `docker service update`, with two ways to distribute the image: a push to
+// a registry, and `docker save | docker load`. Each commit changes one small file on top of a large base image.
 import { execFile } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -26,6 +26,8 @@ interface Method {
   readonly port: number
   /** Deploys the last commit and resolves when the deploy has finished. */
   readonly deploy: () => Promise<void>
+  /** The duration of each `docker push` or `docker save | docker load` so far. */
+  readonly transferMs?: readonly number[]
   readonly close: () => Promise<unknown>
 }
 
@@ -53,10 +55,9 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
   await commit()
   const methods: Method[] = []
   try {
-    methods.push(
-      await createSwarmdeckMethod(lab, repository, onNode1),
-      await createCliMethod(lab, repository),
-    )
+    methods.push(await createSwarmdeckMethod(lab, repository, onNode1))
+    for (const transfer of ['push', 'save'] as const)
+      methods.push(await createCliMethod(lab, repository, transfer))
     const samples = methods.map((): number[] => [])
     // The first round transfers the base image and is not counted.
     for (let round = 0; round <= rounds; round += 1) {
@@ -72,18 +73,18 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
         ])
         const elapsedMs = performance.now() - start
         await deployed
-        console.log(`round ${round}: ${name} ${(elapsedMs / 1000).toFixed(1)} s`)
+        console.log(`round ${round}: ${name} ${formatSeconds(elapsedMs)}`)
         if (round > 0) samples[index]!.push(elapsedMs)
       }
     }
-    const version = await onNode1('docker', 'version', '--format', '{{.Server.Version}}')
+    const version = await onNode1('docker', 'info', '--format', '{{.ServerVersion}} ({{.Driver}})')
     const text = formatReport(methods, samples.map(computeStats), rounds, version.trim())
     console.log(text)
     mkdirSync(join(import.meta.dirname, 'results'), { recursive: true })
     if (baseMegabytes === RECORDED_MEGABYTES)
       writeFileSync(join(import.meta.dirname, 'results', 'apps.md'), text)
   } finally {
-    await onNode1('docker', 'service', 'rm', 'bench-app', 'bench-hand').catch(() => '')
+    await onNode1('docker', 'service', 'rm', 'bench-app', 'bench-push', 'bench-save').catch(() => '')
     for (const method of methods) await method.close()
     rmSync(repository, { recursive: true })
     lab.down()
@@ -108,10 +109,9 @@ async function waitUntilServed({ net }: BenchLab, port: number, page: string): P
       const deadline = Date.now() + 300_000
       for (;;) {
         const timeout = AbortSignal.timeout(2000)
-        const text = await fetch(`http://${net}.${10 + node}:${port}/page.txt`, { signal: timeout }).then(
-          (response) => response.text(),
-          () => '',
-        )
+        const text = await fetch(`http://${net}.${10 + node}:${port}/page.txt`, { signal: timeout })
+          .then((response) => response.text())
+          .catch(() => '')
         if (text === page) return
         if (Date.now() > deadline) throw new Error(`node${node} is not serving the new version.`)
         await pause(20)
@@ -173,38 +173,51 @@ async function createSwarmdeckMethod(
   return { name: 'Swarmdeck', port, deploy, close: () => swarmdeck.close() }
 }
 
-/** Uses only the CLI: builds on node1, then copies the image to the other nodes in parallel. */
-async function createCliMethod(lab: BenchLab, repository: string): Promise<Method> {
-  const { env, close } = createLabDocker(lab)
+/**
+ * Uses only the CLI, as fast as it can be scripted: the commands run on node1 over one shared SSH connection.
+ * The registry is on the nodes' network, and `docker save` copies to the other nodes in parallel.
+ */
+async function createCliMethod(
+  lab: BenchLab,
+  repository: string,
+  transfer: 'push' | 'save',
+): Promise<Method> {
+  const { home, env, close } = createLabDocker(lab)
   const [first, ...others] = nodes.map((node) => `${lab.net}.${10 + node}`)
-  const run = async (script: string): Promise<string> =>
-    (await execute('sh', ['-ec', script], { cwd: repository, env, maxBuffer: 2 ** 26 })).stdout.trim()
-  const docker = `docker -H ssh://root@${first}`
+  const run = (script: string) => execute('sh', ['-ec', script], { cwd: repository, env })
+  const ssh = `ssh -o ControlMaster=auto -o ControlPath=${home}/socket -o ControlPersist=600 root@${first}`
   const key = '/root/.ssh/bench'
-  await run(
-    `ssh root@${first} 'umask 077; mkdir -p /root/.ssh; cat >${key}' <${join(lab.folder, 'id_ed25519')}`,
-  )
+  await run(`${ssh} 'umask 077; mkdir -p /root/.ssh; cat >${key}' <${join(lab.folder, 'id_ed25519')}`)
   const sshFromNode = `ssh -i ${key} -o StrictHostKeyChecking=no -o LogLevel=ERROR`
-  const copyCommands = others
-    .map((node) => `docker save bench-hand | ${sshFromNode} root@${node} docker load &`)
-    .join(' ')
-  const build = async (): Promise<string> => {
-    await run(`${docker} build -q -t bench-hand .`)
-    await run(`ssh root@${first} '${copyCommands} wait'`)
-    return run(`${docker} image inspect -f '{{.Id}}' bench-hand`)
+  const service = `bench-${transfer}`
+  const transferMs: number[] = []
+  const buildAndTransfer = async (): Promise<string> => {
+    const image = `registry.lab:5000/${service}:${randomUUID()}`
+    const build = await run(`git archive HEAD | ${ssh} docker build -q -t ${image} -`)
+    const copies = others.map((node) => `docker save ${image} | ${sshFromNode} root@${node} docker load &`)
+    const start = performance.now()
+    await run(`${ssh} '${transfer === 'push' ? `docker push -q ${image}` : `${copies.join(' ')} wait`}'`)
+    transferMs.push(performance.now() - start)
+    // With an image ID, the nodes do not try to pull.
+    return transfer === 'push' ? image : build.stdout.trim()
   }
-  const port = 8082
-  const options = `--no-resolve-image --replicas ${nodes.length} --publish ${toPublishSpec(port)} ${updateFlags.join(' ')}`
-  await run(`${docker} service create -q --name bench-hand ${options} ${await build()}`)
+  const port = transfer === 'push' ? 8082 : 8083
+  const options = `--replicas ${nodes.length} --publish ${toPublishSpec(port)} ${updateFlags.join(' ')}`
+  const firstImage = await buildAndTransfer()
+  await run(`${ssh} docker service create -q --no-resolve-image --name ${service} ${options} ${firstImage}`)
   return {
-    name: 'docker build, save and load, service update',
+    name: `docker build, ${transfer === 'push' ? 'push' : 'save and load'}, service update`,
     port,
+    transferMs,
     deploy: async () => {
-      await run(`${docker} service update -q --no-resolve-image --image ${await build()} bench-hand`)
+      const image = await buildAndTransfer()
+      await run(`${ssh} docker service update -q --no-resolve-image --image ${image} ${service}`)
     },
-    close: async () => close(),
+    close: () => run(`${ssh} -O exit`).finally(close),
   }
 }
+
+const formatSeconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
 
 function formatReport(
   methods: readonly Method[],
@@ -212,9 +225,10 @@ function formatReport(
   rounds: number,
   engineVersion: string,
 ): string {
-  const rows = methods.map(({ name }, index) => [
+  const rows = methods.map(({ name, transferMs }, index) => [
     name,
-    `${(stats[index]!.median / 1000).toFixed(1)} s`,
+    formatSeconds(stats[index]!.median),
+    transferMs === undefined ? '' : formatSeconds(computeStats(transferMs.slice(-rounds)).median),
     `${(stats[index]!.median / stats[0]!.median).toFixed(1)} ×`,
   ])
   return [
@@ -224,7 +238,10 @@ function formatReport(
     `${baseMegabytes} MB. Polling for new commits (once a minute) is not timed. Docker Engine ${engineVersion}, all nodes on one machine with`,
     `${cpus().length} CPUs (${cpus()[0]?.model ?? 'unknown'}), load ${loadavg()[0]?.toFixed(1) ?? '?'}.`,
     '',
-    formatTable(['', 'time to deploy', 'ratio'], rows),
+    formatTable(['', 'time to deploy', 'of which push, or save and load', 'ratio'], rows),
+    '',
+    '`docker save` and `docker load` process the whole image for each node, so their time depends on the CPU, its load and the image store.',
+    'A push and Swarmdeck transfer only the changed layer.',
     '',
   ].join('\n')
 }
