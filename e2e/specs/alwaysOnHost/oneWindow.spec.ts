@@ -104,7 +104,8 @@ test(
       await expect(button('Install on node3')).toBeVisible()
       await expect(dialog).not.toContainText('is a node of')
       await button('Install on node3').click()
-      await expect(dialog).toContainText('node3 now watches lab', SLOW)
+      // Compressing and uploading Node.js takes minutes while other labs use the CPU.
+      await expect(dialog).toContainText('node3 now watches lab', { timeout: 480_000 })
       await button('Done').click(SLOW)
       await expect(header()).toContainText('Connected · watched by node3')
       await expect(offer).toBeHidden()

@@ -374,8 +374,7 @@ describe.skipIf(!canStartLab)('swarm actions, on the lab', () => {
     await eventually(
       async () => void (await docker('node1', 'network', 'create', '--driver', 'overlay', 'back')),
     )
-    await expect(run('node1', { kind: 'swarm.leave' })).rejects.toMatchObject({ code: 'swarm.lastManager' })
-    // Retry, because the new network takes a moment to appear in the cached cluster state.
+    // Retry until Swarmdeck has reconnected, and its cluster state has the new network.
     await eventually(async () => {
       const before = await preview('node1', { kind: 'swarm.leave', force: true })
       expect(before).toMatchObject({ typedName: 'node1', destructive: true })
@@ -383,6 +382,7 @@ describe.skipIf(!canStartLab)('swarm actions, on the lab', () => {
         expect.stringMatching(/1 secret.*1 network/),
       )
     })
+    await expect(run('node1', { kind: 'swarm.leave' })).rejects.toMatchObject({ code: 'swarm.lastManager' })
     await expectConverged('node1', { kind: 'swarm.leave', force: true })
     await expect(health('node1')).rejects.toMatchObject({ code: 'swarm.none' })
     expect(await localState('node1')).toBe('inactive')
