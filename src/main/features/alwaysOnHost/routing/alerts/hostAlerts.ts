@@ -40,6 +40,9 @@ const hostCopy = z.object({
 })
 type HostCopy = z.infer<typeof hostCopy>
 
+const fetchSettings = (client: Client) => Promise.all([client.alerts.rules(), client.alwaysOn.urlDigests()])
+type HostSettings = Awaited<ReturnType<typeof fetchSettings>>
+
 export class HostAlerts {
   readonly localStore: AlertStore
   readonly #core: Core
@@ -157,14 +160,17 @@ export class HostAlerts {
   /** Keeps the previous copy if the host does not respond. The link's status reports that. */
   async refreshSettings(): Promise<void> {
     if (this.#link.session === null) return
-    await this.#link.use(({ client }) => this.readSettings(client)).catch(() => {})
+    const settings = await this.#link.use(({ client }) => fetchSettings(client)).catch(() => null)
+    if (settings !== null) this.#storeSettings(settings)
   }
 
   /** Copies the host's rules and channels, and pairs its channels with the local ones. */
   async readSettings(client: Client): Promise<void> {
-    const response = await Promise.all([client.alerts.rules(), client.alwaysOn.urlDigests()])
+    this.#storeSettings(await fetchSettings(client))
+  }
+
+  #storeSettings([{ rules, channels }, { channels: digests }]: HostSettings): void {
     if (this.#core.work.signal.aborted) return
-    const [{ rules, channels }, { channels: digests }] = response
     const pairs = this.localStore.settings().channels.flatMap((channel) => {
       const localId = channel.id
       const endpoint = readEndpoint(channel, this.#core.store.secrets)
