@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import { UploadBuffer } from './uploads.ts'
+import { UploadBuffer } from './uploadBuffer.ts'
 
 const read = async (source: AsyncIterable<Uint8Array>): Promise<string> => {
   let text = ''
