@@ -173,6 +173,7 @@ test('saving secrets requires a keyring, and uses the same keyring entry as the 
   const app = await desktop.launch({ env: bus.env })
   const { main, dialog } = await openAlerts()
   await main.getByRole('button', { name: 'Add…' }).click()
+  await dialog.getByText('Webhook', { exact: true }).click()
   await dialog.getByRole('textbox', { name: 'Name' }).fill('ops')
   await dialog.getByRole('textbox', { name: 'Address' }).fill(`${origin}/secret-hook`)
   await dialog.getByRole('button', { name: 'Add', exact: true }).click()
