@@ -97,6 +97,19 @@ describe.skipIf(!hasLab)('files without a task', () => {
     await expect(volume.list('/')).rejects.toThrow('There is no volume named unused')
   })
 
+  it('does not keep a stack from being removed with its browsed volume', async () => {
+    const label = 'com.docker.stack.namespace=shop'
+    sh(`docker service create -q --name shop_web --label ${label} --constraint node.id==${node} \
+      --stop-grace-period 100ms --mount src=shop_data,dst=/data,volume-label=${label} ${image}`)
+    expect(await at({ kind: 'volume', volume: 'shop_data', node }).list('/')).toEqual([])
+    const reader = dockerOn(1, 'ps', '-qf', 'volume=shop_data', '-f', 'label=swarmdeck.files')
+    expect(reader).not.toBe('')
+    const volumes = [{ name: 'shop_data', node }]
+    const ended = await lab.runToEnd({ kind: 'stack.remove', stack: 'shop', volumes })
+    expect(ended.state, formatOperation(ended)).toBe('converged')
+    expect(dockerOn(1, 'volume', 'ls', '-qf', 'name=shop_data')).toBe('')
+  })
+
   it('does not create a volume that is removed while the helper starts', async () => {
     const find = vi.spyOn(helperImage, 'findOfficialHelperImage').mockImplementationOnce(async () => {
       dockerOn(1, 'volume', 'rm', 'gone')
