@@ -93,6 +93,43 @@ describe('a service that restarted without its data', () => {
   })
 })
 
+describe('a service whose failed node has returned', () => {
+  const findingsOf = (old: Partial<Task> = {}, service: Partial<Service> = {}, next: Partial<Task> = {}) =>
+    evaluate(
+      { data: inVolumes('db'), updatedAt: day(2), ...service },
+      [
+        taskOn('b', 4, { since: day(4), ...next }),
+        taskOn('a', 2, {
+          state: 'failed',
+          desiredState: 'shutdown',
+          containerId: 'c',
+          since: day(5),
+          ...old,
+        }),
+      ],
+      {},
+    ).findings
+
+  it('is still reported, with a way to keep the new data', () => {
+    expect(findingsOf()).toMatchObject([
+      { because: 'its data is on a', remedy: expect.stringContaining('restart the service') },
+    ])
+  })
+
+  it.each<[string, ...Parameters<typeof findingsOf>]>([
+    ['the old task stopped first, on a clock that is ahead', { since: '2026-03-04T00:00:02.000Z' }],
+    ['the old task never ran', { containerId: null }],
+    ['it runs on the same node', { nodeId: 'id-b' }],
+    ['the node was removed', { nodeId: 'id-removed' }],
+    ['the old task is another replica', { slot: 2 }],
+    ['the new task waited for the old one', {}, {}, { state: 'ready' }],
+    ['an update created the new task', {}, { updatedAt: '2026-03-03T23:59:59.000Z' }],
+    ['it was updated afterward', {}, { updatedAt: day(6) }],
+  ])('is not reported if %s', (_, ...changes) => {
+    expect(findingsOf(...changes)).toEqual([])
+  })
+})
+
 describe('a service on the node that a move left', () => {
   const moved = move(2, 'db@a', 'db@b')
   const findingsOf = (moves: DataMove[], service: Partial<Service> = {}, tasks = [taskOn('a', 8)]) =>

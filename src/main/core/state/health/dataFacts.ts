@@ -177,13 +177,30 @@ function findTasksOnOldCopies(service: Service, tasks: readonly Task[], context:
   })
 }
 
+/** Allows for the differences between the nodes' clocks, and for the time that Swarm needs to create a task. */
+const MARGIN_MS = 5000
+const isWellBefore = (one: string, other: string): boolean => Date.parse(one) + MARGIN_MS < Date.parse(other)
+
+/**
+ * Whether `task` replaced `old` during an outage that is over. A node reports the end of its tasks when it returns,
+ * which is after their replacements have started. An update of the service since then counts as the user's decision.
+ */
+const wasReplacedDuringOutage = (old: Task, task: Task, service: Service, { nodes }: DataContext): boolean =>
+  old.containerId !== null &&
+  old.nodeId !== task.nodeId &&
+  nodes.has(old.nodeId ?? '') &&
+  task.phase === 'running' &&
+  isWellBefore(task.since, old.since) &&
+  isWellBefore(service.updatedAt, task.createdAt)
+
 /** Finds tasks that Swarm started on another node, because the node with their data went down. */
 function findRescheduledTasks(service: Service, tasks: readonly Task[], context: DataContext): WithoutData[] {
-  const lost = tasks.filter(mayStillRun)
-  if (lost.length === 0) return []
+  const bySlot = Map.groupBy(tasks, ({ slot }) => slot)
   const isBefore = (one: Task, task: Task): boolean => one.createdAt < task.createdAt
   return tasks.filter(isActive).flatMap((task) => {
-    const before = lost.find((each) => each.slot === task.slot && isBefore(each, task))
+    const earlier = (bySlot.get(task.slot) ?? []).filter((each) => isBefore(each, task))
+    const before =
+      earlier.find(mayStillRun) ?? earlier.find((old) => wasReplacedDuringOutage(old, task, service, context))
     const node = before?.nodeId ?? null
     if (before === undefined || node === null || task.nodeId === null) return []
     const restores = movesSince(before.createdAt, service, context).filter(({ downNodes }) =>

@@ -62,13 +62,14 @@ function checkDataLocation(
   const what = sources.every(isHostPath)
     ? `without its data in ${sources.join(', ')}`
     : `with ${withoutData.some(({ empty }) => empty) ? 'an empty volume' : 'old data'}`
+  const isOutageOver = withoutData.every(({ node }) => nodes.get(node)?.state === 'ready')
   return [
     finding({
       ...common,
       severity: 'degraded',
       text: `${name} started on another node ${what}`,
       because: `its data is on ${hostnames}`,
-      remedy: `Move the service back to ${hostnames}, or restore ${sources.join(', ')} from a backup. Any data written since the service moved stays on the new node.`,
+      remedy: `Move the service back to ${hostnames}, or restore ${sources.join(', ')} from a backup. Any data written since the service moved stays on the new node.${isOutageOver ? ' To continue with that data instead, restart the service.' : ''}`,
     }),
   ]
 }

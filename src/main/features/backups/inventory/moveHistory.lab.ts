@@ -1,6 +1,7 @@
 // Tests on a real swarm that health knows where a service's current data is after a move, a node failure and a
 // restore.
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { setTimeout as pause } from 'node:timers/promises'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { type LabDestination, openDestination } from '../../../../testing/backups/labDestination.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import { dockerOn, labApp, type LabApp } from '../../../../testing/lab/labApp.ts'
@@ -8,6 +9,7 @@ import { hasLab, labScript, tryOn } from '../../../../testing/lab/labMachines.ts
 import { clientOf, runToSuccess } from '../../../../testing/storage/volumeMigrationFixture.ts'
 
 const TIMEOUT_MS = 120_000
+const OUTAGE_MS = 6000
 
 describe.skipIf(!hasLab)('a service without its current data', { timeout: 600_000 }, () => {
   let lab: LabApp
@@ -57,6 +59,31 @@ describe.skipIf(!hasLab)('a service without its current data', { timeout: 600_00
     await pin('node2', 'node3')
     await expectFindings()
     docker('service rm moved')
+  })
+
+  it('is still reported after its node returns, also by an installation that missed the outage', async () => {
+    await create('app', 'type=volume,source=app')
+    docker('service update --constraint-rm node.hostname==node2 --constraint-add node.role==worker app')
+    labScript('kill', 'node2')
+    await waitUntilRunning('app', 'node3')
+    await pause(OUTAGE_MS)
+    labScript('start', 'node2')
+    await eventually(
+      async () => expect(docker('service ps app')).toMatch(/node2 +Shutdown +(Failed|Shutdown)/),
+      TIMEOUT_MS,
+    )
+    const text = 'app started on another node with an empty volume'
+    const other = await labApp([1])
+    onTestFinished(async () => void (await other.close()))
+    await eventually(async () => {
+      const { reasons } = await clientOf(other).cluster.health({ connectionId: other.connectionId })
+      expect(reasons.map((each) => each.text)).toContain(text)
+    })
+    await expectFindings(text)
+    await runToSuccess(lab, { kind: 'service.restart', service: 'app' })
+    await waitUntilRunning('app', 'node3')
+    await expectFindings()
+    docker('service rm app')
   })
 
   it('is reported after its node fails, until its data is restored', async () => {
