@@ -77,6 +77,15 @@ test('lists folders first, and filters by name', async () => {
   expect(names()).toEqual(['app.conf'])
 })
 
+test.each([
+  ['ssh.hostKeyUnknown', expect.stringMatching(/nodes\/n1\?tab=details$/)],
+  ['engine.notFound', undefined],
+] as const)('links to the node’s connection only if that is the problem: %s', async (code, url) => {
+  renderPane({ answers: { 'files.list': () => Promise.reject(new AppError(code, 'It failed.')) } })
+  await screen.findByText('It failed.')
+  expect(screen.queryByText('Connect node1…')?.closest('a')?.href).toEqual(url)
+})
+
 test('keeps the text after a failed save, and after the user leaves the page', async () => {
   const { disk, rerender } = renderPane()
   disk.beforeSave = () => Promise.reject(new AppError('link.lost', 'The connection was lost.'))

@@ -25,6 +25,7 @@ import { useFileChanges } from './useFileChanges.tsx'
 import { useFileNavigation } from './useFileNavigation.ts'
 import { useUpload } from './useUpload.tsx'
 import classes from './Files.module.css'
+import { ConnectNodeLink } from '../nodeConnections/ConnectNodeLink.tsx'
 
 interface FolderViewProps {
   readonly source: FileSource
@@ -149,6 +150,13 @@ export function FolderView({ source, listing: { data, error, isFetching, refetch
             error={error}
             errorTitle={`${folder === '/' ? 'The files' : folder} in ${source.name} could not be read.`}
             onRetry={() => void refetch()}
+            action={
+              <ConnectNodeLink
+                connectionId={source.scope.connectionId}
+                node={source.node}
+                error={errorData(error)}
+              />
+            }
           />
         )}
       </div>

@@ -61,6 +61,7 @@ export function MountFiles({ name, pageUrl, locate, nodeIds, nodeHint, children 
           source={{
             scope: { connectionId, location: locate(nodeId) },
             name: `${name} on ${hostnameOf(nodeId)}`,
+            node: nodes.get(nodeId) ?? null,
             pageUrl,
           }}
         />

@@ -3,6 +3,7 @@ import { queryOptions } from '@tanstack/react-query'
 import type { Client } from '../../../shared/contract/index.ts'
 import type { FileLocation } from '../../../shared/model/containers/containerFile.ts'
 import { keys } from '../../api/queries.ts'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 
 export interface FileScope {
   readonly connectionId: string
@@ -13,6 +14,7 @@ export interface FileSource {
   readonly scope: FileScope
   /** For example, `web.1` or `shop_data on node2`. */
   readonly name: string
+  readonly node: SwarmNode | null
   /** The URL that shows these files. It also identifies their draft, so it must outlive a task. */
   readonly pageUrl: string
   readonly uploadDisabledReason?: string | null

@@ -1,5 +1,5 @@
 // Display text for Swarmdeck's connection to a node: its status, connection method and root access.
-import { assertNever, type ErrorCode } from '../../../shared/errors.ts'
+import { type AppErrorData, assertNever, type ErrorCode } from '../../../shared/errors.ts'
 import type {
   NodeConnectionInfo,
   NodeConnectionState,
@@ -96,3 +96,5 @@ export function linkCommand({ address }: Pick<NodeConnectionInfo, 'address'>): s
   const hasPort = /:\d+$/.test(target) && (target.match(/:/g)?.length === 1 || target.includes(']:'))
   return shellLine(['ssh', ...jump, hasPort ? `ssh://${target}` : target, 'docker', 'info'])
 }
+
+export const isNodeConnectionError = ({ code }: AppErrorData): boolean => /^(?:ssh|nodeLink)\./.test(code)

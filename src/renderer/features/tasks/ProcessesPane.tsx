@@ -8,6 +8,9 @@ import type { Column } from '../../ui/table/column.ts'
 import { DataTable } from '../../ui/table/DataTable.tsx'
 import type { Processes } from './useProcesses.ts'
 import classes from './Tasks.module.css'
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import { useConnectionId } from '../../api/clusterHooks.ts'
+import { ConnectNodeLink } from '../nodeConnections/ConnectNodeLink.tsx'
 
 const idOf = ({ pid }: ContainerProcess): string => String(pid)
 const nameOf = ({ pid, command }: ContainerProcess): string => `${pid} ${command}`
@@ -17,15 +20,22 @@ const noProcesses: readonly ContainerProcess[] = []
 export interface ProcessesPaneProps {
   /** The task name. */
   readonly name: string
+  readonly node: SwarmNode | null
   readonly processes: Processes
 }
 
-export function ProcessesPane({ name, processes }: ProcessesPaneProps) {
+export function ProcessesPane({ name, node, processes }: ProcessesPaneProps) {
+  const connectionId = useConnectionId()
   const { list, loads, error, refetch } = processes
   const columns = useMemo(() => createColumns(loads), [loads])
   return (
     <>
-      <LoadError error={error} errorTitle={`Processes of ${name} could not be read.`} onRetry={refetch} />
+      <LoadError
+        error={error}
+        errorTitle={`Processes of ${name} could not be read.`}
+        onRetry={refetch}
+        action={<ConnectNodeLink connectionId={connectionId} node={node} error={error} />}
+      />
       {(error === null || list !== null) && (
         <DataTable
           label={`Processes of ${name}`}

@@ -132,7 +132,7 @@ function Detail({ service, task, tasks, connectionId }: DetailProps) {
             count: processes.list?.length,
             command: commandsOf('processes', task, node?.hostname),
             content: isRunning ? (
-              <ProcessesPane name={task.name} processes={processes} />
+              <ProcessesPane name={task.name} node={node} processes={processes} />
             ) : (
               <EmptyState title="No processes">{task.name} is not running.</EmptyState>
             ),
@@ -148,6 +148,7 @@ function Detail({ service, task, tasks, connectionId }: DetailProps) {
                   source={{
                     scope: { connectionId, location: { kind: 'task', task: task.id } },
                     name: task.name,
+                    node,
                     pageUrl: address.task(connectionId, service.name, slotKey, 'files'),
                     uploadDisabledReason: task.phase === 'running' ? null : 'This task is not running',
                   }}

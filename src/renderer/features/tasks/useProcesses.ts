@@ -6,6 +6,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/keepStreamOpen.ts'
 import { keys } from '../../api/queries.ts'
 import { estimateCpuUsage, appendReading, type ProcessReading } from './processCpuUsage.ts'
+import { isNodeConnectionError } from '../nodeConnections/formatNodeConnection.ts'
 
 const POLL_INTERVAL_MS = 3_000
 
@@ -27,7 +28,9 @@ export function useProcesses(connectionId: string, taskId: string, shouldPoll: b
     queryKey: [...keys.connection(connectionId), 'processes', taskId],
     queryFn: ({ signal }) => client.tasks.processes({ connectionId, task: taskId }, { signal }),
     enabled: shouldPoll,
-    refetchInterval: POLL_INTERVAL_MS,
+    // Servers block clients after repeated failed logins.
+    refetchInterval: ({ state }) =>
+      state.error !== null && isNodeConnectionError(errorData(state.error)) ? false : POLL_INTERVAL_MS,
     staleTime: 0,
     retry: false,
   })

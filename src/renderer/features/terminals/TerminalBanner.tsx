@@ -1,9 +1,7 @@
 // Shows a banner below a terminal's output if the shell has exited or failed, or its node is not responding.
 import { Button } from '@mantine/core'
 import { IconRefresh, IconTerminal2 } from '@tabler/icons-react'
-import { Link } from 'react-router'
 import type { Terminal } from '../../../shared/model/containers/terminal.ts'
-import { address } from '../../api/pageUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { formatClock } from '../../ui/format.ts'
 import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
@@ -13,6 +11,7 @@ import { startBufferingKeys, takeBufferedKeys } from './keyBuffer.ts'
 import { terminalStatus } from './terminalStatus.ts'
 import { useOpenTerminal } from './useTerminals.ts'
 import classes from './Terminals.module.css'
+import { ConnectNodeLink } from '../nodeConnections/ConnectNodeLink.tsx'
 
 export function TerminalBanner({ terminal }: { readonly terminal: Terminal }) {
   const client = useClient()
@@ -42,7 +41,6 @@ export function TerminalBanner({ terminal }: { readonly terminal: Terminal }) {
   if (state.state === 'running' || state.state === 'starting') return null
   const isLost = state.state === 'failed' && state.error.code === 'link.lost'
   const isShellMissing = state.state === 'failed' && state.error.code === 'terminal.noShell'
-  const isNodeDisconnected = state.state === 'failed' && /^(?:ssh|nodeLink)\./.test(state.error.code)
   const restart = () => {
     startBufferingKeys()
     client.terminals
@@ -65,10 +63,12 @@ export function TerminalBanner({ terminal }: { readonly terminal: Terminal }) {
           <b>{state.code === null ? 'The shell exited.' : `The shell exited with code ${state.code}.`}</b>
         )}
       </span>
-      {isNodeDisconnected && (
-        <Button size="xs" component={Link} to={address.node(connectionId, nodeId, 'details')}>
-          Connect {node}…
-        </Button>
+      {state.state === 'failed' && (
+        <ConnectNodeLink
+          connectionId={connectionId}
+          node={{ id: nodeId, hostname: node }}
+          error={state.error}
+        />
       )}
       {isShellMissing && target.kind === 'task' && target.debug !== true ? (
         <Button

@@ -1,7 +1,7 @@
 import type { ReactNode } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { errorData } from '../../api/keepStreamOpen.ts'
-import { ErrorNotice } from '../notice/ErrorNotice.tsx'
+import { ErrorNotice, type ErrorNoticeProps } from '../notice/ErrorNotice.tsx'
 import classes from './Page.module.css'
 
 export interface PageProps {
@@ -29,7 +29,12 @@ export interface LoadErrorProps {
 }
 
 /** Explains why a page or tab failed to load. Renders nothing if there is no error. */
-export function LoadError({ error = null, errorTitle, onRetry }: LoadErrorProps) {
+export function LoadError({
+  error = null,
+  errorTitle,
+  onRetry,
+  action,
+}: LoadErrorProps & Pick<ErrorNoticeProps, 'action'>) {
   if (error === null) return null
   return (
     <div className={classes.error}>
@@ -37,6 +42,7 @@ export function LoadError({ error = null, errorTitle, onRetry }: LoadErrorProps)
         error={error instanceof Error ? errorData(error) : error}
         title={errorTitle}
         onRetry={onRetry}
+        action={action}
       />
     </div>
   )
