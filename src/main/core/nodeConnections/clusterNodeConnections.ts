@@ -55,6 +55,8 @@ const BACKGROUND_TEST_TIMEOUT_MS = 60_000
  * credentials were not actually rejected, so they may be tried again after this delay.
  */
 const INCONCLUSIVE_AUTH_RETRY_MS = 60_000
+/** Without this delay, background work uses up the node's `ConnectionBudget`, and the user has to wait. */
+const UNKNOWN_KEY_RETRY_MS = 20_000
 
 type FailedState = Extract<NodeConnectionState, { state: 'failed' }>
 
@@ -87,6 +89,7 @@ export class ClusterNodeConnections {
   #lastNodes: NodesSnapshot['nodes'] | null = null
   /** Nodes that were not ready in the last snapshot. */
   #notReady: ReadonlySet<string> = new Set()
+  #keyTrustedAt = 0
 
   constructor(deps: ClusterNodeConnectionsDeps) {
     this.#deps = deps
@@ -158,8 +161,14 @@ export class ClusterNodeConnections {
 
   async hostUnlessRefused(node: string, signal: AbortSignal): Promise<Host> {
     const state = this.#nodes.get(this.#knownNodes.get(node).nodeId)?.state
-    if (state?.state === 'failed' && areCredentialsRejected(state)) throw AppError.fromData(state.error)
+    if (state?.state === 'failed' && (areCredentialsRejected(state) || this.#isKeyStillUnknown(state)))
+      throw AppError.fromData(state.error)
     return this.host(node, signal)
+  }
+
+  #isKeyStillUnknown({ error, testedAt }: FailedState): boolean {
+    const outdatedAt = Math.max(this.#keyTrustedAt, Date.now() - UNKNOWN_KEY_RETRY_MS)
+    return error.code === 'ssh.hostKeyUnknown' && Date.parse(testedAt) > outdatedAt
   }
 
   /** @param fallback the manager that the connection has failed over to, or null to use the saved address */
@@ -338,6 +347,7 @@ export class ClusterNodeConnections {
   }
 
   async retryUntrusted(): Promise<void> {
+    this.#keyTrustedAt = Date.now()
     if (this.#deps.route().parked) return
     const waiting = [...this.#nodes.values()].filter(({ state }) => {
       return state.state === 'failed' && state.error.code === 'ssh.hostKeyUnknown'

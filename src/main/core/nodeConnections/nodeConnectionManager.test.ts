@@ -83,6 +83,20 @@ describe('a host', () => {
     vi.setSystemTime(Date.now() + 60_000)
     expect((await fixture.links.hostUnlessRefused(id, 'n2', never)).address).toBe('ops@10.0.0.12')
   })
+  it.each(['after a delay', 'after a key is trusted'])(
+    'with an unknown key is retried in the background only %s',
+    async (when) => {
+      vi.useFakeTimers({ toFake: ['Date'] })
+      const connect = () => fixture.links.hostUnlessRefused(id, 'n2', never)
+      fixture.machines.set('ops@10.0.0.12', new AppError('ssh.hostKeyUnknown', 'Not known.'))
+      await expect(connect()).rejects.toThrow('Not known.')
+      fixture.machines.set('ops@10.0.0.12', { nodeId: 'n2' })
+      await expect(connect()).rejects.toThrow('Not known.')
+      if (when === 'after a delay') vi.setSystemTime(Date.now() + 20_000)
+      else fixture.links.retryUntrusted()
+      expect((await connect()).address).toBe('ops@10.0.0.12')
+    },
+  )
   it('is shared with the cluster connection for the connected node', async () => {
     expect(await fixture.links.host(id, 'n1', never)).toBe(await fixture.links.connectedHost(id, never))
   })

@@ -61,7 +61,7 @@ export interface NodeConnections {
   /**
    * Like `host`, but for background work. It does not retry rejected credentials, because servers block
    * clients after repeated failures. Instead, it rethrows the earlier `ssh.authFailed` until the user retries
-   * manually.
+   * manually. It also rethrows a recent `ssh.hostKeyUnknown`.
    */
   hostUnlessRefused(connectionId: string, nodeId: string, signal: AbortSignal): Promise<Host>
   /** Returns the host that the cluster connection uses, even if that host is not part of a swarm. */
