@@ -5,6 +5,7 @@ import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import type { DemoFiles } from '../containerFiles.ts'
 import { extractFiles, packFiles } from './containerRoutes.ts'
+import { FILE_EXIT } from '../../shared/model/containers/containerFile.ts'
 
 const PREFIX = 'swarmdeck-files-'
 const TYPE_BITS = { folder: 0o40000, file: 0o100000, link: 0o120000 }
@@ -31,19 +32,20 @@ export async function runFileScript(
     case 'size':
       return { stdout: `${file.kind === 'folder' ? 'folder' : file.content.length}\n` }
     case 'read':
-      return file.kind === 'file' ? { stdout: file.content } : { code: 43 }
+      return file.kind === 'file' ? { stdout: file.content } : { code: FILE_EXIT.notRegular }
     case 'archive':
       return { stdout: await buffer(Readable.from(packFiles(files, path))) }
     case 'save':
-      if (createHash('sha256').update(file.content).digest('hex') !== argument) return { code: 44 }
+      if (createHash('sha256').update(file.content).digest('hex') !== argument)
+        return { code: FILE_EXIT.changed }
       files.put(path, { ...file, content: input, modifiedMs: Date.now() })
       break
     case 'createFolder':
-      if (files.get(entry)) return { code: 45 }
+      if (files.get(entry)) return { code: FILE_EXIT.exists }
       files.put(entry, { ...file, modifiedMs: Date.now() })
       break
     case 'rename':
-      if (files.get(posix.join(parent, argument))) return { code: 45 }
+      if (files.get(posix.join(parent, argument))) return { code: FILE_EXIT.exists }
       files.move(entry, posix.join(parent, argument))
       break
     case 'remove':

@@ -1,7 +1,7 @@
 // Shell scripts that read and change files in a container, with BusyBox or GNU tools. Each takes the root of the
 // location (empty for a task), a path below that root, and its own arguments.
+import { FILE_EXIT } from '../../../shared/model/containers/containerFile.ts'
 
-export const EXIT = { outside: 42, notRegular: 43, changed: 44, exists: 45, mounted: 46, incomplete: 47 }
 export const MAX_LISTED_FILES = 200_000
 
 // `$(…)` drops the newlines at the end of a name, so an `x` is appended and removed.
@@ -11,14 +11,14 @@ export LC_ALL=C
 root=$1 path=$1$2; shift 2
 need() { for program; do command -v "$program" >/dev/null || exit 127; done; }
 exists() { [ -e "$1" ] || [ -L "$1" ]; }
-confine() { case $1/ in "$root"/*) ;; *) exit ${EXIT.outside};; esac; }
+confine() { case $1/ in "$root"/*) ;; *) exit ${FILE_EXIT.outside};; esac; }
 enter() { stat "$1/." >/dev/null && cd -P "$1/" || exit; confine "$PWD"; }
 enter_parent() { enter "\${path%/*}"; name=./\${path##*/}; }
 resolve() {
-  stat -L "$1" >/dev/null || { [ -L "$1" ] && exit ${EXIT.outside}; exit 1; }
+  stat -L "$1" >/dev/null || { [ -L "$1" ] && exit ${FILE_EXIT.outside}; exit 1; }
   real=$(readlink -f "$1" && echo x) || exit; real=\${real%??}; confine "$real"
 }
-regular() { [ -f "$1" ] || exit ${EXIT.notRegular}; }
+regular() { [ -f "$1" ] || exit ${FILE_EXIT.notRegular}; }
 copy_owner() { owner=$(stat -c %u:%g "$1") && { [ "$(stat -c %u:%g "$2")" = "$owner" ] || chown -h "$owner" "$2"; }; }
 copy_access() { copy_owner "$1" "$2" && mode=$(stat -c %a "$1") && { [ "$(stat -c %a "$2")" = "$mode" ] || chmod "$mode" "$2"; }; }
 has_mount() {
@@ -72,9 +72,9 @@ if has_mount "$real"; then
   old=$(mktemp /dev/shm/.swarmdeck-XXXXXX) && new=$(mktemp /dev/shm/.swarmdeck-XXXXXX) && cat "$real" >"$old" || exit
 else new=$(mktemp "\${real%/*}/.swarmdeck-XXXXXX") || exit; fi
 dd of="$new" bs=65536 conv=fsync || exit
-expect "$new" "$2" ${EXIT.incomplete}
+expect "$new" "$2" ${FILE_EXIT.incomplete}
 [ -n "$old" ] || copy_access "$real" "$new" || exit
-expect "$real" "$1" ${EXIT.changed}
+expect "$real" "$1" ${FILE_EXIT.changed}
 if [ -z "$old" ]; then mv -f "$new" "$real"; exit; fi
 trap '' HUP TERM PIPE
 overwrite "$new" || { overwrite "$old"; exit 1; }`,
@@ -82,19 +82,19 @@ overwrite "$new" || { overwrite "$old"; exit 1; }`,
   // The folder gets its parent's owner, so that the service can write to it. If that fails even for the
   // owner, the share maps all users to one.
   createFolder: `
-enter_parent; ! exists "$name" || exit ${EXIT.exists}
+enter_parent; ! exists "$name" || exit ${FILE_EXIT.exists}
 umask 022; mkdir "$name" || exit
 copy_owner . "$name" || [ "$RUN_AS" = "$owner" ] || { rmdir "$name"; exit 1; }`,
 
   // Some versions of `mv -n` report success if they skip the file.
   rename: `
-enter_parent; ! exists "./$1" || exit ${EXIT.exists}
-! has_mount "\${PWD%/}\${name#.}" || exit ${EXIT.mounted}
-mv -n "$name" "./$1" || exit; ! exists "$name" || exit ${EXIT.exists}`,
+enter_parent; ! exists "./$1" || exit ${FILE_EXIT.exists}
+! has_mount "\${PWD%/}\${name#.}" || exit ${FILE_EXIT.mounted}
+mv -n "$name" "./$1" || exit; ! exists "$name" || exit ${FILE_EXIT.exists}`,
 
   remove: `
 enter_parent; stat "$name" >/dev/null || exit
-! has_mount "\${PWD%/}\${name#.}" || exit ${EXIT.mounted}
+! has_mount "\${PWD%/}\${name#.}" || exit ${FILE_EXIT.mounted}
 rm -rf "$name"`,
 
   extract: `enter "$path"; umask 0; exec tar -xf -`,

@@ -3,7 +3,8 @@ import { AppError } from '../../../shared/errors.ts'
 import { execStream, type ExecResult } from '../../core/docker/containerExec.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import type { TaskContainer } from '../tasks/index.ts'
-import { EXIT, toCommand, type ScriptName } from './fileScripts.ts'
+import { toCommand, type ScriptName } from './fileScripts.ts'
+import { FILE_EXIT } from '../../../shared/model/containers/containerFile.ts'
 
 /** A task's container, or a helper container that mounts a volume or host path. */
 export interface FileContainer extends TaskContainer {
@@ -136,13 +137,14 @@ function explainExit(container: FileContainer, { script, path }: ScriptCall, { c
   const refuse = (problem: string, hint: string) =>
     new AppError('engine.invalid', `${subject} ${problem}.`, { hint })
   if (code === 127) return noShellError(container)
-  if (code === EXIT.changed) return changedError(path)
-  if (code === EXIT.exists)
+  if (code === FILE_EXIT.changed) return changedError(path)
+  if (code === FILE_EXIT.exists)
     return new AppError('object.name', 'A file or folder with this name already exists.', { field: 'name' })
-  if (code === EXIT.outside)
+  if (code === FILE_EXIT.outside)
     return refuse(`uses a link that is broken or leads out of ${name}`, 'Open the link’s target directly.')
-  if (code === EXIT.notRegular) return refuse('is a folder, device, socket or pipe', 'Choose a regular file.')
-  if (code === EXIT.mounted)
+  if (code === FILE_EXIT.notRegular)
+    return refuse('is a folder, device, socket or pipe', 'Choose a regular file.')
+  if (code === FILE_EXIT.mounted)
     return refuse(
       'is a mount point or contains one',
       'Change the files inside it, or remove the mount first.',

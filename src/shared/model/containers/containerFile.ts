@@ -83,3 +83,6 @@ export const joinPath = (folder: string, name: string): string =>
 export const firstSegmentOf = (path: string): string => path.split('/', 1)[0] ?? path
 export const baseNameOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
 export const folderOf = (path: string): string => path.slice(0, path.lastIndexOf('/')) || '/'
+
+/** The exit codes of the scripts that read and change files. */
+export const FILE_EXIT = { outside: 42, notRegular: 43, changed: 44, exists: 45, mounted: 46, incomplete: 47 }
