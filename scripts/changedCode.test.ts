@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { findChangedCode } from './changedCode.ts'
+import { findChangedCode, findNearbyTests } from './changedCode.ts'
 
 test('lists the committed, edited and new code that origin/main lacks, or nothing without that branch', async () => {
   const cwd = mkdtempSync(join(tmpdir(), 'swarmdeck-changed-'))
@@ -28,4 +28,19 @@ test('lists the committed, edited and new code that origin/main lacks, or nothin
   write('new', 'edited.tsx', 'new file.mjs', 'notes.md')
   rmSync(join(cwd, 'deleted.ts'))
   expect(await findChangedCode(cwd)).toEqual(['committed.ts', 'edited.tsx', 'new file.mjs'])
+  expect(await findChangedCode(cwd, 'HEAD')).toEqual(['edited.tsx', 'new file.mjs'])
+})
+
+test('selects the unit tests in the folders of the changed files', () => {
+  const root = mkdtempSync(join(tmpdir(), 'swarmdeck-changed-'))
+  onTestFinished(() => rmSync(root, { recursive: true }))
+  for (const folder of ['src/a', 'src/a/nested', 'src/b', 'e2e/shell']) {
+    mkdirSync(join(root, folder), { recursive: true })
+    for (const name of ['x.ts', 'x.test.ts', 'y.test.tsx', 'x.slow.test.ts', 'x.lab.ts'])
+      writeFileSync(join(root, folder, name), '')
+  }
+  expect(findNearbyTests(root, ['src/a/x.ts', 'src/a/x.lab.ts', 'e2e/shell/x.ts'])).toEqual([
+    'src/a/x.test.ts',
+    'src/a/y.test.tsx',
+  ])
 })

@@ -1,4 +1,4 @@
-// `npm test`: the checks to run after each change. It checks types, lint and formatting, and runs the unit tests,
+// `npm test`: the checks to run before each push. It checks types, lint and formatting, and runs the unit tests,
 // the tests in e2e/shell, and the main workflow in Electron on a real swarm. A failure does not stop the run.
 //   npm test -- --only unit,shell       only these parts: types lint format unit shell workflow
 //   npm test -- --only lab,e2e          the lab tests and specs tagged `core`; same as `npm run test:core`
