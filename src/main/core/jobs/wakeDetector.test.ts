@@ -21,6 +21,8 @@ it('notifies once after the clock jumps, and once after the computer comes back 
   vi.advanceTimersByTime(60_000)
   expect(resumed).toHaveBeenCalledTimes(1)
   vi.setSystemTime(Date.now() + 3_600_000)
+  expect(watch.isSettling()).toBe(true)
   vi.advanceTimersByTime(60_000)
+  expect(watch.isSettling()).toBe(false)
   expect(resumed).toHaveBeenCalledTimes(2)
 })

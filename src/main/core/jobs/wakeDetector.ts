@@ -6,6 +6,8 @@ import { startPeriodicJob } from './periodicJob.ts'
 const POLL_INTERVAL_MS = 2_000
 /** Timers do not run during sleep. If two polls are further apart than this, the computer must have slept. */
 const SLEEP_GAP_MS = 20_000
+/** After a wake, the network may still be down, and a dead connection may still look connected. */
+const SETTLE_TIME_MS = 60_000
 
 export class WakeDetector {
   readonly #isOnline: () => boolean
@@ -13,6 +15,7 @@ export class WakeDetector {
   readonly #listeners = new Set<() => void>()
   readonly #stopPolling: () => void
   #checkedAt = Date.now()
+  #resumedAt = -Infinity
   #wasOnline: boolean
 
   constructor(isOnline: () => boolean, log: Log) {
@@ -45,8 +48,14 @@ export class WakeDetector {
     if (isResumed) this.resume()
   }
 
+  /** True during the first minute after a wake. Unattended work must not trust a connection's state yet. */
+  isSettling(): boolean {
+    this.check()
+    return Date.now() - this.#resumedAt < SETTLE_TIME_MS
+  }
+
   resume(): void {
-    this.#checkedAt = Date.now()
+    this.#checkedAt = this.#resumedAt = Date.now()
     this.#log('info', 'The computer woke up or came back online')
     // Iterate over a copy, because a listener may add more listeners.
     for (const listener of Array.from(this.#listeners)) listener()

@@ -9,7 +9,7 @@ import type { ClusterState } from '../../core/state/clusterState.ts'
 import { isSiteRecoveryUnknown } from '../../core/state/health/siteFindings.ts'
 import type { MetricsSnapshot } from '../metrics/index.ts'
 import type { AlertDetails } from './alertStore.ts'
-import type { Failure } from './failedOperations.ts'
+import type { Failure } from './workCheck.ts'
 import { UNREACHABLE_KEY } from './problemKey.ts'
 
 export interface Observation {

@@ -1,32 +1,10 @@
 // Finds operations whose most recent attempt failed. They are reported as alerts, so that users notice when
 // unattended work, such as an automatic deploy, fails.
 import { newCommitOf } from '../../../shared/apps/appStateLabels.ts'
-import type { AlertRule } from '../../../shared/state/alert.ts'
 import type { App, AppCommits } from '../../../shared/model/apps/app.ts'
 import { auditEntryResources, type AuditEntry } from '../../../shared/model/audit.ts'
-import type { StackResources } from '../../../shared/access/stackScope.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
-
-export interface Failure {
-  /** Identifies the target, so that repeated failures of the same target share a key. */
-  readonly about: string
-  readonly what: Extract<AlertRule['when'], { kind: 'failed' }>['what']
-  readonly target: string
-  readonly text: string
-  readonly because: string | null
-  readonly evidence?: string | undefined
-  readonly startedAt?: string
-  /** The stack whose newest commit is not deployed. The alert links to the stack's deploy plan. */
-  readonly stack?: string
-  /** Links the alert to the Backups page. */
-  readonly isBackup?: boolean
-  /** A suggested fix. Used if the alert has no page to link to. */
-  readonly remedy?: string
-  /** The automation rule that failed. */
-  readonly rule?: { readonly id: string; readonly name: string }
-  /** The affected resources. A stack-scoped token sees the alert only if it can access them. */
-  readonly concerns?: StackResources
-}
+import type { Failure } from './workCheck.ts'
 
 /** If a failed operation is never retried, its alert expires after this time. */
 export const FAILURE_ALERT_DURATION_MS = 24 * 3_600_000

@@ -7,7 +7,8 @@ import type { AppStore } from '../../core/store/appStore.ts'
 import type { Lease } from '../../core/store/crossProcessLease.ts'
 import { createAlertStore } from './alertStore.ts'
 import { Alerts, type AlertsDeps } from './alerts.ts'
-import { FAILURE_ALERT_DURATION_MS, findFailures, RULE_USER, type Failure } from './failedOperations.ts'
+import { FAILURE_ALERT_DURATION_MS, findFailures, RULE_USER } from './failedOperations.ts'
+import { isFailure, type Failure, type WorkCheck } from './workCheck.ts'
 import { alertsHandlers } from './handlers.ts'
 import type { SelfChecks } from './evaluateRules.ts'
 import { trackUnhealthySince } from './unhealthySince.ts'
@@ -22,7 +23,8 @@ export { crossesInterval, shouldReportResolution } from './alerts.ts'
 export { isStillGrouping } from './notifier.ts'
 export { splitCredentials } from './channels/webhook.ts'
 export { readEndpoint } from './channels/savedEndpoint.ts'
-export { RULE_USER, type Failure } from './failedOperations.ts'
+export { RULE_USER } from './failedOperations.ts'
+export type { Failure, WorkCheck } from './workCheck.ts'
 export { getProblemKey, HOST_OUTAGE_KEY, UNREACHABLE_KEY } from './problemKey.ts'
 export {
   evaluateRules,
@@ -41,7 +43,7 @@ interface AlertsFeatureDeps extends Pick<AlertsDeps, 'isSentByHost' | 'isChannel
   readonly metrics: Metrics
   readonly commits: AppStore['commits']
   /** Failed automation rules and unusable backup destinations. */
-  readonly failedRules: (connectionId: string) => readonly Failure[]
+  readonly failedRules: (connectionId: string) => readonly WorkCheck[]
   readonly operations: () => readonly Operation[]
   readonly selfChecks: () => SelfChecks
 }
@@ -67,7 +69,7 @@ export function createAlertsFeature(
           : []
         const since = new Date(Date.now() - FAILURE_ALERT_DURATION_MS).toISOString()
         const entries = store.audit.failed(id, since).filter(({ who }) => who !== RULE_USER)
-        cached = [...findFailures(entries, apps, newest, operations()), ...failedRules(id)]
+        cached = [...findFailures(entries, apps, newest, operations()), ...failedRules(id)].filter(isFailure)
         return cached
       }
       return [
