@@ -359,12 +359,14 @@ it('a failure is reported until the next run succeeds', async () => {
   automation.check(new Date())
   finish(new AppError('engine.notFound', 'There is no service web.'))
   await eventually(() =>
-    expect(automation.failures('c1')).toMatchObject([{ because: 'There is no service web.' }]),
+    expect(automation.failures('c1')[0]).toMatchObject({ because: 'There is no service web.' }),
   )
   automation.runNow(id)
   expect(() => automation.runNow(id)).toThrow('Restart web is still running.')
   finish({})
   await eventually(() => expect(outcomes()).toEqual(['done', 'failed']))
+  expect(automation.failures('c1')[0]).toEqual({ about: `rule ${id}`, state: 'ok' })
+  automation.rules.change(id, { on: false }, caller)
   expect(automation.failures('c1')).toEqual([])
 })
 

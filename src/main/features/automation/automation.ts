@@ -1,12 +1,7 @@
 // Checks the triggers of all automation rules and reports the state of each rule. If several Swarmdeck
 // processes share a database, only one of them checks the triggers.
 import { AppError } from '../../../shared/errors.ts'
-import type {
-  AutomationRule,
-  AutomationRun,
-  AutomationState,
-  RuleProblem,
-} from '../../../shared/state/automation.ts'
+import type { AutomationRule, AutomationRun, AutomationState } from '../../../shared/state/automation.ts'
 import { pollChanges } from '../../core/jobs/watchChanges.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import { checkAlerts } from './alertTrigger.ts'
@@ -16,7 +11,9 @@ import type { AutomationDeps, Problem } from './deps.ts'
 import { scaledService, setFollowLabels, syncLabelRules } from './autoscalerLabelRules.ts'
 import { AutoscalingTrigger } from './autoscalingTrigger.ts'
 import { lastTimes } from './scheduleRunTimes.ts'
-import { disableOrphanedRules, expiryWarning } from './ruleOwners.ts'
+import { disableOrphanedRules } from './ruleOwners.ts'
+import { checkOwner, checkRule } from './ruleChecks.ts'
+import type { WorkCheck } from '../alerts/index.ts'
 import { Rules } from './rules.ts'
 import { Runner } from './ruleRunner.ts'
 import { checkSchedule } from './scheduleTrigger.ts'
@@ -25,26 +22,6 @@ import { waitAtMost } from '../../../shared/util/withTimeout.ts'
 const POLL_INTERVAL_MS = 2_000
 const LABEL_INTERVAL_MS = 10_000
 const MAX_LISTED_RUNS = 50
-
-/** If a rule cannot run for this long, an alert is raised. `ALERT_DELAY_MS` lists the exceptions. */
-const DEFAULT_ALERT_DELAY_MS = 3_600_000
-const ALERT_DELAY_MS: Partial<Record<RuleProblem['code'], number>> = {
-  tokenRevoked: 0,
-  tokenExpired: 0,
-  alertRuleMissing: 0,
-  internal: 5 * 60_000,
-  staleData: 15 * 60_000,
-}
-
-export interface RuleFailure {
-  readonly rule: AutomationRule
-  readonly because: string
-  readonly evidence?: string | undefined
-  /** True if a run failed, false if the rule cannot run. */
-  readonly hasRun: boolean
-  /** True if the rule still works, but will be disabled soon because its owner's access token expires. */
-  readonly isExpiring?: true
-}
 
 export class Automation {
   readonly rules: Rules
@@ -174,25 +151,15 @@ export class Automation {
     yield* pollChanges(read, 1_000, signal)
   }
 
-  /**
-   * Returns the rules that should raise an alert. A rule is included if its last run failed or if it has
-   * reported a problem for too long.
-   */
-  failures(connectionId: string): RuleFailure[] {
+  failures(connectionId: string): WorkCheck[] {
+    const { ruleStore, isConnected } = this.#deps
     const tokens = this.#deps.tokens()
-    return this.#deps.ruleStore.rules(connectionId).flatMap(({ rule }): RuleFailure[] => {
-      // Ignore skipped and unfinished runs, so that they do not clear the alert for an earlier failure.
-      const run = rule.on ? this.#deps.ruleStore.lastResult(rule.id) : null
-      if (run?.outcome === 'failed')
-        return [{ rule, because: run.detail, evidence: run.evidence, hasRun: true }]
-      const { problem } = rule
-      const isDue =
-        problem !== null &&
-        Date.now() - Date.parse(problem.since) >= (ALERT_DELAY_MS[problem.code] ?? DEFAULT_ALERT_DELAY_MS)
-      if (isDue) return [{ rule, because: problem.text, hasRun: false }]
-      const warning = expiryWarning(rule, tokens)
-      return warning === null ? [] : [{ rule, because: warning, hasRun: false, isExpiring: true }]
-    })
+    return ruleStore
+      .rules(connectionId)
+      .flatMap(({ rule }) => [
+        ...checkRule(rule, ruleStore.lastResult(rule.id), isConnected(connectionId)),
+        ...checkOwner(rule, tokens),
+      ])
   }
 
   /**

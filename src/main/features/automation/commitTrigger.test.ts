@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { isFailure } from '../alerts/workCheck.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { StackBranchStatus } from '../stacks/autoDeploy/branchChanges.ts'
 import { testAutomation, testCaller } from '../../../testing/automation/automationFixture.ts'
@@ -70,16 +71,16 @@ it.each([
   await check(differs('2'))
   await finish(blocked)
   await check(differs('2'), 120)
-  expect([started.length, automation.failures('c1').length]).toEqual([1, 1])
+  expect([started.length, automation.failures('c1').filter(isFailure).length]).toEqual([1, 1])
   await check(resolved())
-  expect([started.length, automation.failures('c1').length]).toEqual([1, 0])
+  expect([started.length, automation.failures('c1').filter(isFailure).length]).toEqual([1, 0])
 })
 
 it('keeps the alert for a failed deploy when an unrelated commit follows', async () => {
   await check(differs('2'))
   await finish({ state: 'failed' })
   await check(matches('3', { deployedAt: null }))
-  expect([started.length, automation.failures('c1').length]).toEqual([1, 1])
+  expect([started.length, automation.failures('c1').filter(isFailure).length]).toEqual([1, 1])
 })
 
 it('retries a failed image lookup after five minutes', async () => {
@@ -116,7 +117,7 @@ it('lets a newer commit replace a running deploy only if the deploy is stuck', a
 it('checks again after losing a race with another deploy', async () => {
   await check(differs('2'))
   await finish(new AppError('engine.conflict', 'shop_web changed since the plan was made.'))
-  expect([outcomes(), automation.failures('c1')]).toEqual([['skipped'], []])
+  expect([outcomes(), automation.failures('c1').filter(isFailure)]).toEqual([['skipped'], []])
   await check(differs('2'))
   expect(started).toHaveLength(2)
 })
@@ -125,9 +126,9 @@ it('reports an unreachable repository, and raises an alert after an hour', async
   const unreachable = new AppError('git.failed', 'git.example could not be read.')
   await check(unreachable)
   expect(ruleStore.find(id)?.rule.problem?.code).toBe('repository')
-  expect(automation.failures('c1')).toEqual([])
+  expect(automation.failures('c1').filter(isFailure)).toEqual([])
   await check(unreachable, 60)
-  expect(automation.failures('c1')).toMatchObject([{ because: unreachable.message }])
+  expect(automation.failures('c1').filter(isFailure)).toMatchObject([{ because: unreachable.message }])
   await check(matches('1'))
   expect(ruleStore.find(id)?.rule.problem).toBeNull()
 })
@@ -137,7 +138,7 @@ it('skips a commit once while the stack is stopped, and deploys it after the sta
   await check(differs('2'))
   await finish(new AppError('stack.stopped', 'The stack shop is stopped.'))
   await check(differs('2'), 120)
-  expect([outcomes(), automation.failures('c1')]).toEqual([['skipped'], []])
+  expect([outcomes(), automation.failures('c1').filter(isFailure)]).toEqual([['skipped'], []])
   isStackStopped = false
   await check(differs('2'))
   await finish()

@@ -6,7 +6,7 @@ import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { ruleResources, type AutomationRule } from '../../../shared/state/automation.ts'
 import type { ActionTools, DataMove } from '../../core/actions/actionTools.ts'
-import { getCapacity, RULE_USER, type AlertStore, type Failure } from '../alerts/index.ts'
+import { getCapacity, RULE_USER, type AlertStore } from '../alerts/index.ts'
 import type { Core } from '../../core/core.ts'
 import type { Metrics } from '../metrics/index.ts'
 import type { Operations } from '../operations/index.ts'
@@ -15,7 +15,7 @@ import type { Lease } from '../../core/store/crossProcessLease.ts'
 import { findStoppedStacks } from '../../../shared/model/swarm/stoppedService.ts'
 import { DAY_MS } from '../../../shared/util/unitSizes.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
-import { Automation, type RuleFailure } from './automation.ts'
+import { Automation } from './automation.ts'
 import { createRuleStore } from './ruleStore.ts'
 import { proposeCronjobRules } from './cronjobLabels.ts'
 import type { AutomationDeps } from './deps.ts'
@@ -165,7 +165,7 @@ export function createAutomationFeature(
         }
       )
     },
-    failures: (connectionId: string): Failure[] => automation.failures(connectionId).map(describeFailure),
+    failures: (connectionId: string) => automation.failures(connectionId),
     followed: () => automation.followed(),
     active: (connectionId?: string) => automation.active(connectionId),
     allRules: (connectionId: string) => ruleStore.rules(connectionId).map(({ rule }) => rule),
@@ -173,32 +173,5 @@ export function createAutomationFeature(
       ruleStore.rules(connectionId).filter(({ rule }) => rule.on).length,
     /** Called at shutdown before operations are canceled, so that running rules are recorded as interrupted. */
     stop: () => automation.close(),
-  }
-}
-
-function describeFailure({ rule, because, evidence, hasRun, isExpiring }: RuleFailure): Failure {
-  const { id, name, on, actions, problem } = rule
-  const common = { about: `rule ${id}`, because, evidence, rule: { id, name }, concerns: ruleResources(rule) }
-  if (isExpiring) {
-    // This advance warning uses a different alert key (`about`) than a rule failure, so that the user is
-    // notified again when the rule is actually disabled.
-    const text = `The rule “${name}” will be disabled`
-    return { ...common, about: `rule ${id} owner`, what: 'automation', target: name, text }
-  }
-  const [action] = actions
-  if (action?.kind === 'stack.deployNewest') {
-    const { stack } = action
-    const deploy = { ...common, what: 'deploy', target: stack } as const
-    if (hasRun) return { ...deploy, text: `The newest commit of ${stack} is not deployed`, stack }
-    // Also match `unknown`, because earlier releases stored repository errors without an error code.
-    if (problem?.code === 'repository' || problem?.code === 'unknown')
-      return { ...deploy, text: `Cannot check ${stack} for new commits` }
-  }
-  return {
-    ...common,
-    what: 'automation',
-    target: name,
-    text: `The rule “${name}” ${hasRun ? 'failed' : on ? 'cannot run' : 'was disabled'}`,
-    isBackup: on && actions.some(({ kind }) => kind.startsWith('backup.')),
   }
 }

@@ -41,7 +41,7 @@ async function setup(...args: Parameters<typeof testAutomation>) {
       automation.check(new Date())
     },
     problemOf: ({ id }: { id: string }) => ruleStore.find(id)?.rule.problem?.code,
-    alerts: () => automation.failures('c1').map(({ rule }) => rule.id),
+    alerts: () => automation.failures('c1').flatMap((each) => ('state' in each ? [] : each.rule?.id)),
   }
 }
 
@@ -116,14 +116,16 @@ describe('one rule or action does not block the others', () => {
 })
 
 describe('waits', () => {
-  it('raises an alert if the cluster is unreachable for an hour, and runs once it is reachable again', async () => {
+  it('raises no second alert while the cluster is unreachable, and runs once it is reachable again', async () => {
     let isLive = false
-    const { add, checkAfter, problemOf, alerts, ruleStore } = await setup({ isConnected: () => isLive })
+    const { add, checkAfter, problemOf, alerts, ruleStore, automation } = await setup({
+      isConnected: () => isLive,
+    })
     const rule = add()
     checkAfter(1)
     expect([problemOf(rule), alerts()]).toEqual(['clusterUnreachable', []])
     checkAfter(3 * 24 * 60)
-    expect(alerts()).toEqual([rule.id])
+    expect(automation.failures('c1')[0]).toEqual({ about: `rule ${rule.id}`, state: 'unknown' })
     isLive = true
     checkAfter(1)
     expect(ruleStore.runs('c1', 5)).toMatchObject([{ outcome: 'running', trigger: 'catchUp' }])

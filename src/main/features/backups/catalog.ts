@@ -9,8 +9,8 @@ import type { ActionTools, GetTools } from '../../core/actions/actionTools.ts'
 import type { Core } from '../../core/core.ts'
 import type { Lease } from '../../core/store/crossProcessLease.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
-import type { Failure } from '../alerts/index.ts'
-import { findBackupProblems, isInUse, type BackupProblem } from './inventory/backupStatus.ts'
+import type { WorkCheck } from '../alerts/index.ts'
+import { checkStoredBackups } from './inventory/dataChecks.ts'
 import type { StoredBackup } from './backupTypes.ts'
 import { createHostSummaries } from './inventory/hostSummaries.ts'
 import { createMoveHistory } from './inventory/moveHistory.ts'
@@ -23,20 +23,14 @@ import { maskError } from './storage/destinationPrivacy.ts'
 import { Destinations } from './storage/destinations.ts'
 import { createBrowseHandlers } from './browse/browseHandlers.ts'
 import { backupsHandlers } from './handlers.ts'
-import { belongsTo, claimLegacyBackups, dataIdOfBackup } from './inventory/backupIdentity.ts'
+import { belongsTo, claimLegacyBackups } from './inventory/backupIdentity.ts'
 import { createBackupStore } from './backupStore.ts'
-import { findPruneFailures } from './maintenance/pruneFailures.ts'
+import { checkPrunes } from './maintenance/pruneFailures.ts'
 import { pruneRepository } from './restic/prepareRepository.ts'
 import { createScopedBackups } from './scopedBackups.ts'
 import type { BackupTools } from './backupTools.ts'
 
 const DESTINATION_CHECK_INTERVAL_MS = 30 * 60_000
-
-const PROBLEM_TITLES: Readonly<Record<BackupProblem['state'], (name: string) => string>> = {
-  damaged: (name) => `A backup of ${name} is damaged`,
-  untrusted: (name) => `A backup of ${name} could not be restored`,
-  undersized: (name) => `A backup of ${name} is empty or much smaller than before`,
-}
 
 export interface BackupsFeatureDeps extends Pick<SettingsDeps, 'stacks' | 'allRules'> {
   readonly tools: GetTools
@@ -135,18 +129,20 @@ export function openCatalog(
    * Reports problems with the destinations that this cluster uses. If a backup rule has failed, its
    * destination is skipped, because the rule's failure is already reported.
    */
-  const destinationFailures = (connectionId: string, stored: readonly StoredBackup[]): Failure[] => {
+  const destinationFailures = (connectionId: string, stored: readonly StoredBackup[]): WorkCheck[] => {
     const ruleTargets = rules(connectionId).flatMap((rule) =>
       backupActionsOf(rule).map(({ destination }) => ({ destination, failed: rule.failed !== null })),
     )
-    return destinationStore.list().flatMap((saved): Failure[] => {
+    return destinationStore.list().flatMap((saved): WorkCheck[] => {
       const { name, problem } = saved
       const matchingTargets = ruleTargets.filter(({ destination }) => destination === name)
-      if (problem === null || matchingTargets.some(({ failed }) => failed)) return []
       if (matchingTargets.length === 0 && !stored.some(({ destination }) => destination === name)) return []
+      const about = `destination ${name}`
+      if (matchingTargets.some(({ failed }) => failed)) return [{ about, state: 'unknown' }]
+      if (problem === null) return [{ about, state: 'ok' }]
       return [
         {
-          about: `destination ${name}`,
+          about,
           what: 'automation',
           target: name,
           text: isAvailable(problem)
@@ -158,31 +154,16 @@ export function openCatalog(
       ]
     })
   }
-  const failures = (connectionId: string): Failure[] => {
+  const failures = (connectionId: string): WorkCheck[] => {
     const swarm = clusters.connection(connectionId)
     const reportedByHost = hostSummaries.get(connectionId)?.shared ?? []
     const stored = backupStore
       .listCached()
       .filter((backup) => belongsTo(backup, swarm) && !reportedByHost.includes(backup.destination))
-    const problems = [...Map.groupBy(stored, dataIdOfBackup)].flatMap(([dataId, series]) => {
-      const name = series[0]?.name ?? ''
-      const isReported = ({ state }: BackupProblem): boolean =>
-        state !== 'undersized' || isInUse(series, clusters.snapshot(connectionId))
-      return findBackupProblems(series)
-        .filter(isReported)
-        .map(({ state, why }): Failure => ({
-          about: `backup ${state} ${dataId}`,
-          what: 'automation',
-          target: name,
-          text: PROBLEM_TITLES[state](name),
-          because: why,
-          isBackup: true,
-        }))
-    })
     return [
       ...destinationFailures(connectionId, stored),
-      ...problems,
-      ...findPruneFailures(destinationStore.listPendingPrunes(), swarm.swarmId),
+      ...checkStoredBackups(stored, clusters.snapshot(connectionId)),
+      ...checkPrunes(destinationStore.listPendingPrunes(), swarm.swarmId, stored),
     ]
   }
   const claimLegacy = (): void => {

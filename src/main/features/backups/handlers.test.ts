@@ -2,6 +2,7 @@
 import { hostname } from 'node:os'
 import { buffer } from 'node:stream/consumers'
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
+import { isFailure } from '../alerts/workCheck.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import { backupAt } from '../../../testing/backups/backupFixture.ts'
 import { definitionWith } from '../../../testing/backups/definitionFixture.ts'
@@ -89,10 +90,12 @@ test.each<[Partial<StoredBackup>, string]>([
   [{ file: '../../other' }, 'cannot be read'],
 ])('raises an alert in its swarm for a backup with %j', async (changes, text) => {
   await store(1)
-  expect(catalog.failures('swarm1')).toEqual([])
+  expect(catalog.failures('swarm1').filter(isFailure)).toEqual([])
   await store(2, changes)
-  expect(catalog.failures('swarm1')).toMatchObject([{ text: expect.stringContaining(text) }])
-  expect(catalog.failures('swarm2')).toEqual([])
+  expect(catalog.failures('swarm1').filter(isFailure)).toMatchObject([
+    { text: expect.stringContaining(text) },
+  ])
+  expect(catalog.failures('swarm2').filter(isFailure)).toEqual([])
 })
 
 test('raises an alert about an unavailable destination, without its bucket', async () => {
@@ -104,7 +107,9 @@ test('raises an alert about an unavailable destination, without its bucket', asy
     retryable: false,
   } as const
   catalog.store.save({ name: 'nas', place, encrypted: true, seenAt: null, problem })
-  expect(catalog.failures('swarm1')).toMatchObject([{ because: expect.not.stringContaining('private') }])
+  expect(catalog.failures('swarm1').filter(isFailure)).toMatchObject([
+    { because: expect.not.stringContaining('private') },
+  ])
 })
 
 test.each([
@@ -239,7 +244,7 @@ test('warns before it deletes the backup of another swarm', async () => {
 
 test('leaves the alerts of a shared destination to the always-on host', async () => {
   await store(1, FAILED)
-  expect(catalog.failures('swarm1')).toHaveLength(1)
+  expect(catalog.failures('swarm1').filter(isFailure)).toHaveLength(1)
   catalog.hostSummaries.set('swarm1', { newest: [], excluded: [], shared: ['nas'] })
-  expect(catalog.failures('swarm1')).toEqual([])
+  expect(catalog.failures('swarm1').filter(isFailure)).toEqual([])
 })

@@ -1,0 +1,71 @@
+// Reports to the alerts whether each rule works.
+import {
+  ruleResources,
+  type AutomationRule,
+  type AutomationRun,
+  type RuleProblem,
+} from '../../../shared/state/automation.ts'
+import type { TokenState } from '../accessTokens/index.ts'
+import type { Failure, WorkCheck } from '../alerts/index.ts'
+import { expiryWarning } from './ruleOwners.ts'
+
+/** If a rule cannot run for this long, an alert is raised. `ALERT_DELAY_MS` lists the exceptions. */
+const DEFAULT_ALERT_DELAY_MS = 3_600_000
+const ALERT_DELAY_MS: Partial<Record<RuleProblem['code'], number>> = {
+  tokenRevoked: 0,
+  tokenExpired: 0,
+  alertRuleMissing: 0,
+  internal: 5 * 60_000,
+  staleData: 15 * 60_000,
+}
+
+/**
+ * @param run the last run that succeeded or failed. Skipped and unfinished runs do not clear a failure.
+ * @param isReady false if an outage of the cluster, which has its own alert, can explain the rule's problem
+ */
+export function checkRule(rule: AutomationRule, run: AutomationRun | null, isReady: boolean): WorkCheck[] {
+  const { id, on, problem } = rule
+  const about = `rule ${id}`
+  if (on && run?.outcome === 'failed')
+    return [{ ...describeFailure(rule, run.detail, true), evidence: run.evidence }]
+  if (problem === null) return on ? [{ about, state: 'ok' }] : []
+  const delayMs = ALERT_DELAY_MS[problem.code] ?? DEFAULT_ALERT_DELAY_MS
+  const isOwnProblem = isReady && problem.code !== 'clusterUnreachable'
+  const isDue = delayMs === 0 || (isOwnProblem && Date.now() - Date.parse(problem.since) >= delayMs)
+  return [isDue ? describeFailure(rule, problem.text, false) : { about, state: 'unknown' }]
+}
+
+/** The warning has its own key, so that the user is notified again when the rule is disabled. */
+export function checkOwner(rule: AutomationRule, tokens: readonly TokenState[]): WorkCheck[] {
+  const about = `rule ${rule.id} owner`
+  const because = expiryWarning(rule, tokens)
+  if (because === null) return rule.on ? [{ about, state: 'ok' }] : []
+  return [{ ...identify(rule), about, text: `The rule “${rule.name}” will be disabled`, because }]
+}
+
+const identify = (rule: AutomationRule): Omit<Failure, 'text' | 'because'> => ({
+  about: `rule ${rule.id}`,
+  what: 'automation',
+  target: rule.name,
+  rule: { id: rule.id, name: rule.name },
+  concerns: ruleResources(rule),
+})
+
+function describeFailure(rule: AutomationRule, because: string, hasRun: boolean): Failure {
+  const { name, on, actions, problem } = rule
+  const common = { ...identify(rule), because }
+  const [action] = actions
+  if (action?.kind === 'stack.deployNewest') {
+    const { stack } = action
+    const deploy = { ...common, what: 'deploy', target: stack } as const
+    if (hasRun) return { ...deploy, text: `The newest commit of ${stack} is not deployed`, stack }
+    // Also match `unknown`, because earlier releases stored repository errors without an error code.
+    if (problem?.code === 'repository' || problem?.code === 'unknown')
+      return { ...deploy, text: `Cannot check ${stack} for new commits` }
+  }
+  return {
+    ...common,
+    text: `The rule “${name}” ${hasRun ? 'failed' : on ? 'cannot run' : 'was disabled'}`,
+    isBackup: on && actions.some(({ kind }) => kind.startsWith('backup.')),
+  }
+}
