@@ -221,6 +221,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     failedRules: (id) => [
       ...lateBindings.automation.get().failures(id),
       ...backups.failures(id),
+      ...operations.failures(id),
       ...lateBindings.alwaysOn.get().failures(id),
     ],
     isChannelOnHost: (...args) => lateBindings.alwaysOn.get().hostAlerts.hasChannel(...args),

@@ -273,5 +273,5 @@ test('leaves the recovery of interrupted operations to the app', async () => {
   await run(0, 'deploy --cluster prod --data data -c - other', undefined, {}, () => delay(2000, true))
   expect(database.prepare('SELECT recovery FROM unfinished_operations').all()).toEqual([{ recovery: move }])
   expect(findRequests('/update').filter(({ url }) => url?.includes('/services/'))).toHaveLength(0)
-  expect(createReplicaChangeStore(database).abandoned()).toHaveLength(1)
+  expect(createReplicaChangeStore(database).list()).toHaveLength(1)
 })

@@ -198,6 +198,22 @@ export interface PinJournal {
   isHeld?(serviceId: string): boolean
 }
 
+export interface ContainerPause {
+  /** The helper container that exists for as long as the pause lasts. */
+  readonly helperId: string
+  readonly nodeId: string
+  readonly hostname: string
+  /** For a task's container, `name` is the service's name. */
+  readonly containers: ReadonlyArray<{ readonly id: string; readonly name: string }>
+}
+
+interface PauseJournal {
+  note(pause: ContainerPause): void
+  forget(helperId: string): void
+  /** Unpauses the containers in the background, as soon as their node responds. */
+  releaseLater(helperId: string): void
+}
+
 /**
  * Records temporary changes to replica counts, so that they can be reverted after a crash. Methods throw AppError
  * `store.failed` on a database error.
@@ -209,6 +225,12 @@ export interface ReplicaJournal {
   readonly findOriginal?: ((serviceId: string) => number | undefined) | undefined
   /** Temporary placement constraints that make stopped services restart on the same nodes. */
   readonly pins?: PinJournal | undefined
+  readonly pauses?: PauseJournal | undefined
+  /**
+   * Ends the stops and pauses that earlier operations left on these services and nodes. Otherwise, they could
+   * end in the background while the caller relies on them.
+   */
+  readonly resumeAbandoned?: ((objectIds: readonly string[]) => Promise<void>) | undefined
 }
 
 export type StackFileResult = Pick<AcceptedAction, 'warnings' | 'onEnd'>

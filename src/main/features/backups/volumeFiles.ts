@@ -5,6 +5,8 @@ import { Readable } from 'node:stream'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import type { ActionTools, ContainerPause } from '../../core/actions/actionTools.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { parseRecord, numberOrZero } from '../../core/docker/fieldSchemas.ts'
 import type { Host } from '../../core/hosts/host.ts'
@@ -20,6 +22,7 @@ import {
   inspectVolume,
   pauseContainer,
   removeScratch,
+  unpauseCommand,
   unpauseContainer,
   scratchLabels,
   createScratchName,
@@ -39,26 +42,26 @@ import { isHostPath } from '../../../shared/storage/hostPaths.ts'
 /** The archive includes the volume's root folder, because PostgreSQL checks that folder's owner and mode. */
 const ARCHIVE_ROOT = 'volume'
 const REMOVE_TIMEOUT_MS = 20_000
-const UNPAUSE_TIMEOUT_MS = 15 * 60_000
+/** Short, because a share's writers on other nodes stay paused meanwhile. */
+const UNPAUSE_TIMEOUT_MS = 90_000
 const RETRY_DELAY_MS = 2000
 const PAUSE_TIMEOUT_MS = 30_000
 
-interface ReadOptions {
+export interface ReadOptions {
   /** A volume name or a host path. */
   readonly volume: string
   /** Folders in the volume that appear empty, relative to its root. */
   readonly hidden?: readonly string[]
-  /** IDs of the containers to pause during the read. */
-  readonly paused: readonly string[]
+  readonly node: Pick<ContainerPause, 'nodeId' | 'hostname'>
+  /** The containers to pause during the read. */
+  readonly containers: ContainerPause['containers']
   /** If Swarmdeck has not unpaused the containers soon after this time, the node does. */
   readonly pauseLimitMs?: number | undefined
-  readonly logins: RegistryAuthProvider
+  readonly tools: Pick<ActionTools, 'logins' | 'nodeHost' | 'replicaJournal'>
   /** Shows a message to the user if the containers cannot be unpaused yet, for example after a lost connection. */
   readonly setStatus: (detail: string) => void
-  /**
-   * Called whenever the list of paused containers changes. `ids` contains every container that may be paused.
-   */
-  readonly onPaused: (ids: readonly string[]) => void
+  /** Called with every container that may be paused, whenever that list changes. */
+  readonly onPaused: (containers: ContainerPause['containers']) => void
 }
 
 interface ArchiveOptions {
@@ -84,21 +87,33 @@ export async function assertVolumeExists(engine: Engine, volume: string, signal:
  */
 export async function* withMountedVolume(
   host: Host,
-  { volume, hidden = [], paused, pauseLimitMs, logins, setStatus, onPaused }: ReadOptions,
+  options: ReadOptions,
   signal: AbortSignal,
   read: (engine: Engine, helperId: string) => AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
+  const { volume, hidden = [], node, containers, pauseLimitMs, tools, onPaused } = options
+  const paused = containers.map(({ id }) => id)
   const engine = await host.engine(signal)
   await assertVolumeExists(engine, volume, signal)
   const helperId = await createHelperContainer(
     engine,
-    { volume, hidden, readOnly: true, paused, logins },
+    { volume, hidden, readOnly: true, paused, logins: tools.logins },
     signal,
   )
+  let mayBePaused = false
   try {
     if (pauseLimitMs !== undefined && paused.length > 0)
       await scheduleUnpause(host, { helperId, paused, afterMs: pauseLimitMs }, signal)
-    onPaused(paused)
+    if (paused.length > 0) {
+      tools.replicaJournal.pauses?.note({
+        helperId,
+        nodeId: node.nodeId,
+        hostname: node.hostname,
+        containers,
+      })
+      mayBePaused = true
+      onPaused(containers)
+    }
     for (const id of paused) {
       signal.throwIfAborted()
       // Do not pass `signal`: an aborted request could still pause the container after cleanup has unpaused it.
@@ -106,7 +121,7 @@ export async function* withMountedVolume(
     }
     yield* read(engine, helperId)
   } finally {
-    await releaseVolume(host, helperId, { paused, setStatus, onPaused })
+    await (mayBePaused ? releaseVolume(helperId, options) : removeScratch(host, helperId))
   }
 }
 
@@ -183,27 +198,44 @@ async function* requestArchive(
  * Unpauses the containers, reconnecting if necessary, and removes the helper container. If the helper is left
  * behind, the next backup removes it.
  */
-async function releaseVolume(
-  host: Host,
-  helperId: string,
-  { paused, setStatus, onPaused }: Pick<ReadOptions, 'paused' | 'setStatus' | 'onPaused'>,
-): Promise<void> {
-  if (paused.length === 0) return removeScratch(host, helperId)
+async function releaseVolume(helperId: string, options: ReadOptions): Promise<void> {
+  const { node, containers, tools, onPaused } = options
+  const host = await tryUnpause(options)
+  if (host === null) {
+    tools.replicaJournal.pauses?.releaseLater(helperId)
+    throw new AppError(
+      'timeout',
+      `${node.hostname} is not responding, so its containers could not be unpaused.`,
+      {
+        hint: `Swarmdeck keeps trying. To unpause them now, run this command on ${node.hostname}: ${unpauseCommand(containers)}`,
+        details: { isStillPaused: true },
+      },
+    )
+  }
+  onPaused([])
+  try {
+    tools.replicaJournal.pauses?.forget(helperId)
+  } finally {
+    // After a lost connection, the unfinished read can block the removal until the node notices the loss.
+    await removeScratch(host, helperId)
+  }
+}
+
+/** Returns null if the node does not respond in time. */
+async function tryUnpause({ node, containers, tools, setStatus }: ReadOptions): Promise<Host | null> {
   const timeout = AbortSignal.timeout(UNPAUSE_TIMEOUT_MS)
-  while (!timeout.aborted) {
+  for (let waitedMs = 0; waitedMs < UNPAUSE_TIMEOUT_MS && !timeout.aborted; waitedMs += RETRY_DELAY_MS) {
     try {
-      const engine = await host.engine(timeout)
-      for (const id of paused) await unpauseContainer(engine, id, timeout)
-      onPaused([])
-      // After a lost connection, the unfinished read can block the removal until the node notices the loss.
-      return await removeScratch(host, helperId)
+      // A host that has lost its connection may be closed for good.
+      const host = await tools.nodeHost(node.nodeId, timeout)
+      for (const { id } of containers) await unpauseContainer(await host.engine(timeout), id, timeout)
+      return host
     } catch (error) {
-      setStatus(
-        `Waiting for ${host.address}. Its containers are still paused: ${error instanceof Error ? error.message : ''}`,
-      )
+      setStatus(`Waiting for ${node.hostname}. Its containers are still paused: ${errorMessage(error)}`)
       await pause(RETRY_DELAY_MS, timeout)
     }
   }
+  return null
 }
 
 const TAR_BLOCK_BYTES = 512
@@ -268,7 +300,9 @@ function withoutFileNames(error: AppError): AppError {
   })
 }
 
-interface HelperOptions extends Pick<ReadOptions, 'hidden' | 'paused' | 'logins'> {
+interface HelperOptions extends Pick<ReadOptions, 'hidden'> {
+  readonly paused: readonly string[]
+  readonly logins: RegistryAuthProvider
   readonly volume: string | null
   readonly readOnly: boolean
 }

@@ -24,8 +24,7 @@ export class ScaledServices {
   /** Wraps `journal`, so that this `ScaledServices` instance also tracks each replica change. */
   recording(journal: ReplicaJournal): ReplicaJournal {
     return {
-      pins: journal.pins,
-      findOriginal: journal.findOriginal,
+      ...journal,
       note: (service) => {
         journal.note(service)
         this.restarted.delete(service.id)

@@ -1,6 +1,6 @@
 // Runs actions, tracks their progress, and recovers from interruptions.
 import { getAffectedResources } from '../../../shared/actions/index.ts'
-import type { ActionTools, GetTools, ReplicaJournal } from '../../core/actions/actionTools.ts'
+import type { ActionTools, ContainerPause, GetTools, ReplicaJournal } from '../../core/actions/actionTools.ts'
 import type { Core } from '../../core/core.ts'
 import type { ActionTable } from '../../core/actions/defineAction.ts'
 import { lateBinding } from '../../core/lateBinding.ts'
@@ -10,7 +10,9 @@ import { actionsHandlers } from './handlers.ts'
 import { Operations } from './operations.ts'
 import { removeTemporaryConstraints } from './removeTemporaryConstraints.ts'
 import { moveNeedsPin, createPinStore } from '../storage/index.ts'
-import { restoreReplicas } from './restoreReplicas.ts'
+import { createServiceResumer, RESUME_INTERVAL_MS } from './resumeServices.ts'
+import { createPauseStore } from './pauseStore.ts'
+import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import { createReplicaChangeStore } from './replicaChangeStore.ts'
 import { createOperationJournal, type UnfinishedOperation } from './operationJournal.ts'
 import { createActionRegistry } from './actionRegistry.ts'
@@ -28,7 +30,7 @@ interface OperationsFeatureDeps {
 }
 
 export function createOperationsFeature(
-  { deps, store, clusters, self, work }: Core,
+  { deps, store, clusters, nodeConnections, self, work }: Core,
   { actionTable, tools, previewTools, onInterrupted }: OperationsFeatureDeps,
 ) {
   const { audit } = store
@@ -60,15 +62,28 @@ export function createOperationsFeature(
   const interrupted = recoverable(unfinished).abandoned()
   onInterrupted(interrupted)
   const stopReporting = reportInterrupted({ unfinished: interrupted, clusters, operations })
-  const stopRestoring = restoreReplicas({
-    store: recoverable(replicaStore),
+  const pauses = createPauseStore(store.database)
+  const resumer = createServiceResumer({
+    replicas: replicaStore,
+    pauses,
     clusters,
+    nodeHost: (...args) => nodeConnections.hostUnlessRefused(...args),
     operations,
     log,
     caller: self,
+    signal: work.signal,
   })
+  const stopResuming = deps.isOneShot
+    ? null
+    : startPeriodicJob({
+        intervalMs: RESUME_INTERVAL_MS,
+        log,
+        failureMessage: 'The journal of temporary changes could not be read',
+        run: resumer.poll,
+      })
   return {
     operations,
+    failures: resumer.checks,
     journal: unfinished,
     tools: ({ id }: ActionTools['connection']) => ({
       // The guard replaces this function for each action.
@@ -80,6 +95,12 @@ export function createOperationsFeature(
         forget: (serviceId: string) => replicaStore.remove(id, serviceId),
         findOriginal: (serviceId: string) => replicaStore.findOriginal(id, serviceId),
         pins: pins.journal(id),
+        pauses: {
+          note: (pause: ContainerPause) => pauses.save(id, pause),
+          forget: pauses.remove,
+          releaseLater: pauses.abandon,
+        },
+        resumeAbandoned: (objectIds: readonly string[]) => resumer.resumeNow(id, objectIds),
       },
     }),
     find: (id: string) => {
@@ -94,7 +115,7 @@ export function createOperationsFeature(
      * @returns the changes that could not be reverted
      */
     stop: () => {
-      stopRestoring()
+      stopResuming?.()
       stopReporting()
       return [...operations.close(), ...pins.close()]
     },

@@ -58,6 +58,7 @@ const SHUTDOWN_ACCEPT_TIMEOUT_MS = 10_000
 
 /** A multi-step operation whose steps or cleanup are still running. */
 interface ActiveOperation extends Cleanup {
+  readonly connectionId: string
   readonly auditId: number
   readonly clusterName: string
   readonly user: string
@@ -193,6 +194,7 @@ export class Operations {
       this.#active.set(id, {
         ...accepted,
         scaled: scaledServices,
+        connectionId,
         auditId,
         clusterName: name,
         user: caller.user,
@@ -233,6 +235,13 @@ export class Operations {
           target.kind === 'service' &&
           target.name === service,
       )
+  }
+
+  /** Whether a running operation has scaled the service temporarily, and has yet to scale it back. */
+  hasScaled(connectionId: string, serviceId: string): boolean {
+    return [...this.#active.values()].some(
+      (each) => each.connectionId === connectionId && each.scaled.pending.has(serviceId),
+    )
   }
 
   /** Stops tracking the operation. Changes that Docker has already accepted continue in the cluster. */

@@ -14,8 +14,10 @@ export interface ReplicaChange {
   readonly to: number
 }
 
-export interface AbandonedReplicaChange extends ReplicaChange {
+export interface StoredReplicaChange extends ReplicaChange {
   readonly connectionId: string
+  /** The Swarmdeck process that made the change. */
+  readonly owner: 'self' | 'other' | 'exited'
 }
 
 /** Every function throws AppError `store.failed` if SQLite fails. */
@@ -23,8 +25,7 @@ export interface ReplicaChangeStore {
   save(connectionId: string, change: ReplicaChange): void
   remove(connectionId: string, serviceId: string): void
   findOriginal(connectionId: string, serviceId: string): number | undefined
-  /** Lists the changes made by Swarmdeck processes that exited without reverting them. */
-  abandoned(): AbandonedReplicaChange[]
+  list(): StoredReplicaChange[]
 }
 
 const row = z.object({
@@ -62,19 +63,24 @@ export function createReplicaChangeStore(
           .get(connectionId, serviceId)
         return row.optional().parse(found)?.usual
       }),
-    abandoned: () =>
+    list: () =>
       withStoreErrors('read the temporary replica counts', () =>
         database
           .prepare('SELECT * FROM second_tasks ORDER BY at')
           .all()
           .map((each) => row.parse(each))
-          .filter((each) => hasInstanceExited(each, processId, isAlive))
           .map((each) => ({
             connectionId: each.connection_id,
             id: each.service_id,
             name: each.service,
             from: each.usual,
             to: each.raised,
+            owner:
+              each.program === processId
+                ? 'self'
+                : hasInstanceExited(each, processId, isAlive)
+                  ? 'exited'
+                  : 'other',
           })),
       ),
   }

@@ -24,6 +24,7 @@ export {
   removeScratch,
   scratchLabel,
   scratchLabels,
+  unpauseCommand,
   unpauseContainer,
 } from './replaceData/scratchContainers.ts'
 export {

@@ -4,6 +4,7 @@ import { isIdleRunOnce, type Service } from '../../../../shared/model/swarm/serv
 import type { NodeVolume } from '../../../../shared/model/data/volume.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
+import type { ContainerPause } from '../../../core/actions/actionTools.ts'
 import { runToEnd } from '../../../core/actions/steps.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { Host } from '../../../core/hosts/host.ts'
@@ -41,10 +42,10 @@ export interface BackupContext {
   readonly isIncremental: boolean
   readonly checkedRepository?: Repository | undefined
   /**
-   * Called before the backup pauses containers on a node, and again after it unpauses them. `ids` lists
+   * Called before the backup pauses containers on a node, and again after it unpauses them. `containers` lists
    * every container that may currently be paused.
    */
-  readonly onPaused: (volume: string, on: NodeVolume, ids: readonly string[]) => void
+  readonly onPaused: (volume: string, on: NodeVolume, containers: ContainerPause['containers']) => void
   readonly compressorOf: (host: Host, signal: AbortSignal) => Promise<NodeCompressor | null>
 }
 
@@ -85,6 +86,7 @@ export async function backUpVolume(
   signal: AbortSignal,
 ): Promise<VolumeBackup> {
   const { action, tools, steps } = context
+  await tools.replicaJournal.resumeAbandoned?.(item.services.map(({ id }) => id))
   // The backup of the previous volume may have just scaled the same services down and up.
   const state = action.meanwhile === 'stop' ? await tools.clusterState(signal) : null
   const stoppedServices = item.services.flatMap(({ id }): StoppedService[] => {

@@ -218,6 +218,43 @@ test('records the pause on the node, and ends it after an outage', async () => {
   expect(node.created[0]?.config.Labels).toMatchObject({ 'swarmdeck.backup-paused': 'web.1' })
 })
 
+test('ends the pause on a new connection if the first one was closed', async () => {
+  swarm.addService('web', ['data:/data'])
+  const first = { ...node.host }
+  onRead = () => void (first.engine = fail('cancelled'))
+  await backUp(
+    {},
+    {
+      nodeHost: async (id) => (id !== 'id-node1' ? swarm.node2.host : reads.length === 0 ? first : node.host),
+    },
+  )
+  expect([reads, listStates()]).toEqual([[['web.1 paused']], ['web.1 running']])
+})
+
+test.each([
+  [true, 'forget', /^converged/],
+  [false, 'releaseLater', /^failed.*could not be unpaused/],
+])('journals the pause until it has ended (node responds: %s)', async (responds, end, result) => {
+  swarm.addService('web', ['data:/data'])
+  onRead = () => void (node.isReachable = responds)
+  const calls: string[] = []
+  const pauses = {
+    note: () => void calls.push(...listStates()),
+    forget: () => void calls.push('forget'),
+    releaseLater: () => void calls.push('releaseLater'),
+  }
+  expect(await backUp({}, { replicaJournal: { ...toolsWith({}).replicaJournal, pauses } })).toMatch(result)
+  expect(calls).toEqual(['web.1 running', end])
+})
+
+test('first ends the stops and pauses that an earlier backup left behind', async () => {
+  const { model } = swarm.addService('web', ['data:/data'])
+  const resumed: string[] = []
+  const resumeAbandoned = async (ids: readonly string[]) => void resumed.push(...ids, ...listStates())
+  await backUp({}, { replicaJournal: { ...toolsWith({}).replicaJournal, resumeAbandoned } })
+  expect(resumed).toEqual([model.id, 'web.1 running', 'id-node1', 'web.1 running'])
+})
+
 test('ends the pause if the destination stops reading', async () => {
   swarm.addService('web', ['data:/data'])
   const add: ScopedBackups['add'] = async (_, __, data) => {

@@ -14,6 +14,7 @@ import { waitUntil, retryWithProgress } from '../../../core/jobs/waitUntil.ts'
 import { findStoppedStacks } from '../../../../shared/model/swarm/stoppedService.ts'
 import { toStackResources } from '../../../../shared/access/stackScope.ts'
 import { assertNotStopped } from '../../preflight/index.ts'
+import { unpauseCommand } from '../../storage/index.ts'
 import { nameOf, type BackupAction, type BackupItem, type BackupPlan } from './backupPlan.ts'
 import { backUpVolume, type BackupContext, type VolumeBackup } from './backUpVolume.ts'
 import type { StoredBackup, NewBackup } from '../backupTypes.ts'
@@ -68,10 +69,9 @@ export async function createBackups(
     action,
     tools,
     isIncremental: tools.copies.isIncremental(action.destination),
-    onPaused: (volume, { nodeId, hostname }, ids) => {
-      const command = `docker unpause ${ids.map((id) => id.slice(0, 12)).join(' ')}`
-      const text = `Containers that use ${volume} may still be paused. To unpause them, run this command on ${hostname}: ${command}`
-      if (ids.length === 0) unpauseCommands.delete(`${nodeId} ${volume}`)
+    onPaused: (volume, { nodeId, hostname }, containers) => {
+      const text = `Containers that use ${volume} may still be paused. To unpause them, run this command on ${hostname}: ${unpauseCommand(containers)}`
+      if (containers.length === 0) unpauseCommands.delete(`${nodeId} ${volume}`)
       else unpauseCommands.set(`${nodeId} ${volume}`, text)
     },
     compressorOf: async (host, signal) => {
@@ -201,6 +201,10 @@ export function checkNotEmpty(plan: BackupPlan): void {
 const hasFileChanged = (error: unknown): boolean =>
   error instanceof AppError && error.details?.['hasFileChanged'] === true
 
+/** The backup has already waited for the node, and the error of a retry would not mention the pause. */
+const isStillPaused = (error: unknown): boolean =>
+  error instanceof AppError && error.details?.['isStillPaused'] === true
+
 /** Backs up one item. If the connection breaks during the transfer, retries from the beginning. */
 async function* backUp(
   item: ReadableItem,
@@ -223,7 +227,8 @@ async function* backUp(
       }
     })
   return yield* retryWithProgress<VolumeBackup, StepProgress>(read, {
-    isRetryable: (error) => hasFileChanged(error) || (hasStarted && isTransientError(error)),
+    isRetryable: (error) =>
+      hasFileChanged(error) || (hasStarted && isTransientError(error) && !isStillPaused(error)),
     intervalMs: RETRY_DELAY_MS,
     maxAttempts: MAX_ATTEMPTS,
     signal,

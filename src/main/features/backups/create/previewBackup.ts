@@ -154,7 +154,13 @@ function describeInterruptions(
     const its = names.size === 1 ? 'its volume is' : 'their volumes are'
     return names.size === 0
       ? []
-      : [consequence('warn', `${formatList([...names])} will be ${verb} while ${its} copied.`, detail)]
+      : [
+          consequence(
+            'warn',
+            `${formatList([...names])} will be ${verb} while ${its} copied.`,
+            `${detail} ${SLEEP_NOTE}`.trim(),
+          ),
+        ]
   }
   const running = [...groups.run].filter((name) => !groups.pause.has(name))
   return [
@@ -171,6 +177,8 @@ function describeInterruptions(
         ]),
   ]
 }
+
+const SLEEP_NOTE = 'This takes longer if Swarmdeck loses its connection or its computer sleeps.'
 
 const dataIdsOf = (items: readonly BackupItem[]): string[] =>
   items.flatMap((item) => (item.kind === 'missing' ? [] : dataIdOf(item.data)))

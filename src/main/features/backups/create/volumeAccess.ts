@@ -18,7 +18,7 @@ import { RESTIC_IMAGE } from '../restic/resticContainer.ts'
 import { COPIES_FOLDER, REQUIRED_PROGRAMS } from '../sqlite/sqliteFiles.ts'
 import { MAX_PAUSE_MS, SqliteGuard, type OpenShell } from '../sqlite/sqliteGuard.ts'
 import type { TransferProgress } from '../transferProgress.ts'
-import { volumeMounts, withMountedVolume } from '../volumeFiles.ts'
+import { volumeMounts, withMountedVolume, type ReadOptions } from '../volumeFiles.ts'
 import type { VolumeItem } from './backupPlan.ts'
 import type { BackupContext } from './backUpVolume.ts'
 
@@ -120,16 +120,20 @@ export class VolumeAccess {
   ): AsyncGenerator<Uint8Array> {
     const { tools, onPaused } = this.#context
     const host = await tools.nodeHost(use.on.nodeId, signal)
+    await tools.replicaJournal.resumeAbandoned?.([use.on.nodeId])
     await cleanUpScratch(await host.engine(signal), signal)
     const writers = pause === null ? [] : await listWriters(host, use.on.hostPath ?? use.volume, signal)
-    const options = {
+    const options: ReadOptions = {
       volume: use.volume,
       hidden: use === this.#reader ? this.#hidden : [],
-      paused: writers.filter((each) => isPausable(each)).map(({ id }) => id),
+      node: use.on,
+      containers: writers
+        .filter((each) => isPausable(each))
+        .map(({ id, name, task }) => ({ id, name: task ? name.replace(/\..*/, '') : name })),
       pauseLimitMs: pause?.limitMs,
-      logins: tools.logins,
+      tools,
       setStatus: this.#setStatus,
-      onPaused: (ids: readonly string[]) => onPaused(use.volume, use.on, ids),
+      onPaused: (containers) => onPaused(use.volume, use.on, containers),
     }
     yield* withMountedVolume(host, options, signal, read)
   }

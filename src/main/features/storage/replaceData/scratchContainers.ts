@@ -104,3 +104,5 @@ export const pauseContainer = (engine: Engine, id: string, signal: AbortSignal) 
   setPauseState(engine, id, 'pause', signal)
 export const unpauseContainer = (engine: Engine, id: string, signal: AbortSignal) =>
   setPauseState(engine, id, 'unpause', signal)
+export const unpauseCommand = (containers: ReadonlyArray<{ readonly id: string }>): string =>
+  `docker unpause ${containers.map(({ id }) => id.slice(0, 12)).join(' ')}`

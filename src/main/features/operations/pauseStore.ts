@@ -1,0 +1,45 @@
+// Records the containers that backups have paused, so that they can be unpaused after an outage or a crash.
+import type { DatabaseSync } from 'node:sqlite'
+import { z } from 'zod'
+import type { ContainerPause } from '../../core/actions/actionTools.ts'
+import { storedDocument, withStoreErrors, writeDurably } from '../../core/store/database.ts'
+import { createInstanceId, hasInstanceExited } from '../../core/store/processInstance.ts'
+
+const storedPause = z.object({
+  connectionId: z.string(),
+  helperId: z.string(),
+  nodeId: z.string(),
+  hostname: z.string(),
+  containers: z.array(z.object({ id: z.string(), name: z.string() })).readonly(),
+  program: z.string(),
+  at: z.string(),
+})
+export type StoredPause = z.infer<typeof storedPause>
+export type PauseStore = ReturnType<typeof createPauseStore>
+
+export function createPauseStore(database: DatabaseSync) {
+  const program = createInstanceId()
+  const document = storedDocument(database, 'paused containers', z.array(storedPause))
+  /** The helper IDs of the pauses that this process's backups will end themselves. */
+  const inUse = new Set<string>()
+  const update = (change: (pauses: StoredPause[]) => StoredPause[]): void =>
+    withStoreErrors('save the paused containers', () =>
+      writeDurably(database, () => document.write(change(document.read() ?? []))),
+    )
+  return {
+    save: (connectionId: string, pause: ContainerPause): void => {
+      update((pauses) => [...pauses, { ...pause, connectionId, program, at: new Date().toISOString() }])
+      inUse.add(pause.helperId)
+    },
+    remove: (helperId: string): void => {
+      inUse.delete(helperId)
+      update((pauses) => pauses.filter((each) => each.helperId !== helperId))
+    },
+    abandon: (helperId: string): void => void inUse.delete(helperId),
+    list: () =>
+      (document.read() ?? []).map((each) => ({
+        ...each,
+        isAbandoned: each.program === program ? !inUse.has(each.helperId) : hasInstanceExited(each, program),
+      })),
+  }
+}
