@@ -225,6 +225,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
       ...lateBindings.alwaysOn.get().failures(id),
     ],
     isChannelOnHost: (...args) => lateBindings.alwaysOn.get().hostAlerts.hasChannel(...args),
+    isWatchedByHost: (id) => lateBindings.alwaysOn.get().hostAlerts.isWatched(id),
     isSentByHost: (...args) => lateBindings.alwaysOn.get().hostAlerts.isSentByHost(...args),
     selfChecks: () => lateBindings.alwaysOn.get().selfChecks(),
   })

@@ -69,8 +69,8 @@ test(
     await screen.goTo('automation')
     await screen.main.getByRole('row', { name: /Back up all data/ }).click({ button: 'right' })
     await page.getByRole('menuitem', { name: 'Run now' }).click()
-    const readTopic = async () => (await fetch(`${ntfy.url}/${topic}/raw?poll=1`)).text()
-    await expect.poll(readTopic, SLOW).toMatch(/test alert.*\[lab\].*Back up all data/s)
-    await expect.poll(() => smtp.messages.join(), SLOW).toMatch(/test alert.*\[lab\].*back ?up/is)
+    const readTopic = async () => (await fetch(`${ntfy.url}/${topic}/json?poll=1`)).text()
+    await expect.poll(readTopic, SLOW).toMatch(/test alert.*lab: backup failed/s)
+    await expect.poll(() => smtp.messages.join(), SLOW).toMatch(/test alert.*lab: backup failed/s)
   },
 )

@@ -27,13 +27,13 @@ export const alertRule = z.object({
     }),
     /** Something failed: an operation, an automation rule, or the deploy of a new commit. */
     z.object({ kind: z.literal('failed'), what: z.enum(['deploy', 'operation', 'automation']) }),
-    /** The connection to the cluster was lost. */
+    /** The cluster is unreachable, or its swarm cannot be read. */
     z.object({ kind: z.literal('away') }),
     /**
-     * Swarmdeck itself has a problem: the always-on host is unreachable, the heartbeat is failing, or
-     * Swarmdeck was not running.
+     * Swarmdeck itself has a problem: the always-on host is unreachable, the heartbeat is failing,
+     * Swarmdeck was not running, or it cannot check for alerts.
      */
-    z.object({ kind: z.literal('self'), what: z.enum(['host', 'heartbeat', 'downtime']) }),
+    z.object({ kind: z.literal('self'), what: z.enum(['host', 'heartbeat', 'downtime', 'monitoring']) }),
   ]),
   /** How long the condition must last before a notification is sent. */
   minutes: z.number().int().min(0).max(1440, 'Enter at most 1440 minutes.'),
@@ -154,6 +154,10 @@ export const alert = healthReason.pick({ severity: true, text: true, because: tr
   since: z.iso.datetime(),
   /** Null while the alert is open. */
   endedAt: z.iso.datetime().nullable(),
+  /** When the recovery was announced. Null if it has not been, and missing in responses from older releases. */
+  resolvedAt: z.iso.datetime().nullish(),
+  /** Set if the problem keeps returning. The message about the alert, or about its end, waits until then. */
+  heldUntil: z.iso.datetime().optional(),
   /** Until this time, the alert sends no notifications and is left out of alert counts. Null if it is not muted. */
   mutedUntil: z.iso.datetime().nullable(),
 })

@@ -2,8 +2,17 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { onTestFinished, vi } from 'vitest'
+import { WakeDetector } from '../../main/core/jobs/wakeDetector.ts'
+import type { ClusterState } from '../../main/core/state/clusterState.ts'
+import { createLease } from '../../main/core/store/crossProcessLease.ts'
+import { splitTitle, type Message } from '../../main/features/alerts/alertMessage.ts'
+import { observeCluster, type ConnectionFacts } from '../../main/features/alerts/observeCluster.ts'
+import { AppError, type ErrorCode } from '../../shared/errors.ts'
+import type { LinkState } from '../../shared/model/connection.ts'
+import { channelDraft } from '../../shared/state/alert.ts'
 import { clusterHealth } from '../../main/core/state/health/health.ts'
-import { connected, sampleManager, sampleNode, sampleState } from '../state/samples.ts'
+import { sampleManager, sampleNode, sampleState } from '../state/samples.ts'
 import { openStore, type Store } from '../../main/core/store/store.ts'
 import { createAlertStore, type AlertStore } from '../../main/features/alerts/alertStore.ts'
 import { Alerts, type AlertsDeps } from '../../main/features/alerts/alerts.ts'
@@ -51,10 +60,76 @@ export function setClusters(...next: typeof clusters): void {
   clusters = next
 }
 
-export const cluster = (id: string, name: string, overrides: Parameters<typeof sampleState>[0]) => {
-  const state = { ...sampleState(overrides), link: connected }
-  return { id, name, demo: false, state, health: clusterHealth(state), metrics: null, failures: () => [] }
+export function cluster(
+  id: string,
+  name: string,
+  objects: Parameters<typeof sampleState>[0],
+  changes: Partial<ClusterState> = {},
+  facts: Partial<ConnectionFacts> = {},
+): (typeof clusters)[number] {
+  const state = { ...sampleState(objects), ...changes }
+  const connection = observeCluster({
+    ...state,
+    name,
+    isFresh: state.synced,
+    isDisconnected: false,
+    wasManager: true,
+    isDesktopEngine: false,
+    hasLeft: () => false,
+    ...facts,
+  })
+  const health = clusterHealth(state)
+  return { id, name, demo: false, connection, state, health, metrics: null, failures: () => [] }
 }
+
+export const failedLink = (
+  code: ErrorCode = 'link.lost',
+  message = 'The connection was lost.',
+): LinkState => ({
+  state: 'failed',
+  since: '',
+  lastLiveAt: null,
+  nextTryAt: '',
+  error: new AppError(code, message).toData(),
+})
+
+/** Adds a webhook and starts the real polling, on fake timers. */
+export async function startWithChannel(deps: Partial<AlertsDeps> = {}) {
+  vi.useFakeTimers()
+  const channel = { isUp: true, messages: [] as Message[] }
+  const fetch: typeof globalThis.fetch = async (_, request) => {
+    if (!channel.isUp) throw new Error('no route')
+    const message: Message = JSON.parse(typeof request?.body === 'string' ? request.body : '')
+    channel.messages.push(message)
+    return new Response(null)
+  }
+  const wake = new WakeDetector(() => true, log)
+  const lease = createLease(store.database, 'background', 'browser', log)
+  let stop = (): void => {}
+  const restart = (): void => {
+    stop()
+    createAlerts({ fetch, ...deps })
+    stop = alerts.start(lease, wake)
+  }
+  restart()
+  onTestFinished(() => {
+    stop()
+    wake.close()
+    lease.close()
+    vi.useRealTimers()
+  })
+  await alerts.addChannel(
+    channelDraft.parse({ kind: 'webhook', name: 'Chat', target: 'http://127.0.0.1:9/' }),
+  )
+  /** Returns the titles of the messages that arrive meanwhile. */
+  const wait = async (minutes: number): Promise<string[]> => {
+    const before = channel.messages.length
+    await vi.advanceTimersByTimeAsync(minutes * MINUTE_MS)
+    return channel.messages.slice(before).map((each) => splitTitle(each).title)
+  }
+  return { channel, wait, restart }
+}
+
 export const nodes = (down: readonly string[]) => [
   sampleManager('m1', true, true),
   ...['w1', 'w2', 'w3'].map((id) => sampleNode({ id, state: down.includes(id) ? 'down' : 'ready' })),

@@ -5,7 +5,7 @@ import type { Instance } from './hostFixture.ts'
 export const alertStoreOf = ({ app }: Instance) => createAlertStore(app.transferSource().store.database)
 
 /** `key` starts with the ID of an alert rule, and is also the alert's text. */
-export const raiseAlert = (instance: Instance, connectionId: string, key: string, at = Date.now()): void =>
+export const raiseAlert = (instance: Instance, connectionId: string, key: string, at = Date.now()): number =>
   alertStoreOf(instance).create(
     connectionId,
     key,

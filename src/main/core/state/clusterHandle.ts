@@ -93,9 +93,13 @@ export class ClusterHandle {
     return this.link.state
   }
 
+  get displayedState(): LinkState {
+    return this.#displayedState ?? this.link.state
+  }
+
   /** Whether the connection is down because this computer is offline. Stays true while reconnecting. */
   get isOffline(): boolean {
-    return isOffline(this.#displayedState ?? this.link.state)
+    return isOffline(this.displayedState)
   }
 
   /** Switches to a new endpoint without connecting. Resolves when the old connection is closed. */

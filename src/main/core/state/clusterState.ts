@@ -49,6 +49,8 @@ export interface ClusterState {
   readonly hostAccessFailures?: readonly HostAccessFailure[]
   /** Network shares that services mount. Empty until the background check has found a share. */
   readonly shares?: readonly MountedShare[]
+  /** True if `shares` has the results of all nodes, except those that Swarmdeck has no access to. */
+  readonly hasAllShares?: boolean
   /** The file systems of host paths, and the recorded moves. `Service.data` and `withoutData` reflect them. */
   readonly dataFacts?: DataFacts
   /** The websites that Swarmdeck monitors. Missing until monitoring has started. */

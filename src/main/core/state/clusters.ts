@@ -6,6 +6,7 @@ import type {
   ConnectionDraft,
   ConnectionTest,
   Endpoint,
+  LinkState,
 } from '../../../shared/model/connection.ts'
 import type { BrokenRoute } from '../../../shared/model/setup/networkTest.ts'
 import type { MountedShare } from '../../../shared/model/data/networkShare.ts'
@@ -171,6 +172,12 @@ export class Clusters {
     return this.#open.get(id)?.isOffline ?? false
   }
 
+  /** Does not connect. `link` stays `failed` during automatic retries. */
+  linkFacts(id: string): { link: LinkState; isFresh: boolean; isDisconnected: boolean } {
+    const { displayedState, feed } = this.#getOrOpen(id)
+    return { link: displayedState, isFresh: feed.fresh, isDisconnected: this.#disconnected.has(id) }
+  }
+
   /** See `ClusterFeed.followNode`. Does not connect. */
   async followNode(id: string, nodeId: string, engine: Engine, signal: AbortSignal): Promise<void> {
     await this.#open.get(id)?.feed.followNode(nodeId, engine, signal)
@@ -184,8 +191,8 @@ export class Clusters {
     this.#open.get(id)?.feed.setCheckResults({ backups })
   }
 
-  setShares(id: string, shares: readonly MountedShare[]): void {
-    this.#open.get(id)?.feed.setCheckResults({ shares })
+  setShares(id: string, shares: readonly MountedShare[], hasAllShares: boolean): void {
+    this.#open.get(id)?.feed.setCheckResults({ shares, hasAllShares })
   }
 
   setDataFacts(id: string, changes: Partial<DataFacts>): void {

@@ -3,9 +3,10 @@
 // the work. If that process exits, another process soon takes over.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
+import type { AppError } from '../../../shared/errors.ts'
 import type { Log } from '../deps.ts'
 import { startPeriodicJob } from '../jobs/periodicJob.ts'
-import { withStoreErrors } from './database.ts'
+import { explainWriteError, withStoreErrors } from './database.ts'
 import { hasInstanceExited, createInstanceId } from './processInstance.ts'
 
 type HostKind = 'desktop' | 'browser'
@@ -13,6 +14,8 @@ type HostKind = 'desktop' | 'browser'
 export interface Lease {
   /** Whether this process holds the lease. */
   readonly held: boolean
+  /** Why the last attempt to write the lease failed. The work then runs nowhere. */
+  readonly error: AppError | null
   /**
    * Returns the kind of process that holds the lease, or null if the lease is free.
    * @throws AppError `store.failed`
@@ -42,6 +45,7 @@ export function createLease(
   const listeners = new Set<() => void>()
   let held = false
   let renewedAt = 0
+  let writeError: AppError | null = null
 
   const readCurrent = (): z.infer<typeof row> | null => {
     const found = database.prepare('SELECT program, host, at FROM leases WHERE name = ?').get(name)
@@ -51,30 +55,31 @@ export function createLease(
       (hasInstanceExited(read, instanceId) || Date.now() - Date.parse(read.at) > LEASE_TTL_MS)
     return isExpired ? null : read
   }
-  const tryAcquire = (): boolean =>
-    withStoreErrors('acquire a lease', () => {
-      database.exec('BEGIN IMMEDIATE')
-      try {
-        const other = readCurrent()
-        const isFree = other === null || other.program === instanceId
-        if (isFree)
-          database
-            .prepare('INSERT OR REPLACE INTO leases VALUES (?, ?, ?, ?)')
-            .run(name, instanceId, host, new Date().toISOString())
-        database.exec('COMMIT')
-        return isFree
-      } catch (error) {
-        if (database.isTransaction) database.exec('ROLLBACK')
-        throw error
-      }
-    })
+  const tryAcquire = (): boolean => {
+    database.exec('BEGIN IMMEDIATE')
+    try {
+      const other = readCurrent()
+      const isFree = other === null || other.program === instanceId
+      if (isFree)
+        database
+          .prepare('INSERT OR REPLACE INTO leases VALUES (?, ?, ?, ?)')
+          .run(name, instanceId, host, new Date().toISOString())
+      database.exec('COMMIT')
+      return isFree
+    } catch (error) {
+      if (database.isTransaction) database.exec('ROLLBACK')
+      throw error
+    }
+  }
   const renew = (): void => {
     const before = held
     try {
       renewedAt = Date.now()
       held = tryAcquire()
+      writeError = null
     } catch (error) {
       held = false
+      writeError = explainWriteError(error)
       log('warn', 'A lease could not be acquired', { name, error: String(error) })
     }
     if (held !== before) for (const listener of listeners) listener()
@@ -91,6 +96,9 @@ export function createLease(
     get held() {
       // Check the expiry too: another process may have taken the lease while this computer was asleep.
       return held && Date.now() - renewedAt <= LEASE_TTL_MS
+    },
+    get error() {
+      return writeError
     },
     holder: () => withStoreErrors('read a lease', () => readCurrent()?.host ?? null),
     onChange: (listener) => {

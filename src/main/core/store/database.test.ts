@@ -57,3 +57,12 @@ test('waits for another process that is creating the database', async () => {
   await once(writer, 'exit')
   expect(other.prepare('PRAGMA journal_mode').get()).toEqual({ journal_mode: 'wal' })
 })
+
+test('advises freeing space, not moving the file, if the disk is full', () => {
+  beforeFirstWrite(() =>
+    other.exec('PRAGMA max_page_count = 2; CREATE TABLE filler AS SELECT zeroblob(100000)'),
+  )
+  expect(() => openDatabase(folder)).toThrow(
+    expect.objectContaining({ hint: expect.stringMatching(/^Free up space/) }),
+  )
+})

@@ -39,10 +39,41 @@ export function openDatabase(dataDir: string): DatabaseSync {
     database?.close()
     if (error instanceof AppError) throw error
     throw new AppError('store.failed', `${path} cannot be opened: ${reasonOf(error)}.`, {
-      hint: 'Move the file elsewhere or restore it from a backup, then restart Swarmdeck. The file was not changed.',
+      hint:
+        findDiskProblem(error)?.hint ??
+        'Move the file elsewhere or restore it from a backup, then restart Swarmdeck. The file was not changed.',
       cause: error,
     })
   }
+}
+
+/** By SQLite's primary result code. None of these means that the file is damaged. */
+const DISK_PROBLEMS: Readonly<Record<number, { readonly message: string; readonly hint: string }>> = {
+  5: {
+    message: 'Another process has locked the database.',
+    hint: 'Quit the other process that uses Swarmdeck’s data folder.',
+  },
+  8: {
+    message: 'The database is read-only.',
+    hint: 'Check the permissions of Swarmdeck’s data folder, and that its disk is mounted read-write.',
+  },
+  10: {
+    message: 'The disk is full or failing.',
+    hint: 'Free up space on the disk that holds Swarmdeck’s data folder. If it has space, check it for errors.',
+  },
+  13: {
+    message: 'The disk is full.',
+    hint: 'Free up space on the disk that holds Swarmdeck’s data folder.',
+  },
+}
+
+const findDiskProblem = (error: unknown) =>
+  error instanceof Error && 'errcode' in error ? DISK_PROBLEMS[Number(error.errcode) & 0xff] : undefined
+
+export function explainWriteError(error: unknown): AppError {
+  const { message = `The database cannot be written: ${reasonOf(error)}.`, ...help } =
+    findDiskProblem(error) ?? {}
+  return new AppError('store.failed', message, { ...help, cause: error })
 }
 
 export function openMemoryDatabase(): DatabaseSync {

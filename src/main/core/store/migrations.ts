@@ -358,6 +358,17 @@ const steps: readonly string[] = [
   `
   ALTER TABLE audit ADD COLUMN program TEXT;
   `,
+  // Records when an alert's recovery was announced, and adds a daily reminder to the rule "Automation failed" if
+  // it is unchanged. Earlier releases also cannot read the newer kinds of channel and alert rule.
+  `
+  UPDATE alerts SET document = json_set(document, '$.resolvedAt', ended_at) WHERE document ->> 'endIsNews';
+  UPDATE alert_settings SET document = ifnull((
+    SELECT json_set(document, fullkey || '.remindHours', 24) FROM json_each(document, '$.rules')
+    WHERE value ->> 'id' = 'automation' AND value ->> 'name' = 'Automation failed' AND value ->> 'on'
+      AND value ->> '$.when.what' = 'automation' AND value ->> 'minutes' = 0 AND value ->> 'only' = '[]'
+      AND ifnull(value ->> 'remindHours', 0) = 0
+  ), document);
+  `,
 ]
 
 /** The version this release writes. */

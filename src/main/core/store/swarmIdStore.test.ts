@@ -35,6 +35,7 @@ test('persists the latest swarm ID until it is forgotten', async () => {
   const second = await open()
   expect(second.swarms.get('a')).toBe('swarm2')
   second.swarms.forget('a')
+  expect([second.swarms.wasManager('a'), second.swarms.wasManager('other')]).toEqual([true, false])
   expect(second.swarms.get('a')).toBeNull()
   second.close()
   const third = await open()

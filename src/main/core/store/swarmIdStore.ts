@@ -7,6 +7,8 @@ import { withStoreErrors } from './database.ts'
 export interface SwarmIdStore {
   /** Null if the connection has never reached a manager. */
   get(connectionId: string): string | null
+  /** Unlike `get`, this is not affected by `forget`. */
+  wasManager(connectionId: string): boolean
   /**
    * Saves the swarm ID if it has changed. The ID is cached in memory even if the write fails.
    * @throws AppError `store.failed`
@@ -27,22 +29,21 @@ export function createSwarmIdStore(database: DatabaseSync): SwarmIdStore {
     const { connection_id: connectionId, swarm_id: swarmId } = row.parse(each)
     swarmIds.set(connectionId, swarmId)
   }
+  const record = (connectionId: string, swarmId: string): void => {
+    if (swarmIds.get(connectionId) === swarmId) return
+    swarmIds.set(connectionId, swarmId)
+    withStoreErrors('save the swarm ID', () =>
+      database
+        .prepare('INSERT OR REPLACE INTO seen_swarms (connection_id, swarm_id) VALUES (?, ?)')
+        .run(connectionId, swarmId),
+    )
+  }
   return {
-    get: (connectionId) => swarmIds.get(connectionId) ?? null,
-    record: (connectionId, swarmId) => {
-      if (swarmIds.get(connectionId) === swarmId) return
-      swarmIds.set(connectionId, swarmId)
-      withStoreErrors('save the swarm ID', () =>
-        database
-          .prepare('INSERT OR REPLACE INTO seen_swarms (connection_id, swarm_id) VALUES (?, ?)')
-          .run(connectionId, swarmId),
-      )
-    },
+    get: (connectionId) => swarmIds.get(connectionId) || null,
+    wasManager: (connectionId) => swarmIds.has(connectionId),
+    record,
     forget: (connectionId) => {
-      if (!swarmIds.delete(connectionId)) return
-      withStoreErrors('remove the swarm ID', () =>
-        database.prepare('DELETE FROM seen_swarms WHERE connection_id = ?').run(connectionId),
-      )
+      if (swarmIds.has(connectionId)) record(connectionId, '')
     },
   }
 }

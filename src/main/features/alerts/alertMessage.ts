@@ -1,10 +1,14 @@
 // Formats the alerts of one cluster as a message, with text for people and structured data for scripts.
 import { NO_CLUSTER, type Alert } from '../../../shared/state/alert.ts'
+import { isUnreachableAlert } from './problemKey.ts'
+
+/** Takes the place of a cluster in messages about Swarmdeck itself, or about several clusters. */
+export const SELF = { id: NO_CLUSTER, name: 'Swarmdeck', demo: false }
 
 export interface Message {
   readonly cluster: string
   readonly state: 'firing' | 'resolved' | 'test'
-  /** The chat text: a summary line, plus one line per alert if there are several. */
+  /** The first line is the title. */
   readonly text: string
   /** Link to the Alerts page. Null if the channel has no Swarmdeck URL. */
   readonly url: string | null
@@ -20,6 +24,18 @@ export interface AlertNotification {
   readonly alert: Alert
   /** True if the alert was sent before and is still firing. */
   readonly isReminder?: boolean
+  /** True if the alert ended before the channel could receive it. */
+  readonly isMissed?: boolean
+}
+
+/** Returns one group per message. Clusters that are unreachable together, as without a VPN, share a group. */
+export function groupByCluster<T extends AlertNotification>(notifications: readonly T[]): Map<string, T[]> {
+  const unreachable = new Set(
+    notifications.flatMap(({ alert }) => (isUnreachableAlert(alert) ? alert.connectionId : [])),
+  )
+  return Map.groupBy(notifications, ({ alert }) =>
+    unreachable.size > 1 && isUnreachableAlert(alert) ? NO_CLUSTER : alert.connectionId,
+  )
 }
 
 /**
@@ -30,6 +46,9 @@ export const MAX_TEXT_LENGTH = 2_000
 /** The length limit per alert, in a message that lists several alerts. */
 const MAX_LINE_LENGTH = 300
 const MAX_LISTED_ALERTS = 100
+const MAX_TITLE_LENGTH = 150
+/** A message that is sent later than this says when the problem began or ended. */
+const LATE_AFTER_MS = 5 * 60_000
 
 interface MessageContext {
   readonly cluster: { readonly id: string; readonly name: string }
@@ -44,9 +63,10 @@ export function buildMessage(
   maxLength = MAX_TEXT_LENGTH,
 ): Message {
   const sorted = notifications.toSorted((one, other) => rank(one) - rank(other))
-  const path = cluster.id === NO_CLUSTER ? 'settings' : `c/${encodeURIComponent(cluster.id)}/alerts`
+  const id = sorted[0]?.alert.connectionId ?? cluster.id
+  const path = id === NO_CLUSTER ? 'settings' : `c/${encodeURIComponent(id)}/alerts`
   const url = page === '' ? null : `${page.replace(/[/#]*$/, '')}/#/${path}`
-  const prefix = `[${cluster.name}] `
+  const prefix = `${formatTitle(state, sorted, cluster.name)}\n`
   const suffix = url === null ? '' : `\n${url}`
   const body = formatBody(state, sorted, maxLength - prefix.length - suffix.length)
   return {
@@ -77,32 +97,53 @@ export function buildMessage(
 const rank = ({ alert: { severity, link }, isReminder = false }: AlertNotification): number =>
   (isReminder ? 4 : 0) + (severity === 'critical' ? 0 : 2) + (link?.kind === 'service' ? 1 : 0)
 
+export function splitTitle({ text }: Pick<Message, 'text'>): { title: string; body: string } {
+  const [title = '', ...lines] = text.split('\n')
+  return lines.length === 0 ? { title: SELF.name, body: text } : { title, body: lines.join('\n') }
+}
+
+/** For example, `Production: backup failed`. */
+function formatTitle(
+  state: 'firing' | 'resolved',
+  [first, ...others]: readonly AlertNotification[],
+  cluster: string,
+): string {
+  if (first === undefined) return cluster
+  const { text, link, connectionId } = first.alert
+  const startsWithName = (link?.kind === 'node' || link?.kind === 'service') && text.startsWith(link.name)
+  const event = startsWithName
+    ? text
+    : text.replace(/^(?!Docker|Swarmdeck)[A-Z](?=[a-z]* )/, (letter) => letter.toLowerCase())
+  const namesCluster =
+    isUnreachableAlert(first.alert) ||
+    connectionId === NO_CLUSTER ||
+    (link === null && text.startsWith(`${cluster} `))
+  const title =
+    state === 'resolved'
+      ? namesCluster
+        ? `Resolved: ${text}`
+        : `Resolved in ${cluster}: ${event}`
+      : namesCluster
+        ? text
+        : `${cluster}: ${event}`
+  return `${truncate(toLine(title), MAX_TITLE_LENGTH)}${others.length > 0 ? `, and ${others.length} more` : ''}`
+}
+
 function formatBody(
   state: 'firing' | 'resolved',
   notifications: readonly AlertNotification[],
   maxLength: number,
 ): string {
+  const describe = state === 'resolved' ? describeEnd : describeCause
   const [first] = notifications
-  if (first === undefined) return ''
-  if (notifications.length === 1) {
-    if (state === 'resolved')
-      return truncate(`Resolved after ${formatDuration(first.alert)}: ${first.alert.text}`, maxLength)
-    const since = ` (since ${formatTime(first.alert.since)})`
-    return `${truncate(formatAlert(first), maxLength - since.length)}${since}`
+  if (first !== undefined && notifications.length === 1) {
+    const { remedy, since } = first.alert
+    return truncate(describe(first) || (remedy ?? `Since ${formatTime(since)}.`), maxLength)
   }
-  const since = notifications
-    .map(({ alert }) => alert.since)
-    .reduce((one, other) => (one < other ? one : other))
-  const lines = [
-    state === 'resolved'
-      ? `Resolved: ${notifications.length} alerts`
-      : `${notifications.length} alerts since ${formatTime(since)}`,
-  ]
-  let remaining = maxLength - (lines[0]?.length ?? 0)
+  const lines: string[] = []
+  let remaining = maxLength
   for (const [index, each] of notifications.entries()) {
-    const text =
-      state === 'resolved' ? `${each.alert.text} (${formatDuration(each.alert)})` : formatAlert(each)
-    const line = `- ${truncate(text, MAX_LINE_LENGTH)}`
+    const line = `- ${truncate(toLine(`${each.alert.text}. ${describe(each)}`), MAX_LINE_LENGTH)}`
     const rest = `- and ${notifications.length - index} more`
     // If more alerts follow, leave space for the "and N more" line.
     const needed = line.length + 1 + (index === notifications.length - 1 ? 0 : rest.length + 1)
@@ -113,9 +154,35 @@ function formatBody(
   return lines.join('\n')
 }
 
-function formatAlert({ alert: { text, because }, isReminder = false }: AlertNotification): string {
-  const why = because === null ? '' : `: ${because.replaceAll(/\s+/g, ' ').replace(/\.$/, '')}`
-  return `${isReminder ? 'Still firing: ' : ''}${text}${why}`
+function describeCause({ alert: { because, since }, isReminder = false }: AlertNotification): string {
+  const age = isReminder || isLate(since) ? `Unresolved since ${formatTime(since)}.` : ''
+  return toLine(`${toSentences(because)} ${age}`)
+}
+
+function describeEnd({ alert, isMissed = false }: AlertNotification): string {
+  const endedAt = alert.endedAt ?? alert.since
+  const end = isMissed || isLate(endedAt) ? ` and ended at ${formatTime(endedAt)}` : ''
+  const missed = isMissed ? `This alert could not be sent earlier. ${toSentences(alert.because)}` : ''
+  return toLine(`It lasted ${formatDuration(alert)}${end}. ${missed}`)
+}
+
+const isLate = (time: string): boolean => Date.now() - Date.parse(time) > LATE_AFTER_MS
+
+const toLine = (text: string): string => text.replaceAll(/[\s\p{Cc}]+/gu, ' ').trim()
+
+/** Other words keep their case, because they can be the name of a node or service. */
+const SENTENCE_START = /(?<=^|\. )(?=(?:the|an?|its?|this|no|none|too|heartbeat|exited|exits) )[a-z]/g
+
+/** A cause is a clause or an error message. Its error codes and chains of colons are for the window and scripts. */
+function toSentences(because: string | null): string {
+  if (!because) return ''
+  return toLine(because)
+    .replaceAll(/ \(E[A-Z_]{3,}\)|rpc error: code = \w+ desc = /g, '')
+    .split('. ')
+    .map((sentence) => sentence.replace(/^(.*?: ).*: /, '$1'))
+    .join('. ')
+    .replaceAll(SENTENCE_START, (letter) => letter.toUpperCase())
+    .replace(/(?<![.!?…])$/, '.')
 }
 
 /** Never splits a surrogate pair, because Telegram rejects invalid Unicode. */
@@ -146,14 +213,6 @@ export function buildDesktopNotification(
   notifications: readonly AlertNotification[],
   cluster: string,
 ): { title: string; body: string } {
-  const [first, ...others] = notifications.toSorted((one, other) => rank(one) - rank(other))
-  if (first === undefined) return { title: '', body: cluster }
-  const { text, because } = first.alert
-  const prefix = state === 'resolved' ? 'Resolved: ' : first.isReminder === true ? 'Still firing: ' : ''
-  if (others.length > 0)
-    return {
-      title: `${prefix}${text}, and ${others.length} more`,
-      body: `${cluster} · ${truncate(others.map(({ alert }) => alert.text).join('; '), MAX_LINE_LENGTH)}`,
-    }
-  return { title: `${prefix}${text}`, body: `${cluster} · ${because ?? first.alert.ruleName}` }
+  const sorted = notifications.toSorted((one, other) => rank(one) - rank(other))
+  return { title: formatTitle(state, sorted, cluster), body: formatBody(state, sorted, 2 * MAX_LINE_LENGTH) }
 }

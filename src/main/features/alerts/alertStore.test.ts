@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
 import { openMemoryDatabase } from '../../core/store/database.ts'
+import { migrate } from '../../core/store/migrations.ts'
 import { createAlertStore, type AlertStore } from './alertStore.ts'
 
 const ADD_CONNECTION = "INSERT INTO connections VALUES ('c1', 'prod', 0, '{}', '', 0)"
@@ -33,4 +34,50 @@ it('reads the rule ID from the key of a stored alert', () => {
     0,
   )
   expect(store.listRecent('c1')).toMatchObject([{ ruleId: 'node' }])
+})
+
+it.each([
+  ['unchanged', {}, 24],
+  ['renamed', { name: 'Mine' }, 0],
+  ['delayed', { minutes: 5 }, 0],
+  ['limited', { only: ['web'] }, 0],
+  ['weekly', { remindHours: 168 }, 168],
+])('upgrades the rules of format 24, with “Automation failed” %s', (_, change, remindHours) => {
+  const database = openMemoryDatabase()
+  const store = createAlertStore(database)
+  const rules = store
+    .settings()
+    .rules.slice(0, 27)
+    .map((rule) => ({
+      ...rule,
+      remindHours: 0,
+      channels: rule.id === 'away' ? ['all', 'pager'] : rule.on ? ['all'] : [],
+      ...(rule.id === 'automation' && change),
+    }))
+  const channels = ['all', 'pager', 'unused'].map((id) => ({ id, name: id, kind: 'command', target: 'true' }))
+  const document = JSON.stringify({ rules, channels, offered: rules.map(({ id }) => id) })
+  database.prepare('UPDATE alert_settings SET document = ?').run(document)
+  database.exec('PRAGMA user_version = 24')
+  migrate(database)
+  expect(store.settings().rules).toMatchObject([
+    ...rules.map((rule) => (rule.id === 'automation' ? { ...rule, remindHours } : rule)),
+    { id: 'data', channels: ['all'] },
+    { id: 'mesh', channels: ['all'] },
+    { id: 'monitoring', channels: ['all', 'pager'] },
+  ])
+})
+
+it('still sends a resolution that was pending in format 24', () => {
+  const database = openMemoryDatabase()
+  const store = createAlertStore(database)
+  const details = { ruleName: '', severity: 'critical', text: '', because: null, remedy: null, link: null }
+  for (const endIsNews of [0, 1])
+    database
+      .prepare(
+        `INSERT INTO alerts VALUES (NULL, NULL, 'host self', :at, :at, NULL, :document, '{"chat":"x"}')`,
+      )
+      .run({ at: new Date().toISOString(), document: JSON.stringify({ ...details, endIsNews }) })
+  database.exec('PRAGMA user_version = 24')
+  migrate(database)
+  expect(store.listPendingResolved('', Date.now())).toMatchObject([{ alert: { id: 2 } }])
 })

@@ -12,7 +12,7 @@ import {
 } from '../../../shared/state/alert.ts'
 import { DAY_MS } from '../../../shared/util/unitSizes.ts'
 import { withStoreErrors } from '../../core/store/database.ts'
-import { FIRST_RELEASE_RULE_IDS, defaultAlertRules, withLegacyName } from './defaultRules.ts'
+import { FIRST_RELEASE_RULE_IDS, defaultAlertRules, receivesNewRule, withLegacyName } from './defaultRules.ts'
 
 const settings = z.object({
   rules: z.array(alertRule),
@@ -37,13 +37,18 @@ const alertDetails = alert.pick({
   remedy: true,
   link: true,
   concerns: true,
+  heldUntil: true,
+  resolvedAt: true,
 })
+
+/** Marks a channel that has not received an alert yet. If the alert ends first, it gets one late message. */
+export const QUEUED = ''
 
 export interface StoredAlert {
   /** Identifies the problem. Repeated alerts about one problem share a key. */
   readonly key: string
   readonly alert: Alert
-  /** When each channel was last notified, by channel id. */
+  /** When each channel was last notified, or `QUEUED`, by channel id. */
   readonly told: Readonly<Record<string, string>>
 }
 
@@ -53,10 +58,12 @@ export interface AlertStore {
   /** Returns the firing alerts, indexed by alert key. */
   listFiring(connectionId: string): Map<string, StoredAlert>
   /**
-   * Returns the alerts that were resolved in the last day and whose "resolved" message has not yet reached
+   * Returns the alerts that were resolved in the last week and whose "resolved" message has not yet reached
    * every channel.
    */
   listPendingResolved(connectionId: string, now: number): StoredAlert[]
+  /** Returns the ended alerts whose "resolved" message has been held for long enough. */
+  listHeld(connectionId: string, now: number): StoredAlert[]
   /** Firing and recently resolved alerts, newest first. Includes alerts about Swarmdeck itself. */
   listRecent(connectionId: string): Alert[]
   /** Alerts that were firing at any time after `since`, oldest first. */
@@ -67,13 +74,17 @@ export interface AlertStore {
   countOpen(connectionId: string, now: number): number
   /** The highest alert id across all clusters, or 0 if there are no alerts. */
   newestId(): number
-  /** Alerts in any cluster that fired or were resolved after `time`. */
+  /** Alerts in any cluster that fired or were resolved after `time`, unless their message is held. */
   listChangedSince(time: string): Alert[]
   find(id: number): Alert | undefined
-  create(connectionId: string, key: string, details: AlertDetails, now: number, mutedUntil?: string): void
+  create(connectionId: string, key: string, details: AlertDetails, now: number, mutedUntil?: string): number
   updateDetails(id: number, details: AlertDetails): void
   /** @param shouldNotify true to send a "resolved" message to the channels that received the alert */
-  resolve(id: number, now: number, shouldNotify: boolean): void
+  resolve(id: number, now: number, shouldNotify: boolean, holdMs?: number): void
+  /** Lets a held "resolved" message be sent. */
+  release(id: number, now: number): void
+  /** Cancels the held "resolved" message of `endedId`. Its channels count as notified of `openId` instead. */
+  continueAlert(endedId: number, openId: number, heldUntil: number): void
   mute(ids: readonly number[], until: string | null): void
   /**
    * Records when a channel was notified of these alerts. After the "resolved" message has been sent, pass
@@ -97,6 +108,7 @@ const row = z
     key,
     told: z.record(z.string(), z.string()).parse(JSON.parse(notifiedAt)),
     alert: {
+      resolvedAt: null,
       ...alertDetails.parse(JSON.parse(document)),
       id,
       connectionId: connection_id ?? NO_CLUSTER,
@@ -113,10 +125,12 @@ const OF_CLUSTER = "connection_id IS nullif(?, '')"
 const MAX_RESOLVED_ALERTS = 200
 const RETENTION_DAYS = 30
 
+const toIso = (time: number): string => new Date(time).toISOString()
+
 const serializeSettings = (value: AlertSettings): string =>
   JSON.stringify({ ...value, offered: defaultAlertRules.map(({ id }) => id) })
 
-export function createAlertStore(database: DatabaseSync): AlertStore {
+export function createAlertStore(database: DatabaseSync, firstId = 1): AlertStore {
   const read = (condition: string, ...values: (string | number)[]): z.infer<typeof row>[] =>
     withStoreErrors('read the alerts', () =>
       database
@@ -127,6 +141,13 @@ export function createAlertStore(database: DatabaseSync): AlertStore {
   const write = (statement: string, ...values: (string | number | null)[]): number =>
     withStoreErrors('save the alerts', () =>
       Number(database.prepare(statement).run(...values).lastInsertRowid),
+    )
+  /** Null removes a field. */
+  const patch = (id: number, fields: { heldUntil: string | null; resolvedAt?: string }): void =>
+    void write(
+      'UPDATE alerts SET document = json_patch(document, ?) WHERE id = ?',
+      JSON.stringify(fields),
+      id,
     )
   const alerts = (rows: readonly z.infer<typeof row>[]): Alert[] => rows.map((each) => each.alert)
   // Save the default rules only in a new installation, which has no connections yet. Upgraded installations
@@ -142,12 +163,13 @@ export function createAlertStore(database: DatabaseSync): AlertStore {
       const { rules, channels, offered } = settings.parse(
         JSON.parse(z.object({ document: z.string() }).parse(stored).document),
       )
-      const catchAllChannels = channels
-        .map(({ id }) => id)
-        .filter((id) => rules.every((rule) => rule.channels.includes(id)))
       const newDefaults = defaultAlertRules.filter(({ id }) => !offered.includes(id)).map(withLegacyName)
+      const subscribe = (added: AlertRule): AlertRule => ({
+        ...added,
+        channels: channels.map(({ id }) => id).filter((id) => receivesNewRule(id, added, rules)),
+      })
       return {
-        rules: [...rules, ...newDefaults.map((rule) => ({ ...rule, channels: catchAllChannels }))],
+        rules: [...rules, ...newDefaults.map(subscribe)],
         channels,
       }
     })
@@ -162,9 +184,16 @@ export function createAlertStore(database: DatabaseSync): AlertStore {
       new Map(read(`${OF_CLUSTER} AND ended_at IS NULL`, connectionId).map((each) => [each.key, each])),
     listPendingResolved: (connectionId, now) =>
       read(
-        `${OF_CLUSTER} AND ended_at > ? AND told <> '{}' AND document ->> 'endIsNews'`,
+        `${OF_CLUSTER} AND ended_at > ? AND told <> '{}' AND document ->> 'resolvedAt' IS NOT NULL`,
         connectionId,
-        new Date(now - DAY_MS).toISOString(),
+        toIso(now - 7 * DAY_MS),
+      ),
+    listHeld: (connectionId, now) =>
+      read(
+        `${OF_CLUSTER} AND ended_at > ? AND document ->> 'heldUntil' <= ?`,
+        connectionId,
+        toIso(now - 7 * DAY_MS),
+        toIso(now),
       ),
     listRecent: (connectionId) =>
       alerts([
@@ -197,33 +226,55 @@ export function createAlertStore(database: DatabaseSync): AlertStore {
               `SELECT count(*) AS count FROM alerts
                WHERE ${OF_CLUSTER} AND ended_at IS NULL AND (muted_until IS NULL OR muted_until <= ?)`,
             )
-            .get(connectionId, new Date(now).toISOString())?.['count'],
+            .get(connectionId, toIso(now))?.['count'],
         ),
       ),
     newestId: () => read('TRUE ORDER BY id DESC LIMIT 1')[0]?.alert.id ?? 0,
     listChangedSince: (time) =>
-      alerts(read("since > ?1 OR (ended_at > ?1 AND document ->> 'endIsNews') ORDER BY id", time)),
+      alerts(
+        read(
+          `(since > ?1 AND ended_at IS NULL AND document ->> 'heldUntil' IS NULL)
+           OR document ->> 'resolvedAt' > ?1 ORDER BY id`,
+          time,
+        ),
+      ),
     find: (id) => alerts(read('id = ?', id))[0],
     create: (connectionId, key, details, now, mutedUntil) =>
-      void write(
-        "INSERT INTO alerts (connection_id, key, since, document, muted_until) VALUES (nullif(?, ''), ?, ?, ?, ?)",
+      write(
+        `INSERT INTO alerts (id, connection_id, key, since, document, muted_until)
+         VALUES (ifnull((SELECT max(id) FROM alerts) + 1, ?), nullif(?, ''), ?, ?, ?, ?)`,
+        firstId,
         connectionId,
         key,
-        new Date(now).toISOString(),
+        toIso(now),
         JSON.stringify(details),
         mutedUntil ?? null,
       ),
     updateDetails: (id, details) =>
-      void write('UPDATE alerts SET document = ? WHERE id = ?', JSON.stringify(details), id),
-    resolve: (id, now, shouldNotify) => {
-      const at = new Date(now).toISOString()
+      void write(
+        "UPDATE alerts SET document = json_patch(?, json_object('heldUntil', document ->> 'heldUntil')) WHERE id = ?",
+        JSON.stringify(details),
+        id,
+      ),
+    release: (id, now) => patch(id, { heldUntil: null, resolvedAt: toIso(now) }),
+    continueAlert: (endedId, openId, heldUntil) => {
       write(
-        "UPDATE alerts SET ended_at = ?, document = json_set(document, '$.endIsNews', ?) WHERE id = ?",
-        at,
-        Number(shouldNotify),
+        'UPDATE alerts SET told = json_patch(told, (SELECT told FROM alerts WHERE id = ?)) WHERE id = ?',
+        endedId,
+        openId,
+      )
+      patch(openId, { heldUntil: toIso(heldUntil) })
+      patch(endedId, { heldUntil: null })
+    },
+    resolve: (id, now, shouldNotify, holdMs = 0) => {
+      const news = holdMs === 0 ? { resolvedAt: toIso(now) } : { heldUntil: toIso(now + holdMs) }
+      write(
+        'UPDATE alerts SET ended_at = ?, document = json_patch(document, ?) WHERE id = ?',
+        toIso(now),
+        JSON.stringify({ heldUntil: null, ...(shouldNotify && news) }),
         id,
       )
-      write('DELETE FROM alerts WHERE ended_at < ?', new Date(now - RETENTION_DAYS * DAY_MS).toISOString())
+      write('DELETE FROM alerts WHERE ended_at < ?', toIso(now - RETENTION_DAYS * DAY_MS))
     },
     mute: (ids, until) => {
       for (const id of ids) write('UPDATE alerts SET muted_until = ? WHERE id = ?', until, id)

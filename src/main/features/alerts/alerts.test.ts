@@ -8,7 +8,7 @@ import { sampleNode, sampleService } from '../../../testing/state/samples.ts'
 import { WakeDetector } from '../../core/jobs/wakeDetector.ts'
 import { createAlertStore } from './alertStore.ts'
 import { findFailures } from './failedOperations.ts'
-import type { SelfCheck } from './evaluateRules.ts'
+import type { SelfCheck } from './evaluateSelfRules.ts'
 import { previewRule } from './previewRule.ts'
 import { buildMessage } from './alertMessage.ts'
 import {
@@ -20,6 +20,7 @@ import {
   cluster,
   clusters,
   createAlerts,
+  failedLink,
   log,
   nodes,
   openAlerts,
@@ -80,19 +81,19 @@ function startPolling(): void {
   const wake = new WakeDetector(() => true, log)
   // Stop the wake detector's timer, so that the alert timer is the first to run after the simulated sleep.
   wake.close()
-  const stop = alerts.start(() => true, wake)
+  const stop = alerts.start({ held: true, error: null }, wake)
   onTestFinished(() => {
     stop()
     vi.useRealTimers()
   })
 }
 
-it('does not count time asleep toward the waiting time', () => {
+it('does not count time asleep, or the minute after it, toward the waiting time', () => {
   startPolling()
   setNodesDown('w1')
   vi.advanceTimersByTime(MINUTE_MS / 2)
   vi.setSystemTime(Date.now() + 60 * MINUTE_MS)
-  vi.advanceTimersByTime(MINUTE_MS / 2)
+  vi.advanceTimersByTime(1.9 * MINUTE_MS)
   expect(alertStates()).toEqual([])
   vi.advanceTimersByTime(MINUTE_MS)
   expect(alertStates()).toEqual([['w1 is down', false]])
@@ -100,19 +101,8 @@ it('does not count time asleep toward the waiting time', () => {
 
 it('shows one offline notification instead of alerts, and restarts the waiting time when back online', async () => {
   startPolling()
-  const error = { code: 'link.lost', message: 'No answer.', hint: '', retryable: true } as const
-  const link = {
-    state: 'reconnecting',
-    since: '',
-    lastLiveAt: '',
-    attempt: 1,
-    nextTryAt: null,
-    error,
-  } as const
-  const showUnreachable = (isOffline: boolean): void => {
-    const base = cluster('a', 'prod', { nodes: nodes([]) })
-    setClusters({ ...base, isOffline, state: { ...base.state, link } })
-  }
+  const showUnreachable = (isOffline: boolean): void =>
+    setClusters({ ...cluster('a', 'prod', { nodes: nodes([]) }, { link: failedLink() }), isOffline })
   const stop = new AbortController()
   const news = Readable.from(alerts.watchNotifications(stop.signal)).toArray()
   showUnreachable(false)
@@ -130,11 +120,7 @@ it('shows one offline notification instead of alerts, and restarts the waiting t
 
 it('sends one desktop notification for a problem with Swarmdeck itself, and lists the alert in every cluster', async () => {
   const down = { severity: 'critical', text: 'server is unreachable', because: null, remedy: null } as const
-  const checks: Record<'host' | 'heartbeat' | 'downtime', SelfCheck> = {
-    host: down,
-    heartbeat: null,
-    downtime: null,
-  }
+  const checks: { host: SelfCheck } = { host: down }
   const self = () => ({ checks, isOffline: false })
   createAlerts({ self })
   startPolling()
@@ -143,7 +129,7 @@ it('sends one desktop notification for a problem with Swarmdeck itself, and list
   const news = Readable.from(alerts.watchNotifications(stop.signal)).toArray()
   await vi.advanceTimersByTimeAsync(3 * MINUTE_MS)
   expect(alertStates()).toEqual([[down.text, false]])
-  checks.host = null
+  checks.host = 'ok'
   await vi.advanceTimersByTimeAsync(2 * MINUTE_MS)
   stop.abort()
   expect(await news).toMatchObject([
@@ -220,17 +206,7 @@ it('does not fire or resolve other alerts while the cluster is unreachable', () 
   setNodesDown('w1')
   alerts.evaluate(startTime)
   alerts.evaluate(startTime + MINUTE_MS)
-  const [cluster] = clusters
-  const error = { code: 'link.lost', message: 'The connection was lost.', hint: '', retryable: true } as const
-  const link = {
-    state: 'reconnecting',
-    since: '',
-    lastLiveAt: '',
-    attempt: 1,
-    nextTryAt: null,
-    error,
-  } as const
-  setClusters({ ...cluster!, state: { ...cluster!.state, link } })
+  setClusters(cluster('a', 'prod', { nodes: nodes(['w2']) }, { link: failedLink() }))
   alerts.evaluate(startTime + 2 * MINUTE_MS)
   alerts.evaluate(startTime + 5 * MINUTE_MS)
   expect(alertStates()).toEqual([
@@ -296,25 +272,6 @@ it('reports task usage relative to its limit, and ignores the metrics of a down 
   }))
   expect(seen('down')).toEqual(['web uses 95% of the memory available to it'])
   expect(seen('ready')).toEqual(['w1 uses 96% of its CPU', 'web uses 95% of the memory available to it'])
-})
-
-it('keeps an alert about the size of a backup until the cluster state shows that the data is unused', () => {
-  const drop = {
-    about: 'backup undersized database:db',
-    what: 'automation',
-    target: 'db',
-    text: 'Smaller',
-    because: null,
-  } as const
-  const check = (after: number, synced: boolean, failures: readonly (typeof drop)[]) => {
-    const prod = cluster('a', 'prod', { nodes: nodes([]) })
-    setClusters({ ...prod, state: { ...prod.state, synced }, failures: () => failures })
-    for (const minute of [after, after + 1]) alerts.evaluate(startTime + minute * MINUTE_MS)
-    return alertStates()
-  }
-  check(0, true, [drop])
-  expect(check(5, false, [])).toEqual([['Smaller', false]])
-  expect(check(10, true, [])).toEqual([['Smaller', true]])
 })
 
 it('keeps the newest evidence of a failure, and sends it to no channel', () => {

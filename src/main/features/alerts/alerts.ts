@@ -8,7 +8,6 @@ import {
   type AlertRule,
   type ChannelDraft,
   type QuietHours,
-  isOpenAndUnmuted,
   NO_CLUSTER,
 } from '../../../shared/state/alert.ts'
 import { findMissingCredentials } from '../../../shared/state/channelEndpoint.ts'
@@ -17,35 +16,23 @@ import { owners, type Secrets } from '../../core/store/secrets.ts'
 import type { WakeDetector } from '../../core/jobs/wakeDetector.ts'
 import type { AlertStore } from './alertStore.ts'
 import { mergeCredentials, readEndpoint, saveEndpoint, toPublicFields } from './channels/savedEndpoint.ts'
-import { FAILURE_ALERT_DURATION_MS } from './failedOperations.ts'
-import { buildDesktopNotification, type AlertNotification } from './alertMessage.ts'
-import {
-  missingCredentialsError,
-  isStillGrouping,
-  Notifier,
-  type ClusterAlerts,
-  type NotifierDeps,
-} from './notifier.ts'
-import {
-  evaluateRules,
-  evaluateSelfRules,
-  type Observation,
-  type Evaluation,
-  type ClusterSnapshot,
-  type SelfChecks,
-} from './evaluateRules.ts'
-import { pause } from '../../../shared/util/pause.ts'
-import { HOUR_MS } from '../../../shared/util/unitSizes.ts'
+import { SELF } from './alertMessage.ts'
+import { AlertTracker, type TrackerDeps } from './alertTracker.ts'
+import { watchNotifications, type NotificationDeps } from './desktopNotifications.ts'
+import type { ClusterAlerts } from './dueMessages.ts'
+import { missingCredentialsError, Notifier, type NotifierDeps } from './notifier.ts'
+import { evaluateRules, type ClusterSnapshot } from './evaluateRules.ts'
+import { evaluateSelfRules, type SelfCheck, type SelfChecks } from './evaluateSelfRules.ts'
+import { createMonitoringAlert, describeCheckError, describeWriteError } from './monitoringAlert.ts'
+import type { Evaluation, FailingCheck } from './observation.ts'
 import { pollChanges } from '../../core/jobs/watchChanges.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
-import { getProblemKey } from './problemKey.ts'
+import type { Lease } from '../../core/store/crossProcessLease.ts'
 
-export interface AlertsDeps extends Pick<NotifierDeps, 'isSentByHost'> {
+export interface AlertsDeps
+  extends TrackerDeps, Pick<NotifierDeps, 'isSentByHost'>, Pick<NotificationDeps, 'isWatchedByHost'> {
   /** If the always-on host serves the channel, an address that is lost here matters only once a delivery fails. */
   readonly isChannelOnHost?: (clusterId: string, channelId: string) => boolean
-  readonly alertStore: AlertStore
-  /** The end of each mute, by problem key. */
-  readonly readMutes?: (clusterId: string) => ReadonlyMap<string, string>
   readonly secrets: Pick<Secrets, 'get' | 'save' | 'forget'>
   /** The open clusters. Alerts in the demo are displayed but never sent. */
   readonly clusters: () => ReadonlyArray<
@@ -66,35 +53,21 @@ export interface AlertsDeps extends Pick<NotifierDeps, 'isSentByHost'> {
 }
 
 const POLL_INTERVAL_MS = 5_000
-/**
- * An alert resolves only after its problem has been gone for this long. Otherwise the alert would fire and
- * resolve repeatedly while Docker replaces tasks.
- */
-const RESOLVE_DELAY_MS = 60_000
-/** A paused update often turns out to be a crash loop within this time. Waiting avoids a second alert. */
-const PAUSE_DELAY_MS = 30_000
-/** Delays the offline notification, because Wi-Fi takes a few seconds to reconnect after sleep. */
-const OFFLINE_NOTICE_DELAY_MS = 20_000
-
-const SELF = { id: NO_CLUSTER, name: 'Swarmdeck', demo: false }
-
-const OFFLINE_NOTICE = {
-  connectionId: null,
-  title: 'This computer is offline',
-  body: 'Alerts for remote clusters are paused until the network is back.',
-}
 
 export class Alerts {
+  /** Includes the alert that is kept in memory. */
+  readonly store: AlertStore
   readonly #deps: AlertsDeps
-  /** When each problem was first seen. The entry is removed when the alert fires. */
-  readonly #pendingSince = new Map<string, number>()
-  /** When each problem disappeared. The entry is removed when the alert resolves. */
-  readonly #clearedSince = new Map<string, number>()
+  readonly #tracker: AlertTracker
   readonly #notifier: Notifier
+  readonly #monitoring: ReturnType<typeof createMonitoringAlert>
 
   constructor(deps: AlertsDeps) {
     this.#deps = deps
+    this.#tracker = new AlertTracker(deps)
     this.#notifier = new Notifier(deps)
+    this.#monitoring = createMonitoringAlert(deps)
+    this.store = this.#monitoring.store
   }
 
   /** Throws AppError `connection.notConnected` if the cluster is not open. */
@@ -105,97 +78,62 @@ export class Alerts {
   }
 
   evaluate(now = Date.now()): void {
-    const { rules } = this.#deps.alertStore.settings()
-    const updates = this.#deps.clusters().map((cluster) => {
-      if (cluster.isOffline !== true)
-        return this.#updateAlerts(cluster, evaluateRules(rules, cluster, now), rules, now)
-      this.#resetDelayTimers(cluster.id)
-      return null
+    const { alertStore, clusters, self, log } = this.#deps
+    const { rules } = alertStore.settings()
+    let monitoring: SelfCheck = 'ok'
+    // An error in one cluster must not silence the others.
+    const attempt = (name: string, work: () => void): void => {
+      try {
+        work()
+      } catch (error) {
+        log('error', 'Alerts could not be checked', { error: String(error) })
+        monitoring = describeCheckError(name)
+      }
+    }
+    const updates: ClusterAlerts[] = []
+    const update = (cluster: typeof SELF, evaluation: Evaluation): void => {
+      if (cluster.demo) this.#tracker.update(cluster, evaluation, rules, now)
+      else
+        updates.push(
+          this.#tracker.update(cluster, this.#addChannelChecks(cluster.id, evaluation), rules, now),
+        )
+    }
+    attempt('all clusters', () => {
+      for (const cluster of clusters()) {
+        if (cluster.isOffline === true) this.#tracker.resetDelays(cluster.id)
+        else attempt(cluster.name, () => update(cluster, evaluateRules(rules, cluster, now)))
+      }
+      attempt(SELF.name, () => {
+        const { checks = {}, isOffline } = self?.() ?? {}
+        update(SELF, evaluateSelfRules(rules, checks, isOffline))
+      })
+      this.#notifier.notify(updates, now)
     })
-    const self = this.#deps.self?.()
-    if (self !== undefined)
-      updates.push(
-        this.#updateAlerts(SELF, evaluateSelfRules(rules, self.checks, self.isOffline), rules, now),
-      )
-    this.#notifier.notify(
-      updates.filter((each) => each !== null),
-      now,
-    )
+    this.#monitoring.update(monitoring, now)
   }
 
   /** Starts polling, and returns a function that stops it. */
-  start(holdsLease: () => boolean, wake: Pick<WakeDetector, 'check' | 'onResume'>): () => void {
-    const unsubscribe = wake.onResume(() => this.#resetDelayTimers())
-    const stop = startPeriodicJob({
+  start(lease: Pick<Lease, 'held' | 'error'>, wake: Pick<WakeDetector, 'isSettling'>): () => void {
+    return startPeriodicJob({
       intervalMs: POLL_INTERVAL_MS,
       log: this.#deps.log,
       failureMessage: 'Alerts could not be checked',
       run: () => {
-        wake.check()
-        if (holdsLease()) this.evaluate()
+        const isSettling = wake.isSettling()
+        if (lease.held && !isSettling) return this.evaluate()
+        this.#tracker.resetDelays()
+        if (!isSettling)
+          this.#monitoring.update(lease.error === null ? 'ok' : describeWriteError(lease.error), Date.now())
       },
     })
-    return () => {
-      stop()
-      unsubscribe()
-    }
   }
 
   async *watch(connectionId: string, signal: AbortSignal): AsyncGenerator<Alert[]> {
-    yield* pollChanges(() => this.#deps.alertStore.listRecent(connectionId), 2_000, signal)
+    yield* pollChanges(() => this.store.listRecent(connectionId), 2_000, signal)
   }
 
-  /**
-   * Yields desktop notifications. If several alerts in a cluster change together, they share one
-   * notification.
-   */
-  async *watchNotifications(
-    signal: AbortSignal,
-  ): AsyncGenerator<{ connectionId: string | null; title: string; body: string }> {
-    let lastCheckedAt = new Date().toISOString()
-    // Count polls instead of elapsed time, to exclude time that the computer spent asleep.
-    let offlinePolls = 0
-    while (!signal.aborted) {
-      await pause(POLL_INTERVAL_MS, signal)
-      if (signal.aborted) return
-      const clusters = this.#deps.clusters()
-      offlinePolls = clusters.some(({ isOffline }) => isOffline) ? offlinePolls + 1 : 0
-      if (offlinePolls === OFFLINE_NOTICE_DELAY_MS / POLL_INTERVAL_MS) yield OFFLINE_NOTICE
-      const now = Date.now()
-      const until = new Date(now).toISOString()
-      const clusterNames = new Map(
-        [...clusters, SELF].flatMap(({ id, name, demo }) => (demo ? [] : [[id, name] as const])),
-      )
-      const { rules } = this.#deps.alertStore.settings()
-      const changed = this.#deps.alertStore
-        .listChangedSince(lastCheckedAt)
-        .filter((alert) => clusterNames.has(alert.connectionId) && alert.since <= until && !isMuted(alert))
-      const times = changed.map(({ since, endedAt }) => Date.parse(endedAt ?? since))
-      if (isStillGrouping(times, now)) continue
-      const firingAlerts = [...clusterNames.keys()].flatMap((id) => [...this.#deps.alertStore.listFiring(id)])
-      const reminders = firingAlerts.flatMap(([key, { alert }]): AlertNotification[] => {
-        const { remindHours = 0 } = ruleOf(rules, key) ?? {}
-        const isDue =
-          remindHours > 0 && crossesInterval(alert.since, remindHours * HOUR_MS, lastCheckedAt, until)
-        return isDue && !isMuted(alert) ? [{ alert, isReminder: true }] : []
-      })
-      const byCluster = Map.groupBy(
-        [...changed.map((alert): AlertNotification => ({ alert })), ...reminders],
-        ({ alert }) => alert.connectionId,
-      )
-      for (const [id, all] of byCluster) {
-        const connectionId = id === NO_CLUSTER ? null : id
-        const resolved = all.filter(({ alert }) => alert.endedAt !== null && alert.endedAt <= until)
-        const firing = all.filter((each) => !resolved.includes(each))
-        const name = clusterNames.get(id) ?? ''
-        // Send "resolved" first, so that the last notification says "firing" if a problem went away and came
-        // back.
-        if (resolved.length > 0)
-          yield { connectionId, ...buildDesktopNotification('resolved', resolved, name) }
-        if (firing.length > 0) yield { connectionId, ...buildDesktopNotification('firing', firing, name) }
-      }
-      lastCheckedAt = until
-    }
+  watchNotifications(signal: AbortSignal): ReturnType<typeof watchNotifications> {
+    return watchNotifications({ ...this.#deps, alertStore: this.store }, signal)
   }
 
   rules(): { rules: AlertRule[]; channels: AlertChannel[] } {
@@ -260,93 +198,14 @@ export class Alerts {
     return this.#notifier.test(id)
   }
 
-  /**
-   * Alerts fire and resolve after a delay. This restarts those delays, so that time spent asleep or offline
-   * does not count. Omit `clusterId` to reset all clusters.
-   */
-  #resetDelayTimers(clusterId?: string): void {
-    for (const times of [this.#pendingSince, this.#clearedSince])
-      for (const key of times.keys())
-        if (clusterId === undefined || key.startsWith(`${clusterId} `)) times.delete(key)
-  }
-
-  #updateAlerts(
-    cluster: typeof SELF,
-    { active: found, isUnknown }: Evaluation,
-    rules: readonly AlertRule[],
-    now: number,
-  ): ClusterAlerts | null {
-    const { alertStore } = this.#deps
-    const active = [...found, ...(cluster.demo ? [] : this.#findDeliveryFailures(cluster.id))]
-    const firingAlerts = alertStore.listFiring(cluster.id)
-    const scopedKey = (key: string): string => `${cluster.id} ${key}`
-    const activeKeys = new Set(active.map(({ key }) => key))
-    const pending = active.flatMap((each) => {
-      this.#clearedSince.delete(scopedKey(each.key))
-      const existing = firingAlerts.get(each.key)?.alert
-      if (existing !== undefined) {
-        // An operation's evidence is gone after a restart, so the alert keeps its copy.
-        const { text, because, evidence = existing.evidence } = each.details
-        const isSame =
-          existing.text === text && existing.because === because && existing.evidence === evidence
-        if (!isSame) alertStore.updateDetails(existing.id, each.details)
-        return []
-      }
-      const since = this.#pendingSince.get(scopedKey(each.key)) ?? now
-      this.#pendingSince.set(scopedKey(each.key), since)
-      // Demo alerts fire immediately, to simulate problems that began before Swarmdeck started.
-      const delayMs = Math.max(
-        each.rule.minutes * 60_000,
-        each.finding === 'updatePaused' ? PAUSE_DELAY_MS : 0,
-      )
-      return [{ ...each, isDue: cluster.demo || now - since >= delayMs }]
-    })
-    const isNodeLost = pending.some(({ isDue, finding }) => isDue && isIn(NODE_LOSS_FINDINGS, finding))
-    const mutes = this.#deps.readMutes?.(cluster.id)
-    for (const { key, details, finding, isDue } of pending) {
-      // If a node failure caused a service problem, fire the service alert together with the node alert. Do
-      // not wait for the usual delay.
-      if (!isDue && !(isNodeLost && isIn(DEPENDENT_FINDINGS, finding))) continue
-      this.#pendingSince.delete(scopedKey(key))
-      const mutedUntil = mutes?.get(getProblemKey({ connectionId: cluster.id, key }, rules))
-      alertStore.create(cluster.id, key, details, now, mutedUntil)
-    }
-    for (const existing of this.#pendingSince.keys()) {
-      const key = existing.slice(cluster.id.length + 1)
-      if (existing.startsWith(`${cluster.id} `) && !activeKeys.has(key) && !isUnknown(key))
-        this.#pendingSince.delete(existing)
-    }
-    for (const [key, { alert }] of firingAlerts) {
-      if (activeKeys.has(key)) continue
-      const rule = ruleOf(rules, key)
-      // An alert resolves after its problem has been gone for `RESOLVE_DELAY_MS`, but never while the state
-      // is unknown. If its rule was disabled or removed, it resolves immediately, without a notification.
-      if (rule?.on && isUnknown(key)) continue
-      const clearedAt = this.#clearedSince.get(scopedKey(key)) ?? now
-      this.#clearedSince.set(scopedKey(key), clearedAt)
-      if (rule?.on && now - clearedAt < RESOLVE_DELAY_MS) continue
-      this.#clearedSince.delete(scopedKey(key))
-      alertStore.resolve(alert.id, now, shouldReportResolution(alert, rule, now))
-    }
-    if (cluster.demo) return null
-    const open = alertStore.listFiring(cluster.id)
-    const unmuted = [...open].flatMap(([key, each]) => {
-      const rule = ruleOf(rules, key)
-      return rule?.on && !isMuted(each.alert) ? [{ ...each, rule }] : []
-    })
-    // Do not send "resolved" for a problem that is firing again, even if the new alert is muted.
-    const resolved = alertStore.listPendingResolved(cluster.id, now).filter(({ key }) => !open.has(key))
-    return { cluster, firing: unmuted, resolved }
-  }
-
   /** Raises an alert for each failing notification channel. These alerts are not sent to any channel. */
-  #findDeliveryFailures(clusterId: string): Observation[] {
+  #addChannelChecks(clusterId: string, { failing, observe }: Evaluation): Evaluation {
     const ruleName = 'Alerts not delivered'
-    const toObservation = (
+    const toCheck = (
       { id, name }: { id: string; name: string },
       error: AppError,
       minutes: number,
-    ): Observation => ({
+    ): FailingCheck => ({
       rule: {
         id: 'channel',
         name: ruleName,
@@ -371,31 +230,15 @@ export class Alerts {
     const unusable = this.rules()
       .channels.filter(({ usable }) => !usable && clusterId !== NO_CLUSTER)
       .filter(({ id }) => this.#deps.isChannelOnHost?.(clusterId, id) !== true)
-      .map((channel) => toObservation(channel, missingCredentialsError(channel), 1))
-    const existing = new Set(unusable.map(({ key }) => key))
-    const failed = this.#notifier
-      .failures(clusterId)
-      .map(({ channel, error }) => toObservation(channel, error, 0))
-      .filter(({ key }) => !existing.has(key))
-    return [...unusable, ...failed]
+      .map((channel) => toCheck(channel, missingCredentialsError(channel), 1))
+    const failed = this.#notifier.failures(clusterId).map(({ channel, error }) => toCheck(channel, error, 0))
+    const checks = [...unusable, ...failed]
+    return {
+      failing: [...failing, ...checks],
+      observe: (key) => (checks.some((each) => each.key === key) ? 'failing' : observe(key)),
+    }
   }
 }
-
-export function shouldReportResolution(alert: Alert, rule: AlertRule | undefined, endedAt: number): boolean {
-  // An alert about a failed operation expires after a day, even if nothing was fixed. A "resolved"
-  // notification would be misleading in that case.
-  const isExpired =
-    rule?.when.kind === 'failed' && endedAt - Date.parse(alert.since) >= FAILURE_ALERT_DURATION_MS - HOUR_MS
-  // The "Swarmdeck was down" alert fires after Swarmdeck is back, so it needs no "resolved" notification.
-  const isDowntime = rule?.when.kind === 'self' && rule.when.what === 'downtime'
-  return rule?.on === true && !isMuted(alert) && !isExpired && !isDowntime
-}
-
-const NODE_LOSS_FINDINGS = ['quorumLost', 'nodeDown', 'managerUnreachable'] as const
-/** Service problems that can be a side effect of a node failure. */
-const DEPENDENT_FINDINGS = ['serviceDown', 'serviceDegraded', 'crashLooping'] as const
-const isIn = (kinds: readonly Observation['finding'][], kind: Observation['finding']): boolean =>
-  kind !== undefined && kinds.includes(kind)
 
 /**
  * Adds the channel to the rules in `ruleIds` and removes it from all other rules. Null selects every rule.
@@ -409,17 +252,3 @@ const subscribeChannel = (
     const others = rule.channels.filter((each) => each !== channelId)
     return { ...rule, channels: ruleIds?.includes(rule.id) === false ? others : [...others, channelId] }
   })
-
-const ruleOf = (rules: readonly AlertRule[], key: string): AlertRule | undefined =>
-  rules.find(({ id }) => id === key.split(' ')[0])
-
-/**
- * For a timer that starts at `start` and fires every `intervalMs`, returns whether it fires between `from`
- * and `until`.
- */
-export function crossesInterval(start: string, intervalMs: number, from: string, until: string): boolean {
-  const count = (time: string): number => Math.floor((Date.parse(time) - Date.parse(start)) / intervalMs)
-  return count(until) > Math.max(0, count(from))
-}
-
-const isMuted = (alert: Alert): boolean => !isOpenAndUnmuted({ ...alert, endedAt: null }, Date.now())

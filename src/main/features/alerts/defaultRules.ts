@@ -2,8 +2,31 @@
 // needed, because rule names are stored, sent to webhooks, and compared when rules are copied to the
 // always-on host.
 import type { AlertRule } from '../../../shared/state/alert.ts'
+import type { FindingKind } from './observation.ts'
 
-const rule = (id: string, name: string, when: AlertRule['when'], minutes: number, on = true): AlertRule => ({
+/** The kinds of finding that no default rule watches, each with the reason. */
+interface FindingsWithoutAlert {
+  quorumTight: '“Node down” reports the missing manager.'
+  addressGone: '“Node down” fires for the other nodes, and names this cause.'
+  nodeLeft: 'A rule for nodeDown also fires for it.'
+  diskFull: '“Disk filling” fires earlier.'
+  nodeDraining: 'It is intentional.'
+  nodePaused: 'It is intentional.'
+  serviceUpdating: 'It is intentional, and becomes updatePaused if it stalls.'
+  rolledBack: 'The previous version keeps running, and “Deploy failed” reports the cause.'
+  versionsApart: 'It is normal during an upgrade. engineBug covers the harmful combinations.'
+  namesShared: 'It is a suggestion.'
+  notBackedUp: 'It is a suggestion. “Automation failed” reports a backup rule that does not work.'
+  hostAccess: 'SSH access to nodes is optional. A backup that needs it fails with its own alert.'
+}
+
+const rule = <When extends AlertRule['when']>(
+  id: string,
+  name: string,
+  when: When,
+  minutes: number,
+  on = true,
+): Omit<AlertRule, 'when'> & { when: When } => ({
   id,
   name,
   when,
@@ -13,15 +36,14 @@ const rule = (id: string, name: string, when: AlertRule['when'], minutes: number
   channels: [],
   remindHours: 0,
 })
-type Findings = Extract<AlertRule['when'], { kind: 'finding' }>['findings']
-const onFindings = (...findings: Findings): AlertRule['when'] => ({ kind: 'finding', findings })
+const onFindings = <Kind extends FindingKind>(...findings: Kind[]) => ({ kind: 'finding' as const, findings })
 const aboveThreshold = (
   metric: 'cpu' | 'memory' | 'disk',
   percent: number,
   of: 'node' | 'service' = 'node',
-): AlertRule['when'] => ({ kind: 'figure', of, figure: metric, over: percent })
+) => ({ kind: 'figure' as const, of, figure: metric, over: percent })
 
-export const defaultAlertRules: AlertRule[] = [
+const rules = [
   rule('quorum', 'Quorum lost', onFindings('quorumLost'), 0),
   rule('away', 'Cluster unreachable', { kind: 'away' }, 2),
   rule('node', 'Node down', onFindings('nodeDown', 'managerUnreachable'), 1),
@@ -32,13 +54,14 @@ export const defaultAlertRules: AlertRule[] = [
   rule('disk', 'Disk filling', aboveThreshold('disk', 85), 5),
   rule('memory', 'Low memory', onFindings('memoryFull', 'memoryNearLimit', 'outOfMemory'), 0),
   rule('certificate', 'Certificate expiring', onFindings('certificateEnds'), 0),
+  // These are off, because services keep running with a wrong clock or under load.
   rule('clock', 'Clock out of sync', onFindings('clockApart'), 0, false),
   rule('throttled', 'CPU throttled', onFindings('throttled'), 10, false),
   rule('cpu', 'High node CPU usage', aboveThreshold('cpu', 90), 10, false),
   rule('network', 'Network failure between nodes', onFindings('networkBroken'), 0),
   rule('deploy', 'Deploy failed', { kind: 'failed', what: 'deploy' }, 0),
   rule('operation', 'Operation failed', { kind: 'failed', what: 'operation' }, 0, false),
-  rule('automation', 'Automation failed', { kind: 'failed', what: 'automation' }, 0),
+  { ...rule('automation', 'Automation failed', { kind: 'failed', what: 'automation' }, 0), remindHours: 24 },
   rule('serviceMemory', 'High service memory usage', aboveThreshold('memory', 90, 'service'), 10, false),
   rule('serviceCpu', 'High service CPU usage', aboveThreshold('cpu', 90, 'service'), 10, false),
   rule('shareHung', 'Share not responding', onFindings('shareHung'), 1),
@@ -49,7 +72,23 @@ export const defaultAlertRules: AlertRule[] = [
   rule('heartbeat', 'Heartbeat failing', { kind: 'self', what: 'heartbeat' }, 5),
   rule('downtime', 'Swarmdeck was down', { kind: 'self', what: 'downtime' }, 0),
   rule('engineBug', 'Incompatible Docker versions', onFindings('engineBug'), 1),
+  rule('data', 'Service data at risk', onFindings('dataLeft', 'dataNotInVolume'), 1),
+  rule('mesh', 'Routing mesh missing', onFindings('meshMissing'), 2),
+  rule('monitoring', 'Monitoring stopped', { kind: 'self', what: 'monitoring' }, 1),
 ]
+
+type WatchedFinding = Extract<(typeof rules)[number]['when'], { kind: 'finding' }>['findings'][number]
+type SilentFinding = Exclude<FindingKind, WatchedFinding | keyof FindingsWithoutAlert>
+
+/** A type error here names a kind of finding that has neither a rule nor an entry in `FindingsWithoutAlert`. */
+export const defaultAlertRules: [SilentFinding] extends [never] ? AlertRule[] : SilentFinding = rules
+
+/** A channel gets a new default rule if it gets all the others. Without monitoring, any channel would be silent. */
+export function receivesNewRule(channelId: string, added: AlertRule, saved: readonly AlertRule[]): boolean {
+  const isReceived = ({ channels }: AlertRule): boolean => channels.includes(channelId)
+  const defaults = saved.filter(({ id, on }) => on && rules.some((each) => each.id === id))
+  return saved.some(isReceived) && (added.id === 'monitoring' || defaults.every(isReceived))
+}
 
 /**
  * Settings saved by the first release do not record which default rules were added. This list is used

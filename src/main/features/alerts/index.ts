@@ -8,9 +8,10 @@ import type { Lease } from '../../core/store/crossProcessLease.ts'
 import { createAlertStore } from './alertStore.ts'
 import { Alerts, type AlertsDeps } from './alerts.ts'
 import { FAILURE_ALERT_DURATION_MS, findFailures, RULE_USER } from './failedOperations.ts'
-import { isFailure, type Failure, type WorkCheck } from './workCheck.ts'
+import type { WorkCheck } from './workCheck.ts'
 import { alertsHandlers } from './handlers.ts'
-import type { SelfChecks } from './evaluateRules.ts'
+import type { SelfChecks } from './evaluateSelfRules.ts'
+import { observeCluster } from './observeCluster.ts'
 import { trackUnhealthySince } from './unhealthySince.ts'
 import { alertResources } from '../../../shared/state/alert.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
@@ -18,28 +19,22 @@ import { createMuteStore } from './muteStore.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 
 export type { AlertStore } from './alertStore.ts'
-export { buildDesktopNotification } from './alertMessage.ts'
-export { crossesInterval, shouldReportResolution } from './alerts.ts'
-export { isStillGrouping } from './notifier.ts'
+export { buildDesktopNotification, groupByCluster } from './alertMessage.ts'
+export { isReminderDue } from './desktopNotifications.ts'
+export { isStillGrouping } from './dueMessages.ts'
 export { splitCredentials } from './channels/webhook.ts'
 export { readEndpoint } from './channels/savedEndpoint.ts'
 export { RULE_USER } from './failedOperations.ts'
-export type { Failure, WorkCheck } from './workCheck.ts'
+export { isFailure, type Failure, type WorkCheck } from './workCheck.ts'
 export { getProblemKey, HOST_OUTAGE_KEY, UNREACHABLE_KEY } from './problemKey.ts'
-export {
-  evaluateRules,
-  getFindingKey,
-  toFailureDetails,
-  MAX_METRICS_AGE_MS,
-  getTaskUsagePercent,
-  type SelfCheck,
-  type SelfChecks,
-} from './evaluateRules.ts'
+export { evaluateRules, getFindingKey, toFailureDetails } from './evaluateRules.ts'
+export type { SelfCheck, SelfChecks } from './evaluateSelfRules.ts'
+export { MAX_METRICS_AGE_MS, getTaskUsagePercent } from './usageLookup.ts'
 export { getCapacity } from './previewRule.ts'
 export { defaultAlertRules, withLegacyName } from './defaultRules.ts'
 export type { UnhealthySince } from './unhealthySince.ts'
 
-interface AlertsFeatureDeps extends Pick<AlertsDeps, 'isSentByHost' | 'isChannelOnHost'> {
+interface AlertsFeatureDeps extends Pick<AlertsDeps, 'isSentByHost' | 'isChannelOnHost' | 'isWatchedByHost'> {
   readonly metrics: Metrics
   readonly commits: AppStore['commits']
   /** Failed automation rules and unusable backup destinations. */
@@ -50,17 +45,16 @@ interface AlertsFeatureDeps extends Pick<AlertsDeps, 'isSentByHost' | 'isChannel
 
 export function createAlertsFeature(
   { deps, store, clusters, wake }: Core,
-  { metrics, commits, failedRules, operations, selfChecks, isSentByHost, isChannelOnHost }: AlertsFeatureDeps,
+  { metrics, commits, failedRules, operations, selfChecks, ...host }: AlertsFeatureDeps,
 ) {
-  const alertStore = createAlertStore(store.database)
   const mutes = createMuteStore(store.database)
   const listSnapshots = (connections: readonly Connection[]) =>
-    connections.flatMap(({ id, name, demo }) => {
+    connections.flatMap(({ id, name, demo, endpoint }) => {
       const state = clusters.snapshot(id)
       if (state === null) return []
       const health = state.synced ? clusterHealth(state) : null
-      let cached: readonly Failure[] | null = null
-      const failures = (): readonly Failure[] => {
+      let cached: readonly WorkCheck[] | null = null
+      const failures = (): readonly WorkCheck[] => {
         if (cached !== null) return cached
         const newest = commits(id)
         // The list of apps is needed only if a commit failed to deploy.
@@ -69,7 +63,7 @@ export function createAlertsFeature(
           : []
         const since = new Date(Date.now() - FAILURE_ALERT_DURATION_MS).toISOString()
         const entries = store.audit.failed(id, since).filter(({ who }) => who !== RULE_USER)
-        cached = [...findFailures(entries, apps, newest, operations()), ...failedRules(id)].filter(isFailure)
+        cached = [...findFailures(entries, apps, newest, operations()), ...failedRules(id)]
         return cached
       }
       return [
@@ -78,6 +72,16 @@ export function createAlertsFeature(
           name,
           demo,
           isOffline: clusters.isOffline(id),
+          connection: observeCluster({
+            ...clusters.linkFacts(id),
+            name,
+            problem: state.problem,
+            wasManager: !demo && store.swarms.wasManager(id),
+            isDesktopEngine: deps.host === 'desktop' && endpoint.kind === 'local',
+            hasLeft: () =>
+              store.audit.list({ connectionId: id, limit: 20 }).find(({ outcome }) => outcome === 'converged')
+                ?.what === 'swarm.leave',
+          }),
           state,
           health,
           metrics: metrics.latest(id),
@@ -87,15 +91,15 @@ export function createAlertsFeature(
     })
   const alerts = new Alerts({
     readMutes: mutes.read,
-    alertStore,
-    isSentByHost,
-    isChannelOnHost,
+    alertStore: createAlertStore(store.database),
+    ...host,
     secrets: store.secrets,
     fetch: deps.fetch ?? fetch,
     clusters: () => listSnapshots(clusters.all()),
     self: () => ({ checks: selfChecks(), isOffline: deps.isOnline?.() === false }),
     log: deps.log,
   })
+  const alertStore = alerts.store
   return {
     handlers: { alerts: alertsHandlers(alerts, alertStore, metrics, deps) },
     store: alertStore,
@@ -106,6 +110,6 @@ export function createAlertsFeature(
       return found && { connectionId: found.connectionId, parts: alertResources(found) }
     },
     troubleSince: trackUnhealthySince(alertStore),
-    background: (lease: Lease) => alerts.start(() => lease.held, wake),
+    background: (lease: Lease) => alerts.start(lease, wake),
   }
 }

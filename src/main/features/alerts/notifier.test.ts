@@ -14,7 +14,7 @@ import { sampleService } from '../../../testing/state/samples.ts'
 import { startSmtpServer } from '../../../testing/alerts/smtpServer.ts'
 import { upsertRule } from './alertStore.ts'
 import * as email from './channels/email.ts'
-import { isQuiet } from './notifier.ts'
+import { isQuiet } from './dueMessages.ts'
 import {
   MINUTE_MS,
   alertStates,
@@ -79,7 +79,7 @@ it.each([false, true])('does not resolve a node while it is down again; muted: %
     setNodesDown(...down)
     for (const after of minutes) alerts.evaluate(startTime + after * MINUTE_MS)
   }
-  const delivered = () => [...alertStore.listFiring('a').values()].every(({ told: by }) => id in by)
+  const delivered = () => [...alertStore.listFiring('a').values()].every(({ told: by }) => by[id])
   check(['w1', 'w2'], 0, 1, 1.5)
   await poll(delivered).toBe(true)
   // The "resolved" message for w1's first outage is delayed, because w2 is still down.
@@ -90,7 +90,7 @@ it.each([false, true])('does not resolve a node while it is down again; muted: %
   check(['w1', 'w2'], 6)
   check([], 10, 11)
   await poll(() => accepted.map(({ state }) => state)).toEqual(['firing', 'firing', 'resolved'])
-  expect(accepted[2]).toMatchObject({ total: isMuted ? 2 : 3 })
+  expect(accepted[2]).toMatchObject({ total: 2 })
 })
 
 it('sends one webhook message for an outage and one for its resolution, and keeps the URL secret', async () => {
@@ -113,17 +113,19 @@ it('sends one webhook message for an outage and one for its resolution, and keep
     alerts: [{ text: 'w1 is down', endedAt: null }, { text: 'web is running 2 of 3 replicas' }],
   })
   expect(accepted[0]?.text).toMatch(
-    /^\[prod\] 2 alerts since .*\d\d:\d\d .+\n- w1 is down\n- web is running 2 of 3 replicas\nhttps:.*alerts$/,
+    /^prod: w1 is down, and 1 more\n- w1 is down\.\n- web is running 2 of 3 replicas\.\nhttps:.*alerts$/,
   )
   expect(accepted[0]?.content).toBe(accepted[0]?.text)
-  await poll(() => [...alertStore.listFiring('a').values()].every(({ told: by }) => id in by)).toBe(true)
+  await poll(() => [...alertStore.listFiring('a').values()].every(({ told: by }) => by[id])).toBe(true)
   setClusters(cluster('a', 'prod', { nodes: nodes([]), services: short(2) }))
   alerts.evaluate(startTime + 10 * MINUTE_MS)
   setClusters(cluster('a', 'prod', { nodes: nodes([]), services: short(3) }))
   for (const after of [10.5, 11, 11.5, 11.6]) alerts.evaluate(startTime + after * MINUTE_MS)
   await poll(() => accepted).toHaveLength(2)
   expect(accepted[1]).toMatchObject({ state: 'resolved' })
-  expect(accepted[1]?.text).toContain('Resolved: 2 alerts\n- w1 is down (10 min)\n- web')
+  expect(accepted[1]?.text).toContain(
+    'Resolved in prod: w1 is down, and 1 more\n- w1 is down. It lasted 10 min.\n- web',
+  )
 
   queuedReplies.push({ status: 403, text: 'no_service' })
   await expect(alerts.test(id)).rejects.toMatchObject({
@@ -183,7 +185,7 @@ it('honors Retry-After, then resends only the undelivered messages', async () =>
       return [names().join(), queuedReplies.length]
     })
   await pollAt(55).toEqual(['prod', 0])
-  await poll(() => [...alertStore.listFiring('a').values()].every(({ told: by }) => id in by)).toBe(true)
+  await poll(() => [...alertStore.listFiring('a').values()].every(({ told: by }) => by[id])).toBe(true)
 
   // The first of two messages is delivered, and the second is rejected.
   setClusters(
@@ -283,13 +285,13 @@ it('passes the message to a command in an environment variable', { tags: 'posix'
 /** Adds a channel that appends each message to a file as one line. */
 async function addFileChannel(): Promise<{ readonly id: string; readonly lines: () => string[] }> {
   const file = join(folder, 'notes')
-  const target = `printf '%s\\n' "$ALERT_TEXT" >> ${file}`
+  const target = `printf '%s\\n' "$(echo $ALERT_TEXT)" >> ${file}`
   const { id } = await add({ kind: 'command', name: 'Notes', target })
   const lines = (): string[] => (existsSync(file) ? readFileSync(file, 'utf8').trim().split('\n') : [])
   return { id, lines }
 }
 const HOUR_MS = 60 * MINUTE_MS
-const isDown = expect.stringMatching(/^\[prod\] w1 is down \(since .*\d\d:\d\d .+\)$/)
+const isDown = expect.stringMatching(/^prod: w1 is down\sSince .*\d\d:\d\d .+\.$/)
 
 it('sends reminders at the interval of the rule, unless the alert is muted', { tags: 'posix' }, async () => {
   const { id, lines } = await addFileChannel()
@@ -307,7 +309,7 @@ it('sends reminders at the interval of the rule, unless the alert is muted', { t
     alerts.evaluate(startTime + 5 * HOUR_MS)
     return lines()
   })
-  await reminded.toEqual([isDown, expect.stringMatching(/^\[prod\] Still firing: w1 is down/)])
+  await reminded.toEqual([isDown, expect.stringMatching(/^prod: w1 is down Unresolved since/)])
   alertStore.mute([alertStore.listRecent('a')[0]!.id], UNTIL_RESOLVED)
   alerts.evaluate(startTime + 9 * HOUR_MS)
   setNodesDown()

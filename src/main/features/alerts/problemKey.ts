@@ -4,6 +4,9 @@ import { NO_CLUSTER, type Alert, type AlertRule } from '../../../shared/state/al
 export const HOST_OUTAGE_KEY = 'self host'
 export const UNREACHABLE_KEY = 'cluster'
 
+export const isUnreachableAlert = ({ key, ruleId }: Pick<Alert, 'key' | 'ruleId'>): boolean =>
+  key === `${ruleId} ${UNREACHABLE_KEY}`
+
 const USAGE_FINDINGS: Readonly<Record<string, string>> = {
   'node disk': 'diskFull',
   'node memory': 'memoryFull',

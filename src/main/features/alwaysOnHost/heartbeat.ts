@@ -52,7 +52,9 @@ export class Heartbeats {
 
   check(): SelfCheck {
     const current = this.#document.read()
-    if (!current?.last?.error) return null
+    if (current === null) return 'removed'
+    if (current.last === null) return 'unknown'
+    if (current.last.error === null) return 'ok'
     return {
       severity: 'degraded',
       text: `The heartbeat to ${current.host} is failing`,

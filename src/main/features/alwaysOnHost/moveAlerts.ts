@@ -92,6 +92,8 @@ export async function planAlerts(
   const keptAlertRules: string[] = []
   const rules = local.rules.flatMap((rule): AlertRule[] => {
     const existing = remote.rules.find(({ id }) => id === rule.id)
+    // An older build with the same version number would reject this rule. It adds the rule when it is updated.
+    if (existing === undefined && rule.id === 'monitoring') return []
     if (existing === undefined)
       return [{ ...rule, channels: subscribed(rule).flatMap(({ remoteId }) => remoteId ?? []) }]
     // A move never turns off a rule on the host, where it may trigger automation.

@@ -69,16 +69,16 @@ export class HostWatch {
   }
 
   check(): SelfCheck {
-    if (this.#connection.chosen() === null) return null
+    if (this.#connection.chosen() === null) return 'removed'
     const status = this.status()
     if (status === null) return 'unknown'
     const { name, error } = status
-    if (error === null) return null
+    if (error === null) return 'ok'
     return {
       severity: 'critical',
       text: `The always-on host ${name} is unreachable`,
-      because: error.message,
-      remedy: `The host’s rules, backups and alerts may have stopped. ${error.hint}`,
+      because: `${error.message} Its rules, backups and alerts may have stopped.`,
+      remedy: error.hint,
     }
   }
 
@@ -138,7 +138,8 @@ export class DowntimeWatch {
 
   check(hostname: string, now: number): SelfCheck {
     const outage = this.#document.read()?.lastOutage ?? null
-    if (outage === null || Math.abs(now - outage.to) > DOWNTIME_ALERT_DURATION_MS) return null
+    // The alert fires after Swarmdeck is back, so it needs no "Resolved".
+    if (outage === null || Math.abs(now - outage.to) > DOWNTIME_ALERT_DURATION_MS) return 'removed'
     const minutes = Math.round((outage.to - outage.from) / 60_000)
     const duration =
       minutes < 120 ? pluralize(minutes, 'minute') : pluralize(Math.round(minutes / 60), 'hour')

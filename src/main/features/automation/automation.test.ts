@@ -238,7 +238,7 @@ it('an alert-triggered rule runs when the alert fires, on the affected nodes', a
   const automation = startProcess()
   const freeSpace = action.parse({ kind: 'image.prune', nodes: ['*'] })
   const when = { kind: 'alert', rule: 'disk' } as const
-  const full = (node: string, at = Date.now(), rule = 'disk'): void =>
+  const full = (node: string, at = Date.now(), rule = 'disk'): number =>
     alerts.create('c1', `${rule} ${node}`, { ...found, text: `${node} is full` }, at)
   full('n1')
   const id = automation.rules.add({ ...nightly, when, actions: [freeSpace], overlap: 'wait' }, caller).id

@@ -181,6 +181,7 @@ describe('background collection', () => {
     const lease = {
       held: false,
       holder: () => null,
+      error: null,
       onChange: (listener: () => void) => {
         notify = listener
         return () => {}

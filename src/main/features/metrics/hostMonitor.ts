@@ -65,6 +65,13 @@ export class HostMonitor {
     })
   }
 
+  /** Without these, an alert could not tell a recovery from a check that has not run yet. */
+  listInspected(): ResourcePressure[] {
+    return [...this.#lastChecks].flatMap(([id, { clockOffsetMs }]) =>
+      clockOffsetMs === null ? [] : { kind: 'inspected', id, amount: 0, left: 0 },
+    )
+  }
+
   async #checkHost(id: string, hostname: string, ready: boolean, checkedAt: number): Promise<void> {
     const empty = {
       checkedAt,

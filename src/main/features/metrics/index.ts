@@ -10,6 +10,7 @@ import { Metrics, type MetricsDeps } from './metrics.ts'
 import { selectClusters, recordInBackground } from './recordInBackground.ts'
 
 export type { MetricsSnapshot } from './clusterCollector.ts'
+export { OOM_REPORT_MS, PRESSURE_RULES } from './pressureMonitor.ts'
 export type { Charts } from './history/buildCharts.ts'
 export type { Metrics } from './metrics.ts'
 export { selectClusters } from './recordInBackground.ts'

@@ -296,6 +296,7 @@ export class Metrics {
       setPressures(connectionId, [
         ...disks.explain(pressures.update(metrics), at),
         ...hosts.check([...state.nodes.values()], at),
+        ...hosts.listInspected(),
       ])
     }
     let lastSampleAt = 0

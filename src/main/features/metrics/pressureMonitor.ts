@@ -12,7 +12,7 @@ interface Rule {
   readonly clearBelow: number
   readonly minDurationMs: number
 }
-const rules: Record<
+export const PRESSURE_RULES: Record<
   Extract<ResourcePressure['kind'], 'diskFull' | 'memoryFull' | 'memoryNearLimit' | 'throttled'>,
   Rule
 > = {
@@ -44,14 +44,14 @@ export class PressureMonitor {
     const found: ResourcePressure[] = []
     const seen = new Set<string>()
     const check = (
-      kind: keyof typeof rules,
+      kind: keyof typeof PRESSURE_RULES,
       id: string,
       amount: number,
       left = 0,
       details: DiskDetails = {},
     ): void => {
       const key = `${kind} ${id}`
-      const { raiseAt, clearBelow, minDurationMs } = rules[kind]
+      const { raiseAt, clearBelow, minDurationMs } = PRESSURE_RULES[kind]
       if (amount < (this.#startTimes.has(key) ? clearBelow : raiseAt)) return
       seen.add(key)
       const since = this.#startTimes.get(key) ?? now
@@ -67,7 +67,7 @@ export class PressureMonitor {
     const worst = { memoryNearLimit: new Map<string, number>(), throttled: new Map<string, number>() }
     const trackMax = (kind: keyof typeof worst, id: string, amount: number): void => {
       // Return early for speed, because most tasks are far below the threshold.
-      if (amount < rules[kind].clearBelow) return
+      if (amount < PRESSURE_RULES[kind].clearBelow) return
       worst[kind].set(id, Math.max(amount, worst[kind].get(id) ?? 0))
     }
     const tasksWithKills: TaskMetrics[] = []

@@ -33,6 +33,7 @@ async function setUp() {
     name: 'prod',
     demo: false,
     isOffline: false,
+    connection: { state: 'ok' } as const,
     metrics: null,
     state: broken,
     failures: (): Failure[] => [],

@@ -1,10 +1,17 @@
 // Reads the problems that are not part of the cluster state: failures, open alerts and the always-on host's outage.
 import { canSeeCluster } from '../../../shared/access/access.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
+import { isTaskProblem } from '../../../shared/services/serviceSeverity.ts'
 import { alertResources, NO_CLUSTER, type Alert } from '../../../shared/state/alert.ts'
 import { wasInterrupted, type Operation } from '../../../shared/state/operation.ts'
 import type { Problem } from '../../../shared/state/problem.ts'
-import { evaluateRules, getProblemKey, toFailureDetails, type createAlertsFeature } from '../alerts/index.ts'
+import {
+  evaluateRules,
+  getProblemKey,
+  isFailure,
+  toFailureDetails,
+  type createAlertsFeature,
+} from '../alerts/index.ts'
 import type { HostProblems } from '../alwaysOnHost/index.ts'
 import type { ProblemSources } from './groupProblems.ts'
 
@@ -44,22 +51,31 @@ export function readSources(deps: SourceDeps, connectionId: string, viewer: View
   const firingRules = rules.filter(
     ({ id, when }) => when.kind !== 'self' && open.some(({ alert }) => alert.ruleId === id),
   )
-  const { active, isUnknown } = evaluateRules(firingRules, snapshot, now)
+  const { failing, observe } = evaluateRules(firingRules, snapshot, now)
   // An alert stays open for a minute after its problem has gone. Findings come from the newer cluster state.
-  const current = new Set(active.flatMap(({ key, finding }) => (finding === undefined ? key : [])))
+  const current = new Set(failing.flatMap(({ key, finding }) => (finding === undefined ? key : [])))
+  const isReplaced = (key: string): boolean => {
+    const [, , kind = ''] = key.split(' ')
+    return snapshot.connection.state === 'ok' && (isTaskProblem({ kind }) || kind === 'outOfMemory')
+  }
   const isCurrent = ({ key = '', ruleId }: Alert): boolean =>
-    !firingRules.some(({ id }) => id === ruleId) || current.has(key) || isUnknown(key)
+    !firingRules.some(({ id }) => id === ruleId) ||
+    current.has(key) ||
+    (observe(key) === 'unknown' && !isReplaced(key))
 
   const onHost = canUseHost(viewer) ? deps.host.list(connectionId) : { problems: [], alerts: [] }
   const remote = [...onHost.problems, ...onHost.alerts.map(fromAlert)]
   const reported = [
-    ...snapshot.failures().map((failure): Problem => ({
-      ...toFailureDetails(failure),
-      key: failure.about,
-      kind: 'failure',
-      startedAt: failure.startedAt,
-      mutedUntil: null,
-    })),
+    ...snapshot
+      .failures()
+      .filter(isFailure)
+      .map((failure): Problem => ({
+        ...toFailureDetails(failure),
+        key: failure.about,
+        kind: 'failure',
+        startedAt: failure.startedAt,
+        mutedUntil: null,
+      })),
     ...deps
       .operations()
       .filter((each) => each.connectionId === connectionId && wasInterrupted(each) && !each.supersededBy)

@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { sampleNode, sampleService, sampleState } from '../../../testing/state/samples.ts'
-import { isSiteRecoveryUnknown, siteFindings } from '../../core/state/health/siteFindings.ts'
+import { observeSites } from '../alerts/observeRecovery.ts'
+import { siteFindings } from '../../core/state/health/siteFindings.ts'
 import { checkSite } from './checkSite.ts'
 import { listSites } from './listSites.ts'
 import type { ProbeResult } from './probeSite.ts'
@@ -114,10 +115,10 @@ test.each<[ProbeResult, ...string[]]>([
 test('reports neither a failure nor a recovery while Swarmdeck is offline', async () => {
   const { respond, network, read } = startMonitor()
   await respond(ok)
-  expect(isSiteRecoveryUnknown(read(), 'web')).toBe(false)
+  expect(observeSites('web', read())).toBe('ok')
   network.isOnline = false
   expect(await respond({ kind: 'silent', address })).toEqual([])
-  expect(isSiteRecoveryUnknown(read(), 'web')).toBe(true)
+  expect(observeSites('web', read())).toBe('unknown')
   await respond({ ...ok, code: 500 })
   expect(await respond({ kind: 'noRecord' })).toEqual(['siteDown service web'])
 })
@@ -176,7 +177,7 @@ test("does not mistake Traefik's 404 for a recovery after Swarmdeck restarts", a
   await first.respond(ok)
   const { respond, read } = startMonitor(saved)
   await respond(notFound, 5)
-  expect(isSiteRecoveryUnknown(read(), 'web')).toBe(true)
+  expect(observeSites('web', read())).toBe('unknown')
   expect(await respond(notFound)).toEqual(['siteDown route web'])
   expect(await respond(ok)).toEqual([])
 })

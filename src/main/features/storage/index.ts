@@ -123,8 +123,8 @@ export function createStorageFeature(
       checkShareMounts(await nodeConnections.hostUnlessRefused(id, nodeId, signal), signal),
     inspect: async (id, nodeId, paths, signal) =>
       inspectHostPaths(await nodeConnections.hostUnlessRefused(id, nodeId, signal), paths, signal),
-    publish: (id, shares, hostPaths) => {
-      clusters.setShares(id, shares)
+    publish: (id, shares, hostPaths, hasAllShares) => {
+      clusters.setShares(id, shares, hasAllShares)
       clusters.setDataFacts(id, { hostPaths })
     },
     log: deps.log,

@@ -41,6 +41,7 @@ function watching(state: ClusterState, check: () => NodeShare[]) {
   const context = {
     state,
     check,
+    hasAllShares: false,
     checked: [] as string[],
     inspected: [] as string[],
     published: [] as readonly MountedShare[],
@@ -56,7 +57,8 @@ function watching(state: ClusterState, check: () => NodeShare[]) {
       context.inspected.push(`${nodeId} ${paths.join()}`)
       return new Map(paths.map((realPath) => [realPath, { kind: 'folder', realPath, fileSystem: 'nfs4' }]))
     },
-    publish: (_, published, hostPaths) => void Object.assign(context, { published, hostPaths }),
+    publish: (_, published, hostPaths, hasAllShares) =>
+      void Object.assign(context, { published, hostPaths, hasAllShares }),
     log: () => {},
   })
   const rounds = async (count: number) => {
@@ -104,7 +106,9 @@ describe('ShareHealthMonitor', () => {
     const context = watching(swarm(50), () => [share()])
     await context.rounds(1)
     expect(context.checked).toHaveLength(20)
+    expect(context.hasAllShares).toBe(false)
     await context.rounds(2)
+    expect(context.hasAllShares).toBe(true)
     expect(new Set(context.published.map(({ nodeId }) => nodeId)).size).toBe(50)
   })
 
@@ -130,6 +134,7 @@ describe('ShareHealthMonitor', () => {
     await context.rounds(10)
     expect(context.published).toEqual([])
     expect(context.checked).toHaveLength(6)
+    expect(context.hasAllShares).toBe(false)
   })
 })
 
@@ -137,7 +142,9 @@ describe('share findings', () => {
   const alertsFor = (...shares: MountedShare[]) => {
     const state = { ...swarm(2), shares }
     const seen = { name: 'prod', state, health: clusterHealth(state), metrics: null, failures: () => [] }
-    return evaluateRules(defaultAlertRules, seen, 0).active.map(({ key, details }) => [key, details.severity])
+    return evaluateRules(defaultAlertRules, { ...seen, connection: { state: 'ok' } }, 0).failing.map(
+      ({ key, details }) => [key, details.severity],
+    )
   }
 
   it('raise one alert for each server that hangs', () => {

@@ -29,6 +29,7 @@ export interface ShareHealthMonitorDeps {
     connectionId: string,
     shares: readonly MountedShare[],
     hostPaths: DataFacts['hostPaths'],
+    hasAllShares: boolean,
   ) => void
   readonly log: Log
 }
@@ -42,6 +43,8 @@ interface NodeRecord {
   readonly shares: readonly NodeShare[]
   readonly round: number
   readonly failures: number
+  /** Whether the last successful check found a share. */
+  readonly hadShares: boolean
 }
 
 const CHECK_INTERVAL_MS = 30_000
@@ -84,7 +87,8 @@ export class ShareHealthMonitor {
     this.#records = new Map()
     const previousPaths = this.#hostPaths
     this.#hostPaths = new Map()
-    const dueNodes = [...clusters()].flatMap(([connectionId, state]) => {
+    const states = clusters()
+    const dueNodes = [...states].flatMap(([connectionId, state]) => {
       const isReady = (nodeId: string): boolean => state.nodes.get(nodeId)?.state === 'ready'
       const records = new Map([...(previous.get(connectionId) ?? [])].filter(([nodeId]) => isReady(nodeId)))
       this.#records.set(connectionId, records)
@@ -121,13 +125,13 @@ export class ShareHealthMonitor {
             const readable = found.filter(([, { fileSystem }]) => fileSystem !== null)
             known.set(nodeId, new Map([...(known.get(nodeId) ?? []), ...readable]))
           }
-          records.set(nodeId, { tasks, round, shares, failures: 0 })
+          records.set(nodeId, { tasks, round, shares, failures: 0, hadShares: shares.length > 0 })
         } catch {
           // Failing to reach a node does not mean that its shares are broken, so keep the last result for a while.
           // The connection failure is reported elsewhere.
-          const { shares = [], failures = 0 } = records.get(nodeId) ?? {}
+          const { shares = [], failures = 0, hadShares = false } = records.get(nodeId) ?? {}
           const retainedShares = failures + 1 < MAX_FAILURES ? shares : []
-          records.set(nodeId, { tasks, round, shares: retainedShares, failures: failures + 1 })
+          records.set(nodeId, { tasks, round, shares: retainedShares, failures: failures + 1, hadShares })
         } finally {
           release()
         }
@@ -139,9 +143,16 @@ export class ShareHealthMonitor {
         connectionId,
         [...records].flatMap(([nodeId, { shares }]) => shares.map((share) => ({ ...share, nodeId }))),
         this.#hostPaths.get(connectionId) ?? new Map(),
+        states.get(connectionId)?.synced === true &&
+          dueNodes.every((each) => each.connectionId !== connectionId || records.has(each.nodeId)) &&
+          [...records.values()].every(isConclusive),
       )
   }
 }
+
+/** A node that never responds has no SSH access, so there is no result to wait for. */
+const isConclusive = ({ failures, hadShares }: NodeRecord): boolean =>
+  failures === 0 || (failures >= MAX_FAILURES && !hadShares)
 
 function isDue(record: NodeRecord | undefined, tasks: string, round: number): boolean {
   if (record === undefined) return true

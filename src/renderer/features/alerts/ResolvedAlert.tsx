@@ -7,7 +7,7 @@ export function ResolvedAlert({ alert: { text, since, endedAt } }: { readonly al
   const minutes = Math.max(1, Math.round((Date.parse(endedAt ?? since) - Date.parse(since)) / 60_000))
   return (
     <li className={classes.rule}>
-      <StatusGlyph status="done" label="resolved" />
+      <StatusGlyph status="done" label="ended" />
       <div className={classes.ruleText}>{text}</div>
       <span className={classes.time}>
         {formatExact(since)}, for {minutes} min

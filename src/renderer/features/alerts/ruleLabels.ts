@@ -50,10 +50,11 @@ export const SELF_MONITORING_LABELS = {
   host: 'The always-on host is unreachable',
   heartbeat: 'The heartbeat is failing',
   downtime: 'A Swarmdeck server restarts after an outage',
+  monitoring: 'Saving data or checking for alerts fails',
 } as const
 
 function describeCondition(when: AlertRule['when']): string {
-  if (when.kind === 'away') return 'the cluster is unreachable'
+  if (when.kind === 'away') return 'the cluster is unreachable, locked or unreadable'
   if (when.kind === 'self') return SELF_MONITORING_LABELS[when.what]
   if (when.kind === 'failed') return FAILURE_LABELS[when.what]
   if (when.kind === 'finding')

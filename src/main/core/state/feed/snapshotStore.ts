@@ -10,7 +10,14 @@ import { withDataFacts, withNodeAccess, type FeedSnapshot } from './feedSnapshot
 /** The parts of the state that come from Swarmdeck's own checks instead of from Docker. */
 export type CheckResults = Pick<
   ClusterState,
-  'goneAddress' | 'pressures' | 'brokenRoutes' | 'hostAccessFailures' | 'shares' | 'sites' | 'backups'
+  | 'goneAddress'
+  | 'pressures'
+  | 'brokenRoutes'
+  | 'hostAccessFailures'
+  | 'shares'
+  | 'hasAllShares'
+  | 'sites'
+  | 'backups'
 >
 
 export class SnapshotStore {

@@ -18,6 +18,8 @@ export interface ResourcePressure extends DiskDetails {
     | 'lost'
     /** The node's kernel lacks ip_vs. See `routingMesh.ts`. */
     | 'noMesh'
+    /** The node's clock, certificate and kernel have been checked. This is not a problem. */
+    | 'inspected'
   /** A node id or a service id. */
   readonly id: string
   /**
@@ -66,7 +68,7 @@ function suggestDoubling(
 }
 
 const descriptions: Record<
-  Exclude<ResourcePressure['kind'], 'lost' | 'noMesh'>,
+  Exclude<ResourcePressure['kind'], 'lost' | 'noMesh' | 'inspected'>,
   (
     name: string,
     pressure: ResourcePressure,
@@ -132,7 +134,7 @@ export function describePressure(
   // Kills at a limit that has since been raised are no longer a problem.
   if ((service?.memoryLimit ?? 0) > (pressure.memoryLimit ?? Infinity)) return null
   const name = node?.hostname ?? service?.name
-  if (name === undefined || kind === 'lost' || kind === 'noMesh') return null
+  if (name === undefined || kind === 'lost' || kind === 'noMesh' || kind === 'inspected') return null
   return {
     ...descriptions[kind](name, pressure, service, nodes),
     kind,

@@ -60,13 +60,3 @@ export function siteFindings({
     ),
   ]
 }
-
-/**
- * True if any of the service's websites is unchecked or still down for any reason. It is then too early to
- * report a recovery.
- */
-export const isSiteRecoveryUnknown = ({ sites }: Pick<ClusterState, 'sites'>, id: string): boolean =>
-  sites?.some(
-    ({ serviceId, proxyId, state }) =>
-      (state === 'pending' && (serviceId === id || proxyId === id)) || (state === 'down' && serviceId === id),
-  ) ?? true

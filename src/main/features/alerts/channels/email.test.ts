@@ -33,7 +33,7 @@ describe('email', needs('openssl', isOnPath('openssl')), () => {
       const { send, logins, messages } = await start({ secure })
       await send({ security })
       expect(logins).toEqual([{ isEncrypted: true }])
-      expect(messages).toEqual([expect.stringContaining('Subject: [prod] w1 is down\r\n')])
+      expect(messages).toEqual([expect.stringContaining('Subject: prod: w1 is down\r\n')])
     })
 
     it.each([{ isTrusted: false }, { name: 'DNS:other.test' }])(

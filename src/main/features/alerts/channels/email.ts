@@ -2,13 +2,12 @@ import tls from 'node:tls'
 import type { NodemailerError } from 'nodemailer'
 import type { AppError } from '../../../../shared/errors.ts'
 import type { EndpointOf } from '../../../../shared/state/channelEndpoint.ts'
-import { truncate, type Message } from '../alertMessage.ts'
+import { splitTitle, type Message } from '../alertMessage.ts'
 import { deliveryError, quoteResponse } from './deliveryError.ts'
 
 type EmailEndpoint = EndpointOf<'email'>
 
 const TIMEOUT_MS = 20_000
-const MAX_SUBJECT_LENGTH = 150
 
 export async function sendEmail(
   endpoint: EmailEndpoint,
@@ -16,6 +15,7 @@ export async function sendEmail(
   timeoutMs = TIMEOUT_MS,
 ): Promise<string> {
   const { server, port, security, hasLogin, user, password, from, to } = endpoint
+  const { title, body } = splitTitle(message)
   const { createTransport } = await import('nodemailer')
   const transport = createTransport({
     host: server,
@@ -36,8 +36,9 @@ export async function sendEmail(
     .sendMail({
       from: { name: 'Swarmdeck', address: from },
       to: to.map((address) => ({ name: '', address })),
-      subject: formatSubject(message),
-      text: message.text,
+      // Mail programs would decode `=?…?=`.
+      subject: title.replaceAll('=?', '=\u200b?'),
+      text: body,
       // Prevents out-of-office replies.
       headers: { 'Auto-Submitted': 'auto-generated' },
     })
@@ -50,15 +51,6 @@ export async function sendEmail(
     'The message was sent to the other recipients. Check the rejected addresses, then send a test.',
     'partial',
   )
-}
-
-function formatSubject({ cluster, state, text, alerts: [first], total }: Message): string {
-  if (first === undefined) return text
-  const subject = `[${cluster}] ${state === 'resolved' ? 'Resolved: ' : ''}${first.text}`
-    .replaceAll(/[\s\p{Cc}]+/gu, ' ')
-    // Mail programs would decode `=?…?=`.
-    .replaceAll('=?', '=\u200b?')
-  return `${truncate(subject, MAX_SUBJECT_LENGTH)}${total > 1 ? `, and ${total - 1} more` : ''}`
 }
 
 /** A server may repeat the AUTH command, which contains the password in base64. */

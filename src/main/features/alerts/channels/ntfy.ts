@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import type { EndpointOf } from '../../../../shared/state/channelEndpoint.ts'
-import type { Message } from '../alertMessage.ts'
+import { splitTitle, type Message } from '../alertMessage.ts'
 import { deliveryError, quoteResponse } from './deliveryError.ts'
 import { post } from './post.ts'
 
@@ -9,21 +9,21 @@ export const MAX_NTFY_TEXT_LENGTH = 1_300
 
 const ntfyResponse = z.object({ event: z.string(), error: z.string() }).partial().catch({})
 
-/** Names appear only in the body, because ntfy decodes MIME words in headers. */
 export async function sendToNtfy(
   { server, topic, token }: EndpointOf<'ntfy'>,
   { text, url, state, alerts }: Message,
   fetchUrl: typeof fetch,
 ): Promise<string> {
+  const { title, body } = splitTitle({ text })
   const isCritical = state === 'firing' && alerts.some(({ severity }) => severity === 'critical')
   const headers = {
-    // Without a title, the phone shows the secret topic.
-    'X-Title': 'Swarmdeck',
+    // A header holds only ASCII. ntfy decodes this MIME word once, so a name cannot contain another.
+    'X-Title': `=?UTF-8?B?${Buffer.from(title).toString('base64')}?=`,
     'X-Priority': isCritical ? 'high' : 'default',
     ...(url !== null && { 'X-Click': new URL(url).href }),
     ...(token !== '' && { Authorization: `Bearer ${token}` }),
   }
-  const response = await post(`${server}/${topic}`, { headers, body: text }, fetchUrl)
+  const response = await post(`${server}/${topic}`, { headers, body }, fetchUrl)
   const { event, error = 'not an ntfy response' } = ntfyResponse.parse(
     await response.json().catch(() => null),
   )

@@ -9,6 +9,7 @@ import { startMailpit, startNtfy } from '../../../../testing/alerts/realServers.
 import { sampleMessage } from '../../../../testing/alerts/sampleMessage.ts'
 import { createCertificate, emailEndpoint } from '../../../../testing/alerts/smtpServer.ts'
 import { isLinux, needs } from '../../../../testing/platform/needs.ts'
+import { splitTitle } from '../alertMessage.ts'
 import { deliverMessage, getMaxTextLength } from '../deliverMessage.ts'
 
 function createFolder(): string {
@@ -45,8 +46,8 @@ describe('real servers', needs('micromamba on Linux', isLinux && isOnPath('micro
       From: { Name: 'Swarmdeck' },
       To: [{ Address: 'ana@lab.test' }],
       Bcc: [],
-      Subject: '[prod] <b>größe</b> 数据库 🔥 . Bcc: bo@lab.test, and 1 more',
-      Text: expect.stringContaining(message.text.replaceAll('\n', '\r\n')),
+      Subject: 'prod: <b>größe</b> 数据库 🔥 . Bcc: bo@lab.test, and 1 more',
+      Text: expect.stringContaining(splitTitle(message).body.replaceAll('\n', '\r\n')),
       HTML: '',
     })
   })
@@ -54,14 +55,14 @@ describe('real servers', needs('micromamba on Linux', isLinux && isOnPath('micro
   it('ntfy receives the longest message as text, and not as an attachment', async () => {
     const endpoint = await openNtfy()
     const message = sampleMessage(
-      [`{{.a}} \\n 🔥${'数'.repeat(5000)}`],
+      Array.from({ length: 9 }, () => `{{.a}} =?UTF-8?Q?x?= \\n 🔥${'数'.repeat(5000)}`),
       getMaxTextLength('ntfy', false),
       'https://lab.test/数',
     )
     await deliverMessage(endpoint, message)
     expect(await readJson(`${endpoint.server}/ops/json?poll=1`)).toMatchObject({
-      title: 'Swarmdeck',
-      message: message.text,
+      title: splitTitle(message).title,
+      message: splitTitle(message).body,
       priority: 4,
       click: 'https://lab.test/%E6%95%B0/#/c/a/alerts',
     })

@@ -18,7 +18,7 @@ it.each(['', 'x'])('sends a long text without markup, mentions or half an emoji 
     sampleMessage([`<b>a_b* @admin web@sha256 ${offset}${'🔥'.repeat(5000)}`]),
     fetch,
   )
-  expect(texts).toEqual([expect.stringContaining('[prod] <b>a_b* @\u200badmin web@sha256')])
+  expect(texts).toEqual([expect.stringContaining('prod: <b>a_b* @\u200badmin web@sha256')])
 })
 
 it.each([

@@ -80,7 +80,11 @@ it('announces a missed failure once, and still lists it after a start with the h
   const { laptop, host, window, connectionId, remoteId, cut, restore } = await openLinkedApps()
   raiseAlert(host, remoteId, 'automation backup', Date.now() - 3_600_000)
   const news = collectNews(window)
-  await expect.poll(() => news).toMatchObject([{ connectionId, title: 'automation backup', isMissed: true }])
+  await expect
+    .poll(() => news)
+    .toMatchObject([
+      { connectionId, title: expect.stringMatching(/^\w+: automation backup$/), isMissed: true },
+    ])
   await cut()
   const restarted = windowOf(await openInstance({ homeDir: laptop.snapshot() }))
   const later = collectNews(restarted)
@@ -88,7 +92,7 @@ it('announces a missed failure once, and still lists it after a start with the h
 
   alertStoreOf(host).resolve(1, Date.now() - 60_000, true)
   await restore()
-  const resolved = { title: 'Resolved: automation backup' }
+  const resolved = { title: expect.stringMatching(/^Resolved in .*: automation backup$/) }
   await expect.poll(() => [news.slice(1), later], { timeout: 10_000 }).toMatchObject([[resolved], [resolved]])
 })
 
@@ -105,7 +109,11 @@ it('announces a shared problem once, and again if it returns while the host is a
   await advance(20)
   raiseAlert(laptop, connectionId, 'node w1')
   await advance(20)
-  expect(news).toMatchObject([{ title: 'node w1' }, { title: 'Resolved: node w1' }, { title: 'node w1' }])
+  expect(news).toMatchObject([
+    { title: expect.stringMatching(/^\w+: node w1$/) },
+    { title: expect.stringMatching(/^Resolved in .*: node w1$/) },
+    { title: expect.stringMatching(/^\w+: node w1$/) },
+  ])
 })
 
 it('sends one message per problem, and reports the outage of the host to its channel', async () => {

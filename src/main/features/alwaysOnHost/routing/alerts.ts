@@ -59,9 +59,7 @@ export function routeAlerts(deps: RoutingDeps): Routes {
         const open = (signal: AbortSignal) => local.alerts.news(input, { ...context, signal })
         for await (const notices of watchBothSides<Notice>(open, context.signal, NEWS_INTERVAL_MS)) {
           mutes.synchronize()
-          yield* notices.filter(
-            ({ connectionId }) => connectionId === null || link.remoteId(connectionId) === null,
-          )
+          yield* notices
           yield* takeDueNotices()
         }
       },

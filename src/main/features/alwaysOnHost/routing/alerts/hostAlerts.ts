@@ -134,11 +134,12 @@ export class HostAlerts {
     return this.listWatched().filter(({ row, remote }) => row === remote && isOpenAndUnmuted(row, now)).length
   }
 
+  isWatched(connectionId: string): boolean {
+    return this.#link.remoteId(connectionId) !== null
+  }
+
   hasChannel(connectionId: string, channelId: string): boolean {
-    return (
-      this.#link.remoteId(connectionId) !== null &&
-      this.copy.pairs.some(({ localId }) => localId === channelId)
-    )
+    return this.isWatched(connectionId) && this.copy.pairs.some(({ localId }) => localId === channelId)
   }
 
   isSentByHost(local: Alert, channelId: string, now: number): boolean {

@@ -3,13 +3,12 @@
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
 import { isOpenAndUnmuted, NO_CLUSTER, type Alert } from '../../../../../shared/state/alert.ts'
-import { HOUR_MS } from '../../../../../shared/util/unitSizes.ts'
 import { storedDocument } from '../../../../core/store/database.ts'
 import {
   buildDesktopNotification,
-  crossesInterval,
+  groupByCluster,
+  isReminderDue,
   isStillGrouping,
-  shouldReportResolution,
 } from '../../../alerts/index.ts'
 import type { RoutingDeps } from '../route.ts'
 import { identifyAlert, isOpen, type MergedAlert } from './mergeAlerts.ts'
@@ -34,7 +33,7 @@ export function createWatchedNews({ core, link, hostAlerts }: RoutingDeps): () =
     state: 'firing' | 'resolved',
     all: ReadonlyArray<{ alert: Alert; isReminder?: boolean }>,
   ): Notice[] {
-    return [...Map.groupBy(all, ({ alert }) => alert.connectionId)].map(([id, group]) => ({
+    return [...groupByCluster(all)].map(([id, group]) => ({
       connectionId: id === NO_CLUSTER ? null : id,
       ...buildDesktopNotification(
         state,
@@ -58,30 +57,26 @@ export function createWatchedNews({ core, link, hostAlerts }: RoutingDeps): () =
       )
     const all = hostAlerts.listWatched()
     const open = all.filter(({ row }) => isOpen(row))
+    // The user may have missed all of a flapping problem's alerts while the app was closed.
+    const isRelapse = ({ heldUntil, since }: Alert): boolean => heldUntil !== undefined && since >= startedAt
     const firing = open.flatMap((each) => {
       const { row: alert, local } = each
       if (!isOpenAndUnmuted(alert, now)) return []
       // An older local alert was announced before the host watched its cluster.
-      if (!isStored(each) && (local === undefined || local.since >= checkedAt))
+      if (!isStored(each) && !isRelapse(alert) && (local === undefined || local.since >= checkedAt))
         return { alert, isReminder: false }
-      const intervalMs = (ruleOf(alert)?.remindHours ?? 0) * HOUR_MS
-      return intervalMs > 0 && crossesInterval(alert.since, intervalMs, checkedAt, until)
-        ? { alert, isReminder: true }
-        : []
+      return isReminderDue(alert, ruleOf(alert), checkedAt, until) ? { alert, isReminder: true } : []
     })
     const resolved = all
       .filter(isStored)
-      .flatMap(({ row: alert }) =>
-        alert.endedAt !== null && shouldReportResolution(alert, ruleOf(alert), Date.parse(alert.endedAt))
-          ? { alert }
-          : [],
-      )
+      .flatMap(({ row: alert }) => (alert.endedAt !== null && alert.resolvedAt !== null ? { alert } : []))
     const times = [...firing, ...resolved].map(({ alert }) => Date.parse(alert.endedAt ?? alert.since))
     if (isStillGrouping(times, now)) return []
     checkedAt = until
     // This includes the stale alerts that the list hides until the host is back.
     const openOnHost = link.clusters().flatMap(({ localId }) => hostAlerts.listRemote(localId).filter(isOpen))
-    const next = [...new Set([...open.flatMap(identifySides), ...openOnHost.map(identifyAlert)])]
+    const unfinished = all.filter(({ row }) => isOpen(row) || row.heldUntil !== undefined)
+    const next = [...new Set([...unfinished.flatMap(identifySides), ...openOnHost.map(identifyAlert)])]
     if (!isDeepStrictEqual(next, stored)) document.write(next)
     return [...buildNotices('resolved', resolved), ...buildNotices('firing', firing)]
   }

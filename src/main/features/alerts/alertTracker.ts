@@ -1,0 +1,162 @@
+// Opens and ends alerts according to the results of their checks.
+import { isOpenAndUnmuted, type Alert, type AlertRule } from '../../../shared/state/alert.ts'
+import type { AlertStore, StoredAlert } from './alertStore.ts'
+import type { ClusterAlerts } from './dueMessages.ts'
+import { FLAPPING_WINDOW_MS, getRelapseHoldMs, getResolutionHoldMs, isSameOutage } from './flapping.ts'
+import { findRule, type Evaluation, type FindingKind } from './observation.ts'
+import { getProblemKey } from './problemKey.ts'
+
+export interface TrackerDeps {
+  readonly alertStore: AlertStore
+  /** The end of each mute, by problem key. */
+  readonly readMutes?: (clusterId: string) => ReadonlyMap<string, string>
+}
+
+/** An alert ends only after its problem has been gone for this long, because Docker keeps replacing tasks. */
+const RESOLVE_DELAY_MS = 60_000
+
+const NODE_LOSS_FINDINGS = new Set<FindingKind | undefined>(['quorumLost', 'nodeDown', 'managerUnreachable'])
+/** If a node has failed, these fire together with its alert instead of after their own delay. */
+const DEPENDENT_FINDINGS = new Set<FindingKind | undefined>([
+  'serviceDown',
+  'serviceDegraded',
+  'crashLooping',
+])
+
+/** By alert key. */
+type Times = ReadonlyMap<string, number>
+
+interface Round extends Evaluation {
+  readonly cluster: ClusterAlerts['cluster'] & { readonly demo: boolean }
+  readonly rules: readonly AlertRule[]
+  readonly now: number
+  readonly open: ReadonlyMap<string, StoredAlert>
+  /** The alerts of the last hours about the same outage. */
+  readonly listRecent: (key: string) => Alert[]
+}
+
+export const isMuted = (alert: Alert): boolean => !isOpenAndUnmuted({ ...alert, endedAt: null }, Date.now())
+
+export class AlertTracker {
+  readonly #deps: TrackerDeps
+  /** When each problem without an alert was first seen, and when each alert's problem went away, by cluster. */
+  readonly #timers = new Map<string, { readonly pending: Times; readonly cleared: Times }>()
+
+  constructor(deps: TrackerDeps) {
+    this.#deps = deps
+  }
+
+  /** Restarts the delays of one cluster or of all, so that time without checks does not count. */
+  resetDelays(clusterId?: string): void {
+    if (clusterId === undefined) this.#timers.clear()
+    else this.#timers.delete(clusterId)
+  }
+
+  /** Returns the alerts that channels may need to be notified of. */
+  update(
+    cluster: Round['cluster'],
+    evaluation: Evaluation,
+    rules: readonly AlertRule[],
+    now: number,
+  ): ClusterAlerts {
+    const { alertStore } = this.#deps
+    const { failing, observe } = evaluation
+    const round = {
+      ...evaluation,
+      cluster,
+      rules,
+      now,
+      open: alertStore.listFiring(cluster.id),
+      listRecent: this.#createHistoryLookup(cluster.id, now),
+    }
+    const timers = this.#timers.get(cluster.id)
+    this.#timers.set(cluster.id, {
+      pending: this.#openDue(round, timers?.pending ?? new Map()),
+      cleared: this.#endCleared(round, timers?.cleared ?? new Map()),
+    })
+    const open = alertStore.listFiring(cluster.id)
+    const isOver = (key: string): boolean => !open.has(key) && ['ok', 'removed'].includes(observe(key))
+    for (const { key, alert } of alertStore.listHeld(cluster.id, now))
+      if (isOver(key)) alertStore.release(alert.id, now)
+    const checks = new Map(failing.map((each) => [each.key, each]))
+    return {
+      cluster,
+      firing: [...open.values()].flatMap((each) => {
+        const rule = findRule(rules, each.key)
+        const { isCausedByTasks = false } = checks.get(each.key) ?? {}
+        return rule?.on && !isMuted(each.alert)
+          ? { ...each, rule, observation: observe(each.key), isCausedByTasks }
+          : []
+      }),
+      resolved: alertStore.listPendingResolved(cluster.id, now).filter(({ key }) => isOver(key)),
+    }
+  }
+
+  #openDue({ cluster, failing, observe, rules, now, open, listRecent }: Round, before: Times): Times {
+    const { alertStore, readMutes } = this.#deps
+    const pending = new Map([...before].filter(([key]) => observe(key) === 'unknown'))
+    // Several findings can share a key, such as two blocked ports of one node.
+    const unique = new Map(failing.toReversed().map((each) => [each.key, each]))
+    const waiting = [...unique.values()].toReversed().flatMap((check) => {
+      const { key, rule, details, minDelayMs = 0 } = check
+      const existing = open.get(key)?.alert
+      if (existing !== undefined) {
+        // An operation's evidence is gone after a restart, so the alert keeps its copy.
+        const { text, because, evidence = existing.evidence } = details
+        if (existing.text !== text || existing.because !== because || existing.evidence !== evidence)
+          alertStore.updateDetails(existing.id, details)
+        return []
+      }
+      const since = before.get(key) ?? now
+      pending.set(key, since)
+      // Demo alerts fire immediately, to simulate problems that began before Swarmdeck started.
+      return { ...check, isDue: cluster.demo || now - since >= Math.max(rule.minutes * 60_000, minDelayMs) }
+    })
+    const isNodeLost = waiting.some(({ isDue, finding }) => isDue && NODE_LOSS_FINDINGS.has(finding))
+    const mutes = readMutes?.(cluster.id)
+    for (const { key, details, finding, isDue } of waiting) {
+      if (!isDue && !(isNodeLost && DEPENDENT_FINDINGS.has(finding))) continue
+      pending.delete(key)
+      const recent = listRecent(key)
+      const mutedUntil = mutes?.get(getProblemKey({ connectionId: cluster.id, key }, rules))
+      const id = alertStore.create(cluster.id, key, details, now, mutedUntil)
+      for (const { id: heldId, endedAt, heldUntil, severity } of recent)
+        if (endedAt !== null && heldUntil !== undefined && severity === details.severity)
+          alertStore.continueAlert(heldId, id, now + getRelapseHoldMs(recent))
+    }
+    return pending
+  }
+
+  #endCleared({ observe, rules, now, open, listRecent }: Round, before: Times): Times {
+    const cleared = new Map<string, number>()
+    for (const [key, { alert }] of open) {
+      const observation = observe(key)
+      if (observation === 'failing' || observation === 'unknown') continue
+      const rule = findRule(rules, key)
+      const since = before.get(key) ?? now
+      if (rule?.on && now - since < RESOLVE_DELAY_MS) {
+        cleared.set(key, since)
+        continue
+      }
+      // Each failed deploy or operation is a separate event, so it cannot flap.
+      const isEvent = rule?.when.kind === 'failed' && rule.when.what !== 'automation'
+      const holdMs = isEvent ? 0 : getResolutionHoldMs(alert, listRecent(key))
+      this.#deps.alertStore.resolve(alert.id, now, observation === 'ok' && !isMuted(alert), holdMs)
+    }
+    return cleared
+  }
+
+  /** Reads the history at most once, because thousands of alerts can change together. */
+  #createHistoryLookup(clusterId: string, now: number): Round['listRecent'] {
+    let bySubject: Map<string | undefined, Array<Pick<StoredAlert, 'key' | 'alert'>>> | undefined
+    return (key) => {
+      bySubject ??= Map.groupBy(
+        this.#deps.alertStore.listHistory(clusterId, new Date(now - FLAPPING_WINDOW_MS).toISOString()),
+        (each) => each.key.split(' ')[1],
+      )
+      return (bySubject.get(key.split(' ')[1]) ?? []).flatMap((each) =>
+        isSameOutage(key, each.key) ? each.alert : [],
+      )
+    }
+  }
+}

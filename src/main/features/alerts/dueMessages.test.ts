@@ -1,0 +1,133 @@
+import { Readable } from 'node:stream'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import type { Service } from '../../../shared/model/swarm/service.ts'
+import { DAY_MS, HOUR_MS } from '../../../shared/util/unitSizes.ts'
+import {
+  alerts,
+  alertStates,
+  closeAlerts,
+  cluster,
+  failedLink,
+  nodes,
+  openAlerts,
+  setClusters,
+  setNodesDown,
+  startWithChannel,
+  store,
+} from '../../../testing/alerts/alertsFixture.ts'
+import { sampleService } from '../../../testing/state/samples.ts'
+import type { WorkCheck } from './workCheck.ts'
+
+beforeEach(openAlerts)
+afterEach(closeAlerts)
+
+const DOWN = 'prod: w1 is down'
+const RESOLVED = 'Resolved in prod: w1 is down'
+const sleep = (ms: number) => vi.setSystemTime(Date.now() + ms)
+
+function collectNotifications(): () => Promise<string[]> {
+  const stop = new AbortController()
+  const all = Readable.from(alerts.watchNotifications(stop.signal)).toArray()
+  return async () => {
+    stop.abort()
+    return (await all).map(({ title }) => String(title))
+  }
+}
+
+it('holds the messages of a flapping problem, until it lasts or stays away', async () => {
+  const { wait, restart } = await startWithChannel()
+  const readNotifications = collectNotifications()
+  const titles: string[] = []
+  for (let cycle = 0; cycle < 5; cycle += 1) {
+    for (const down of [['w1'], []]) {
+      setNodesDown(...down)
+      titles.push(...(await wait(2)))
+    }
+    restart()
+  }
+  expect(titles).toEqual([DOWN, RESOLVED, DOWN])
+  expect(alertStates()).toEqual(Array.from({ length: 5 }, () => ['w1 is down', true]))
+  setNodesDown('w1')
+  expect(await wait(18)).toEqual([DOWN])
+  setNodesDown()
+  expect(await wait(2)).toEqual([])
+  // The hold ends while the state is unknown.
+  setClusters(cluster('a', 'prod', {}, { synced: false }))
+  sleep(3 * HOUR_MS)
+  expect(await wait(2)).toEqual([])
+  setNodesDown()
+  expect(await wait(1)).toEqual([RESOLVED])
+  expect(await readNotifications()).toEqual([...titles, DOWN, RESOLVED])
+})
+
+it('sends one late message about an alert that ended while the channel was down', async () => {
+  const { wait, channel, restart } = await startWithChannel()
+  channel.isUp = false
+  setNodesDown('w1')
+  await wait(2)
+  setNodesDown()
+  await wait(2)
+  restart()
+  await wait(16)
+  channel.isUp = true
+  expect(await wait(5)).toEqual([RESOLVED])
+  expect(channel.messages[0]?.text).toContain('could not be sent earlier')
+})
+
+it('sends one message for clusters that are unreachable together', async () => {
+  const { wait, channel } = await startWithChannel()
+  const readNotifications = collectNotifications()
+  store.database.exec("INSERT INTO connections VALUES ('b', 'stage', 0, '{}', '', 0)")
+  const set = (...down: string[]) =>
+    setClusters(
+      ...Object.entries({ a: 'prod', b: 'stage' }).map(([id, name]) =>
+        cluster(id, name, { nodes: nodes([]) }, down.includes(id) ? { link: failedLink() } : {}),
+      ),
+    )
+  set('a')
+  await wait(0.1)
+  set('a', 'b')
+  expect(await wait(3)).toEqual(['prod is unreachable, and 1 more'])
+  expect(await readNotifications()).toHaveLength(1)
+  set('b')
+  await wait(0.5)
+  set()
+  await wait(3)
+  expect(channel.messages).toMatchObject([
+    { cluster: 'Swarmdeck', state: 'firing', total: 2 },
+    { cluster: 'Swarmdeck', state: 'resolved', total: 2 },
+  ])
+})
+
+it('sends another message about a broken service only if it gets worse', async () => {
+  const { wait } = await startWithChannel()
+  const after = (changes: Partial<Service>) => {
+    const services = [sampleService({ name: 'web', desired: 2, running: 2, ...changes })]
+    setClusters(cluster('a', 'prod', { nodes: nodes([]), services }))
+    return wait(6)
+  }
+  expect(await after({ running: 1 })).toEqual(['prod: web is running 1 of 2 replicas'])
+  expect(await after({ running: 0 })).toEqual(['prod: web is running 0 of 2 replicas'])
+  expect(await after({ health: 'crashLooping' })).toEqual([])
+  expect(await after({})).toEqual([expect.stringMatching(/^Resolved/)])
+})
+
+it.each<[WorkCheck[], string[]]>([
+  [[{ about: 'rule 1', state: 'ok' }], ['Resolved in prod: backup failed']],
+  [[], []],
+])(
+  'repeats a failed backup daily, and resolves it only if it has succeeded (%#)',
+  async (checks, expected) => {
+    const { wait } = await startWithChannel()
+    const set = (all: WorkCheck[]) =>
+      setClusters({ ...cluster('a', 'prod', { nodes: nodes([]) }), failures: () => all })
+    set([{ about: 'rule 1', what: 'automation', target: 'all', text: 'Backup failed', because: null }])
+    for (let day = 0; day < 2; day += 1) {
+      expect(await wait(2)).toEqual(['prod: backup failed'])
+      sleep(DAY_MS)
+    }
+    set(checks)
+    expect(await wait(3)).toEqual(expected)
+    expect(alertStates()).toEqual([['Backup failed', true]])
+  },
+)

@@ -1,0 +1,51 @@
+// The result of one check. A check is an alert rule applied to one subject, such as a node.
+import type { AlertRule } from '../../../shared/state/alert.ts'
+import type { HealthReason } from '../../../shared/state/cluster.ts'
+import type { AlertDetails } from './alertStore.ts'
+
+export type FindingKind = HealthReason['kind']
+
+/**
+ * - `ok` needs fresh evidence. It is the only result that sends "Resolved".
+ * - `unknown` neither opens nor ends an alert.
+ * - `removed` ends an alert without a message, because the subject or its rule is gone.
+ */
+export type Observation = 'ok' | 'failing' | 'unknown' | 'removed'
+export type Recovery = Exclude<Observation, 'failing'>
+
+export interface FailingCheck {
+  readonly rule: AlertRule
+  /** The rule's ID, the subject and, for a finding, its topic. */
+  readonly key: string
+  readonly details: AlertDetails
+  readonly finding?: FindingKind
+  /** Applies if the rule's delay is shorter, because the state is normal for a moment. */
+  readonly minDelayMs?: number
+  /** True for a site that is down because its service is. */
+  readonly isCausedByTasks?: boolean
+}
+
+export interface Evaluation {
+  readonly failing: readonly FailingCheck[]
+  readonly observe: (key: string) => Observation
+}
+
+export const findRule = (rules: readonly AlertRule[], key: string): AlertRule | undefined =>
+  rules.find(({ id }) => key.startsWith(`${id} `))
+
+/** @param observeOther checks a subject that is not failing. `subject` is the key without the rule's ID. */
+export function createEvaluation(
+  rules: readonly AlertRule[],
+  failing: readonly FailingCheck[],
+  observeOther: (rule: AlertRule, subject: string) => Recovery,
+): Evaluation {
+  const keys = new Set(failing.map(({ key }) => key))
+  return {
+    failing,
+    observe: (key) => {
+      if (keys.has(key)) return 'failing'
+      const rule = findRule(rules, key)
+      return rule?.on ? observeOther(rule, key.slice(rule.id.length + 1)) : 'removed'
+    },
+  }
+}

@@ -1,0 +1,109 @@
+// A finding also disappears if its subject is removed, if a worse finding replaces it, or if its check has not
+// run since Swarmdeck started. This module tells those cases from a recovery.
+import { assertNever } from '../../../shared/errors.ts'
+import { isJob } from '../../../shared/model/swarm/service.ts'
+import { serviceSeverity } from '../../../shared/services/serviceSeverity.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { OOM_REPORT_MS, PRESSURE_RULES } from '../metrics/index.ts'
+import type { FindingKind, Recovery } from './observation.ts'
+import type { UsageLookup } from './usageLookup.ts'
+
+const okIf = (hasEvidence: boolean): Recovery => (hasEvidence ? 'ok' : 'unknown')
+
+/** Call this only if the state is current and has no such finding. */
+export function observeRecovery(
+  kind: FindingKind,
+  subject: string,
+  state: ClusterState,
+  getUsage: UsageLookup,
+  now: number,
+): Recovery {
+  const node = state.nodes.get(subject)
+  const service = state.services.get(subject)
+  const isInspected = (nodeId: string): boolean =>
+    state.pressures?.some((each) => each.kind === 'inspected' && each.id === nodeId) === true
+  const ofNode = (hasEvidence: boolean): Recovery =>
+    node === undefined ? 'removed' : okIf(hasEvidence && node.state === 'ready')
+  const ofService = (hasEvidence: boolean): Recovery =>
+    service === undefined || service.health === 'stopped' ? 'removed' : okIf(hasEvidence)
+  const isBelow = (metric: Parameters<UsageLookup>[1], { raiseAt }: { raiseAt: number }): boolean =>
+    (getUsage(subject, metric) ?? Infinity) < raiseAt
+  const isComplete = service?.health === 'complete'
+  const isServing =
+    isComplete || (service !== undefined && service.running > 0 && serviceSeverity(service) !== 'critical')
+
+  switch (kind) {
+    case 'nodeDown':
+    case 'nodeLeft':
+    case 'managerUnreachable':
+      // A down node has no finding only if its server has rejoined as a new node.
+      return node?.state === 'down' ? 'ok' : ofNode(true)
+    case 'networkBroken':
+      return ofNode(!state.brokenRoutes?.some(({ from, to }) => from === subject || to === subject))
+    case 'diskFull':
+      return ofNode(isBelow('disk', PRESSURE_RULES[kind]))
+    case 'memoryFull':
+      return ofNode(isBelow('memory', PRESSURE_RULES[kind]))
+    case 'clockApart':
+    case 'certificateEnds':
+      return subject === 'cluster' ? 'ok' : ofNode(isInspected(subject))
+    case 'meshMissing':
+      return okIf([...state.nodes.keys()].some(isInspected))
+    case 'serviceDown':
+    case 'crashLooping':
+    case 'updatePaused':
+      return ofService(isServing)
+    case 'serviceDegraded':
+      return ofService(isComplete || (service?.health === 'running' && !isJob(service)))
+    case 'memoryNearLimit':
+      return ofService(isComplete || isBelow('memory', PRESSURE_RULES[kind]))
+    case 'throttled':
+      return ofService(isComplete || isBelow('throttled', PRESSURE_RULES[kind]))
+    case 'outOfMemory':
+      // A restart of Swarmdeck forgets the recent kills.
+      return ofService(
+        isServing && state.link.state === 'connected' && now - Date.parse(state.link.since) >= OOM_REPORT_MS,
+      )
+    case 'dataNotInVolume':
+      return ofService(true)
+    case 'dataLeft':
+      // Any update of the service ends the finding, even if the data is still on the other node.
+      return ofService(isServing && state.partial !== true) === 'unknown' ? 'unknown' : 'removed'
+    case 'siteDown':
+    case 'siteCertificate':
+      return service === undefined ? 'removed' : observeSites(subject, state)
+    case 'shareHung':
+    case 'shareFull': {
+      const shares = state.shares?.filter(({ server }) => server === subject) ?? []
+      if (state.hasAllShares !== true) return 'unknown'
+      return shares.length === 0 ? 'removed' : okIf(shares.every(({ problem }) => problem === null))
+    }
+    // These follow from the cluster state alone, or have no alert.
+    case 'quorumLost':
+    case 'quorumTight':
+    case 'engineBug':
+    case 'addressGone':
+    case 'hostAccess':
+    case 'nodeDraining':
+    case 'nodePaused':
+    case 'rolledBack':
+    case 'serviceUpdating':
+    case 'versionsApart':
+    case 'namesShared':
+    case 'notBackedUp':
+      return 'ok'
+  }
+  return assertNever(kind)
+}
+
+/** The subject is a site's service, or the proxy in front of it. */
+export function observeSites(subject: string, { sites }: Pick<ClusterState, 'sites'>): Recovery {
+  if (sites === undefined) return 'unknown'
+  const checked = sites.filter(
+    ({ serviceId, proxyId, state }) => state !== 'skipped' && (serviceId === subject || proxyId === subject),
+  )
+  if (checked.length === 0) return 'removed'
+  return okIf(
+    checked.every(({ serviceId, state }) => state === 'up' || (state === 'down' && serviceId !== subject)),
+  )
+}
