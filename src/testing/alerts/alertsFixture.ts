@@ -99,6 +99,7 @@ export async function startWithChannel(deps: Partial<AlertsDeps> = {}) {
   const channel = { isUp: true, messages: [] as Message[] }
   const fetch: typeof globalThis.fetch = async (_, request) => {
     if (!channel.isUp) throw new Error('no route')
+    // oxlint-disable-next-line typescript/no-unsafe-assignment -- The webhook's body is a Message.
     const message: Message = JSON.parse(typeof request?.body === 'string' ? request.body : '')
     channel.messages.push(message)
     return new Response(null)

@@ -59,9 +59,11 @@ test('waits for another process that is creating the database', async () => {
 })
 
 test('advises freeing space, not moving the file, if the disk is full', () => {
-  beforeFirstWrite(() =>
-    other.exec('PRAGMA max_page_count = 2; CREATE TABLE filler AS SELECT zeroblob(100000)'),
-  )
+  const exec = vi.spyOn(DatabaseSync.prototype, 'exec')
+  exec.mockImplementation(function (this: DatabaseSync, sql: string) {
+    exec.mockRestore()
+    this.exec(`${sql}; PRAGMA max_page_count = 2`)
+  })
   expect(() => openDatabase(folder)).toThrow(
     expect.objectContaining({ hint: expect.stringMatching(/^Free up space/) }),
   )
