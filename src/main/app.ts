@@ -234,6 +234,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     alerts: alerts.store,
     metrics: metrics.metrics,
     commits: stacks.findBranchChanges,
+    backups: backups.forRules,
     rulesOnHost: (id) => lateBindings.alwaysOn.get().rulesOnHost(id),
   })
   lateBindings.automation.set(automation)

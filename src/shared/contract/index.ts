@@ -107,6 +107,8 @@ export interface Caller {
   readonly access?: Access
   /** Set if an automation rule is the caller. */
   readonly ruleId?: string
+  /** Set if the rule retries a backup. Data that it has backed up since this time is not copied again. */
+  readonly retryingSince?: string
   /** The name in a stack's history. The default is the token's name, or else `user@computer`. */
   readonly author?: string
   /** The commit that a pipeline is running for. */

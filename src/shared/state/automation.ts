@@ -78,6 +78,7 @@ export const ruleProblem = z.object({
       'noCapacity',
       'staleData', // A load rule has no current metrics.
       'repository', // The Git repository cannot be read.
+      'backupRetry', // A scheduled backup failed and will be retried.
       'tokenRevoked',
       'tokenExpired',
       'internal',
@@ -177,6 +178,27 @@ export const automationRun = z.object({
   results: z.array(commandResult).optional(),
   /** True if the failure may be temporary, so the commit will be retried. */
   again: z.boolean().optional(),
+  /** The scheduled backup that this run attempts. It stays due until a run has completed it. */
+  dueBackup: z
+    .object({
+      /** When its first attempt started. */
+      since: z.iso.datetime(),
+      retries: z.number().int(),
+      /** When the rule's backups started to fail. */
+      failingSince: z.iso.datetime().optional(),
+      /** The error of the actions that a retry does not repeat. */
+      otherError: z.string().optional(),
+    })
+    .optional(),
+  /** For a failed backup rule, the first error of its backups and of its other actions. Missing after a crash. */
+  errors: z
+    .object({
+      backup: z
+        .object({ destination: z.string(), message: z.string(), isStoppedByUser: z.boolean().optional() })
+        .optional(),
+      other: z.string().optional(),
+    })
+    .optional(),
 })
 export type AutomationRun = z.infer<typeof automationRun>
 

@@ -3,3 +3,5 @@ export const capitalize = (text: string): string => text.charAt(0).toUpperCase()
 export const lowerFirst = (text: string): string => text.charAt(0).toLowerCase() + text.slice(1)
 
 export const withoutDigest = (image: string): string => image.replace(/@sha256:[0-9a-f]+$/, '')
+
+export const toSentence = (text: string): string => (/[.!?]$/.test(text) ? text : `${text}.`)

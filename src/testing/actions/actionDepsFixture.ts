@@ -163,6 +163,7 @@ export function toolsWith(overrides: Partial<AllTools>): AllTools {
       find: unexpected('a data backup'),
       list: unexpected('data backups'),
       listOwn: unexpected('the backups of this swarm'),
+      listWrittenSince: () => [],
       isIncremental: () => false,
       chooseRepository: unexpected('a restic repository'),
       openRepository: unexpected('a restic repository'),

@@ -47,6 +47,8 @@ export async function testAutomation(overrides: Partial<AutomationDeps> = {}) {
     isStackStopped: () => false,
     getStallReason: () => null,
     isConnected: () => true,
+    isSettling: () => false,
+    backups: { findObstacle: async () => null, describeLastBackup: () => 'Last good backup: 2 days ago.' },
     alertsAfter: () => [],
     alertRules: () => [{ id: 'disk', name: 'Disk filling' }],
     newestAlertId: () => 0,

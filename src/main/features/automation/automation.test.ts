@@ -99,6 +99,8 @@ function startProcess(): Automation {
     loadOf: () => load,
     listAutoscaled: () => labeled,
     isConnected: () => isLive,
+    isSettling: () => false,
+    backups: { findObstacle: async () => null, describeLastBackup: () => 'Last good backup: 2 days ago.' },
     alertsAfter: (...args) =>
       alerts.listAfter(...args).map((each) => ({ ...each, nodeId: each.text.split(' ')[0] ?? null })),
     alertRules: () => alerts.settings().rules,

@@ -16,7 +16,12 @@ import { checkOwner, checkRule } from './ruleChecks.ts'
 import type { WorkCheck } from '../alerts/index.ts'
 import { Rules } from './rules.ts'
 import { Runner } from './ruleRunner.ts'
-import { checkSchedule } from './scheduleTrigger.ts'
+import { ScheduleTrigger, sortByDueTime } from './scheduleTrigger.ts'
+import { getDueBackup } from './backupRuns.ts'
+import { DueBackups } from './dueBackups.ts'
+import { Readiness } from './readiness.ts'
+import type { Turn } from './runOrder.ts'
+import type { ActiveRule } from '../backups/index.ts'
 import { waitAtMost } from '../../../shared/util/withTimeout.ts'
 
 const POLL_INTERVAL_MS = 2_000
@@ -28,6 +33,9 @@ export class Automation {
   readonly #deps: AutomationDeps
   readonly #runner: Runner
   readonly #load: AutoscalingTrigger
+  readonly #readiness: Readiness
+  readonly #backups: DueBackups
+  readonly #schedule: ScheduleTrigger
   #labelsReadAt = 0
 
   constructor(deps: AutomationDeps) {
@@ -35,6 +43,9 @@ export class Automation {
     this.rules = new Rules(deps)
     this.#runner = new Runner(deps)
     this.#load = new AutoscalingTrigger(deps, this.#runner)
+    this.#readiness = new Readiness(deps)
+    this.#backups = new DueBackups(deps, this.#runner, this.#readiness)
+    this.#schedule = new ScheduleTrigger(deps, this.#runner, this.#readiness, this.#backups)
   }
 
   /** @returns a function that stops the checks */
@@ -51,7 +62,7 @@ export class Automation {
   /** Starts the rules that are due. */
   check(now: Date): void {
     const { ruleStore, caller, log } = this.#deps
-    // Mark runs that were interrupted by a crash as failed. They are not retried.
+    // Mark runs that were interrupted by a crash as failed. Only backups are retried.
     ruleStore.finishInterruptedRuns({
       outcome: 'failed',
       code: 'interrupted',
@@ -68,9 +79,11 @@ export class Automation {
           log('error', 'Autoscaler labels could not be read', { connectionId, error: String(error) })
         }
     }
-    for (const stored of ruleStore.rules())
+    const queue: Turn[] = []
+    for (const stored of sortByDueTime(ruleStore.rules(), now))
       try {
-        if (stored.rule.on) this.#runner.setProblem(stored.rule, this.#checkTrigger(stored, now))
+        this.#readiness.observe(stored.rule.connectionId)
+        if (stored.rule.on) this.#runner.setProblem(stored.rule, this.#checkTrigger(stored, now, queue))
       } catch (error) {
         this.#reportError(stored.rule, error)
       }
@@ -89,7 +102,9 @@ export class Automation {
         hint: 'To change the replica count now, scale the service manually.',
       })
     if (this.#runner.isBusy(rule)) throw new AppError('engine.conflict', `${rule.name} is still running.`)
-    this.#runner.start(rule, { trigger: 'manual', why: 'started manually' }, nextAt)
+    // A scheduled backup stays due if this run fails too.
+    const dueBackup = getDueBackup(rule, this.#deps.ruleStore.lastResult(id))
+    this.#runner.start(rule, { trigger: 'manual', why: 'started manually', dueBackup }, nextAt)
     const [run] = this.#deps.ruleStore.runsOf([id], 1)
     if (run === undefined) throw new AppError('store.failed', 'The run was not saved.')
     return run
@@ -152,32 +167,23 @@ export class Automation {
   }
 
   failures(connectionId: string): WorkCheck[] {
-    const { ruleStore, isConnected } = this.#deps
+    const readyMs = this.#readiness.readyMs(connectionId)
     const tokens = this.#deps.tokens()
-    return ruleStore
+    return this.#deps.ruleStore
       .rules(connectionId)
-      .flatMap(({ rule }) => [
-        ...checkRule(rule, ruleStore.lastResult(rule.id), isConnected(connectionId)),
-        ...checkOwner(rule, tokens),
-      ])
+      .flatMap(({ rule }) => [...checkRule(this.#deps, rule, readyMs), ...checkOwner(rule, tokens)])
   }
 
-  /**
-   * Returns the enabled rules of one cluster, or of all clusters if no ID is given. `due` holds a rule's last
-   * two scheduled times, latest first.
-   */
-  active(connectionId?: string): Array<{
-    readonly name: string
-    readonly actions: AutomationRule['actions']
-    readonly due: readonly Date[]
-    readonly failed: string | null
-  }> {
+  /** Returns the enabled rules of one cluster, or of all clusters if no ID is given. */
+  active(connectionId?: string): ActiveRule[] {
     const { ruleStore } = this.#deps
-    return ruleStore.rules(connectionId).flatMap(({ rule: { id, on, name, actions, when } }) => {
+    return ruleStore.rules(connectionId).flatMap((stored) => {
+      const { id, on, name, actions, when } = stored.rule
       if (!on) return []
       const run = ruleStore.lastResult(id)
       const due = when.kind === 'schedule' ? lastTimes(when, 2) : []
-      return [{ name, actions, due, failed: run?.outcome === 'failed' ? run.detail : null }]
+      const failed = run?.outcome === 'failed' ? (run.errors?.backup?.message ?? run.detail) : null
+      return [{ id, name, actions, due, failed, backup: this.#backups.stateOf(stored, run) }]
     })
   }
 
@@ -199,17 +205,18 @@ export class Automation {
     this.#runner.close()
   }
 
-  #checkTrigger(stored: StoredRule, now: Date): Problem | null {
+  #checkTrigger(stored: StoredRule, now: Date, queue: Turn[]): Problem | null {
     const { rule } = stored
     const { when } = rule
     // `CommitWatch` polls the repositories of these rules separately, so leave their status unchanged.
     if (when.kind === 'commit') return rule.problem
+    if (when.kind !== 'schedule' && this.#deps.isSettling()) return rule.problem
     if (when.kind === 'load') return this.#load.check(rule, when, now)
     const stall = this.#runner.stall(rule)
     const blocker =
       when.kind === 'alert'
         ? checkAlerts(this.#deps, this.#runner, rule, when.rule)
-        : checkSchedule(this.#deps, this.#runner, stored, when, now)
+        : this.#schedule.check(stored, when, now, queue)
     return stall ?? blocker ?? this.#runner.skipping(rule)
   }
 

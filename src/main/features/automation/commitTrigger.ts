@@ -19,7 +19,7 @@ export function followedStacks(deps: AutomationDeps, runner: Runner): FollowedSt
     const { id, connectionId, on, when } = rule
     const [action] = rule.actions
     if (!on || when.kind !== 'commit' || action?.kind !== 'stack.deployNewest') return []
-    if (!deps.isConnected(connectionId)) return []
+    if (!deps.isConnected(connectionId) || deps.isSettling()) return []
     const check = (signal: AbortSignal) => checkCommits(deps, runner, rule, action.stack, signal)
     return [{ id, connectionId, stack: action.stack, check }]
   })

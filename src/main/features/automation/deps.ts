@@ -33,6 +33,13 @@ export interface AutomationDeps {
   readonly getStallReason: (connectionId: string, action: Action) => string | null
   readonly isStackStopped: (connectionId: string, stack: string) => boolean
   readonly isConnected: (connectionId: string) => boolean
+  /** No rule starts in the first minute after a wake, because a dead connection may still look connected. */
+  readonly isSettling: () => boolean
+  readonly backups: {
+    /** Returns why a retry would be in vain, or null if it is worth an attempt. Interrupts no service. */
+    findObstacle(rule: AutomationRule, caller: Caller): Promise<string | null>
+    describeLastBackup(rule: AutomationRule): string
+  }
   /** Returns the alerts that an alert rule has raised since the given cursor, oldest first. */
   readonly alertsAfter: (connectionId: string, ruleId: string, cursor: AlertCursor) => readonly RaisedAlert[]
   readonly alertRules: () => ReadonlyArray<Pick<AlertRule, 'id' | 'name'>>

@@ -40,6 +40,7 @@ interface AutomationFeatureDeps {
   readonly alerts: Pick<AlertStore, 'listAfter' | 'newestId' | 'settings'>
   readonly metrics: Pick<Metrics, 'latest' | 'charts'>
   readonly commits: AutomationDeps['commits']
+  readonly backups: AutomationDeps['backups']
   /** The last known rules of the always-on host. */
   readonly rulesOnHost: (connectionId: string) => readonly AutomationRule[]
 }
@@ -48,8 +49,8 @@ interface AutomationFeatureDeps {
 const JOB_FINISH_TIMEOUT_MS = 2 * 60_000
 
 export function createAutomationFeature(
-  { deps, store, clusters, nodeConnections, self, work }: Core,
-  { operations, alerts, metrics, commits, rulesOnHost }: AutomationFeatureDeps,
+  { deps, store, clusters, nodeConnections, self, work, wake }: Core,
+  { operations, alerts, metrics, commits, backups, rulesOnHost }: AutomationFeatureDeps,
 ) {
   const jobs = jobRuns({ clusters, nodeConnections })
   const ruleStore = createRuleStore(store.database)
@@ -71,6 +72,8 @@ export function createAutomationFeature(
     isStackStopped: (connectionId, stack) =>
       findStoppedStacks(clusters.snapshot(connectionId)?.services.values() ?? []).has(stack),
     isConnected: (connectionId) => isLive(clusters.snapshot(connectionId)),
+    isSettling: () => wake.isSettling(),
+    backups,
     alertsAfter: (connectionId, ruleId, mark) =>
       alerts.listAfter(connectionId, ruleId, mark).map(({ id, since, text, link }) => ({
         id,

@@ -1,12 +1,10 @@
 // Reports to the alerts whether each rule works.
-import {
-  ruleResources,
-  type AutomationRule,
-  type AutomationRun,
-  type RuleProblem,
-} from '../../../shared/state/automation.ts'
+import { ruleResources, type AutomationRule, type RuleProblem } from '../../../shared/state/automation.ts'
 import type { TokenState } from '../accessTokens/index.ts'
 import type { Failure, WorkCheck } from '../alerts/index.ts'
+import { getRunErrors, isBackupRule } from './backupRuns.ts'
+import type { AutomationDeps } from './deps.ts'
+import { toSentence } from '../../../shared/text/strings.ts'
 import { expiryWarning } from './ruleOwners.ts'
 
 /** If a rule cannot run for this long, an alert is raised. `ALERT_DELAY_MS` lists the exceptions. */
@@ -19,20 +17,33 @@ const ALERT_DELAY_MS: Partial<Record<RuleProblem['code'], number>> = {
   staleData: 15 * 60_000,
 }
 
+/** After a wake or an outage, a problem such as missing metrics needs this long to disappear. */
+const RECOVERY_TIME_MS = 3 * 60_000
+
 /**
- * @param run the last run that succeeded or failed. Skipped and unfinished runs do not clear a failure.
- * @param isReady false if an outage of the cluster, which has its own alert, can explain the rule's problem
+ * Leaves out failed backups, which are reported with their destination.
+ * @param readyMs how long Swarmdeck has been awake and connected. An outage has its own alert.
  */
-export function checkRule(rule: AutomationRule, run: AutomationRun | null, isReady: boolean): WorkCheck[] {
+export function checkRule(
+  { ruleStore, backups }: AutomationDeps,
+  rule: AutomationRule,
+  readyMs: number,
+): WorkCheck[] {
   const { id, on, problem } = rule
   const about = `rule ${id}`
-  if (on && run?.outcome === 'failed')
-    return [{ ...describeFailure(rule, run.detail, true), evidence: run.evidence }]
-  if (problem === null) return on ? [{ about, state: 'ok' }] : []
+  // Ignore skipped and unfinished runs, so that they do not clear the alert for an earlier failure.
+  const run = on ? ruleStore.lastResult(id) : null
+  const { backup, other } = getRunErrors(rule, run)
+  if (other !== undefined) return [{ ...describeFailure(rule, other, true), evidence: run?.evidence }]
+  if (problem === null || problem.code === 'backupRetry')
+    return on && backup === undefined ? [{ about, state: 'ok' }] : []
   const delayMs = ALERT_DELAY_MS[problem.code] ?? DEFAULT_ALERT_DELAY_MS
-  const isOwnProblem = isReady && problem.code !== 'clusterUnreachable'
-  const isDue = delayMs === 0 || (isOwnProblem && Date.now() - Date.parse(problem.since) >= delayMs)
-  return [isDue ? describeFailure(rule, problem.text, false) : { about, state: 'unknown' }]
+  if (delayMs > 0 && (readyMs < RECOVERY_TIME_MS || Date.now() - Date.parse(problem.since) < delayMs))
+    return on ? [{ about, state: 'unknown' }] : []
+  const because = isBackupRule(rule)
+    ? `${toSentence(problem.text)} ${backups.describeLastBackup(rule)}`
+    : problem.text
+  return [describeFailure(rule, because, false)]
 }
 
 /** The warning has its own key, so that the user is notified again when the rule is disabled. */

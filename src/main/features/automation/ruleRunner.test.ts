@@ -298,7 +298,7 @@ describe('data stored before rules had codes and owners', () => {
         .run(
           by,
           'c1',
-          '2026-05-04T08:00:00.000Z',
+          '2026-05-04T09:00:00.000Z',
           JSON.stringify({ ...draft, id: by, by, fromLabels: false, problem }),
         )
     return fixture
@@ -307,6 +307,7 @@ describe('data stored before rules had codes and owners', () => {
   it('reads a stored problem that has no code, and clears it when the rule works', async () => {
     const { checkAfter, problemOf, alerts } = await withStoredRules()
     expect(problemOf({ id: 'ada' })).toBe('unknown')
+    vi.advanceTimersByTime(3 * MINUTE_MS)
     expect(alerts()).toHaveLength(3)
     checkAfter(0)
     expect(alerts()).toEqual([])

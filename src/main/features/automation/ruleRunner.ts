@@ -1,5 +1,5 @@
 // Runs a rule's actions and records the result. The triggers decide when a rule runs.
-import { getActionLabels } from '../../../shared/actions/index.ts'
+import { getActionLabels, type Action } from '../../../shared/actions/index.ts'
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 import type { AutomationRule } from '../../../shared/state/automation.ts'
 import {
@@ -11,11 +11,13 @@ import {
 import { pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { RunOutcome, RunReason } from './ruleStore.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
+import { isBackupAction, isBackupRule, isRetry } from './backupRuns.ts'
 import { hostname } from 'node:os'
 
 const MAX_LOG_LINES = 40
 const MAX_WAIT_HOURS = 24
 const RECORD_RETRY_DELAY_MS = 30_000
+const INTERRUPTED_BY_QUIT = 'Interrupted because Swarmdeck quit'
 
 /**
  * A deploy that fails with one of these errors is not retried. It would fail again until someone changes the
@@ -39,6 +41,7 @@ interface RunReport {
   readonly failures: Array<Pick<Operation, 'detail' | 'error' | 'exitCode'>>
   /** The reasons for the actions that were skipped because their stack is stopped. */
   readonly skipped: string[]
+  readonly errors: NonNullable<RunOutcome['errors']>
 }
 
 export const CLUSTER_UNREACHABLE: Problem = {
@@ -80,7 +83,7 @@ export class Runner {
       })
     const runId = store.startRun(rule, reason, nextAt)
     const cancellation = new AbortController()
-    const recorded = this.#runAndRecord(runId, rule, cancellation.signal)
+    const recorded = this.#runAndRecord(runId, rule, reason, cancellation.signal)
     this.#active.set(rule.id, { cancellation, recorded })
     return runId
   }
@@ -103,10 +106,16 @@ export class Runner {
     return this.#active.get(ruleId)?.recorded
   }
 
-  /** Stores or clears the rule's problem. If one problem replaces another, the `since` timestamp is kept. */
+  /**
+   * Stores or clears the rule's problem. If one problem replaces another, `since` is kept, unless the rule was
+   * waiting for the cluster or a retry.
+   */
   setProblem({ id, problem: current }: AutomationRule, problem: Problem | null): void {
     if (problem?.code === current?.code && problem?.text === current?.text) return
-    const since = current?.since ?? new Date().toISOString()
+    const hasWaited =
+      current?.code !== problem?.code &&
+      (current?.code === 'clusterUnreachable' || current?.code === 'backupRetry')
+    const since = current === null || hasWaited ? new Date().toISOString() : current.since
     this.#deps.ruleStore.setProblem(id, problem === null ? null : { ...problem, since })
   }
 
@@ -172,13 +181,18 @@ export class Runner {
   }
 
   /** Records a result even if the run throws. Without a result, the rule would count as running forever. */
-  async #runAndRecord(runId: number, rule: AutomationRule, cancelSignal: AbortSignal): Promise<RunOutcome> {
+  async #runAndRecord(
+    runId: number,
+    rule: AutomationRule,
+    reason: RunReason,
+    cancelSignal: AbortSignal,
+  ): Promise<RunOutcome> {
     try {
       return await this.#deps.track(rule, async () =>
         this.#record(
           runId,
           rule,
-          this.#summarize(rule, await this.#runActions(rule, cancelSignal), cancelSignal),
+          this.#summarize(rule, await this.#runActions(rule, reason, cancelSignal), cancelSignal),
         ),
       )
     } catch (error) {
@@ -212,12 +226,25 @@ export class Runner {
   /** Runs the rule's actions. Later actions still run if an earlier action fails, times out or is skipped. */
   async #runActions(
     { id, name, connectionId, actions }: AutomationRule,
+    reason: RunReason,
     cancelSignal: AbortSignal,
   ): Promise<RunReport> {
     const { run, isJobRunning, caller } = this.#deps
     const signal = AbortSignal.any([this.#closing.signal, cancelSignal])
-    const report: RunReport = { lines: [], operations: [], failures: [], skipped: [] }
-    for (const action of actions) {
+    const report: RunReport = { lines: [], operations: [], failures: [], skipped: [], errors: {} }
+    const recordError = (action: Action, cause: string, isStopped = false): void => {
+      const isQuitting = this.#closing.signal.aborted
+      const message = isQuitting ? INTERRUPTED_BY_QUIT : cause
+      if (!isBackupAction(action)) report.errors.other ??= message
+      else
+        report.errors.backup ??= {
+          destination: action.destination,
+          message,
+          isStoppedByUser: isStopped && !isQuitting,
+        }
+    }
+    const retried = isRetry(reason) ? reason.dueBackup : undefined
+    for (const action of retried ? actions.filter(isBackupAction) : actions) {
       try {
         cancelSignal.throwIfAborted()
         if (isJobRunning(connectionId, action)) {
@@ -229,30 +256,54 @@ export class Runner {
         const operation = await run(
           connectionId,
           action,
-          { ...caller, ruleId: id, author: `Rule “${name}” on ${hostname()}` },
+          {
+            ...caller,
+            ruleId: id,
+            author: `Rule “${name}” on ${hostname()}`,
+            ...(retried && { retryingSince: retried.since }),
+          },
           signal,
         )
         const { state, title, detail, error, log } = operation
         report.operations.push(operation)
         report.lines.push(title, ...log.map(({ text }) => text), ...(error?.hint ? [error.hint] : []))
-        if (state !== 'converged') report.failures.push({ detail, error, exitCode: operation.exitCode })
+        if (state === 'converged') continue
+        report.failures.push({ detail, error, exitCode: operation.exitCode })
+        // The operation's detail joins the errors of all its steps.
+        recordError(
+          action,
+          operation.steps.find((step) => step.state === 'failed')?.detail ?? detail,
+          state === 'stopped',
+        )
       } catch (thrown) {
         const error = this.#asAppError(thrown).toData()
         report.lines.push(error.message, ...(error.hint ? [error.hint] : []))
         if (error.code === 'stack.stopped') report.skipped.push(error.message)
-        else report.failures.push({ detail: error.message, error })
+        else {
+          report.failures.push({ detail: error.message, error })
+          recordError(action, error.message)
+        }
       }
+    }
+    if (retried?.otherError !== undefined) {
+      report.failures.push({ detail: retried.otherError, error: null })
+      report.errors.other = retried.otherError
     }
     return report
   }
 
   #summarize(
-    { actions, when }: AutomationRule,
-    { lines, operations, failures, skipped }: RunReport,
+    rule: AutomationRule,
+    { lines, operations, failures, skipped, errors }: RunReport,
     cancelSignal: AbortSignal,
   ): RunOutcome {
+    const { actions, when } = rule
     const results = storedResults(operations.flatMap(commandResults))
-    const output = { log: lines.slice(-MAX_LOG_LINES), ...(results.length > 0 && { results }) }
+    const output = {
+      log: lines.slice(-MAX_LOG_LINES),
+      ...(results.length > 0 && { results }),
+      ...(failures.length > 0 && isBackupRule(rule) && { errors }),
+    }
     const [first] = failures
     if (first === undefined) {
       if (operations.length === 0 && skipped[0] !== undefined)
@@ -263,10 +314,8 @@ export class Runner {
       return { outcome: 'done', detail, ...output }
     }
     const retry = when.kind === 'commit' ? { again: true } : {}
-    if (this.#closing.signal.aborted) {
-      const detail = 'Interrupted because Swarmdeck quit'
-      return { outcome: 'failed', code: 'interrupted', detail, ...output, ...retry }
-    }
+    if (this.#closing.signal.aborted)
+      return { outcome: 'failed', code: 'interrupted', detail: INTERRUPTED_BY_QUIT, ...output, ...retry }
     if (cancelSignal.reason instanceof AppError)
       return { outcome: 'skipped', code: 'cancelled', detail: cancelSignal.reason.message, ...output }
     const count =

@@ -16,9 +16,9 @@ export interface StoredRule {
 }
 export type RunOutcome = Pick<
   AutomationRun,
-  'outcome' | 'code' | 'exitCode' | 'detail' | 'log' | 'evidence' | 'results' | 'again'
+  'outcome' | 'code' | 'exitCode' | 'detail' | 'log' | 'evidence' | 'results' | 'again' | 'errors'
 >
-export type RunReason = Pick<AutomationRun, 'trigger' | 'why' | 'commit'>
+export type RunReason = Pick<AutomationRun, 'trigger' | 'why' | 'commit' | 'dueBackup'>
 
 /** Every method throws AppError `store.failed` if SQLite fails. */
 export interface RuleStore {

@@ -2,7 +2,11 @@
 import type { AutomationRule } from '../../../shared/state/automation.ts'
 import type { RuleStore, StoredRule, RunReason } from './ruleStore.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
-import { getNextTime } from './scheduleRunTimes.ts'
+import { getNextTime, lastTimes } from './scheduleRunTimes.ts'
+import { getDueBackup, isBackupRule, isRetry } from './backupRuns.ts'
+import type { DueBackups } from './dueBackups.ts'
+import type { Readiness } from './readiness.ts'
+import { mustWait, type Turn } from './runOrder.ts'
 import type { Runner } from './ruleRunner.ts'
 
 type Schedule = Extract<AutomationRule['when'], { kind: 'schedule' }>
@@ -13,45 +17,118 @@ const MAX_CLOCK_SKEW_MS = 3_600_000
 const ON_TIME: RunReason = { trigger: 'schedule', why: 'schedule' }
 const LATE: RunReason = { trigger: 'catchUp', why: 'schedule, late' }
 
-/**
- * Starts the rule if it is due.
- * @returns the problem that keeps the rule from starting, or null
- */
-export function checkSchedule(
-  { ruleStore }: AutomationDeps,
-  runner: Runner,
-  { rule, nextAt }: StoredRule,
-  schedule: Schedule,
-  now: Date,
-): Problem | null {
-  const upcoming = getNextTime(schedule, now)
-  // Fast path: the next run time is unchanged, so no database query is needed.
-  if (nextAt !== null && nextAt.getTime() === upcoming?.getTime()) return null
-  const next = getNextTime(schedule, notBeforeLastRun(ruleStore, rule, now))
-  // Reschedule if no run time is stored, or if the stored time is later than the schedule's next time. The
-  // stored time can be too late if the system clock was set back.
-  if (nextAt === null || (next !== null && nextAt > next)) {
-    ruleStore.save(rule, next)
+export class ScheduleTrigger {
+  readonly #deps: AutomationDeps
+  readonly #runner: Runner
+  readonly #readiness: Readiness
+  readonly #backups: DueBackups
+  /** The rules that were held back after a wake or for an earlier rule, by ID. */
+  readonly #held = new Map<string, Turn & { readonly heldAt: number }>()
+  /** The scheduled runs in progress, by rule ID. */
+  readonly #started = new Map<string, Turn>()
+
+  constructor(deps: AutomationDeps, runner: Runner, readiness: Readiness, backups: DueBackups) {
+    this.#deps = deps
+    this.#runner = runner
+    this.#readiness = readiness
+    this.#backups = backups
+  }
+
+  /**
+   * Starts the rule if it is due. Call it in the order of `sortByDueTime`.
+   * @param queue the rules that are waiting for their turn in this round of checks
+   * @returns the problem that keeps the rule from starting, or null
+   */
+  check(stored: StoredRule, schedule: Schedule, now: Date, queue: Turn[]): Problem | null {
+    const { ruleStore, isSettling } = this.#deps
+    const { rule, nextAt } = stored
+    const upcoming = getNextTime(schedule, now)
+    if (nextAt !== null && nextAt.getTime() === upcoming?.getTime()) return this.#backups.retry(stored)
+    const next = getNextTime(schedule, notBeforeLastRun(ruleStore, rule, now))
+    // Reschedule if no run time is stored, or if the stored time is later than the schedule's next time. The
+    // stored time can be too late if the system clock was set back.
+    if (nextAt === null || (next !== null && nextAt > next)) {
+      ruleStore.save(rule, next)
+      return null
+    }
+    if (nextAt > now) return this.#backups.retry(stored)
+
+    const nowMs = now.getTime()
+    const isRecent = (time: number): boolean => Math.abs(nowMs - time) <= MISSED_RUN_AFTER_MS
+    if (!isRecent(this.#held.get(rule.id)?.heldAt ?? 0)) this.#held.delete(rule.id)
+    const held = this.#held.get(rule.id)
+    const dueAt = getDueTime(stored, now)
+    const turn = {
+      rule,
+      dueAt,
+      isLate: held?.isLate ?? !isRecent(nextAt.getTime()),
+      queuedAt: held?.queuedAt ?? nowMs,
+    }
+    const waitedFor = rule.problem?.code
+    const isQueued = rule.overlap === 'wait' && (waitedFor === 'previousRun' || waitedFor === 'jobStalled')
+    if (!schedule.catchUp && !isRecent(dueAt) && held === undefined && !isQueued) {
+      const detail =
+        waitedFor === 'clusterUnreachable' ? 'The cluster was unreachable' : 'Swarmdeck was not running'
+      ruleStore.startRun(rule, ON_TIME, next, { outcome: 'missed', detail, log: [] })
+      return null
+    }
+    const reason = { ...(turn.isLate ? LATE : ON_TIME), ...this.#describeDueBackup(rule, now) }
+    const blocker = isSettling() ? null : this.#runner.blocker(rule)
+    // With `catchUp`, the run waits without a time limit for the cluster to become reachable.
+    if (blocker?.code === 'clusterUnreachable' && schedule.catchUp) return blocker
+    if (blocker !== null) return this.#runner.waitOrGiveUp(rule, blocker, reason, next)
+    if (this.#isFinishingOldBackup(turn))
+      return { code: 'previousRun', text: 'Waiting for the previous run to finish' }
+    if (isSettling() || this.#mustWait(turn, queue, nowMs)) {
+      this.#held.set(rule.id, { ...turn, heldAt: nowMs })
+      queue.push(turn)
+      // A problem that disappeared during the wait would resolve its alert.
+      return waitedFor === 'clusterUnreachable' ? null : rule.problem
+    }
+    const isSkipped = this.#runner.isBusy(rule)
+    this.#runner.start(rule, reason, next)
+    this.#held.delete(rule.id)
+    if (isSkipped) return null
+    this.#started.set(rule.id, { ...turn, startedAt: nowMs })
+    void this.#runner.result(rule.id)?.then(() => this.#started.delete(rule.id))
     return null
   }
-  if (nextAt > now) return null
-  const isLate = now.getTime() - nextAt.getTime() > MISSED_RUN_AFTER_MS
-  const waitedFor = rule.problem?.code
-  const isQueued = rule.overlap === 'wait' && (waitedFor === 'previousRun' || waitedFor === 'jobStalled')
-  if (isLate && !schedule.catchUp && !isQueued) {
-    const detail =
-      waitedFor === 'clusterUnreachable' ? 'The cluster was unreachable' : 'Swarmdeck was not running'
-    ruleStore.startRun(rule, ON_TIME, next, { outcome: 'missed', detail, log: [] })
-    return null
+
+  #mustWait(turn: Turn, queue: readonly Turn[], now: number): boolean {
+    const readyMs = this.#readiness.readyMs(turn.rule.connectionId)
+    return [...this.#started.values(), ...queue].some((earlier) => mustWait(turn, earlier, now, readyMs))
   }
-  const reason = isLate ? LATE : ON_TIME
-  const blocker = runner.blocker(rule)
-  // With `catchUp`, the run waits without a time limit for the cluster to become reachable. Returning
-  // `blocker` raises an alert in the meantime.
-  if (blocker?.code === 'clusterUnreachable' && schedule.catchUp) return blocker
-  if (blocker !== null) return runner.waitOrGiveUp(rule, blocker, reason, next)
-  runner.start(rule, reason, next)
-  return null
+
+  /** A retry, or a run from before a sleep, holds older data. It must not make the rule skip the new backup. */
+  #isFinishingOldBackup({ rule, isLate }: Turn): boolean {
+    const run = isBackupRule(rule) ? this.#deps.ruleStore.latestRun(rule.id) : null
+    return run?.outcome === 'running' && (isLate || isRetry(run))
+  }
+
+  #describeDueBackup(rule: AutomationRule, now: Date): Pick<RunReason, 'dueBackup'> {
+    if (!isBackupRule(rule)) return {}
+    const { failingSince } = getDueBackup(rule, this.#deps.ruleStore.lastResult(rule.id)) ?? {}
+    return { dueBackup: { since: now.toISOString(), retries: 0, failingSince } }
+  }
+}
+
+export const sortByDueTime = (rules: readonly StoredRule[], now: Date): StoredRule[] =>
+  rules
+    .map((stored) => ({ stored, dueAt: getDueTime(stored, now) }))
+    .sort((a, b) => a.dueAt - b.dueAt)
+    .map(({ stored }) => stored)
+
+/** Returns the latest scheduled time that has passed, or 0 if the rule is not due. */
+function getDueTime({ rule: { on, when }, nextAt }: StoredRule, now: Date): number {
+  if (!on || when.kind !== 'schedule' || nextAt === null || nextAt > now) return 0
+  try {
+    // `lastTimes` leaves out the current second.
+    const passed = lastTimes(when, 2, new Date(now.getTime() + 1000)).filter((time) => time <= now)
+    return Math.max(...[nextAt, ...passed].map(Number))
+  } catch {
+    // An invalid schedule must not stop the other rules. Its own check reports it.
+    return nextAt.getTime()
+  }
 }
 
 /**

@@ -92,7 +92,8 @@ export function createBackupStore({
       destinations.find(name),
       () => destinations.open(name, signal),
       (error) => {
-        if (signal.aborted || !/^(?:backup\.destination|ssh\.|host\.)/.test(error.code)) return
+        if (signal.aborted || !/^(?:backup\.destination|ssh\.|host\.|link\.lost|timeout)/.test(error.code))
+          return
         // Record the error on the destination. The next successful listing clears the error, even if writes
         // still fail.
         if (destinations.find(name).problem?.message !== error.message)

@@ -120,6 +120,8 @@ export interface ScopedBackups extends BackupAccess {
   isOwn(backup: Pick<StoredBackup, 'cluster' | 'swarmId'>): boolean
   /** Lists only the backups that belong to this swarm. */
   listOwn(destination: string, signal: AbortSignal): Promise<StoredBackup[]>
+  /** Returns the cached backups that the calling rule has made since an ISO time, newest first. */
+  listWrittenSince(destination: string, since: string): StoredBackup[]
   /** Returns the cached backups that have the same source and destination as `backup`, newest first. */
   seriesOf(backup: StoredBackup): StoredBackup[]
   /**

@@ -1,9 +1,10 @@
 // Manages a set of backup destinations and the backups stored there, and reports their problems as alerts.
 import type { DatabaseSync } from 'node:sqlite'
-import { backUpData } from '../../../shared/actions/backups.ts'
-import type { Action } from '../../../shared/actions/index.ts'
+import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { isAvailable } from '../../../shared/storage/backupOverview.ts'
+import { isLive } from '../../../shared/model/connection.ts'
+import type { AutomationRule } from '../../../shared/state/automation.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
 import type { ActionTools, GetTools } from '../../core/actions/actionTools.ts'
 import type { Core } from '../../core/core.ts'
@@ -19,7 +20,16 @@ import { cleanUpInterrupted } from './maintenance/cleanUpInterrupted.ts'
 import { createDefinitionStore } from './clusterDefinitions/definitionStore.ts'
 import { readSettings, type SettingsDeps } from './clusterDefinitions/readSettings.ts'
 import { createDestinationStore } from './storage/destinationStore.ts'
-import { maskError } from './storage/destinationPrivacy.ts'
+import { createDestinationMonitor, MONITOR_INTERVAL_MS } from './storage/destinationMonitor.ts'
+import { findObstacle } from './create/retryPlan.ts'
+import {
+  backupActionsOf,
+  checkDestinations,
+  describeLastBackup,
+  selectBackupsOf,
+  writesTo,
+  type ActiveRule,
+} from './destinationChecks.ts'
 import { Destinations } from './storage/destinations.ts'
 import { createBrowseHandlers } from './browse/browseHandlers.ts'
 import { backupsHandlers } from './handlers.ts'
@@ -30,26 +40,16 @@ import { pruneRepository } from './restic/prepareRepository.ts'
 import { createScopedBackups } from './scopedBackups.ts'
 import type { BackupTools } from './backupTools.ts'
 
-const DESTINATION_CHECK_INTERVAL_MS = 30 * 60_000
+const RETRY_PROBE_TIMEOUT_MS = 5 * 60_000
 
 export interface BackupsFeatureDeps extends Pick<SettingsDeps, 'stacks' | 'allRules'> {
   readonly tools: GetTools
   /** The rules of one cluster, or of all clusters if no id is given. */
-  readonly rules: (connectionId?: string) => readonly ScheduledRule[]
-}
-
-/** An enabled automation rule. */
-interface ScheduledRule {
-  readonly name: string
-  readonly actions: readonly Action[]
-  /** The last two scheduled times, most recent first. Empty if the rule has no schedule. */
-  readonly due: readonly Date[]
-  /** The error of the last run, or null if it did not fail. */
-  readonly failed: string | null
+  readonly rules: (connectionId?: string) => readonly ActiveRule[]
 }
 
 export function openCatalog(
-  { deps, store, clusters, openHost, work }: Core,
+  { deps, store, clusters, openHost, work, wake }: Core,
   { tools, rules, stacks, allRules }: BackupsFeatureDeps,
   database: DatabaseSync,
   usesStore: (connection: { readonly demo: boolean }) => boolean,
@@ -90,8 +90,6 @@ export function openCatalog(
       common.caller,
     ),
   })
-  const backupActionsOf = ({ actions }: ScheduledRule) =>
-    actions.flatMap((action) => backUpData.schema.safeParse(action).data ?? [])
   const handlers = backupsHandlers({
     clusters,
     audit: store.audit,
@@ -115,9 +113,7 @@ export function openCatalog(
         .all()
         .filter(usesStore)
         .flatMap(({ id }) => rules(id))
-        .flatMap((rule) =>
-          backupActionsOf(rule).some((each) => each.destination === destination) ? rule.name : [],
-        ),
+        .flatMap((rule) => (writesTo(rule, destination) ? rule.name : [])),
   })
   const browseHandlers = createBrowseHandlers({
     clusters,
@@ -125,44 +121,55 @@ export function openCatalog(
     work,
     tools: (connection, caller) => extendTools(tools(connection, caller)),
   })
-  /**
-   * Reports problems with the destinations that this cluster uses. If a backup rule has failed, its
-   * destination is skipped, because the rule's failure is already reported.
-   */
-  const destinationFailures = (connectionId: string, stored: readonly StoredBackup[]): WorkCheck[] => {
-    const ruleTargets = rules(connectionId).flatMap((rule) =>
-      backupActionsOf(rule).map(({ destination }) => ({ destination, failed: rule.failed !== null })),
-    )
-    return destinationStore.list().flatMap((saved): WorkCheck[] => {
-      const { name, problem } = saved
-      const matchingTargets = ruleTargets.filter(({ destination }) => destination === name)
-      if (matchingTargets.length === 0 && !stored.some(({ destination }) => destination === name)) return []
-      const about = `destination ${name}`
-      if (matchingTargets.some(({ failed }) => failed)) return [{ about, state: 'unknown' }]
-      if (problem === null) return [{ about, state: 'ok' }]
-      return [
-        {
-          about,
-          what: 'automation',
-          target: name,
-          text: isAvailable(problem)
-            ? `A backup in ${name} cannot be read`
-            : `Backups cannot be stored in ${name}`,
-          because: maskError(AppError.fromData(problem), saved).message,
-          isBackup: true,
-        },
-      ]
-    })
+  const monitor = createDestinationMonitor({
+    destinationStore,
+    destinations,
+    backupStore,
+    isSettling: () => wake.isSettling(),
+  })
+  const listOwn = (connectionId: string): StoredBackup[] => {
+    const swarm = clusters.connection(connectionId)
+    return backupStore.listCached().filter((backup) => belongsTo(backup, swarm))
+  }
+  const findRetryObstacle = async (rule: AutomationRule, caller: Caller): Promise<string | null> => {
+    const signal = withTimeout(work.signal, RETRY_PROBE_TIMEOUT_MS)
+    try {
+      const engine = await clusters.engine(rule.connectionId, signal)
+      const context = {
+        engine,
+        tools: extendTools(tools(clusters.connection(rule.connectionId), caller)),
+        signal,
+      }
+      return await findObstacle(backupActionsOf(rule), context, (name) =>
+        monitor.assertWritable(name, signal),
+      )
+    } catch (error) {
+      if (signal.aborted || error instanceof AppError) return 'The cluster is not responding.'
+      throw error
+    }
   }
   const failures = (connectionId: string): WorkCheck[] => {
     const swarm = clusters.connection(connectionId)
     const reportedByHost = hostSummaries.get(connectionId)?.shared ?? []
-    const stored = backupStore
-      .listCached()
-      .filter((backup) => belongsTo(backup, swarm) && !reportedByHost.includes(backup.destination))
+    const own = listOwn(connectionId)
+    const stored = own.filter(({ destination }) => !reportedByHost.includes(destination))
+    const active = rules(connectionId)
+    const state = clusters.snapshot(connectionId)
     return [
-      ...destinationFailures(connectionId, stored),
-      ...checkStoredBackups(stored, clusters.snapshot(connectionId)),
+      ...checkDestinations({
+        rules: active,
+        stored: own,
+        destinations: destinationStore
+          .list()
+          .filter(
+            ({ name }) =>
+              active.some((rule) => writesTo(rule, name)) ||
+              stored.some(({ destination }) => destination === name),
+          ),
+        // If the cluster is unreachable too, the network is the likely cause, and the cluster's alert reports it.
+        isDown: (destination) => isLive(state) && monitor.isDown(destination, Date.parse(state.link.since)),
+      }),
+      ...checkStoredBackups(stored, state),
       ...checkPrunes(destinationStore.listPendingPrunes(), swarm.swarmId, stored),
     ]
   }
@@ -183,15 +190,11 @@ export function openCatalog(
   claimLegacy()
   const background = (lease: Lease) =>
     startPeriodicJob({
-      intervalMs: DESTINATION_CHECK_INTERVAL_MS,
+      intervalMs: MONITOR_INTERVAL_MS,
       holdsLease: () => lease.held,
       log: deps.log,
       failureMessage: 'Backup destinations could not be checked',
-      run: (signal) => {
-        // Refresh the backup list of each destination. `list` saves its own result. The calls are not awaited, so
-        // that one slow destination does not delay the others.
-        for (const { name } of destinationStore.list()) backupStore.list(name, signal).catch(() => {})
-      },
+      run: (signal) => monitor.check(signal),
     })
   const disposers = [
     history.stop,
@@ -207,6 +210,9 @@ export function openCatalog(
     recordMove: history.recordMove,
     listCached: () => backupStore.listCached(),
     failures,
+    findRetryObstacle,
+    describeLastBackup: (rule: AutomationRule) =>
+      describeLastBackup(selectBackupsOf(rule, listOwn(rule.connectionId))),
     background,
     /** Cleans up after operations that were interrupted when a previous process exited. */
     cutOff: (interrupted: ReadonlyArray<{ readonly operation: Operation }>) => {

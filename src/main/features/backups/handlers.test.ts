@@ -98,20 +98,6 @@ test.each<[Partial<StoredBackup>, string]>([
   expect(catalog.failures('swarm2').filter(isFailure)).toEqual([])
 })
 
-test('raises an alert about an unavailable destination, without its bucket', async () => {
-  await store(1)
-  const problem = {
-    code: 'backup.destinationRefused',
-    message: 'No bucket private.',
-    hint: '',
-    retryable: false,
-  } as const
-  catalog.store.save({ name: 'nas', place, encrypted: true, seenAt: null, problem })
-  expect(catalog.failures('swarm1').filter(isFailure)).toMatchObject([
-    { because: expect.not.stringContaining('private') },
-  ])
-})
-
 test.each([
   [admin, true],
   [restricted, false],
@@ -160,7 +146,16 @@ test('does not remove a destination that a rule uses, and never its backups', as
   await store(1)
   const remove = () => catalog.handlers.removeDestination({ name: 'nas' }, { caller: admin, signal })
   const action = { kind: 'backup.create', destination: 'nas', meanwhile: 'run' } as const
-  rules = [{ name: 'nightly', actions: [{ ...action, sources: [] }], due: [], failed: null }]
+  rules = [
+    {
+      name: 'nightly',
+      actions: [{ ...action, sources: [] }],
+      due: [],
+      failed: null,
+      id: 'r1',
+      backup: { state: 'ok' },
+    },
+  ]
   await expect(remove()).rejects.toMatchObject({ code: 'object.inUse' })
   rules = []
   await remove()

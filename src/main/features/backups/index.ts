@@ -2,7 +2,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Handlers } from '../../../shared/contract/index.ts'
+import type { Caller, Handlers } from '../../../shared/contract/index.ts'
+import type { AutomationRule } from '../../../shared/state/automation.ts'
 import type { Core } from '../../core/core.ts'
 import { openMemoryDatabase } from '../../core/store/database.ts'
 import { bindTools } from '../../core/actions/defineAction.ts'
@@ -18,6 +19,7 @@ export { databaseTools } from './databases/databaseDumpScripts.ts'
 export { dumpDatabase } from './databases/dumpDatabase.ts'
 export { loadDatabase, type NewServer } from './databases/loadDatabase.ts'
 export { checkDiskSpace, getFreeDiskBytes } from './diskSpace.ts'
+export type { ActiveRule, RuleBackupState } from './destinationChecks.ts'
 export type { BackupTools } from './backupTools.ts'
 export type { HostSummaries } from './inventory/hostSummaries.ts'
 export type { StoredBackup } from './backupTypes.ts'
@@ -98,6 +100,11 @@ export function createBackupsFeature(core: Core, featureDeps: BackupsFeatureDeps
     handlers: { backups: handlers },
     failures: (connectionId: string) =>
       (isDemo(connectionId) ? demo : realCatalog)?.failures(connectionId) ?? [],
+    forRules: {
+      findObstacle: async (rule: AutomationRule, caller: Caller) =>
+        catalogOf(rule.connectionId).findRetryObstacle(rule, caller),
+      describeLastBackup: (rule: AutomationRule) => catalogOf(rule.connectionId).describeLastBackup(rule),
+    },
     moveHistory: (connectionId: string, relocation: VolumeRelocation): void =>
       catalogOf(connectionId).recordMove(connectionId, relocation),
     catalogOf,

@@ -91,6 +91,14 @@ export function createScopedBackups(
     listOwn,
     list: (destination, signal) =>
       isRestricted ? listOwn(destination, signal) : store.list(destination, signal),
+    listWrittenSince: (destination, since) =>
+      filterBySwarm(store.listCached()).filter(
+        (each) =>
+          each.createdAt >= since &&
+          each.createdAt <= now().toISOString() &&
+          each.destination === destination &&
+          each.ruleId === ruleId,
+      ),
     seriesOf: (backup) => selectSeries(store.listCached(), backup),
     add: async (destination, backup, data, signal) => store.add(destination, identify(backup), data, signal),
     chooseRepository: async (destination, backup, signal) =>

@@ -203,7 +203,9 @@ async function prune(
     const series = await tools.definitions.listSeries(added.destination, added, signal)
     const earlier = series.filter(({ path }) => path !== added.path)
     const backups = await tools.copies.listOwn(added.destination, signal)
-    const paths = findExpiredDefinitions(earlier, added, keep, backups).map(({ path }) => path)
+    const paths = findExpiredDefinitions(earlier, added, keep, backups, tools.caller.retryingSince).map(
+      ({ path }) => path,
+    )
     if (paths.length === 0) return ''
     await tools.definitions.remove(added.destination, paths, signal)
     const deletions = []

@@ -14,12 +14,14 @@ const missingCountOf = ({ tested, missingCount }: StoredDefinition): number =>
  * definition of a data backup that is protected after a size drop.
  * @param earlier the other definitions of the same swarm, stack and backup rule, newest first
  * @param backups the swarm's data backups at the destination, newest first
+ * @param retryingSince the start of the backup that `added` retries. It replaces the definitions of the earlier attempts.
  */
 export function findExpiredDefinitions(
   earlier: readonly StoredDefinition[],
   added: Pick<StoredDefinition, 'createdAt' | 'missingCount'>,
   keep: RetentionPolicy,
   backups: readonly StoredBackup[],
+  retryingSince?: string,
 ): StoredDefinition[] {
   const candidates = earlier.filter(({ format, createdAt }) => format === 1 && createdAt <= added.createdAt)
   const intact = candidates.filter(
@@ -39,6 +41,7 @@ export function findExpiredDefinitions(
   const cutoff = Date.parse(added.createdAt) - keep.days * DAY_MS
   let keptCount = 1
   return candidates.filter((each) => {
+    if (retryingSince !== undefined && each.createdAt >= retryingSince) return !protectedDefinitions.has(each)
     const isExpired =
       keptCount >= keep.copies && Date.parse(each.createdAt) <= cutoff && !protectedDefinitions.has(each)
     if (intact.includes(each)) keptCount += 1

@@ -280,3 +280,10 @@ test(
   },
   TIMEOUT_MS,
 )
+
+test('a retry replaces the definition of the failed attempt, and not an older one', () => {
+  const attempt = savedOn(4, { missingCount: 1 })
+  expect(
+    findExpiredDefinitions([attempt, savedOn(3)], savedOn(5), { copies: 2, days: 0 }, [], attempt.createdAt),
+  ).toEqual([attempt])
+})

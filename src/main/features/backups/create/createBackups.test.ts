@@ -19,6 +19,7 @@ import * as fullBackups from '../sqlite/archiveWithSqlite.ts'
 import * as incrementalBackups from '../sqlite/snapshotWithSqlite.ts'
 import type { SqliteGuard } from '../sqlite/sqliteGuard.ts'
 import type { BackupAction } from './backupPlan.ts'
+import { findObstacle } from './retryPlan.ts'
 import { createBackups } from './createBackups.ts'
 import * as unpausing from './scheduleUnpause.ts'
 
@@ -77,6 +78,7 @@ function backUp(changes: Partial<BackupAction> = {}, tools: Partial<AllTools> = 
     chooseRepository: async () => 'repo-1',
     openRepository: async () => repositoryIn(new MemoryStorage()),
     listOwn: async () => [],
+    listWrittenSince: () => stored,
     prune,
     add: async (_, backup, data) => {
       const files = await consume(data)
@@ -341,4 +343,38 @@ test('stores a dump only if it is complete', async () => {
   node.onExec = () => ({ stdout: dump })
   await backUp()
   expect(stored).toMatchObject([{ kind: 'postgres', image: 'postgres:16', files: { dump } }])
+})
+
+describe('a retry', () => {
+  const RETRY = { caller: { ...RULE.caller, retryingSince: '2026-01-01T00:00:00.000Z' } }
+
+  test('copies only the remaining data, and does not stop the other services again', async () => {
+    swarm.addService('web', ['data:/data'])
+    await backUp({}, RULE)
+    swarm.addService('api', ['files:/data'])
+    expect(await backUp({ meanwhile: 'stop' }, RETRY)).toMatch(/^converged/)
+    expect([stored.map(({ name }) => name), swarm.scaled]).toEqual([
+      ['data', 'files'],
+      ['api=0', 'api=1'],
+    ])
+  })
+
+  test('replaces a faulty backup only once', async () => {
+    swarm.addService('web', ['data:/data'])
+    for (const result of [/^converged/, /^converged/, /^failed/]) {
+      expect(await backUp({}, RETRY)).toMatch(result)
+      stored = stored.map((each) => ({ ...each, inconsistent: true }))
+    }
+    expect(stored).toHaveLength(2)
+  })
+
+  test.each([{}, POSTGRES])('waits for the node and the destination of %j', async (service) => {
+    swarm.addService('db', [`data:${PGDATA}`], service)
+    const action: BackupAction = { kind: 'backup.create', destination: 'nas', sources: [], meanwhile: 'run' }
+    const find = (tools: Partial<AllTools>, probe = async () => {}) =>
+      findObstacle([action], swarm.context({ ...RETRY, ...tools }), probe)
+    expect(await find({ nodeHost: async () => fail('ssh.unreachable')() })).toContain('node1')
+    expect(await find({}, fail('backup.destinationFull'))).toContain('destinationFull')
+    expect(await find({})).toBeNull()
+  })
 })

@@ -16,6 +16,7 @@ import { toStackResources } from '../../../../shared/access/stackScope.ts'
 import { assertNotStopped } from '../../preflight/index.ts'
 import { unpauseCommand } from '../../storage/index.ts'
 import { nameOf, type BackupAction, type BackupItem, type BackupPlan } from './backupPlan.ts'
+import { findKnownResult } from './retryPlan.ts'
 import { backUpVolume, type BackupContext, type VolumeBackup } from './backUpVolume.ts'
 import type { StoredBackup, NewBackup } from '../backupTypes.ts'
 import { createDefinitionSteps, planDefinition } from '../clusterDefinitions/captureDefinition.ts'
@@ -86,17 +87,22 @@ export async function createBackups(
     async *run(signal, steps) {
       if (item.kind === 'missing') throw item.error
       const abandoned = item.kind === 'volume' ? item.abandoned : undefined
-      // Fail a scheduled backup of a volume that the service no longer uses. Otherwise the rule would report
-      // success while the service's current data has no backup.
-      if (abandoned !== undefined && tools.caller.ruleId !== undefined) throw abandoned
-      const { backup, guard } = yield* backUp(item, { ...shared, steps }, signal)
+      const known = findKnownResult(item, action, tools)
+      if (known instanceof AppError) throw known
+      const { backup, guard } = known
+        ? { backup: known, guard: null }
+        : yield* backUp(item, { ...shared, steps }, signal)
       bytes += backup.bytes
       const sqliteNotes = guard?.assertConsistent() ?? []
       const notes = yield* testAndPruneBackups(backup, action, { tools, steps }, signal)
       written.add(backup.path)
       const size = `${formatPreciseBytes(backup.bytes)}, ${formatPreciseBytes(backup.storedBytes)} ${backup.restic === undefined ? 'compressed' : 'uploaded'}`
       const log = abandoned === undefined ? [] : [abandoned.message]
-      return { state: 'done', detail: [size, ...sqliteNotes, ...notes].join('; '), log } as const
+      return {
+        state: 'done',
+        detail: [known ? 'Backed up by an earlier attempt' : size, ...sqliteNotes, ...notes].join('; '),
+        log,
+      } as const
     },
   }))
   const omissions = describeOmissions(plan)

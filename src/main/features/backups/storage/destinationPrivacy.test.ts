@@ -119,3 +119,23 @@ test('masks the access key in any message, and does not blame a backup for a fai
   )
   expect(mask(new AppError('host.commandFailed', 'cat failed.'), ssh).code).toBe('backup.destinationRefused')
 })
+
+test.each([
+  [ssh, 'ssh.unreachable', 'acme-nas: ECONNREFUSED', 'The SSH host of “acme-nas” is not responding.'],
+  [
+    ssh,
+    'backup.destinationFull',
+    'There is no space left in /home/archivist on archivist@127.0.0.2:22.',
+    'There is no space left in the folder of “acme-nas”.',
+  ],
+  [
+    bucket,
+    'backup.destinationRefused',
+    'There is no bucket named acme.vault at http://127.0.0.1:9.',
+    'There is no such bucket at the S3 server of “acme-nas”.',
+  ],
+] as const)('a masked error reads as a sentence: %#', (place, code, message, masked) => {
+  expect(maskError(new AppError(code, message), { name: 'acme-nas', place, encrypted: false }).message).toBe(
+    masked,
+  )
+})

@@ -5,6 +5,8 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { BackupDestination, BackupLocation } from '../../../../shared/model/data/backupDestination.ts'
 import type { DestinationState } from '../../../../shared/storage/backupOverview.ts'
 import { endpoint } from '../../../../shared/model/connection.ts'
+import { capitalize } from '../../../../shared/text/strings.ts'
+import { isTransientError } from '../../../core/jobs/retryPolicy.ts'
 import { hopsOf } from '../../../core/store/endpointSecrets.ts'
 import { StreamMonitor } from '../../../core/transfer/compression.ts'
 import type { BackupStorage } from './storage.ts'
@@ -31,33 +33,69 @@ function maskLocation(storage: BackupLocation): BackupLocation {
       }
 }
 
-export function maskError(error: AppError, { name, place: storage }: BackupDestination): AppError {
+const SERVER_LABELS = { s3: 'S3 server', ssh: 'SSH host', folder: 'disk' } as const
+const describeServer = ({ name, place }: BackupDestination): string =>
+  `the ${SERVER_LABELS[place.kind]} of “${name}”`
+
+export const notRespondingError = (destination: BackupDestination): AppError =>
+  new AppError('timeout', `${capitalize(describeServer(destination))} is not responding.`)
+
+function describeConnectionError(error: AppError): string {
+  if (isTransientError(error)) return 'is not responding'
+  if (error.code.startsWith('ssh.hostKey')) return 'has a host key that is not trusted'
+  if (error.code === 'ssh.authFailed') return 'rejected the login'
+  return error.code.startsWith('ssh.')
+    ? 'needs a working key or password'
+    : 'could not read or write the backups'
+}
+
+export function maskError(error: AppError, destination: BackupDestination): AppError {
+  const { name, place: storage } = destination
   if (storage.kind === 'folder' || error.code === 'cancelled') return error
-  const seeDetails = 'An admin can see the details under Backups ▸ Destinations, or in the log.'
+  const server = describeServer(destination)
   // Replace the whole message, because an SSH error can name any IP address, jump host or key file.
   if (!error.code.startsWith('backup.')) {
     // Callers take `host.commandFailed` to mean that the backup is damaged. This error comes from the
     // destination, not from the backup, so use a different code.
     const code = error.code === 'host.commandFailed' ? 'backup.destinationRefused' : error.code
-    return new AppError(code, `The SSH host of the destination ${name} cannot be used (${error.code}).`, {
-      hint: seeDetails,
+    return new AppError(code, `${capitalize(server)} ${describeConnectionError(error)}.`, {
+      hint: 'An admin can see the details under Backups ▸ Destinations, or in the log.',
     })
   }
-  const values =
+  const folder = `the folder of “${name}”`
+  const labels: Array<[pattern: string, label: string]> =
     storage.kind === 's3'
       ? [
-          storage.url,
-          storage.url.replaceAll(/^https?:\/\/|(?::\d+)?\/?$/g, ''),
-          storage.bucket,
-          storage.accessKey,
+          [toPattern(storage.url), server],
+          [toPattern(storage.url.replaceAll(/^https?:\/\/|(?::\d+)?\/?$/g, '')), server],
+          [`no bucket named ${toPattern(storage.bucket)}`, 'no such bucket'],
+          [`(?:the bucket )?${toPattern(storage.bucket)}`, `the bucket of “${name}”`],
+          [toPattern(storage.accessKey), 'the access key'],
         ]
-      : [storage.path, ...hopsOf(storage.endpoint).flatMap(({ host, user }) => [host, user])]
-  const escaped = values.map((value) => value.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`))
-  const pattern = new RegExp(String.raw`[^\s@]+@\S*\w|(?<!\w)(?:${escaped.join('|')})(?!\w)`, 'gi')
-  const mask = (text: string): string => text.replaceAll(pattern, `(${HIDDEN})`)
-  const message = mask(error.message).replace(`(${HIDDEN}) on (${HIDDEN})`, 'its folder')
-  return new AppError(error.code, `Destination ${name}: ${message}`, { hint: mask(error.hint) })
+      : [
+          [String.raw`${toPattern(storage.path)}(?: on \S*\w)?`, folder],
+          ...hopsOf(storage.endpoint).flatMap(({ host, user }): typeof labels => [
+            [toPattern(host), server],
+            [toPattern(user), 'the SSH user'],
+          ]),
+        ]
+  // The name is public, and may equal the host or the bucket.
+  labels.unshift([toPattern(`“${name}”`), `“${name}”`], [String.raw`[^\s@]+@\S*\w`, server])
+  const pattern = new RegExp(labels.map(([each]) => `(${each})`).join('|'), 'gi')
+  const mask = (text: string): string =>
+    text
+      .replaceAll(pattern, (_, ...groups: unknown[]) => labels[groups.findIndex(Boolean)]?.[1] ?? '')
+      .replace(/^the /, 'The ')
+  const message = mask(error.message)
+  return new AppError(
+    error.code,
+    message.includes(`“${name}”`) ? message : `“${name}” has a problem. ${message}`,
+    { hint: mask(error.hint) },
+  )
 }
+
+const toPattern = (value: string): string =>
+  String.raw`(?<!\w)${value.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`)}(?!\w)`
 
 /**
  * Opens a destination's storage and wraps it, so that its errors reveal no host, user or bucket names.

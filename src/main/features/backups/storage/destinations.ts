@@ -44,6 +44,7 @@ interface DestinationsDeps {
  */
 export const MARKER_FILE = '.swarmdeck'
 const MARKER_TEXT = 'Do not delete this file. Swarmdeck uses it to check that the backup disk is mounted.\n'
+export const TEST_FOLDER = 'swarmdeck-test'
 
 function checkIncremental({ kind }: BackupLocation, encrypted: boolean): void {
   if (kind !== 's3')
@@ -85,7 +86,7 @@ export class Destinations {
       if (!(error instanceof AppError) || error.code !== 'backup.notFound') throw error
       throw new AppError(
         'backup.destinationRefused',
-        `${location.path} is empty or is not the folder that was set up for the destination ${name}. Its disk may not be mounted.`,
+        `${location.path} is empty or is not the folder that was set up for “${name}”. Its disk may not be mounted.`,
         {
           hint: 'Mount the disk. If the disk is already mounted and the folder is correct, edit the destination and save it again.',
         },
@@ -270,12 +271,12 @@ export class Destinations {
     signal: AbortSignal,
   ): Promise<{ readonly hasIncremental: boolean }> {
     const name = randomUUID()
-    const path = `swarmdeck-test/${name}`
+    const path = `${TEST_FOLDER}/${name}`
     try {
       const storage = this.#createStorage(location, credentials, name, true)
       // List the bucket before writing, so that a missing bucket causes an error. Some servers create a
       // missing bucket on the first write.
-      await storage.list('swarmdeck-test', signal)
+      await storage.list(TEST_FOLDER, signal)
       const paths = requireBackups ? (await storage.list('', signal)).map((file) => file.path) : []
       const hasIncremental = location.kind === 's3' && (await isNewestIncremental(storage, paths, signal))
       if (requireBackups && !hasIncremental && !paths.some((each) => each.endsWith('.age')))
@@ -283,7 +284,7 @@ export class Destinations {
           hint: 'Enter the exact location where the backups were saved, including the folder.',
         })
       await storage.write(path, chunksToStream(name), signal)
-      const files = await storage.list('swarmdeck-test', signal)
+      const files = await storage.list(TEST_FOLDER, signal)
       const read = await buffer(storage.read(path, signal))
       await storage.remove([path], signal)
       if (read.toString() !== name || !files.some((file) => file.path === path))

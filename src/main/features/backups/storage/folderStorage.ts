@@ -139,7 +139,7 @@ function toStorageError(root: string, error: unknown): unknown {
     case 'ESTALE':
     case 'EHOSTDOWN':
     case 'ETIMEDOUT':
-      return destinationError(`The disk or share that contains ${root} is not responding (${codeOf(error)}).`)
+      return destinationError(`The disk or share that contains ${root} is not responding.`)
     default:
       return error
   }

@@ -351,7 +351,7 @@ function toStorageError(error: unknown, bucket: Bucket, bucketRegion: string | n
   if (error instanceof S3NetworkError || error instanceof TypeError)
     return fieldError(
       'place.url',
-      `${bucket.url} is not responding${formatErrorCode(error)}.`,
+      `${bucket.url} ${describeNetworkError(error)}.`,
       'Check the address and the firewall.',
     )
   if (!(error instanceof S3ServiceError)) return error
@@ -416,9 +416,11 @@ function toStorageError(error: unknown, bucket: Bucket, bucketRegion: string | n
   }
 }
 
-/** Formats the error code that `fetch` hides in `cause`, such as ` (ECONNREFUSED)`. */
-function formatErrorCode(error: Error): string {
+/** `fetch` hides the error code in `cause`. */
+function describeNetworkError(error: Error): string {
   const inner = error instanceof S3NetworkError ? error : error.cause
-  const code = inner instanceof Error && 'code' in inner ? inner.code : null
-  return typeof code === 'string' ? ` (${code})` : ''
+  const code = inner instanceof Error && 'code' in inner ? String(inner.code) : ''
+  if (code === 'ENOTFOUND') return 'was not found in DNS'
+  if (/CERT|SIGNATURE/.test(code)) return 'has a certificate that is expired or not trusted'
+  return code.startsWith('ERR_SSL') ? 'did not accept an HTTPS connection' : 'is not responding'
 }

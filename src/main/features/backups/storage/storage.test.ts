@@ -77,7 +77,11 @@ async function expectAtomicWrites(storage: BackupStorage): Promise<void> {
   })
 }
 
-test.each(['ECONNREFUSED', 'ECONNRESET'])('S3 names the address and the reason for %s', async (code) => {
+test.each([
+  ['ECONNREFUSED', 'is not responding'],
+  ['ENOTFOUND', 'was not found in DNS'],
+  ['CERT_HAS_EXPIRED', 'has a certificate that is expired or not trusted'],
+])('S3 names the address and the reason for %s', async (code, reason) => {
   const storage = await bucket()
   const send = () =>
     Promise.reject(new TypeError('fetch failed', { cause: Object.assign(new Error(code), { code }) }))
@@ -86,7 +90,7 @@ test.each(['ECONNREFUSED', 'ECONNRESET'])('S3 names the address and the reason f
   ).rejects.toMatchObject({
     code: 'backup.destinationRefused',
     field: 'place.url',
-    message: `${storage.url} is not responding (${code}).`,
+    message: `${storage.url} ${reason}.`,
   })
 })
 

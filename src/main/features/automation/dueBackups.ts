@@ -1,0 +1,155 @@
+// Retries a scheduled backup until it has succeeded, and decides when its failure is worth an alert.
+import type { AutomationRule, AutomationRun } from '../../../shared/state/automation.ts'
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../shared/util/unitSizes.ts'
+import type { RuleBackupState } from '../backups/index.ts'
+import { getDueBackup, getRunErrors, isBackupRule } from './backupRuns.ts'
+import type { AutomationDeps, Problem } from './deps.ts'
+import type { Readiness } from './readiness.ts'
+import type { Runner } from './ruleRunner.ts'
+import type { StoredRule } from './ruleStore.ts'
+
+/** One entry for each retry. Waiting for the cluster, a node or the destination uses none. */
+const RETRY_DELAYS_MINUTES = [0.5, 2, 10, 10, 60, 240]
+/** For a backup that pauses or stops services. */
+const DISRUPTIVE_RETRY_DELAYS_MINUTES = [0.5, 10]
+/** A rule that does not catch up must not run far from its time. */
+const NO_CATCH_UP_WINDOW_MS = HOUR_MS
+/** Also gives the cleanup of an interrupted backup time to restart its services. */
+const PROBE_INTERVAL_MS = 30_000
+const SLOW_PROBE_INTERVAL_MS = 5 * MINUTE_MS
+/** Long enough for a retry to start after a short outage, and short enough to notify within five minutes. */
+const FAILURE_ALERT_DELAY_MS = 150_000
+
+interface Probe {
+  /** The failed run that the probe follows. */
+  readonly runId: number
+  /** Null while the probe is running. */
+  endedAt: number | null
+  obstacle: string | null
+}
+
+export class DueBackups {
+  readonly #deps: AutomationDeps
+  readonly #runner: Runner
+  readonly #readiness: Readiness
+  /** Keyed by rule ID. */
+  readonly #probes = new Map<string, Probe>()
+
+  constructor(deps: AutomationDeps, runner: Runner, readiness: Readiness) {
+    this.#deps = deps
+    this.#runner = runner
+    this.#readiness = readiness
+  }
+
+  /**
+   * Starts a retry if the rule's backup is still due, and a probe has found that it can make progress.
+   * @returns what the retry is waiting for, or null
+   */
+  retry({ rule, nextAt }: StoredRule): Problem | null {
+    if (!isBackupRule(rule)) return null
+    const { ruleStore } = this.#deps
+    const run = ruleStore.lastResult(rule.id)
+    const due = getDueBackup(rule, run)
+    const delayMs = due && getRetryDelayMs(rule, due)
+    if (!run || !due || delayMs === undefined || ruleStore.isRunning(rule.id)) return null
+    if (ruleStore.runsOf([rule.id], 1)[0]?.code === 'stackStopped') return null
+
+    const probe = this.#findProbe(run)
+    const waiting: Problem = {
+      code: 'backupRetry',
+      text: `Waiting to retry the backup${probe?.obstacle ? `. ${probe.obstacle}` : ''}`,
+    }
+    const readyMs = this.#readiness.readyMs(rule.connectionId)
+    const waitedMs = Math.min(readyMs, elapsedMs(run.endedAt ?? run.beganAt))
+    // An outage or a sleep since the run started may explain its failure, so there is no need to back off.
+    const hadOutage = readyMs < elapsedMs(run.beganAt)
+    if (waitedMs < (hadOutage ? PROBE_INTERVAL_MS : delayMs) || probe?.endedAt === null) return waiting
+
+    const probeAgeMs = elapsedMs(probe?.endedAt ?? 0)
+    if (probe?.obstacle === null && probeAgeMs < PROBE_INTERVAL_MS) {
+      const retries = due.retries + 1
+      this.#runner.start(
+        rule,
+        { trigger: 'catchUp', why: `schedule, retry ${retries}`, dueBackup: { ...due, retries } },
+        nextAt,
+      )
+      return null
+    }
+    if (probeAgeMs >= (waitedMs < SLOW_PROBE_INTERVAL_MS ? PROBE_INTERVAL_MS : SLOW_PROBE_INTERVAL_MS))
+      void this.#probe(rule, due.since, { runId: run.id, endedAt: null, obstacle: probe?.obstacle ?? null })
+    return waiting
+  }
+
+  /** @param run the rule's last result */
+  stateOf({ rule, nextAt }: StoredRule, run: AutomationRun | null): RuleBackupState {
+    if (!isBackupRule(rule)) return { state: 'ok' }
+    const error = getRunErrors(rule, run).backup
+    const due = getDueBackup(rule, run)
+    const latest = this.#deps.ruleStore.latestRun(rule.id)
+    const readyMs = this.#readiness.readyMs(rule.connectionId)
+    if (run !== null && error !== undefined) {
+      const failingMs = Math.min(readyMs, elapsedMs(due?.failingSince ?? 0))
+      const mayRecover =
+        due !== undefined &&
+        (failingMs < FAILURE_ALERT_DELAY_MS || (latest?.outcome === 'running' && due.retries === 0))
+      const cause = this.#findProbe(run)?.obstacle ?? error.message
+      if (!mayRecover)
+        return { state: 'failed', destination: error.destination, cause, since: due?.since ?? run.beganAt }
+    }
+    const isConnected = this.#deps.isConnected(rule.connectionId)
+    const missed = latest?.outcome === 'missed' ? latest : undefined
+    const isWaiting = nextAt !== null && Date.now() - nextAt.getTime() > MINUTE_MS
+    const since = due?.failingSince ?? missed?.beganAt ?? (isWaiting ? nextAt.toISOString() : undefined)
+    if (since === undefined)
+      return { state: latest !== null && this.#isCatchingUp(latest) ? 'unknown' : 'ok' }
+    // An outage has its own alert, so the backup gets one only if the outage lasts.
+    const lateMs = elapsedMs(since)
+    const isLasting =
+      lateMs >= HOUR_MS && this.#readiness.awakeMs() >= (lateMs >= DAY_MS ? 10 * MINUTE_MS : HOUR_MS)
+    if (!isConnected && isLasting)
+      return { state: 'overdue', cause: 'The cluster is unavailable', since: due?.since ?? since }
+    if (missed !== undefined && readyMs >= FAILURE_ALERT_DELAY_MS)
+      return {
+        state: 'overdue',
+        cause: `${missed.detail} at the scheduled time, and the rule does not catch up`,
+        since,
+      }
+    return { state: 'unknown' }
+  }
+
+  /** An overdue backup has not recovered until this run succeeds. */
+  #isCatchingUp({ ruleId, outcome, trigger }: AutomationRun): boolean {
+    if (outcome !== 'running') return false
+    return trigger === 'catchUp' || this.#deps.ruleStore.runsOf([ruleId], 2)[1]?.outcome === 'missed'
+  }
+
+  #findProbe({ id, ruleId }: AutomationRun): Probe | undefined {
+    const probe = this.#probes.get(ruleId)
+    return probe?.runId === id ? probe : undefined
+  }
+
+  async #probe(rule: AutomationRule, retryingSince: string, probe: Probe): Promise<void> {
+    const { backups, caller } = this.#deps
+    this.#probes.set(rule.id, probe)
+    // A broken probe must not prevent the backup.
+    probe.obstacle = await backups
+      .findObstacle(rule, { ...caller, ruleId: rule.id, retryingSince })
+      .catch(() => null)
+    probe.endedAt = Date.now()
+  }
+}
+
+/** Never negative, so that nothing waits for a clock that was set back. */
+const elapsedMs = (since: string | number): number => Math.abs(Date.now() - new Date(since).getTime())
+
+/** Returns undefined if no retry is left. */
+function getRetryDelayMs(
+  { actions, when }: AutomationRule,
+  { since, retries }: NonNullable<AutomationRun['dueBackup']>,
+): number | undefined {
+  if (when.kind !== 'schedule' || (!when.catchUp && elapsedMs(since) > NO_CATCH_UP_WINDOW_MS))
+    return undefined
+  const isDisruptive = actions.some((each) => each.kind === 'backup.create' && each.meanwhile !== 'run')
+  const minutes = (isDisruptive ? DISRUPTIVE_RETRY_DELAYS_MINUTES : RETRY_DELAYS_MINUTES)[retries]
+  return minutes === undefined ? undefined : minutes * MINUTE_MS
+}
