@@ -171,15 +171,16 @@ const isLate = (time: string): boolean => Date.now() - Date.parse(time) > LATE_A
 const toLine = (text: string): string => text.replaceAll(/[\s\p{Cc}]+/gu, ' ').trim()
 
 /** Other words keep their case, because they can be the name of a node or service. */
-const SENTENCE_START = /(?<=^|\. )(?=(?:the|an?|its?|this|no|none|too|heartbeat|exited|exits) )[a-z]/g
+const SENTENCE_START = /(?<=^|\. )(?=(?:the|an?|its?|this|no|none|too|port|encrypted|exited|exits) )[a-z]/g
 
 /** A cause is a clause or an error message. Its error codes and chains of colons are for the window and scripts. */
 function toSentences(because: string | null): string {
   if (!because) return ''
   return toLine(because)
     .replaceAll(/ \(E[A-Z_]{3,}\)|rpc error: code = \w+ desc = /g, '')
+    .replace(/^heartbeat failure.*/, 'It has stopped reporting to the managers')
     .split('. ')
-    .map((sentence) => sentence.replace(/^(.*?: ).*: /, '$1'))
+    .map((sentence) => sentence.replaceAll(/: (?=.*?: )/g, '. '))
     .join('. ')
     .replaceAll(SENTENCE_START, (letter) => letter.toUpperCase())
     .replace(/(?<![.!?…])$/, '.')

@@ -2,6 +2,7 @@
 import { assertNever } from '../../../shared/errors.ts'
 import type { AlertRule } from '../../../shared/state/alert.ts'
 import type { ClusterHealth, HealthReason } from '../../../shared/state/cluster.ts'
+import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { MetricsSnapshot } from '../metrics/index.ts'
@@ -220,9 +221,14 @@ export const subjectsOf = (
 function observeUsage(
   rule: AlertRule,
   { of, figure: metric, over }: Condition<'figure'>,
-  { state }: ClusterSnapshot,
+  { state, metrics }: ClusterSnapshot,
   getUsage: UsageLookup,
 ): FailingCheck[] {
+  const describeUrgency = (id: string): string | null => {
+    const node = metric === 'disk' ? metrics?.nodes.find(({ nodeId }) => nodeId === id) : undefined
+    if (node?.diskTotal) return `${formatPreciseBytes(node.diskTotal - (node.diskUsed ?? 0))} is free`
+    return rule.minutes === 0 ? null : `it has been above ${over}% for at least ${rule.minutes} min`
+  }
   return subjectsOf(of, state).flatMap((link): FailingCheck[] => {
     const percent = getUsage(link.id, metric)
     if (percent === null || percent < over) return []
@@ -235,7 +241,7 @@ function observeUsage(
           ruleName: rule.name,
           severity: percent >= 95 && of === 'node' ? 'critical' : 'degraded',
           text: `${link.name} uses ${usage}${of === 'node' ? '' : ' available to it'}`,
-          because: null,
+          because: describeUrgency(link.id),
           remedy:
             of === 'service'
               ? 'Increase the service’s limit, or find the cause of the load.'
