@@ -132,3 +132,13 @@ test('an open terminal counts toward the terminal limit', async () => {
   link.close()
   server.close()
 })
+
+test('the last socket can close after a queued request has expired', async () => {
+  const socket = new net.Socket()
+  const agent = new TransportAgent(() => socket, 1)
+  http.request({ agent }).on('error', () => {})
+  const queued = http.request({ agent }).destroy()
+  await once(queued, 'error')
+  expect(() => socket.emit('close')).not.toThrow()
+  agent.destroy()
+})

@@ -151,9 +151,11 @@ export class TransportAgent extends http.Agent {
       this.#waitingSince.set(request, since)
       const isAborted = request.destroyed
       if (!isAborted && now - since < MAX_QUEUE_WAIT_MS) continue
-      for (const waiting of Object.values(this.requests)) {
+      for (const [name, waiting] of Object.entries(this.requests)) {
         const index = waiting?.indexOf(request) ?? -1
         if (index >= 0) waiting?.splice(index, 1)
+        // Node's `removeSocket` throws if it finds an empty queue.
+        if (waiting?.length === 0) Reflect.deleteProperty(this.requests, name)
       }
       const busyMessage = `No SSH channel became free within ${MAX_QUEUE_WAIT_MS / 1000} s. This connection allows only ${this.maxSockets} at a time.`
       failRequest(
