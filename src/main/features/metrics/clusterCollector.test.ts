@@ -174,6 +174,24 @@ describe('background collection', () => {
     expect([...selectClusters(['big', 'd'], (id) => sizes.get(id) ?? 500)]).toEqual(['big'])
   })
 
+  it('skips unreachable clusters, and measures the clusters beyond the limit in turn', async () => {
+    const recorded: string[] = []
+    const down = new Set('a')
+    const stop = recordInBackground({
+      metrics: { record: (ids) => void recorded.push([...ids].join('')) },
+      history: { setWrites: () => {} },
+      candidates: () => 'abcdef'.split('').map((id) => ({ id, nodeCount: 30, isReachable: !down.has(id) })),
+      lease: { held: true, holder: () => null, onChange: () => () => {}, close: () => {} },
+      log: () => {},
+    })
+    await vi.advanceTimersByTimeAsync(20 * 60_000)
+    expect(recorded).toEqual(['bcde', 'bcf'].flatMap((ids) => Array<string>(10).fill(ids)))
+    down.add('b')
+    await vi.advanceTimersByTimeAsync(60_000)
+    expect(recorded.at(-1)).toBe('cdefb')
+    stop()
+  })
+
   it('records only if this process holds the lease for background work', async () => {
     const recorded: string[][] = []
     const written: boolean[] = []
@@ -191,7 +209,7 @@ describe('background collection', () => {
     const stop = recordInBackground({
       metrics: { record: (ids) => void recorded.push([...ids]) },
       history: { setWrites: (writes) => void written.push(writes) },
-      chosen: () => new Set(['c1']),
+      candidates: () => [{ id: 'c1', nodeCount: 1, isReachable: true }],
       lease,
       log: () => {},
     })

@@ -7,7 +7,7 @@ import type { Lease } from '../../core/store/crossProcessLease.ts'
 import { metricsHandlers } from './handlers.ts'
 import { openHistory } from './history/historyClient.ts'
 import { Metrics, type MetricsDeps } from './metrics.ts'
-import { selectClusters, recordInBackground } from './recordInBackground.ts'
+import { groupReachable, recordInBackground } from './recordInBackground.ts'
 
 export type { MetricsSnapshot } from './clusterCollector.ts'
 export { OOM_REPORT_MS, PRESSURE_RULES } from './pressureMonitor.ts'
@@ -43,28 +43,36 @@ export function createMetricsFeature(
     setPressures: (id, pressures) => clusters.setPressures(id, pressures),
   })
   /**
-   * Returns the IDs of the connections to monitor in the background. A connection is skipped if it has never
+   * Returns the connections to monitor in the background. A connection is skipped if it has never
    * reached a swarm, or if the user disconnected it.
    */
-  const watched = (): Set<string> => {
-    const ids = clusters.all().map(({ id }) => id)
-    return selectClusters(
-      ids
-        .filter((id) => store.swarms.get(id) !== null && !clusters.route(id).parked)
-        .sort(metrics.byLastViewed),
-      (id) => nodeConnections.known(id).length,
-    )
-  }
+  const candidates = () =>
+    clusters
+      .all()
+      .map(({ id }) => id)
+      .filter((id) => store.swarms.get(id) !== null && !clusters.route(id).parked)
+      .sort(metrics.byLastViewed)
+      .map((id) => ({
+        id,
+        nodeCount: nodeConnections.known(id).length,
+        isReachable: isLive(clusters.snapshot(id)),
+      }))
   return {
     metrics,
-    watched,
+    /** The clusters within the node limit, toward which unreachable clusters do not count. */
+    watched: (): Set<string> => {
+      const all = candidates()
+      return new Set([
+        ...(groupReachable(all)[0] ?? []),
+        ...all.flatMap(({ id, isReachable }) => (isReachable ? [] : id)),
+      ])
+    },
     tools: ({ id }: ActionTools['connection']) => ({
       nodeMetrics: () => metrics.latest(id)?.nodes ?? [],
       unreachableNodes: () => new Set(metrics.latest(id)?.missing.map(({ nodeId }) => nodeId)),
     }),
     handlers: { metrics: metricsHandlers(metrics) },
-    background: (lease: Lease) =>
-      recordInBackground({ metrics, history, chosen: watched, lease, log: deps.log }),
+    background: (lease: Lease) => recordInBackground({ metrics, history, candidates, lease, log: deps.log }),
     /** Runs at shutdown, after the other features have closed. */
     stop: () => metrics.close(),
   }

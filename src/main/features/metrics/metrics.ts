@@ -79,6 +79,7 @@ export class Metrics {
   readonly #oomHandlers = new Map<string, (serviceId: string, at: number) => void>()
   readonly #fullestDisks = new Map<string, FullestDisk>()
   readonly #viewedAt = new Map<string, number>()
+  #monitored: ReadonlySet<string> = new Set()
 
   constructor(deps: MetricsDeps) {
     this.#deps = deps
@@ -140,8 +141,12 @@ export class Metrics {
     this.#oomHandlers.get(connectionId)?.(serviceId, at)
   }
 
-  /** Sets which clusters are polled once a minute in the background. */
-  record(connectionIds: ReadonlySet<string>): void {
+  /**
+   * Sets which clusters are polled once a minute in the background.
+   * @param monitored also includes the clusters that wait for their turn
+   */
+  record(connectionIds: ReadonlySet<string>, monitored = connectionIds): void {
+    this.#monitored = monitored
     for (const id of connectionIds) this.#getCollector(id).record(true)
     for (const [id, collector] of this.#collectors) if (!connectionIds.has(id)) collector.record(false)
   }
@@ -322,6 +327,8 @@ export class Metrics {
         publishPressures()
       },
       onStop: () => {
+        // The end of a turn is not a recovery, so the problems stay until the next reading.
+        if (this.#monitored.has(connectionId)) return
         latest = null
         setPressures(connectionId, [])
       },
