@@ -170,6 +170,8 @@ export const backupManifest = z.object({
   encrypted: z.boolean(),
   /** True if the backup contains no files, tables, documents or keys. */
   empty: z.boolean().optional(),
+  /** Set for Redis. True if its data has no mount or is marked as disposable, so that a drop in size is expected. */
+  cache: z.boolean().optional(),
   /**
    * True if a SQLite database changed while it was read. A test cannot show whether it is corrupt. The other files
    * can be restored, so the backup stays usable.

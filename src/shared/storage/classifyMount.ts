@@ -66,7 +66,11 @@ export const isSystemPath = (path: string): boolean =>
 export const isLogFolder = (path: string): boolean => path.startsWith('/var/log/')
 
 /** Whether the service's label `swarmdeck.data.shared` or `swarmdeck.data.disposable` lists the mount's target. */
-function isMarked(labels: Readonly<Record<string, unknown>>, mark: MountClass, target: string): boolean {
+export function isMarked(
+  labels: Readonly<Record<string, unknown>>,
+  mark: MountClass,
+  target: string,
+): boolean {
   const targets = labels[`swarmdeck.data.${mark}`]
   return (
     typeof targets === 'string' &&

@@ -10,7 +10,17 @@ import type { Repository, Snapshot } from './restic/repository.ts'
  */
 export type NewBackup = Pick<
   BackupManifest,
-  'kind' | 'cluster' | 'name' | 'service' | 'node' | 'image' | 'volume' | 'mounts' | 'dataId' | 'hostPath'
+  | 'kind'
+  | 'cluster'
+  | 'name'
+  | 'service'
+  | 'node'
+  | 'image'
+  | 'volume'
+  | 'mounts'
+  | 'dataId'
+  | 'hostPath'
+  | 'cache'
 >
 
 /** `path` is the path of the manifest at the destination. */

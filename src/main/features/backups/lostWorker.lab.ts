@@ -36,7 +36,10 @@ describe.skipIf(!hasLab)('a backup that loses a worker during a pause', { timeou
     deployByCli('lost', { 'stack.yml': stackFile })
     // The huge sparse file keeps the backup running.
     await eventually(
-      () => void onWorker('docker exec $(docker ps -qf name=lost_web) truncate -s 500G /data/large'),
+      () =>
+        void onWorker(
+          'docker ps | grep lost_web; truncate -s 500G $(docker volume inspect -f {{.Mountpoint}} lost_data)/large',
+        ),
       60_000,
     )
     lab = await start()

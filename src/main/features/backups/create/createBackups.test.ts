@@ -378,3 +378,10 @@ describe('a retry', () => {
     expect(await find({})).toBeNull()
   })
 })
+
+test('records that a Redis without a volume is a cache', async () => {
+  swarm.addService('redis', [], { image: 'redis:7' })
+  const add = vi.fn<ScopedBackups['add']>(fail('backup.destinationFull'))
+  await backUp({}, { copies: { ...toolsWith({}).copies, add } })
+  expect(add.mock.calls[0]?.[1]).toMatchObject({ kind: 'redis', cache: true })
+})

@@ -21,7 +21,7 @@ import { backUpVolume, type BackupContext, type VolumeBackup } from './backUpVol
 import type { StoredBackup, NewBackup } from '../backupTypes.ts'
 import { createDefinitionSteps, planDefinition } from '../clusterDefinitions/captureDefinition.ts'
 import { dumpDatabase } from '../databases/dumpDatabase.ts'
-import { describeMount } from '../inventory/findClusterData.ts'
+import { describeMount, isCache } from '../inventory/findClusterData.ts'
 import { testAndPruneBackups } from '../maintenance/testAndPruneBackups.ts'
 import { dataIdOf } from '../inventory/backupIdentity.ts'
 import { compressedExec, findCompressor, type NodeCompressor } from '../../../core/transfer/compressOnNode.ts'
@@ -267,7 +267,8 @@ async function backUpDatabase(
   progress.setStatus(null)
   if (task === undefined || task.nodeId === null || task.containerId === null)
     throw new AppError('engine.conflict', `${name} is no longer running, so its database cannot be dumped.`)
-  const { nodes } = steps.state()
+  const { nodes, services } = steps.state()
+  const service = services.get(task.serviceId)
   const host = await tools.nodeHost(task.nodeId, signal)
   const newBackup: NewBackup = {
     kind,
@@ -278,6 +279,7 @@ async function backUpDatabase(
     node: nodes.get(task.nodeId)?.hostname ?? task.nodeId,
     image,
     volume: null,
+    ...(kind === 'redis' && { cache: service !== undefined && isCache(service) }),
   }
   const database = { container: task.containerId, kind, name }
   if (isIncremental) {

@@ -6,7 +6,7 @@ import {
   service,
   volume,
 } from '../../../../testing/backups/servicesAndVolumesFixture.ts'
-import { findData, findUnsupported } from './findClusterData.ts'
+import { findData, findUnsupported, isCache } from './findClusterData.ts'
 import { createScratchName } from '../../storage/replaceData/scratchContainers.ts'
 
 const postgres = { image: 'postgres:16.4@sha256:1' }
@@ -130,6 +130,7 @@ it('lists the mounts that hold data but cannot be backed up', () => {
         { Type: 'tmpfs', Target: '/tmp' },
       ]),
       service('db', ['/srv/pg:/var/lib/postgresql/data'], postgres),
+      service('mongo', ['mongo:/data/db', ':/data/configdb'], { image: 'mongo:8' }),
       service('logs', ['/var/log:/log', ':/buffer'], off),
     ],
     [volume('a'.repeat(64), 'node1', [], { users: [declared] })],
@@ -141,4 +142,13 @@ it('lists the mounts that hold data but cannot be backed up', () => {
     { service: 'web', kind: 'anonymous', target: '/declared' },
     { service: 'web', kind: 'bind', target: '/slot', source: '/srv/{{.Task.Slot}}', excluded: false },
   ])
+})
+
+it.each([
+  ['redis:7', [], {}, true],
+  ['redis:7', ['data:/data'], { 'swarmdeck.data.disposable': '/data' }, true],
+  ['redis:7', ['data:/data'], {}, false],
+  ['postgres:16', [], {}, false],
+])('%s with the mounts %j and the labels %j is a cache: %s', (image, mounts, labels, expected) => {
+  expect(isCache(service('db', mounts, { image, labels }).model)).toBe(expected)
 })

@@ -9,7 +9,7 @@ import { backupLabel } from '../databases/databaseImages.ts'
 import { shareOf } from './backupIdentity.ts'
 import { isScratch } from '../../storage/index.ts'
 import { mayRunOn, type DataInstance, type DataVolume } from './hostPathData.ts'
-import { isSystemPath } from '../../../../shared/storage/classifyMount.ts'
+import { isMarked, isSystemPath } from '../../../../shared/storage/classifyMount.ts'
 import { cleanPath } from '../../../../shared/storage/hostPaths.ts'
 
 export interface DataSnapshot {
@@ -31,6 +31,11 @@ export interface OtherMount {
 export type SwarmObjects = Pick<ClusterState, 'services' | 'tasks' | 'nodes'>
 
 export const isExcluded = ({ labels }: Pick<Service, 'labels'>): boolean => labels[backupLabel] === 'false'
+
+export const isCache = ({ database, labels }: Service): boolean =>
+  database?.kind === 'redis' &&
+  // A mount that misses the data folder shows that the data was meant to last.
+  ((database.mount ?? database.hiddenMount) === null || isMarked(labels, 'disposable', database.mountAt))
 
 /** Returns databases, then volumes, each sorted by name. */
 export function findData(state: SwarmObjects, volumes: readonly DataVolume[]): ClusterData[] {
@@ -204,12 +209,18 @@ export function findUnsupported(
   return [...found].sort(([a], [b]) => a.localeCompare(b)).map(([, mount]) => mount)
 }
 
+/** The image declares this volume. Only a config server uses it, as its data folder. */
+const MONGODB_CONFIG_FOLDER = '/data/configdb'
+
 /**
  * Whether a database dump covers the mount's data. Returns false for a service with several replicas, because
  * only one task is dumped.
  */
 const isDumped = ({ database, mode }: Service, target: string): boolean =>
-  database?.dumped === true && database.mountAt === target && mode.kind === 'replicated' && mode.replicas <= 1
+  database?.dumped === true &&
+  (database.mountAt === target || (database.kind === 'mongodb' && target === MONGODB_CONFIG_FOLDER)) &&
+  mode.kind === 'replicated' &&
+  mode.replicas <= 1
 
 export const describeMount = ({ service, kind, source, target }: UnsupportedMount): string =>
   `${service} at ${target} (${{ bind: `bind mount of ${source}`, anonymous: 'anonymous volume', cluster: `cluster volume ${source}` }[kind]})`

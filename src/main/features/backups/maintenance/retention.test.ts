@@ -165,3 +165,16 @@ test('a small backup whose file is lost does not hide the drop in size of the ne
   const [drop] = findSizeDrops([backupAt(timeOf(3), SMALL), lost, backupAt(timeOf(1))])
   expect(drop?.small.createdAt).toBe(timeOf(3))
 })
+
+test.each([
+  [true, true, 0],
+  [undefined, true, 0],
+  [false, true, 1],
+  [false, false, 1],
+])('an emptied Redis (cache before: %s, after: %s) has %i size drops', (before, after, count) => {
+  const series = [
+    backupAt(timeOf(2), { kind: 'redis', cache: after, empty: true }),
+    backupAt(timeOf(1), { kind: 'redis', cache: before }),
+  ]
+  expect(findSizeDrops(series)).toHaveLength(count)
+})

@@ -38,9 +38,14 @@ const wasEmptyToo = (before: StoredBackup, after: StoredBackup): boolean =>
     (before.tested === undefined || before.tested.inferred === true) &&
     before.bytes <= after.bytes)
 
+/** A Redis that has lost its mount has lost data. Backups from earlier releases do not say whether it had one. */
+const staysCache = (before: StoredBackup, after: StoredBackup): boolean =>
+  after.cache === true && before.cache !== false
+
 export const isSizeDrop = (before: StoredBackup, after: StoredBackup): boolean =>
-  (after.empty === true && !wasEmptyToo(before, after)) ||
-  (after.bytes < before.bytes * DROP_RATIO && before.bytes - after.bytes >= MIN_DROP_BYTES)
+  !staysCache(before, after) &&
+  ((after.empty === true && !wasEmptyToo(before, after)) ||
+    (after.bytes < before.bytes * DROP_RATIO && before.bytes - after.bytes >= MIN_DROP_BYTES))
 
 const acceptedAt = (series: Series): string | undefined =>
   series

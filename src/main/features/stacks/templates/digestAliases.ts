@@ -19,7 +19,6 @@ export const DIGEST_ALIASES: ReadonlyMap<string, string> = new Map([
   ['d2dd36a5f898b529', 'c870316d35e1408e'], // navidrome
   ['a46623894ce18953', '2208ae434b1369db'], // nextcloud
   ['cbb02c237e728113', '2b7486d64bbb0369'], // ntfy
-  ['824ce630f5321648', '47b2437aaa03802f'], // paperless
   ['700ac15095d0f299', 'bc45708ded99156d'], // registry
   ['35c9a7cd08d5c9b1', '6c469faa2a2b272c'], // syncthing
   ['480c5b4e39480ca5', 'aaec21199c477d56'], // traefik
@@ -28,6 +27,5 @@ export const DIGEST_ALIASES: ReadonlyMap<string, string> = new Map([
   ['2692d846ff94e072', 'fcaf73616c6aa9cc'], // vaultwarden
   ['a9b2bf8240aaf545', '8ecde591f832fdca'], // vikunja
   ['657c7934153b7fe6', '57ce2132201630c8'], // web-database
-  ['ffdda6c5a4c9d42d', '553a5861aea6dc6f'], // wiki-js
   ['420132c267a66d2a', '9e3feb0c974283c0'], // wordpress
 ])

@@ -38,6 +38,10 @@ export const paperless = defineTemplate({
       - data:/usr/src/paperless/data
       - media:/usr/src/paperless/media
       - consume:/usr/src/paperless/consume
+      - export:/usr/src/paperless/export
+    deploy:
+      labels:
+        swarmdeck.data.disposable: /usr/src/paperless/export
     healthcheck:
       # The image's own check has no start period, so Swarm would kill a slow first start.
       start_period: 10m
@@ -63,11 +67,15 @@ export const paperless = defineTemplate({
     image: ${pinnedImage('valkey/valkey')}
     volumes:
       - broker:/data
+    deploy:
+      labels:
+        swarmdeck.data.disposable: /data
 
 volumes:
   data: {}
   media: {}
   consume: {}
+  export: {}
   database: {}
   broker: {}
 

@@ -27,6 +27,8 @@ export const wikiJs = defineTemplate({
       DB_USER: wiki
       DB_PASS_FILE: /run/secrets/db_password
     secrets: [db_password]
+    volumes:
+      - content:/wiki/data/content
     healthcheck:
       test: ['CMD', 'curl', '-fsS', '-o', '/dev/null', 'http://127.0.0.1:3000/healthz']
       interval: 30s
@@ -52,6 +54,7 @@ export const wikiJs = defineTemplate({
       start_period: 5m
 
 volumes:
+  content: {}
   database: {}
 
 secrets:
