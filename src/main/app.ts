@@ -17,7 +17,7 @@ import { startPeriodicJob } from './core/jobs/periodicJob.ts'
 import { lateBinding } from './core/lateBinding.ts'
 import { createLease, type Lease } from './core/store/crossProcessLease.ts'
 import { createActivityFeature } from './features/activity/index.ts'
-import { createAlertsFeature } from './features/alerts/index.ts'
+import { createAlertsFeature, createEndFailuresFeature } from './features/alerts/index.ts'
 import { createAlwaysOnFeature, type TransferSource } from './features/alwaysOnHost/index.ts'
 import {
   copyImage,
@@ -316,6 +316,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     alwaysOn,
     problems,
     createNodeUpdatesFeature(core, { testNetwork: nodes.testNetwork }),
+    createEndFailuresFeature(core, stacks.runsDeploy),
     createServicesFeature(core),
     createMoveFeature(core, {
       tools: repeatingTools,

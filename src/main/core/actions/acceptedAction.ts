@@ -113,6 +113,11 @@ export interface AcceptedAction {
    * declare `checksSitesOf`.
    */
   readonly siteGuard?: SiteGuard | undefined
+  /**
+   * The revision ID or app image that a deploy rolls out. After a failure, the problem ends once the target is
+   * healthy on this version. Returns undefined if healthy tasks would not show that the deploy worked.
+   */
+  readonly version?: () => string | undefined
   /** Called after a success. */
   readonly advice?: () => Advice[]
   readonly onEnd?: (state: OperationState, detail: string) => void

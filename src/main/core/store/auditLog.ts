@@ -6,6 +6,17 @@ import type { Log } from '../deps.ts'
 import { withStoreErrors } from './database.ts'
 import { createInstanceId, hasInstanceExited } from './processInstance.ts'
 
+const failureNote = z.object({
+  /** The operation's title. */
+  title: z.string().optional(),
+  /** See `AcceptedAction.version`. */
+  version: z.string().optional(),
+  /** The target had a service after the failure. */
+  hasExisted: z.boolean().optional(),
+  end: z.enum(['recovered', 'removed']).optional(),
+})
+export type FailureEntry = AuditEntry & { readonly failure: z.infer<typeof failureNote> }
+
 export interface AuditLog {
   /**
    * Returns the new entry's ID. If the write fails, logs the error and returns 0, because an audit log failure
@@ -21,10 +32,12 @@ export interface AuditLog {
     before?: number | undefined
   }): AuditEntry[]
   /**
-   * Returns the actions that failed or were rolled back after `since`. An action is omitted if a later action
-   * on the same target has finished.
+   * Returns the actions that failed or were rolled back after `since`, except those of `ignoredUser`, and all
+   * later actions on their targets. Oldest first.
    */
-  failed(connectionId: string, since: string): AuditEntry[]
+  listFromFailures(connectionId: string, since: string, ignoredUser: string): FailureEntry[]
+  /** Adds facts to a failed action, whose entry stays unchanged. Never throws. */
+  noteFailure(id: number, note: FailureEntry['failure']): void
   /** Marks the `running` entries of processes that have exited as `detached`. Called at startup. */
   detachInterrupted(): void
 }
@@ -115,19 +128,32 @@ export function auditLog(database: DatabaseSync, log: Log): AuditLog {
           .all(...values, limit)
           .map((each) => row.parse(each))
       }),
-    failed: (connectionId, since) =>
+    listFromFailures: (connectionId, since, ignoredUser) =>
       withStoreErrors('read the audit log', () =>
         database
           .prepare(
-            `WITH latest AS (SELECT * FROM audit WHERE connection_id = ? ORDER BY id DESC LIMIT 300)
-             SELECT * FROM latest AS entry
-             WHERE at > ? AND outcome IN ('failed', 'rolledBack') AND NOT EXISTS
-               (SELECT 1 FROM latest WHERE target = entry.target AND id > entry.id
-                AND outcome NOT IN ('running', 'refused'))`,
+            `WITH latest AS (SELECT * FROM audit WHERE connection_id = ? ORDER BY id DESC LIMIT 300),
+               failed AS (SELECT target, MIN(id) AS first FROM latest
+                 WHERE at > ? AND outcome IN ('failed', 'rolledBack') AND who != ? GROUP BY target)
+             SELECT latest.*, COALESCE(document, '{}') AS note FROM latest JOIN failed USING (target)
+             LEFT JOIN documents ON name = 'failure ' || id WHERE id >= first ORDER BY id`,
           )
-          .all(connectionId, since)
-          .map((each) => row.parse(each)),
+          .all(connectionId, since, ignoredUser)
+          .map((each) => ({
+            ...row.parse(each),
+            failure: failureNote.parse(JSON.parse(String(each['note']))),
+          })),
       ),
+    noteFailure: (id, note) => {
+      write('its failure', () =>
+        Number(
+          database
+            .prepare(`INSERT INTO documents VALUES (?, ?)
+               ON CONFLICT (name) DO UPDATE SET document = json_patch(document, excluded.document)`)
+            .run(`failure ${id}`, JSON.stringify(note)).changes,
+        ),
+      )
+    },
     detachInterrupted: () =>
       withStoreErrors('write the audit log', () => {
         const detach = database.prepare(

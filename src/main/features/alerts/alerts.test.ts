@@ -305,7 +305,12 @@ it('alerts on a failed deploy until a later one succeeds', () => {
       detail: 'the build failed',
     })
   const failures = () =>
-    findFailures(store.audit.failed('a', new Date(startTime - 60 * MINUTE_MS).toISOString()), [], [])
+    findFailures('a', {
+      audit: store.audit,
+      state: cluster('a', 'prod', {}).state,
+      commits: [],
+      operations: [],
+    })
   const check = (after: number) => {
     setClusters({ ...cluster('a', 'prod', { nodes: nodes([]) }), failures })
     alerts.evaluate(startTime + after * MINUTE_MS)

@@ -1,5 +1,4 @@
 // Alert rules and notifications.
-import { appsOf } from '../../../shared/apps/appStateLabels.ts'
 import type { Core } from '../../core/core.ts'
 import { clusterHealth } from '../../core/state/health/health.ts'
 import type { Metrics } from '../metrics/index.ts'
@@ -7,7 +6,7 @@ import type { AppStore } from '../../core/store/appStore.ts'
 import type { Lease } from '../../core/store/crossProcessLease.ts'
 import { createAlertStore } from './alertStore.ts'
 import { Alerts, type AlertsDeps } from './alerts.ts'
-import { FAILURE_ALERT_DURATION_MS, findFailures, RULE_USER } from './failedOperations.ts'
+import { findFailures } from './failedOperations.ts'
 import type { WorkCheck } from './workCheck.ts'
 import { alertsHandlers } from './handlers.ts'
 import type { SelfChecks } from './evaluateSelfRules.ts'
@@ -24,6 +23,7 @@ export { isReminderDue } from './desktopNotifications.ts'
 export { isStillGrouping } from './dueMessages.ts'
 export { splitCredentials } from './channels/webhook.ts'
 export { readEndpoint } from './channels/savedEndpoint.ts'
+export { createEndFailuresFeature } from './endFailures.ts'
 export { RULE_USER } from './failedOperations.ts'
 export { isFailure, type Failure, type WorkCheck } from './workCheck.ts'
 export { getProblemKey, HOST_OUTAGE_KEY, UNREACHABLE_KEY } from './problemKey.ts'
@@ -56,14 +56,8 @@ export function createAlertsFeature(
       let cached: readonly WorkCheck[] | null = null
       const failures = (): readonly WorkCheck[] => {
         if (cached !== null) return cached
-        const newest = commits(id)
-        // The list of apps is needed only if a commit failed to deploy.
-        const apps = newest.some(({ problem }) => problem !== null)
-          ? appsOf(state.services.values(), state.nodes.values())
-          : []
-        const since = new Date(Date.now() - FAILURE_ALERT_DURATION_MS).toISOString()
-        const entries = store.audit.failed(id, since).filter(({ who }) => who !== RULE_USER)
-        cached = [...findFailures(entries, apps, newest, operations()), ...failedRules(id)]
+        const sources = { audit: store.audit, state, commits: commits(id), operations: operations() }
+        cached = [...findFailures(id, sources), ...failedRules(id)]
         return cached
       }
       return [

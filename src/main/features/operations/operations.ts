@@ -172,6 +172,8 @@ export class Operations {
       if (!work.signal.aborted && !this.#closing.signal.aborted)
         this.#tryWrite(() => this.#deps.unfinished.forget(id))
       if (state === 'running') return
+      if ((state === 'failed' || state === 'rolledBack') && caller.ruleId === undefined)
+        this.#deps.audit.noteFailure(auditId, { title: updated.title, version: accepted.version?.() })
       this.#deps.audit.settle(auditId, state, detail)
       this.#tryWrite(() => accepted.onEnd?.(state, detail))
       this.clear(this.#list.findObsolete(updated))

@@ -27,7 +27,10 @@ import { stackActions } from './actions.ts'
 import { SwarmHistory } from './sharedHistory/sharedHistory.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import type { Lease } from '../../core/store/crossProcessLease.ts'
+import { runsDeployOrLater, type FailedDeploy } from './revisions/appliedRevision.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 
+export type { FailedDeploy } from './revisions/appliedRevision.ts'
 export type { StackBranchStatus } from './autoDeploy/branchChanges.ts'
 export { exportRevision, importRevisions, type StackStores } from './revisions/revisionImportExport.ts'
 export { hasAllValues } from './revisions/inheritedVariables.ts'
@@ -51,6 +54,7 @@ interface StacksFeatureDeps {
   readonly scaledByLoad: StackTools['scaledByLoad']
 }
 
+const READ_TIMEOUT_MS = 30_000
 const MAINTENANCE_INTERVAL_MS = 10 * 60_000
 
 export function createStacksFeature(
@@ -132,6 +136,11 @@ export function createStacksFeature(
           if (id === connectionId && stack !== null) listener(stack)
         }),
     }),
+    runsDeploy: async (connectionId: string, deploy: FailedDeploy): Promise<boolean> => {
+      const signal = withTimeout(work.signal, READ_TIMEOUT_MS)
+      await sharedHistory.sync(connectionId, deploy.stack, signal, { ifChanged: true })
+      return runsDeployOrLater(stacks.revisions, deploy, await clusters.engine(connectionId, signal), signal)
+    },
     findRevision: (id: string) => {
       const found = stacks.revisions.get(id)
       return found && { parts: toStackResources('stack', found.revision.stack) }

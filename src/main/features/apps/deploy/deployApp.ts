@@ -231,6 +231,7 @@ export async function deployApp(
     warnings: [],
     undo: existing === undefined ? { kind: 'app.remove', app, volumes: [] } : null,
     action,
+    version: () => (wasSpecSubmitted && portProblem === null ? built().image : undefined),
   }
 }
 

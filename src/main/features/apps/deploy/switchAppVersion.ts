@@ -60,6 +60,7 @@ export async function switchAppVersion(
     warnings,
     undo: { kind: 'app.switch', app, image: previousImage },
     action,
+    version: () => image,
   }
 }
 

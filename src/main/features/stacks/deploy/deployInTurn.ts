@@ -91,6 +91,7 @@ export async function deployInTurn(
   return {
     ...(deploy ?? { target: { kind: 'stack', id: null, name: stack }, warnings: [], undo: null, action }),
     follow: { kind: 'steps', run },
+    version: () => deploy?.version?.(),
     onEnd: (state, detail) => {
       try {
         deploy?.onEnd?.(state, detail)

@@ -95,7 +95,7 @@ export async function startDeploy(
   const byName = (objects: LiveSwarm['secrets']): Record<string, string> =>
     Object.fromEntries(objects.map(({ name, id }) => [name, id]))
   const existingIds = { secrets: byName(live.secrets), configs: byName(live.configs) }
-  const { undo, withFingerprints, onEnd, isStuck, ...callbacks } = await recordDeploy(
+  const { undo, withFingerprints, onEnd, isStuck, version, ...callbacks } = await recordDeploy(
     pendingPlan,
     tools,
     live,
@@ -123,6 +123,7 @@ export async function startDeploy(
     commands: plan.commands,
     onEnd,
     isStuck,
+    version,
   }
 }
 

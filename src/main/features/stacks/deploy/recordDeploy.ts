@@ -32,6 +32,7 @@ export interface DeployRecorder {
   readonly withFingerprints: (updates: AsyncIterable<StepStatus>) => AsyncIterable<StepStatus>
   /** Records the operation's outcome, which includes the removal of temporary constraints after the last step. */
   readonly onEnd: Required<AcceptedAction>['onEnd']
+  readonly version: Required<AcceptedAction>['version']
   readonly isStuck: (state: ClusterState) => boolean
   /**
    * Call this for each secret or config that Docker accepts. It records a fingerprint of a secret's value, so
@@ -75,7 +76,15 @@ export async function recordDeploy(
   const fingerprints = Object.fromEntries(
     Object.entries(collectFingerprints(history, stacks.marks)).filter(([id]) => liveIds.has(id)),
   )
-  const onObject: DeployRecorder['onObject'] = ({ kind, body }, id) => {
+  // The services do not show whether Docker refused a secret or config.
+  const unapplied = new Set(pending.objects.filter(({ verb }) => verb !== 'leave'))
+  const versionOf =
+    ({ id }: StackRevision) =>
+    () =>
+      unapplied.size === 0 ? id : undefined
+  const onObject: DeployRecorder['onObject'] = (object, id) => {
+    const { kind, body } = object
+    unapplied.delete(object)
     const data = textOf(body['Data'])
     if (kind === 'secret' && data !== '') fingerprints[id] = createFingerprint(data)
   }
@@ -104,6 +113,7 @@ export async function recordDeploy(
       withFingerprints: saveFingerprintsTo(newest.revision.id),
       onEnd: () => {},
       isStuck: () => false,
+      version: versionOf(newest.revision),
       onObject,
       onCredentialsChange,
     }
@@ -113,6 +123,7 @@ export async function recordDeploy(
     !live.services.some((each) => each.stack === stack) && !live.networks.some((each) => each.stack === stack)
   return {
     undo: undoOf(),
+    version: versionOf(revision),
     withFingerprints: saveFingerprintsTo(revision.id),
     onEnd: (state, detail) => settleRevision(stacks, plan.connectionId, revision, state, detail),
     isStuck: (state) => isDeployStuck({ revision, document }, state, Date.now()),

@@ -41,6 +41,7 @@ import {
   type Fields,
 } from '../../services/index.ts'
 import { loadStackRequests } from '../revisions/compareRevisions.ts'
+import { isApplied } from '../revisions/appliedRevision.ts'
 import { getRevisionSource } from '../revisions/planRollback.ts'
 import { addRevision, settleRevision } from '../deploy/recordDeploy.ts'
 import type { RevisionDocument, StoredRevision } from '../revisions/revisionTable.ts'
@@ -130,18 +131,16 @@ export function getSavedSource(from: StoredRevision, stacks: Stacks): StackSourc
   throw fileUnchangedError(`The variables of revision ${number} of ${stack} are no longer available.`)
 }
 
-/**
- * After a failed stack deploy, the files do not match the running stack, so they must not be edited. This check
- * skips revisions from a single service update, which have no `plan`.
- */
-export function assertDeployed({ document, revision: { number, stack, outcome } }: StoredRevision): void {
-  if (document.plan !== null && /^(?:failed|rolledBack|stopped)$/.test(outcome))
+/** If a deploy did not reach its services, the files do not match the running stack, so they must not be edited. */
+export function assertDeployed(stored: StoredRevision, { live }: SavedStack): void {
+  const { number, stack, outcome } = stored.revision
+  if (/^(?:failed|rolledBack|stopped)$/.test(outcome) && !isApplied(stored, live))
     throw fileUnchangedError(`Revision ${number} of ${stack} did not finish deploying.`)
 }
 
 function editNewestRevision(stacks: Stacks, saved: SavedStack, specs: SpecPair): PreparedChange {
   const from = getNewestRevision(stacks, saved)
-  assertDeployed(from)
+  assertDeployed(from, saved)
   return { ...saved, ...applyChangeToFile(getSavedSource(from, stacks), saved.live, specs), from }
 }
 

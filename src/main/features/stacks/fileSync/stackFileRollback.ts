@@ -47,7 +47,7 @@ export function prepareFileRollback(
       'Revert it in the repository, or roll back the whole stack.',
     )
   if (earlier === undefined || !isRunning(newest, earlier, { ...running, [name]: current }))
-    assertDeployed(newest)
+    assertDeployed(newest, saved)
   return { ...applyChangeToFile(getSavedSource(newest, stacks), live, specs), ...saved, from: newest }
 }
 

@@ -54,7 +54,7 @@ export async function prepareFileRotation(
     oldNames.includes(engineName(stack, key, object)) ? [key] : [],
   )
   if (keys.length === 0) return null
-  assertDeployed(from)
+  assertDeployed(from, saved)
   const declares = (text: string): boolean =>
     keys.every((key) => getPath(parseComposeRoot(text), section, key) !== undefined)
   const { path = '', text = '' } =
