@@ -100,6 +100,8 @@ const withSite = (state: MonitoredSite['state'], checkedAt: string): ClusterStat
       checkedAt,
       text: '',
       hint: '',
+      record: null,
+      certificate: null,
     },
   ],
 })

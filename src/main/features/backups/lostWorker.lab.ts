@@ -50,7 +50,12 @@ describe.skipIf(!hasLab)('a backup that loses a worker during a pause', { timeou
     allowSsh()
     await lab.close()
     await Promise.all([storage.close(), removeStack('lost')])
-    await eventually(() => void dockerOn(2, 'volume', 'rm', '--force', 'lost_data'), TIMEOUT_MS)
+    // A helper container that lost its connection stays until the next backup.
+    await eventually(
+      () =>
+        void onWorker('docker ps -aqf volume=lost_data | xargs -r docker rm -f; docker volume rm lost_data'),
+      60_000,
+    )
     rmSync(homeDir, { recursive: true, force: true })
   }, TIMEOUT_MS)
 

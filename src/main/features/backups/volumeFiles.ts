@@ -213,12 +213,9 @@ async function releaseVolume(helperId: string, options: ReadOptions): Promise<vo
     )
   }
   onPaused([])
-  try {
-    tools.replicaJournal.pauses?.forget(helperId)
-  } finally {
-    // After a lost connection, the unfinished read can block the removal until the node notices the loss.
-    await removeScratch(host, helperId)
-  }
+  tools.replicaJournal.pauses?.forget(helperId)
+  // After a lost connection, the unfinished read can block the removal until the node notices the loss.
+  await removeScratch(host, helperId)
 }
 
 /** Returns null if the node does not respond in time. */

@@ -181,7 +181,7 @@ describe('background collection', () => {
       metrics: { record: (ids) => void recorded.push([...ids].join('')) },
       history: { setWrites: () => {} },
       candidates: () => 'abcdef'.split('').map((id) => ({ id, nodeCount: 30, isReachable: !down.has(id) })),
-      lease: { held: true, holder: () => null, onChange: () => () => {}, close: () => {} },
+      lease: { held: true, error: null, holder: () => null, onChange: () => () => {}, close: () => {} },
       log: () => {},
     })
     await vi.advanceTimersByTimeAsync(20 * 60_000)

@@ -260,3 +260,17 @@ describe('an operation in progress', () => {
     expect(operation?.log.map(({ text }) => text)).toContain('Or restore the previous state on node4:')
   })
 })
+
+it.each([
+  ['ana', 1],
+  ['a rule', 0],
+])('lists an interrupted backup by %s %i times', (who, count) => {
+  const action: Operation['action'] = {
+    kind: 'backup.create',
+    destination: 'nas',
+    sources: [],
+    meanwhile: 'run',
+  }
+  createOperationJournal(store.database).note({ ...draining, action }, who)
+  expect(restart().listed.size).toBe(count)
+})

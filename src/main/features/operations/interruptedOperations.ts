@@ -8,6 +8,7 @@ import type { Operation } from '../../../shared/state/operation.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
+import { RULE_USER } from '../alerts/index.ts'
 import { describeInterruptedRecovery } from './describeInterruptedRecovery.ts'
 import type { Operations } from './operations.ts'
 import type { UnfinishedOperation } from './operationJournal.ts'
@@ -167,7 +168,11 @@ export function reportInterrupted({ unfinished, clusters, operations }: Interrup
     for (const [id, each] of pendingOperations) {
       const effect = getRemainingEffect(each.operation, clusters.snapshot(each.operation.connectionId))
       if (effect === 'unknown') continue
-      if (effect === 'nothing') {
+      // A rule retries its backup, and reports the result itself.
+      if (
+        effect === 'nothing' ||
+        (each.who === RULE_USER && each.operation.action.kind === 'backup.create')
+      ) {
         pendingOperations.delete(id)
         operations.clear([id])
       } else if (!offeredUndos.has(id) || isPartlyUndone(id, effect) || hasNodeRecovered(id, effect)) {

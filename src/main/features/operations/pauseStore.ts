@@ -26,6 +26,17 @@ export function createPauseStore(database: DatabaseSync) {
     withStoreErrors('save the paused containers', () =>
       writeDurably(database, () => document.write(change(document.read() ?? []))),
     )
+  /** Pauses that have ended, but could not be deleted yet, as on a full disk. */
+  const removed = new Set<string>()
+  const isCurrent = ({ helperId }: StoredPause): boolean => !removed.has(helperId)
+  const deleteRemoved = (): void => {
+    try {
+      if (removed.size > 0) update((pauses) => pauses.filter(isCurrent))
+      removed.clear()
+    } catch {
+      // The next read tries again.
+    }
+  }
   return {
     save: (connectionId: string, pause: ContainerPause): void => {
       update((pauses) => [...pauses, { ...pause, connectionId, program, at: new Date().toISOString() }])
@@ -33,13 +44,16 @@ export function createPauseStore(database: DatabaseSync) {
     },
     remove: (helperId: string): void => {
       inUse.delete(helperId)
-      update((pauses) => pauses.filter((each) => each.helperId !== helperId))
+      removed.add(helperId)
+      deleteRemoved()
     },
     abandon: (helperId: string): void => void inUse.delete(helperId),
-    list: () =>
-      (document.read() ?? []).map((each) => ({
+    list: () => {
+      deleteRemoved()
+      return (document.read() ?? []).filter(isCurrent).map((each) => ({
         ...each,
         isAbandoned: each.program === program ? !inUse.has(each.helperId) : hasInstanceExited(each, program),
-      })),
+      }))
+    },
   }
 }

@@ -42,8 +42,13 @@ export function removeTemporaryConstraints({ store, clusters, isChanging, isHeld
       tracked.set(keyOf(connectionId, pin.id), { connectionId, pin, isReleased: false })
     },
     remove: (serviceId) => {
-      store.removePin(connectionId, serviceId)
-      tracked.delete(keyOf(connectionId, serviceId))
+      try {
+        store.removePin(connectionId, serviceId)
+        tracked.delete(keyOf(connectionId, serviceId))
+      } catch {
+        // The constraint is gone, so a full disk must not fail the operation.
+        journal(connectionId).releaseLater(serviceId)
+      }
     },
     releaseLater: (serviceId) => {
       const found = tracked.get(keyOf(connectionId, serviceId))
@@ -82,7 +87,8 @@ export function removeTemporaryConstraints({ store, clusters, isChanging, isHeld
       if (tracked.get(keyOf(connectionId, pin.id)) !== entry) return
       if (status.state !== 'running' && status.state !== 'removed' && status.state !== 'elsewhere') return
       await removePin(engine, pin, journal(connectionId), signal)
-      log('info', 'Removed a temporary constraint', { connectionId, service: pin.name })
+      if (!tracked.has(keyOf(connectionId, pin.id)))
+        log('info', 'Removed a temporary constraint', { connectionId, service: pin.name })
     } catch (error) {
       if (!closing.signal.aborted)
         log('warn', 'A temporary constraint could not be removed yet', { connectionId, error: String(error) })

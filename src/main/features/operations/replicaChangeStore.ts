@@ -20,7 +20,7 @@ export interface StoredReplicaChange extends ReplicaChange {
   readonly owner: 'self' | 'other' | 'exited'
 }
 
-/** Every function throws AppError `store.failed` if SQLite fails. */
+/** Except for `remove`, every function throws AppError `store.failed` if SQLite fails. */
 export interface ReplicaChangeStore {
   save(connectionId: string, change: ReplicaChange): void
   remove(connectionId: string, serviceId: string): void
@@ -43,45 +43,57 @@ export function createReplicaChangeStore(
   isAlive?: (pid: number) => boolean,
 ): ReplicaChangeStore {
   const processId = createInstanceId()
+  /** Rows that could not be deleted yet, as on a full disk. Acting on them would undo a later change. */
+  const removed = new Map<string, readonly [string, string]>()
+  const deleteRemoved = (): void => {
+    try {
+      for (const [key, ids] of removed) {
+        database.prepare('DELETE FROM second_tasks WHERE connection_id = ? AND service_id = ?').run(...ids)
+        removed.delete(key)
+      }
+    } catch {
+      // The next read tries again.
+    }
+  }
+  const readRows = () => {
+    deleteRemoved()
+    return database
+      .prepare('SELECT * FROM second_tasks ORDER BY at')
+      .all()
+      .map((each) => row.parse(each))
+      .filter((each) => !removed.has(`${each.connection_id} ${each.service_id}`))
+  }
   return {
     save: (connectionId, { id, name, from, to }) =>
       withStoreErrors('save a temporary replica count', () => {
         database
           .prepare('INSERT OR REPLACE INTO second_tasks VALUES (?, ?, ?, ?, ?, ?, ?)')
           .run(connectionId, id, name, from, to, processId, new Date().toISOString())
+        removed.delete(`${connectionId} ${id}`)
       }),
-    remove: (connectionId, serviceId) =>
-      withStoreErrors('delete a temporary replica count', () => {
-        database
-          .prepare('DELETE FROM second_tasks WHERE connection_id = ? AND service_id = ?')
-          .run(connectionId, serviceId)
-      }),
+    remove: (connectionId, serviceId) => {
+      removed.set(`${connectionId} ${serviceId}`, [connectionId, serviceId])
+      deleteRemoved()
+    },
     findOriginal: (connectionId, serviceId) =>
-      withStoreErrors('read a temporary replica count', () => {
-        const found = database
-          .prepare('SELECT * FROM second_tasks WHERE connection_id = ? AND service_id = ?')
-          .get(connectionId, serviceId)
-        return row.optional().parse(found)?.usual
-      }),
+      withStoreErrors('read a temporary replica count', readRows).find(
+        (each) => each.connection_id === connectionId && each.service_id === serviceId,
+      )?.usual,
     list: () =>
       withStoreErrors('read the temporary replica counts', () =>
-        database
-          .prepare('SELECT * FROM second_tasks ORDER BY at')
-          .all()
-          .map((each) => row.parse(each))
-          .map((each) => ({
-            connectionId: each.connection_id,
-            id: each.service_id,
-            name: each.service,
-            from: each.usual,
-            to: each.raised,
-            owner:
-              each.program === processId
-                ? 'self'
-                : hasInstanceExited(each, processId, isAlive)
-                  ? 'exited'
-                  : 'other',
-          })),
+        readRows().map((each) => ({
+          connectionId: each.connection_id,
+          id: each.service_id,
+          name: each.service,
+          from: each.usual,
+          to: each.raised,
+          owner:
+            each.program === processId
+              ? 'self'
+              : hasInstanceExited(each, processId, isAlive)
+                ? 'exited'
+                : 'other',
+        })),
       ),
   }
 }

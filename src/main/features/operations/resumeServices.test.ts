@@ -155,3 +155,15 @@ describe('a stopped service', () => {
     expect([run.mock.calls, app.replicas.list()]).toEqual([[], []])
   })
 })
+
+it('ignores reverted changes that cannot be deleted, and deletes them later', async () => {
+  app.replicas.save('c1', { id: 'web', name: 'web', from: 3, to: 0 })
+  app.pauses.save('c1', { helperId: 'helper', nodeId: 'id-node2', hostname: 'node2', containers: [] })
+  database.exec('PRAGMA query_only = ON')
+  app.replicas.remove('c1', 'web')
+  app.pauses.remove('helper')
+  expect([app.replicas.list(), app.pauses.list()]).toEqual([[], []])
+  database.exec('PRAGMA query_only = OFF')
+  await checksAfter(2)
+  expect(start().checks('c1')).toEqual([])
+})
