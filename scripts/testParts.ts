@@ -28,6 +28,7 @@ const partsByPrefix: ReadonlyArray<readonly [prefix: string, part: string]> = [
   ['tasks/', 'services'],
   ['files/', 'storage'],
   ['compose/', 'stacks'],
+  ['testing/simulation/', 'simulation'],
 ]
 
 export const testFiles = (): string[] => [

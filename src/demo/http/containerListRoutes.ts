@@ -13,7 +13,7 @@ import type { Cluster } from '../swarm/cluster.ts'
 import { readFilters } from './filters.ts'
 import { isTrue } from './readRoutes.ts'
 import type { Route } from './router.ts'
-import { removeHelperContainer, inspectHelperContainer } from './helperContainers.ts'
+import { removeHelperContainer, inspectHelperContainer, listHelperContainers } from './helperContainers.ts'
 import { mountsOf, getRemovedContainerIds, listLocalTasks } from './volumeRoutes.ts'
 
 export const hostRoutes: readonly Route[] = [
@@ -23,8 +23,11 @@ export const hostRoutes: readonly Route[] = [
     handle: ({ simulation, localNode, query }) => {
       const filters = readFilters(query.get('filters'), ['volume', 'label', 'name', 'status', 'id'])
       const volumeNames = filters.values('volume')
+      const all = isTrue(query.get('all'))
+      // Helpers have only the fields that a search for leftovers reads.
+      const helpers = all && filters.values('label') !== null ? listHelperContainers(localNode) : []
       return {
-        json: listContainers(simulation.cluster, localNode, isTrue(query.get('all'))).filter(
+        json: [...listContainers(simulation.cluster, localNode, all), ...helpers].filter(
           ({ Mounts, Labels }) =>
             filters.labels('label', Labels) &&
             (volumeNames === null || Mounts.some(({ Name = '' }) => volumeNames.includes(Name))),
@@ -44,7 +47,8 @@ export const hostRoutes: readonly Route[] = [
           ...found,
           State: {
             Status: found.State,
-            Running: found.State === 'running',
+            Running: found.State === 'running' || found.State === 'paused',
+            Paused: found.State === 'paused',
             OOMKilled: found.oomKilled,
             ...(found.isUnhealthy && { Health: unhealthy }),
             FinishedAt: found.finishedAt,
@@ -61,7 +65,7 @@ export const hostRoutes: readonly Route[] = [
     handle: ({ simulation, localNode, params }) => {
       if (removeHelperContainer(params[0] ?? '')) return { status: 204 }
       const { Id, State } = find(simulation.cluster, localNode, params[0] ?? '')
-      if (State === 'running')
+      if (State === 'running' || State === 'paused')
         throw new DockerApiError(
           409,
           `cannot remove container "${Id}": container is running: stop the container first`,
@@ -137,7 +141,7 @@ interface DemoContainer {
   readonly Names: readonly string[]
   readonly Image: string
   readonly ImageID: string
-  readonly State: 'running' | 'created' | 'exited'
+  readonly State: 'running' | 'paused' | 'created' | 'exited'
   readonly SizeRw: number
   readonly Labels: Readonly<Record<string, string>>
   readonly Mounts: ReadonlyArray<{ readonly Name: string | undefined }>
@@ -177,7 +181,8 @@ function listTaskContainers(
           [TASK_ID_LABEL]: task.id,
           'com.docker.swarm.task.name': name,
         },
-        State,
+        State:
+          State === 'running' && cluster.pausedContainerIds.has(task.containerId ?? '') ? 'paused' : State,
         Status: State === 'running' ? `Up ${minutes} minutes` : `Exited (${task.exitCode})`,
         SizeRw: 100_000 + (hash32(task.id, 2) % 9_000_000),
         finishedAt: State === 'exited' ? task.since : '0001-01-01T00:00:00Z',

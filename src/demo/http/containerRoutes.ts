@@ -27,9 +27,12 @@ export const containerRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/containers/create',
-    handle: async ({ body }) => ({
+    handle: async ({ body, localNode, query }) => ({
       status: 201,
-      json: { Id: createHelperContainer(await body(helperContainerBodySchema)), Warnings: [] },
+      json: {
+        Id: createHelperContainer(await body(helperContainerBodySchema), localNode, query.get('name')),
+        Warnings: [],
+      },
     }),
   },
   {
@@ -46,8 +49,8 @@ export const containerRoutes: readonly Route[] = [
     handle: (call) =>
       setHelperContainerState(call.params[0] ?? '', 'stop') ? { status: 204 } : exitContainer(call, 143),
   },
-  { method: 'POST', path: '/containers/*/pause', handle: () => ({ status: 204 }) },
-  { method: 'POST', path: '/containers/*/unpause', handle: () => ({ status: 204 }) },
+  { method: 'POST', path: '/containers/*/pause', handle: (call) => setPaused(call, true) },
+  { method: 'POST', path: '/containers/*/unpause', handle: (call) => setPaused(call, false) },
   { method: 'POST', path: '/containers/*/kill', handle: (call) => exitContainer(call, 137) },
 ]
 
@@ -167,6 +170,14 @@ export async function extractFiles(files: DemoFiles, folder: string, archive: Re
       content: await buffer(entry),
     })
   }
+}
+
+function setPaused(call: RouteContext, isPaused: boolean): RouteResponse {
+  const id = runningTask(call).containerId ?? ''
+  const { pausedContainerIds } = call.simulation.cluster
+  if (isPaused) pausedContainerIds.add(id)
+  else pausedContainerIds.delete(id)
+  return { status: 204 }
 }
 
 function exitContainer(call: RouteContext, code: number): RouteResponse {

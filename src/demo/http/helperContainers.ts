@@ -6,8 +6,11 @@ import type { Readable } from 'node:stream'
 import { extract, pack, type Pack } from 'tar-stream'
 import { z } from 'zod'
 import { hash32 } from '../random.ts'
+import type { DemoNode } from '../swarmObjectSchemas.ts'
 
 interface HelperContainer {
+  readonly node: DemoNode | undefined
+  readonly summary: { Id: string; Names: string[]; Created: number; Labels: Record<string, string> }
   readonly volume: string
   /** True if the container exits as soon as it starts. */
   readonly isJob: boolean
@@ -21,6 +24,7 @@ const containers = new Map<string, HelperContainer>()
 export const helperContainerBodySchema = z.looseObject({
   Entrypoint: z.array(z.string()).nullish(),
   Cmd: z.array(z.string()).nullish(),
+  Labels: z.record(z.string(), z.string()).nullish(),
   HostConfig: z
     .looseObject({
       PidMode: z.string().optional(),
@@ -29,20 +33,38 @@ export const helperContainerBodySchema = z.looseObject({
     .nullish(),
 })
 
-export function createHelperContainer({
-  Entrypoint,
-  Cmd,
-  HostConfig,
-}: z.infer<typeof helperContainerBodySchema>): string {
+export function createHelperContainer(
+  { Entrypoint, Cmd, Labels, HostConfig }: z.infer<typeof helperContainerBodySchema>,
+  node: DemoNode | undefined,
+  name: string | null,
+): string {
   const id = randomBytes(32).toString('hex')
   const sharesWith = HostConfig?.PidMode?.split(':')[1]
   const isJob =
     sharesWith === undefined &&
     Entrypoint?.[3] !== 'swarmdeck-files' &&
     [...(Entrypoint ?? []), ...(Cmd ?? [])][0] === 'sh'
-  containers.set(id, { volume: HostConfig?.Mounts?.[0]?.Source ?? '', isJob, sharesWith, state: 'created' })
+  const summary = {
+    Id: id,
+    Names: [`/${name ?? id}`],
+    Created: Math.floor(Date.now() / 1000),
+    Labels: Labels ?? {},
+  }
+  containers.set(id, {
+    node,
+    summary,
+    volume: HostConfig?.Mounts?.[0]?.Source ?? '',
+    isJob,
+    sharesWith,
+    state: 'created',
+  })
   return id
 }
+
+export const listHelperContainers = (localNode: DemoNode | undefined) =>
+  [...containers.values()].flatMap(({ node, summary, state }) =>
+    node === localNode ? [{ ...summary, State: state, Mounts: [] }] : [],
+  )
 
 export const isHelperContainer = (id: string): boolean => containers.has(id)
 export const getHelperVolume = (id: string): string => containers.get(id)?.volume ?? ''

@@ -50,6 +50,7 @@ export class Cluster {
   readonly openPorts = new Set<string>()
   /** The addresses that may reach the swarm ports, by node ID. Null allows every address. */
   readonly allowLists = new Map<string, Record<'saved' | 'active', string[] | null>>()
+  readonly pausedContainerIds = new Set<string>()
   /** Tasks that are waiting to be assigned to a node. */
   readonly pending = new Set<DemoTask>()
   /** Called after each task state change. The orchestrator sets this. */

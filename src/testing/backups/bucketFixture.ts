@@ -38,6 +38,8 @@ export interface FakeBucket {
   readonly failures: Reply[]
   /** Responses to return for the next requests to complete a multipart upload. */
   readonly completionFailures: Reply[]
+  /** Handles a request without a socket. */
+  readonly respond: (request: Request) => Promise<Response>
   readonly close: () => void
 }
 
@@ -126,10 +128,9 @@ export async function startFakeBucket({ versioned = false, locked = false } = {}
     return { body: xml('CompleteMultipartUploadResult', { ETag: '"whole"' }) }
   }
 
-  async function reply(request: IncomingMessage): Promise<Reply> {
+  function reply(request: Pick<IncomingMessage, 'url' | 'method' | 'headers'>, body: Buffer): Reply {
     const { pathname, searchParams: query } = new URL(request.url ?? '', 'http://s3')
     const key = decodeURIComponent(pathname).replace(/^\/backups\/?/, '')
-    const body = await buffer(request)
     const uploadId = query.get('uploadId') ?? ''
     const upload = uploads.get(uploadId)
     switch (request.method) {
@@ -162,9 +163,9 @@ export async function startFakeBucket({ versioned = false, locked = false } = {}
   }
 
   const server = createServer((request, response) => {
-    void reply(request).then(({ status = 200, body = '', headers = {} }) =>
-      response.writeHead(status, headers).end(body),
-    )
+    void buffer(request)
+      .then((body) => reply(request, body))
+      .then(({ status = 200, body = '', headers = {} }) => response.writeHead(status, headers).end(body))
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const address = server.address()
@@ -183,6 +184,13 @@ export async function startFakeBucket({ versioned = false, locked = false } = {}
     completed,
     failures,
     completionFailures,
+    respond: async (request) => {
+      const { body, ...init } = reply(
+        { url: request.url, method: request.method, headers: Object.fromEntries(request.headers) },
+        Buffer.from(await request.arrayBuffer()),
+      )
+      return new Response(body === undefined ? null : Buffer.from(body), init)
+    },
     close: () => void server.close(),
   }
 }

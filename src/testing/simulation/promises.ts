@@ -1,0 +1,273 @@
+// Checks a recording against the six promises in docs/testing.md. It must not import the logic that it checks.
+import { DAY_MS, HOUR_MS } from '../../shared/util/unitSizes.ts'
+import { type Message, type Recording, type Sample, type TimelineEntry } from './recording.ts'
+import {
+  BACKUP_AT,
+  CLUSTER_OUTAGES,
+  isOneOf,
+  minutes,
+  OUTAGES,
+  SCALE_RULES,
+  type FaultKind,
+} from './scenarios.ts'
+
+const REACTION_MS = minutes(5)
+const BACKUP_MS = minutes(15)
+/** Some problems end only with the next backup. */
+const RECOVERY_MS = BACKUP_MS + REACTION_MS
+/** How much longer "Resolved" may take after the first, the second and any later outage of the same kind. */
+const RESOLVE_HOLDS_MS = [0, HOUR_MS, 8 * HOUR_MS] as const
+const MAX_FLAPPING_MESSAGES = 6
+const MAX_COPIES_PER_DAY = 12
+
+/** These faults keep Swarmdeck from watching or changing the cluster. */
+const BLOCKERS = [...CLUSTER_OUTAGES, 'diskFull'] as const
+const WORKER_OUTAGES = ['nodeDown', 'nodeUnreachable'] as const
+const BACKUP_BLOCKERS = [...BLOCKERS, ...WORKER_OUTAGES, 'destinationDown'] as const
+
+/** The faults that justify an alert about each topic. */
+const CAUSES = {
+  cluster: CLUSTER_OUTAGES,
+  quorum: ['noQuorum'],
+  node: ['nodeDown'],
+  web: ['serviceDown'],
+  files: ['nodeDown'],
+  swarmdeck: ['diskFull'],
+  backup: BACKUP_BLOCKERS,
+  automation: BACKUP_BLOCKERS,
+  other: [],
+} as const satisfies Record<string, readonly FaultKind[]>
+type Topic = keyof typeof CAUSES
+
+/** The outages that must be reported, unless a fault in `hiddenBy` is reported instead. */
+const REPORTS: ReadonlyArray<{
+  kinds: readonly FaultKind[]
+  topics: readonly Topic[]
+  hiddenBy: readonly FaultKind[]
+}> = [
+  { kinds: ['diskFull'], topics: ['swarmdeck'], hiddenBy: [] },
+  { kinds: CLUSTER_OUTAGES, topics: ['cluster', 'quorum'], hiddenBy: ['diskFull'] },
+  { kinds: ['nodeDown'], topics: ['node'], hiddenBy: BLOCKERS },
+  { kinds: ['serviceDown'], topics: ['web'], hiddenBy: BLOCKERS },
+]
+
+function getTopic({ cluster }: Message, { ruleName, link }: Message['alerts'][number]): Topic {
+  if (cluster === 'Swarmdeck') return 'swarmdeck'
+  if (ruleName === 'Cluster unreachable') return 'cluster'
+  if (ruleName === 'Quorum lost') return 'quorum'
+  if (ruleName === 'Node down') return 'node'
+  if (ruleName === 'Automation failed') return link?.kind === 'backups' ? 'backup' : 'automation'
+  return link?.name === 'web' || link?.name === 'files' ? link.name : 'other'
+}
+
+const listAlerts = ({ messages }: Recording) =>
+  messages.flatMap((message) =>
+    message.alerts.map((alert) => ({
+      ...alert,
+      at: message.at,
+      state: message.state,
+      topic: getTopic(message, alert),
+      name: `"${alert.ruleName}" (${alert.link?.name ?? message.cluster})`,
+    })),
+  )
+
+/** Returns the alerts that a reader of the channel believes to be firing. */
+function listOpenAlerts(recording: Recording, at: number) {
+  const received = listAlerts(recording).filter((alert) => alert.at <= at)
+  const latest = new Map(received.map((alert) => [`${alert.name} ${alert.since}`, alert]))
+  return [...latest.values()].filter(({ state }) => state === 'firing')
+}
+
+const has = ({ faults }: Sample, kinds: readonly FaultKind[]): boolean =>
+  faults.some((kind) => isOneOf(kinds, kind))
+const canSend = (sample: Sample): boolean => !has(sample, ['channelDown', 'networkGap'])
+const isHeld = ({ filesState }: Sample): boolean => filesState !== 'running'
+const namesLastBackup = ({ state, text }: Message): boolean =>
+  state === 'firing' && /last good backup/i.test(text)
+const getLastDueTime = (firstAt: number, at: number): number =>
+  firstAt + Math.floor((at - firstAt) / DAY_MS) * DAY_MS
+const getLastBackup = ({ backups }: Recording, at: number): number =>
+  backups.findLast((each) => each <= at) ?? 0
+const isBackupDue = (recording: Recording, { at }: Sample): boolean =>
+  getLastBackup(recording, at) < getLastDueTime(BACKUP_AT, at)
+
+/** Returns the samples at which Swarmdeck has been awake, and the condition true, for `ms` without a break. */
+function findLasting({ samples }: Recording, ms: number, condition: (sample: Sample) => boolean): Sample[] {
+  let since = Infinity
+  return samples.filter((sample) => {
+    since = sample.isAwake && condition(sample) ? Math.min(since, sample.at) : Infinity
+    return sample.at - since >= ms
+  })
+}
+
+/** Includes the sample that was current at `from`. */
+const findBetween = ({ samples }: Recording, from: number, to: number): Sample[] =>
+  samples.filter(({ at }, index) => at <= to && (samples[index + 1]?.at ?? Infinity) > from)
+
+type Violations = Generator<TimelineEntry>
+
+function* checkTold(recording: Recording): Violations {
+  for (const { kinds, topics, hiddenBy } of REPORTS) {
+    const name = `the ${topics[0]} outage`
+    const isVisible = (sample: Sample): boolean => has(sample, kinds) && !has(sample, hiddenBy)
+    const isOpen = (at: number): boolean =>
+      listOpenAlerts(recording, at).some(({ topic }) => topics.includes(topic))
+    for (const { at } of findLasting(recording, REACTION_MS, (each) => isVisible(each) && canSend(each)))
+      if (!isOpen(at)) yield { at, text: `Told: the channel has no open alert for ${name}` }
+    for (const { at, problems } of findLasting(recording, REACTION_MS, isVisible))
+      if (problems.length === 0) yield { at, text: `Told: no problem is listed for ${name}` }
+    for (const { at } of findLasting(recording, REACTION_MS, (each) => isVisible(each) && !canSend(each)))
+      if (!isOpen(at) && !listAlerts(recording).some((each) => each.at > at && topics.includes(each.topic)))
+        yield { at, text: `Told: ${name} was not reported after the channel recovered` }
+  }
+}
+
+function hasRecovered(recording: Recording, topic: Topic, since: number, endedAt: number): boolean {
+  const latest = findBetween(recording, endedAt - minutes(2), endedAt)
+  const isOver = (kinds: readonly FaultKind[]): boolean => latest.some((sample) => !has(sample, kinds))
+  const all = findBetween(recording, since - BACKUP_MS, endedAt)
+  if (topic === 'automation')
+    return all.some((sample) => sample.at >= since && !isHeld(sample) && !has(sample, CLUSTER_OUTAGES))
+  // A manager without a quorum is reachable, and "Quorum lost" takes over.
+  if (topic === 'cluster') return isOver(CLUSTER_OUTAGES.filter((kind) => kind !== 'noQuorum'))
+  if (topic !== 'backup') return isOver(CAUSES[topic])
+  // The alerts about the rule, the destination and a paused service all link to the Backups page.
+  return (
+    getLastBackup(recording, endedAt) >= since ||
+    (all.some((sample) => has(sample, ['destinationDown'])) && isOver(['destinationDown'])) ||
+    (findBetween(recording, since, since).some(isHeld) && !latest.every(isHeld))
+  )
+}
+
+function* checkTrue(recording: Recording): Violations {
+  for (const { at, since, endedAt, topic, name } of listAlerts(recording))
+    if (endedAt !== null && !hasRecovered(recording, topic, since, endedAt))
+      yield { at, text: `True: ${name} was resolved without a recovery` }
+  const isHealthy = (sample: Sample): boolean => !has(sample, [...OUTAGES, 'channelDown'])
+  for (const { at, problems } of findLasting(recording, RECOVERY_MS, isHealthy))
+    for (const { text } of problems) yield { at, text: `True: "${text}" is still listed` }
+  for (const holdMs of RESOLVE_HOLDS_MS)
+    for (const { at } of findLasting(recording, RECOVERY_MS + holdMs, isHealthy))
+      for (const { topic, name } of listOpenAlerts(recording, at))
+        if (getResolveHold(recording, topic) === holdMs)
+          yield { at, text: `True: ${name} was never resolved` }
+}
+
+function getResolveHold({ samples }: Recording, topic: Topic): number {
+  const states = samples.map((sample) => has(sample, CAUSES[topic]))
+  const outages = states.filter((isFailing, index) => isFailing && states[index - 1] !== true).length
+  return RESOLVE_HOLDS_MS[Math.min(outages, RESOLVE_HOLDS_MS.length) - 1] ?? 0
+}
+
+function* checkQuiet(recording: Recording): Violations {
+  const { messages, scenario } = recording
+  for (const { at, since, topic, name } of listAlerts(recording)) {
+    const delayMs = topic === 'backup' || topic === 'automation' ? BACKUP_MS : REACTION_MS
+    if (!findBetween(recording, since - delayMs, since).some((sample) => has(sample, CAUSES[topic])))
+      yield { at, text: `Quiet: ${name} was sent without a cause` }
+  }
+  // The daily message about overdue backups is extra, and a service that stays paused is an outage of its own.
+  const held = findLasting(recording, minutes(1), isHeld)
+  const firing = messages.filter(({ state }) => state === 'firing')
+  for (const { at } of firing) {
+    const from = at - DAY_MS + HOUR_MS
+    const isRecent = (each: { readonly at: number }): boolean => each.at > from && each.at <= at
+    const recent = firing.filter(isRecent)
+    const causes = scenario.faults.filter(
+      (each) => isOneOf(OUTAGES, each.kind) && each.from <= at && each.to > from - DAY_MS,
+    )
+    const isBackupOnly = causes.every(({ kind }) => isOneOf(['destinationDown', 'nodeUnreachable'], kind))
+    const allowed =
+      causes.length + Number(!isBackupOnly && recent.some(namesLastBackup)) + Number(held.some(isRecent))
+    if (causes.length > 0 && recent.length > allowed) yield { at, text: 'Quiet: more messages than causes' }
+  }
+  for (const { from, to } of scenario.faults.filter(({ kind }) => kind === 'flapping')) {
+    const isAboutWeb = (message: Message): boolean =>
+      message.alerts.some(
+        (alert) => getTopic(message, alert) === 'web' && alert.since >= from && alert.since <= to,
+      )
+    const excess = messages.filter(isAboutWeb)[MAX_FLAPPING_MESSAGES]
+    if (excess) yield { at: excess.at, text: 'Quiet: flapping sent too many messages' }
+  }
+}
+
+function* checkBackedUp(recording: Recording): Violations {
+  const isDue = (sample: Sample): boolean => isBackupDue(recording, sample)
+  for (const { at } of findLasting(
+    recording,
+    BACKUP_MS,
+    (each) => isDue(each) && !has(each, BACKUP_BLOCKERS),
+  ))
+    yield { at, text: 'Backed up: the backup is possible, but has not run' }
+  for (const { at } of findLasting(
+    recording,
+    RECOVERY_MS,
+    (each) => isDue(each) && canSend(each) && !has(each, ['diskFull']),
+  )) {
+    if (listOpenAlerts(recording, at).length === 0)
+      yield { at, text: 'Backed up: the backup is overdue without an alert' }
+    const hasMissedTwo = getLastBackup(recording, at) < getLastDueTime(BACKUP_AT, at) - DAY_MS
+    const remindedAt = recording.messages.findLast((each) => each.at <= at && namesLastBackup(each))?.at ?? 0
+    if (hasMissedTwo && at - remindedAt > DAY_MS + REACTION_MS)
+      yield { at, text: 'Backed up: no daily message names the last good backup' }
+  }
+  for (const copies of Map.groupBy(recording.copies, (at) => getLastDueTime(BACKUP_AT, at)).values()) {
+    const at = copies[MAX_COPIES_PER_DAY]
+    if (at !== undefined) yield { at, text: 'Backed up: too many retries' }
+  }
+}
+
+function hasWrongReplicas({ at, batchReplicas }: Sample): boolean {
+  const [latest] = SCALE_RULES.toSorted(
+    (one, other) => getLastDueTime(other.at, at) - getLastDueTime(one.at, at),
+  )
+  return batchReplicas !== latest?.replicas
+}
+
+function* checkInOrder(recording: Recording): Violations {
+  for (const { at } of findLasting(
+    recording,
+    REACTION_MS,
+    (each) => hasWrongReplicas(each) && !has(each, BLOCKERS),
+  ))
+    yield { at, text: 'In order: batch is not as the latest rule left it' }
+}
+
+function* checkReleased(recording: Recording): Violations {
+  const canRelease = (sample: Sample): boolean => !has(sample, [...CLUSTER_OUTAGES, ...WORKER_OUTAGES])
+  for (const { at, filesState } of findLasting(
+    recording,
+    REACTION_MS,
+    (each) => isHeld(each) && canRelease(each),
+  ))
+    yield { at, text: `Released: files is still ${filesState}` }
+  for (const { at, problems, filesState } of findLasting(recording, REACTION_MS, isHeld))
+    if (!problems.some(({ text, because }) => /paused|stopped|scaled/.test(`${text} ${because}`)))
+      yield { at, text: `Released: no problem says that files is ${filesState}` }
+}
+
+/** Returns the first occurrence of each violation. */
+export function findViolations(recording: Recording): TimelineEntry[] {
+  const checks = [checkTold, checkTrue, checkQuiet, checkBackedUp, checkInOrder, checkReleased]
+  const all = [...checks.flatMap((check) => [...check(recording)]), ...recording.uncaughtErrors]
+  return [...Map.groupBy(all, ({ text }) => text).values()].flatMap((same) => same.slice(0, 1))
+}
+
+/** A run continues after its last fault until everything has recovered, or the time for that has passed. */
+export function isFinished(recording: Recording): boolean {
+  const sample = recording.samples.at(-1)
+  if (!sample?.isAwake) return false
+  const lastFaultAt = Math.max(...recording.scenario.faults.map(({ to }) => to))
+  if (sample.at < lastFaultAt + REACTION_MS) return false
+  const holds = listOpenAlerts(recording, sample.at).map(({ topic }) => getResolveHold(recording, topic))
+  const isPending =
+    holds.length > 0 ||
+    sample.problems.length > 0 ||
+    isBackupDue(recording, sample) ||
+    hasWrongReplicas(sample) ||
+    isHeld(sample)
+  return (
+    !isPending ||
+    findLasting(recording, RECOVERY_MS + Math.max(0, ...holds), ({ at }) => at >= lastFaultAt).length > 0
+  )
+}

@@ -1,0 +1,11 @@
+import { test } from 'vitest'
+import { expectScenariosToPass } from './spawnSimulation.ts'
+
+test('keeps its promises through outages, sleep and restarts', { timeout: 300_000 }, () =>
+  expectScenariosToPass(
+    'single/(locked|diskFull|sleepDeadConnection|sleepLateNetwork)',
+    'paused/nodeUnreachable',
+    'pair/unreachable-restart',
+    'story/hiddenOutage',
+  ),
+)
