@@ -55,6 +55,7 @@ it('holds the messages of a flapping problem, until it lasts or stays away', asy
   setClusters(cluster('a', 'prod', {}, { synced: false }))
   sleep(3 * HOUR_MS)
   expect(await wait(2)).toEqual([])
+  expect(alerts.store.listRecent('a')[0]?.resolvedAt).toBeNull()
   setNodesDown()
   expect(await wait(1)).toEqual([RESOLVED])
   expect(await readNotifications()).toEqual([...titles, DOWN, RESOLVED])
