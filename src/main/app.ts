@@ -126,7 +126,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
         follow: (feed, engine) => {
           const stops = [
             lateBindings.stacks.get().sharedHistory.follow(id, feed),
-            lateBindings.alwaysOn.get().markers.follow(id, feed),
+            lateBindings.alwaysOn.get().follow(id, feed),
             recorder.follow(feed, engine),
           ]
           return () => stops.forEach((stop) => stop())
@@ -235,6 +235,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     metrics: metrics.metrics,
     commits: stacks.findBranchChanges,
     backups: backups.forRules,
+    mayRunRules: (id) => lateBindings.alwaysOn.get().mayRunRules(id),
     rulesOnHost: (id) => lateBindings.alwaysOn.get().rulesOnHost(id),
   })
   lateBindings.automation.set(automation)

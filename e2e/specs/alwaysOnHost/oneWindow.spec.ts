@@ -35,7 +35,8 @@ const test = mergeTests(withMachines, withBus).extend<{ webhook: { url: string; 
   webhook: async ({ machines }, provide) => {
     const messages: string[] = []
     const server = createServer((request, response) => {
-      void text(request).then((body) => messages.push(body) && response.end())
+      if (request.method === 'GET') response.end()
+      else void text(request).then((body) => messages.push(body) && response.end())
     })
     await once(server.listen(WEBHOOK_PORT, `${machines.net}.1`), 'listening')
     await provide({ url: `http://${machines.net}.1:${WEBHOOK_PORT}/`, messages })
@@ -90,9 +91,6 @@ test(
       await button('Add').click()
       await offer.getByRole('button', { name: 'Install on a server…' }).click()
       await expect(dialog).toContainText('node1 is a node of lab')
-      await dialog.getByLabel('Heartbeat URL').fill('not a URL')
-      await button('Install on node1').click()
-      await expect(dialog).toContainText('Enter a URL')
 
       await dialog.getByRole('combobox', { name: 'Server' }).click()
       await page.getByRole('option', { name: 'Another SSH host' }).click()
@@ -106,6 +104,13 @@ test(
       await button('Install on node3').click()
       // Compressing and uploading Node.js takes minutes while other labs use the CPU.
       await expect(dialog).toContainText('node3 now watches lab', { timeout: 480_000 })
+      await button('Set heartbeat URL…').click()
+      await dialog.getByLabel('Heartbeat URL').fill('not a URL')
+      await button('Save heartbeat').click()
+      await expect(dialog).toContainText('Enter a URL')
+      await dialog.getByLabel('Heartbeat URL').fill(webhook.url)
+      await button('Save heartbeat').click()
+      await expect(dialog).toContainText('Succeeded', SLOW)
       await button('Done').click(SLOW)
       await expect(header()).toContainText('Connected · watched by node3')
       await expect(offer).toBeHidden()
@@ -230,6 +235,9 @@ test(
     })
 
     await test.step('an installation without the host offers to connect it', async () => {
+      await button('Forget host…').click()
+      await expect(screen.dialog).toContainText('will return to this computer')
+      await screen.dialog.getByLabel('Leave the rules running on node3').check()
       await button('Forget host').click()
       await expect(button('Use an existing host…')).toBeVisible()
       await screen.goTo('automation')

@@ -121,6 +121,7 @@ describe('a viewer', () => {
         "setup.watch",
         "setup.unlockKey",
         "alwaysOn.get",
+        "alwaysOn.planForget",
         "alwaysOn.servers",
         "alwaysOn.planInstall",
         "alwaysOn.progress",

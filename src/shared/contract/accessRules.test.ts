@@ -38,11 +38,11 @@ it('gives each method these rules', () => {
       automation.followMove backups.saveDestination backups.removeDestination rebuild.propose
       setup.create setup.get setup.change setup.remove setup.watch setup.check setup.stopChecking
       setup.provideSecret setup.run setup.undo setup.unlockKey alwaysOn.get alwaysOn.attach
-      alwaysOn.detach alwaysOn.servers alwaysOn.planInstall alwaysOn.install alwaysOn.update
-      alwaysOn.uninstall alwaysOn.progress alwaysOn.stop alwaysOn.open alwaysOn.plan alwaysOn.urlDigests
-      alwaysOn.takeRule alwaysOn.newestRevisions alwaysOn.takeRevisions alwaysOn.appLocalReason
-      alwaysOn.takeBuildSecrets alwaysOn.takeRegistryLogin heartbeat.get heartbeat.set
-      heartbeat.remove heartbeat.test
+      alwaysOn.detach alwaysOn.planForget alwaysOn.forget alwaysOn.servers alwaysOn.planInstall
+      alwaysOn.install alwaysOn.update alwaysOn.uninstall alwaysOn.progress alwaysOn.stop
+      alwaysOn.open alwaysOn.plan alwaysOn.urlDigests alwaysOn.takeRule alwaysOn.newestRevisions
+      alwaysOn.takeRevisions alwaysOn.appLocalReason alwaysOn.takeBuildSecrets alwaysOn.takeRegistryLogin
+      heartbeat.get heartbeat.set heartbeat.remove heartbeat.test
     admin:
       nodeUpdates.check stacks.readFolder templates.addCatalogue templates.refreshCatalogue
       templates.removeCatalogue sites.configure alerts.addChannel alerts.changeChannel

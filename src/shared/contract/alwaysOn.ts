@@ -14,7 +14,7 @@ import {
 import { endpoint } from '../model/connection.ts'
 import { registrySecret, registryServer } from '../model/containers/registry.ts'
 import { command, query, stream } from './defineMethod.ts'
-import { operationStep } from '../state/operation.ts'
+import { consequence, operationStep } from '../state/operation.ts'
 import { clusterHost } from '../state/clusterHost.ts'
 import { stackIndependent } from './stackAccessRules.ts'
 
@@ -38,7 +38,13 @@ export const alwaysOnContract = {
   attach: command(z.object({ endpoint }), alwaysOnHost, admin),
   /** Disconnects from the always-on host without stopping it. */
   detach: command(z.void(), z.void(), admin),
-  /** Lists the nodes that could become the always-on host, starting with the connected managers. */
+  planForget: query(z.void(), z.object({ ruleCount: z.number(), consequences: z.array(consequence) }), admin),
+  /**
+   * Returns the host's rules to this computer, and stops the host from running them, even if it is down now.
+   * `isPending` is true if stopping the host still needs this computer.
+   */
+  forget: command(z.void(), z.object({ isPending: z.boolean() }), admin),
+  /** Lists the nodes that could become the always-on host, with each cluster's best node first. */
   servers: query(
     z.void(),
     z.array(

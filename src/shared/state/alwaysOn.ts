@@ -132,6 +132,8 @@ export const heartbeat = z.object({
   last: z.object({ at: z.iso.datetime(), error: z.string().nullable() }).nullable(),
   /** Consecutive failed requests. */
   failures: z.number().int(),
+  /** Set only in the desktop window, if the always-on host sends the heartbeat. */
+  isOnHost: z.boolean().optional(),
 })
 export type Heartbeat = z.infer<typeof heartbeat>
 

@@ -81,6 +81,7 @@ export const ruleProblem = z.object({
       'backupRetry', // A scheduled backup failed and will be retried.
       'tokenRevoked',
       'tokenExpired',
+      'hostForgotten', // The rule returned from a forgotten host, and was turned off.
       'internal',
       'unknown',
     ])

@@ -438,6 +438,8 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
       get: 'adminOnly',
       attach: 'adminOnly',
       detach: 'adminOnly',
+      planForget: 'adminOnly',
+      forget: 'adminOnly',
       servers: 'adminOnly',
       planInstall: 'adminOnly',
       install: 'adminOnly',

@@ -6,6 +6,7 @@ import type { NodeConnectionInfo, NodeConnectionState } from '../../../shared/mo
 import { withTimeout, runWithTimeout } from '../../../shared/util/withTimeout.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { Engine } from '../docker/engine.ts'
+import { getEndpointKey } from '../dockerEndpoints/endpointKey.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import { type EndpointSecrets, hopsOf, splitEndpoint } from '../store/endpointSecrets.ts'
 import { hostAddress } from '../hosts/address.ts'
@@ -90,6 +91,8 @@ export class ClusterNodeConnections {
   /** Nodes that were not ready in the last snapshot. */
   #notReady: ReadonlySet<string> = new Set()
   #keyTrustedAt = 0
+  /** Outlasts the node's removal from the swarm. */
+  #lastSavedNodeId: string | null = null
 
   constructor(deps: ClusterNodeConnectionsDeps) {
     this.#deps = deps
@@ -98,7 +101,7 @@ export class ClusterNodeConnections {
     this.#routes = new NodeRoutes({
       transportDeps: deps.transportDeps,
       route: () => deps.route(),
-      connected: () => this.#getSavedNodeId(),
+      connected: () => this.savedNodeId(),
       customRoutes: this.#customRoutes,
     })
   }
@@ -126,6 +129,7 @@ export class ClusterNodeConnections {
     const closing: Array<Promise<void>> = []
     const hasEndpointChanged = this.#routes.hasEndpointChanged()
     if (hasEndpointChanged) this.#knownNodes.clearRoutes()
+    this.#lastSavedNodeId = hasEndpointChanged ? null : this.savedNodeId()
     if (hasEndpointChanged || this.#deps.route().parked) closing.push(this.#dropAll())
     const snapshot = this.#deps.snapshot()
     if (isLive(snapshot)) closing.push(...this.#applySnapshot(snapshot), ...this.#retryRecovered(snapshot))
@@ -178,7 +182,7 @@ export class ClusterNodeConnections {
 
   /** Returns the failover candidates: all known managers except the one in the connection settings. */
   otherManagers(): readonly NodeConnectionRow[] {
-    const saved = this.#getSavedNodeId()
+    const saved = this.savedNodeId()
     return this.#knownNodes.all().filter(({ manager, nodeId }) => manager && nodeId !== saved)
   }
 
@@ -271,7 +275,7 @@ export class ClusterNodeConnections {
    * Returns the hostname of the node that the connection settings point to, or null if that node is unknown.
    */
   savedName(): string | null {
-    const saved = this.#getSavedNodeId()
+    const saved = this.savedNodeId()
     return (saved !== null && this.#knownNodes.find(saved)?.hostname) || null
   }
 
@@ -279,8 +283,14 @@ export class ClusterNodeConnections {
    * Returns the ID of the node that the connection settings point to, even while a fallback manager is in
    * use.
    */
-  #getSavedNodeId(): string | null {
-    return this.#deps.route().nodeId ?? this.#knownNodes.connected
+  savedNodeId(): string | null {
+    const { nodeId, endpoint } = this.#deps.route()
+    // Setup saves a custom endpoint for each node, so none of its nodes is recorded as `connected`.
+    const findByEndpoint = () =>
+      this.#knownNodes
+        .all()
+        .find(({ own }) => own !== null && getEndpointKey(own) === getEndpointKey(endpoint))
+    return nodeId ?? this.#knownNodes.connected ?? findByEndpoint()?.nodeId ?? this.#lastSavedNodeId
   }
 
   #getSavedHost(): Host {

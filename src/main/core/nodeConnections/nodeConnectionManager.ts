@@ -95,6 +95,10 @@ export class AllNodeConnections implements NodeConnections {
     return this.#getLinks(connectionId).savedName()
   }
 
+  savedNodeId(connectionId: string): string | null {
+    return this.#getLinks(connectionId).savedNodeId()
+  }
+
   async *watch(connectionId: string, signal: AbortSignal): AsyncGenerator<NodeConnectionInfo[]> {
     const links = this.#getLinks(connectionId)
     let previous: NodeConnectionInfo[] | null = null

@@ -36,7 +36,7 @@ export class ClusterHandle {
   #displayedState: LinkState | null = null
 
   constructor(
-    connection: { readonly name: string; readonly endpoint: Endpoint; readonly secrets: EndpointSecrets },
+    connection: { readonly endpoint: Endpoint; readonly secrets: EndpointSecrets },
     others: OtherManagers & {
       /**
        * Returns the manager's advertised IP address if that address is no longer assigned to the host.
@@ -51,7 +51,6 @@ export class ClusterHandle {
     feedOptions: Pick<FeedOptions, 'nodeEngine' | 'isOneShot'>,
   ) {
     this.link = new SwarmConnection(connection.endpoint, connection.secrets, {
-      name: connection.name,
       open: (endpoint, secrets) =>
         new EngineConnection({ endpoint, secrets, deps, connectedBefore: wasInSwarm }),
       others,

@@ -272,6 +272,12 @@ export class Clusters {
     return this.#describe(saved)
   }
 
+  /** Saves another manager of the same swarm as the connection's address, and reconnects. */
+  async saveManager(id: string, { endpoint, secrets }: FallbackManager): Promise<void> {
+    this.#reconnect((await this.#list.change(id, { endpoint }, secrets)).saved)
+    this.#notifyListeners()
+  }
+
   /**
    * Closes the connection and deletes it along with its secrets.
    * @param onDeleted called before any listener can see the removal, so that it can write the audit log
@@ -452,11 +458,11 @@ export class Clusters {
     const existing = this.#open.get(id)
     if (existing !== undefined) return existing
     const saved = this.#list.get(id)
-    const { name, endpoint } = saved
+    const { endpoint } = saved
     const open = new ClusterHandle(
-      { name, endpoint, secrets: this.#list.secretsOf(saved) },
+      { endpoint, secrets: this.#list.secretsOf(saved) },
       {
-        savedName: () => this.#managers()?.savedName(id) ?? null,
+        savedName: () => this.#managers()?.savedName(id) ?? addressOf(this.#list.get(id).endpoint),
         couldLead: () => this.#managers()?.couldLead(id) ?? false,
         find: async (signal) => (await this.#managers()?.otherManager(id, signal)) ?? null,
         prepare: () => this.#managers()?.verifyManagerRoutes(id),

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import type { ConnectionDraft, Endpoint, SecretState } from '../../../shared/model/connection.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
-import { getEndpointKey } from './endpointKey.ts'
+import { getEndpointKey } from '../dockerEndpoints/endpointKey.ts'
 import { hopsOf, splitEndpoint, findStaleSecretHops } from '../store/endpointSecrets.ts'
 import { owners } from '../store/secrets.ts'
 import type { SavedConnection } from '../store/savedConnections.ts'
@@ -59,8 +59,13 @@ export class ConnectionList {
   /**
    * Saves the changes. Reports whether a reconnect is needed, which is the case if the endpoint or a secret
    * changed.
+   * @param secrets for an endpoint that does not contain its secrets
    */
-  async change(id: string, patch: ConnectionPatch): Promise<{ saved: SavedConnection; moved: boolean }> {
+  async change(
+    id: string,
+    patch: ConnectionPatch,
+    secrets?: EndpointSecrets,
+  ): Promise<{ saved: SavedConnection; moved: boolean }> {
     const before = this.get(id)
     if (patch.name !== undefined) this.#assertNameIsFree(patch.name, id)
     const split = patch.endpoint === undefined ? null : splitEndpoint(patch.endpoint)
@@ -75,7 +80,7 @@ export class ConnectionList {
     if (split === null) return { saved, moved: false }
     for (const hop of findStaleSecretHops(split.endpoint, before.endpoint))
       this.#store.secrets.forget(id, hop)
-    await this.#store.secrets.saveAll(id, split)
+    await this.#store.secrets.saveAll(id, secrets ?? split)
     const same = JSON.stringify(before.endpoint) === JSON.stringify(split.endpoint)
     return { saved, moved: !same || [...split.hops, split.sudo].some((secret) => secret !== null) }
   }

@@ -84,7 +84,6 @@ beforeEach(() => {
   couldLead = true
   otherError = null
   link = new SwarmConnection(at('10.0.0.11'), noSecrets, {
-    name: 'prod',
     open: (to) => {
       const host = to.kind === 'ssh' ? to.host : to.kind
       const opened = new FakeLink(host, !down.has(host))

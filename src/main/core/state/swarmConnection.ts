@@ -20,8 +20,8 @@ export type ManagerConnection = Pick<
 
 /** The other managers of a connection's swarm. */
 export interface OtherManagers {
-  /** The hostname of the manager at the saved address. Null if it was never reached. */
-  savedName(): string | null
+  /** The hostname of the manager at the saved address, or that address if it was never reached. */
+  savedName(): string
   /** Whether the other managers have a quorum without the saved manager. */
   couldLead(): boolean
   /**
@@ -34,8 +34,6 @@ export interface OtherManagers {
 }
 
 export interface SwarmConnectionDeps {
-  /** The connection's name. */
-  readonly name: string
   readonly open: (endpoint: Endpoint, secrets: EndpointSecrets) => ManagerConnection
   readonly others: OtherManagers
   /** Throws if the engine is not a working manager of the current swarm. */
@@ -380,7 +378,7 @@ export class SwarmConnection {
     const inUse = this.#fallback?.link.state
     if (this.#fallback !== null && inUse?.state === 'connected') {
       const { manager } = this.#fallback
-      const from = this.#deps.others.savedName() ?? this.#deps.name
+      const from = this.#deps.others.savedName()
       const mayRestart =
         this.#mayRestartSince !== null && performance.now() - this.#mayRestartSince < RESTART_GRACE_MS
       return {

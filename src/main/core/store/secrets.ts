@@ -40,6 +40,7 @@ export const owners = {
   alertChannel: (channelId: string): string => `alertChannel:${channelId}`,
   /** `USER:TOKEN` for a Git server such as `https://github.com`. */
   gitServer: (origin: string): string => `git:${origin}`,
+  forgottenHost: (id: string): string => `forgottenHost:${id}`,
   rebuild: (connectionId: string): string => `rebuild:${connectionId}`,
   /** An app's build secrets, as JSON. */
   app: (connectionId: string, app: string): string => `app:${connectionId}:${app}`,

@@ -30,13 +30,13 @@ export const usesKeyAuth = ({ kind }: SshAuth): boolean =>
 
 /** Authorizes the key on every SSH hop of a cluster's connection. Returns a message for each failure. */
 export async function authorizeOnCluster(
-  { id, endpoint }: Connection,
+  { endpoint, secrets }: Omit<RouteCandidate, 'way'>,
   { key, name }: KeyOwner,
   deps: AccessDeps,
   signal: AbortSignal,
 ): Promise<string[]> {
   if (key === null) return []
-  const failures = await editKeys(await listSavedLogins(id, endpoint, deps), ADD_KEY_SCRIPT, key, signal)
+  const failures = await editKeys(await listRouteLogins(endpoint, secrets, deps), ADD_KEY_SCRIPT, key, signal)
   return failures.map((failure) => `${name}’s SSH key was not added to ${failure}`)
 }
 

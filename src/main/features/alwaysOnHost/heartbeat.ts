@@ -104,7 +104,7 @@ export class Heartbeats {
           })
         if (result.last?.error)
           throw new AppError('alert.undelivered', result.last.error, {
-            hint: 'Check that the URL is correct and that this computer can reach it.',
+            hint: 'Check that the URL is correct and reachable.',
           })
         return result
       },

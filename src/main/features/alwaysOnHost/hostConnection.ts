@@ -118,8 +118,13 @@ export class HostConnection {
   /**
    * Connects to a server and saves it as the always-on host. Nothing is saved if the connection fails.
    * @param endpoint without secrets
+   * @param check throws to reject the server
    */
-  async attach(endpoint: Endpoint, { hops, sudo }: EndpointSecrets): Promise<void> {
+  async attach(
+    endpoint: Endpoint,
+    { hops, sudo }: EndpointSecrets,
+    check?: (remote: RemoteHost) => Promise<void>,
+  ): Promise<void> {
     const { database, secrets } = this.#core.store
     const savedSecrets = secrets.forEndpoint(owners.alwaysOn, endpoint)
     const isSame = JSON.stringify(this.chosen()?.endpoint) === JSON.stringify(endpoint)
@@ -128,6 +133,11 @@ export class HostConnection {
       sudo: sudo ?? (isSame ? (savedSecrets.sudo ?? null) : null),
     }
     const next = await this.connect(endpoint, credentials)
+    await check?.(withDeadline(next.remote, STATUS_TIMEOUT_MS)).catch(async (error: unknown) => {
+      next.remote.close()
+      await next.host.close()
+      throw error
+    })
     await this.close()
     this.#connected = Promise.resolve(next)
     const { name } = next.remote

@@ -8,13 +8,14 @@ import type { RunAction } from '../../core/actions/acceptedAction.ts'
 import type { AlertStore, SelfChecks } from '../alerts/index.ts'
 import type { HostSummaries } from '../backups/index.ts'
 import type { Core } from '../../core/core.ts'
+import { orNull } from '../../core/docker/notFound.ts'
 import { openInBrowser } from '../../core/platform/openInBrowser.ts'
 import type { Registries } from '../registries/index.ts'
 import type { Lease } from '../../core/store/crossProcessLease.ts'
 import { bindTools } from '../../core/actions/defineAction.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import { alwaysOnActions, Moves } from './actions.ts'
-import { withDeadline } from './remoteHost.ts'
+import { withDeadline, type RemoteHost } from './remoteHost.ts'
 import { Handovers, type HandoverDeps } from './ruleHandover.ts'
 import { Heartbeats } from './heartbeat.ts'
 import { HostConnection, readStatus } from './hostConnection.ts'
@@ -43,6 +44,11 @@ import type { DataMove } from '../../core/actions/actionTools.ts'
 import { createHostDeploys } from './routing/hostDeploys.ts'
 import { HostRules } from './routing/hostRules.ts'
 import { createHostProblems } from './routing/alerts/hostProblems.ts'
+import { createDestinationRouter } from './routing/destinationRouter.ts'
+import type { ClusterFeed } from '../../core/state/clusterFeed.ts'
+import { forgetHandlers } from './forget/forgetHandlers.ts'
+import { ForgottenHosts } from './forget/forgottenHosts.ts'
+import { createStopOrderWatch } from './forget/stopOrderWatch.ts'
 
 export type { HostProblems } from './routing/alerts/hostProblems.ts'
 export type { TransferSource }
@@ -97,13 +103,28 @@ export function createAlwaysOnFeature(
     heartbeat,
     handovers,
     pairChannels: ({ client }) => hostAlerts.readSettings(client),
+    settleStopOrder: (cluster, host) => forgotten.settle(cluster, host),
+    copyRules: async (id) => {
+      if (link.session !== null)
+        await Promise.allSettled([hostRules.refresh(id), destinations.read(work.signal)])
+    },
   })
   const tasks = new HostTasks(core)
   const moves = new Moves(hostConnection, getMoveDeps, assertIdle, (id) => void watched.onMoved(id))
   const isBusy = (): boolean => moves.isRunning || tasks.isRunning
   const link = new HostLink(core, hostConnection, isBusy)
   const markers = new HostMarkers(core.clusters, () => link.notify())
-  link.findMarker = (id) => markers.get(id)
+  const forgotten = new ForgottenHosts(core, hostConnection, markers)
+  const stopOrders = createStopOrderWatch(core, localClient)
+  link.findMarker = (id) => {
+    const marker = markers.get(id)
+    return marker &&
+      forgotten
+        .list()
+        .some(({ localId, host, writtenAt }) => localId === id && host === marker.name && writtenAt === null)
+      ? null
+      : marker
+  }
   const watched: WatchedClusters = new WatchedClusters(core, {
     link,
     hostConnection,
@@ -122,6 +143,9 @@ export function createAlwaysOnFeature(
   const hostAlerts = new HostAlerts(core, link, alertStore)
   const hostRules = new HostRules(core, link)
   const hostDeploys = createHostDeploys(core, link, hostRules, getMoveDeps)
+  const destinations = createDestinationRouter(core, link, getMoveDeps)
+  const routing = { core, link, hostRules, hostAlerts, destinations }
+  hostConnection.onChange(() => hostWatch.reset())
   const resumedAt = new Map<string, number>()
 
   function assertIdle(): void {
@@ -147,9 +171,21 @@ export function createAlwaysOnFeature(
     }
   }
 
+  /** Switching from a dead host to another would discard the only copy of its rules. */
+  async function assertNoRuleIsLost({ client }: RemoteHost): Promise<void> {
+    const stored = link.clusters().flatMap(({ localId }) => hostRules.get(localId).rules)
+    if (link.session !== null || stored.length === 0) return
+    const found = await Promise.all(stored.map(({ id }) => orNull(client.automation.get({ id }))))
+    if (found.every((rule) => rule === null))
+      throw new AppError('engine.conflict', `This server does not have the rules of ${link.name}.`, {
+        hint: 'Choose “Forget host…” first, which returns them to this computer.',
+      })
+  }
+
   const handlers: Handlers['alwaysOn'] = {
     ...clusterImportHandlers({ ...core, stacks, adoptCredentials, rules, heartbeat, localClient }),
     ...installHandlers(core, { hostConnection, markers, tasks, getMoveDeps, createApp, assertIdle }),
+    ...forgetHandlers({ ...routing, hostConnection, forgotten, handovers, rules, assertIdle }),
     get: async () => (hostConnection.chosen() === null ? null : describeHost()),
     // Only the window's handlers use the host. The stream stays open, because a client would reopen it.
     async *status(_, { signal }) {
@@ -158,14 +194,10 @@ export function createAlwaysOnFeature(
     appLocalReason: async () => null,
     attach: async (input) => {
       const { endpoint, ...secrets } = splitEndpoint(input.endpoint)
-      await hostConnection.attach(endpoint, secrets)
-      hostWatch.reset()
+      await hostConnection.attach(endpoint, secrets, assertNoRuleIsLost)
       return describeHost()
     },
-    detach: async () => {
-      await hostConnection.detach()
-      hostWatch.reset()
-    },
+    detach: () => hostConnection.detach(),
     open: () => hostConnection.use(async ({ uiUrl }) => openInBrowser(uiUrl)),
     plan: (_, { signal }) =>
       hostConnection.use(async (host) => {
@@ -202,9 +234,12 @@ export function createAlwaysOnFeature(
         const now = Date.now()
         if (lease.held) downtime.recordIfDue(now)
         // Not awaited, so that an unresponsive host does not delay the next heartbeat.
-        Promise.all([watchHost(now), watched.checkIfDue(now), lease.held && heartbeat.sendIfDue(now)]).catch(
-          logFailure,
-        )
+        Promise.all([
+          watchHost(now),
+          watched.checkIfDue(now),
+          !moves.isRunning && forgotten.stopIfDue(now),
+          lease.held && heartbeat.sendIfDue(now),
+        ]).catch(logFailure)
       },
     })
     const unsubscribe = wake.onResume(() => hostWatch.wake())
@@ -232,14 +267,17 @@ export function createAlwaysOnFeature(
     background,
     hostAlerts,
     hostProblems: createHostProblems(link, hostAlerts, core.work.signal),
-    markers,
+    follow: (id: string, feed: ClusterFeed) => {
+      const stops = [markers.follow(id, feed), stopOrders.follow(id, feed)]
+      return () => stops.forEach((stop) => stop())
+    },
+    mayRunRules: stopOrders.mayRunRules,
     hostAccess,
     tools: ({ id }: { readonly id: string }) => ({
       hostAccess: () => hostAccess(id),
       followMoveOnHost: (move: DataMove) => hostRules.followMove(id, move),
     }),
-    route: (local: Handlers) =>
-      routeHandlers({ core, link, hostRules, hostDeploys, hostAlerts, local, getMoveDeps, hostSummaries }),
+    route: (local: Handlers) => routeHandlers({ ...routing, hostDeploys, local, getMoveDeps, hostSummaries }),
     rulesOnHost: (connectionId: string) => hostRules.get(connectionId).rules,
     appsOnHost: hostDeploys.listApps,
     transferSource: (): TransferSource => ({ ...getMoveDeps(), heartbeat, rules }),

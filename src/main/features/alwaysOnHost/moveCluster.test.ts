@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { contract, type Client } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { backupDestination, type BackupDestination } from '../../../shared/model/data/backupDestination.ts'
-import type { Connection } from '../../../shared/model/connection.ts'
+import { endpoint as anyEndpoint, type Connection } from '../../../shared/model/connection.ts'
 import { personDraft } from '../../../shared/model/person.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
 import { runSteps } from '../../core/actions/steps.ts'
@@ -118,6 +118,8 @@ describe('moving a cluster', () => {
       heartbeat,
       handovers,
       pairChannels: async () => {},
+      settleStopOrder: async () => {},
+      copyRules: async () => {},
     }
     const { signal } = local.app.context
     const options = { heartbeat: true, operationId: () => 'move', signal }
@@ -185,6 +187,43 @@ describe('moving a cluster', () => {
     await addRule(local)
     await expect(move()).rejects.toMatchObject({ code })
     expect([(await rulesOf(local)).length, (await rulesOf(host)).length]).toEqual([1, 0])
+  })
+
+  describe('after a failover', () => {
+    const unreachable = new AppError('ssh.unreachable', 'No route.')
+    const listOnHost = async () =>
+      (await host.client.connections.list()).map(({ name, address }) => `${name} ${address}`)
+    const otherSwarm = () => ({ ...host.connection, swarmId: 'swarm-b' })
+    beforeEach(() => {
+      const other = {
+        nodeId: 'n2',
+        name: 'node2',
+        endpoint: anyEndpoint.parse({
+          kind: 'ssh',
+          host: '127.0.0.1',
+          port: 1,
+          user: 'ops',
+          auth: { kind: 'password' },
+        }),
+        secrets: { hops: ['password'] },
+      }
+      const saved = core.clusters.route(local.connection.id)
+      vi.spyOn(core.clusters, 'route').mockReturnValue({ ...saved, other })
+    })
+
+    it('gives the host the manager in use under a free name, and saves nothing after a failure', async () => {
+      tested = unreachable
+      await expect(move(otherSwarm())).rejects.toThrow('No route')
+      tested = 'swarm-a'
+      await move(otherSwarm())
+      expect((await listOnHost()).slice(1)).toEqual([expect.stringMatching(/^prod 2 .*127.0.0.1:1/)])
+    })
+
+    it('replaces the host’s manager if it does not respond', async () => {
+      vi.spyOn(host.client.connections, 'test').mockRejectedValueOnce(unreachable)
+      await move()
+      expect(await listOnHost()).toEqual([expect.stringContaining('127.0.0.1:1')])
+    })
   })
 
   it.each([true, false])(

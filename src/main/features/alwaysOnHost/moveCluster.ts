@@ -21,14 +21,22 @@ import {
 } from './movePlan.ts'
 import { grantNodeAccess } from './nodeAccess/grantNodeAccess.ts'
 import { authorizeOnCluster } from './authorizeHost.ts'
+import type { ForgottenHosts } from './forget/forgottenHosts.ts'
+import { findUnusedName } from '../setup/index.ts'
 
 export interface MoveDeps extends PlanDeps {
   readonly handovers: Handovers
   readonly pairChannels: (remote: RemoteHost) => Promise<void>
+  readonly settleStopOrder: ForgottenHosts['settle']
+  /** Updates this computer's copy of the host's rules, in case the app quits right after the move. */
+  readonly copyRules: (connectionId: string) => Promise<void>
 }
 
 const REQUEST_TIMEOUT_MS = 60_000
 const MAX_PARALLEL_REPO_CHECKS = 4
+
+const isUnreachable = (error: unknown): error is AppError =>
+  error instanceof AppError && error.code === 'connection.notConnected'
 
 export interface Move {
   readonly steps: readonly Step[]
@@ -46,7 +54,7 @@ export async function prepareMove(
   deps: MoveDeps,
   options: { readonly heartbeat: boolean; readonly operationId: () => string; readonly signal: AbortSignal },
 ): Promise<Move> {
-  const { localClient, store, handovers } = deps
+  const { localClient, handovers } = deps
   const swarmId =
     connection.swarmId ??
     (await localClient.connections.test({ id: connection.id }, { signal: options.signal })).swarmId
@@ -86,7 +94,7 @@ export async function prepareMove(
           'connection.notConnected',
           `${remote.name} cannot reach the cluster: ${errorMessage(cause)}`,
           {
-            hint: `Correct the connection on ${remote.name}, then retry the move.`,
+            hint: `If ${remote.name} needs another address, open it in your browser and connect the cluster there. Then retry the move.`,
             cause,
           },
         )
@@ -100,7 +108,8 @@ export async function prepareMove(
           },
         )
     }
-    const { endpoint, name, readOnly } = connection
+    const { manager, remoteConnection, connectObstacle } = movePlan
+    const { endpoint, secrets } = manager
     const grantAccess = (): Promise<string[]> =>
       grantNodeAccess({ connectionId: connection.id, remoteId, remote }, undefined, deps, signal).catch(
         (error: unknown) => {
@@ -108,24 +117,32 @@ export async function prepareMove(
           return [`${remote.name} was not given access to the nodes: ${errorMessage(error)}`]
         },
       )
-    if (movePlan.remoteConnection !== undefined || endpoint.kind !== 'ssh') {
-      await verify({ id: remoteId })
-      return endpoint.kind === 'ssh' ? grantAccess() : []
+    if (remoteConnection !== undefined || endpoint.kind !== 'ssh') {
+      await deps.settleStopOrder({ localId: connection.id, remoteId }, remote.client)
+      await remote.client.connections.connect({ id: remoteId })
+      try {
+        await verify({ id: remoteId })
+        return endpoint.kind === 'ssh' ? await grantAccess() : []
+      } catch (error) {
+        // The host's manager may be down, so try the one that this computer uses.
+        if (!isUnreachable(error) || endpoint.kind !== 'ssh' || connectObstacle !== null) throw error
+      }
     }
-    const secrets = store.secrets.forEndpoint(connection.id, endpoint)
-    const problems =
-      movePlan.plan.logins.length > 0 ? await authorizeOnCluster(connection, remote, deps, signal) : []
-    const draft = { name, readOnly, endpoint: toRemoteEndpoint(endpoint, movePlan.route, secrets) }
+    const problems = await authorizeOnCluster(manager, remote, deps, signal)
+    const draft = {
+      name: findUnusedName(remoteConnections, connection.name),
+      readOnly: connection.readOnly,
+      endpoint: toRemoteEndpoint(endpoint, movePlan.route, secrets),
+    }
     try {
       await verify(draft)
     } catch (error) {
-      if (!(error instanceof AppError) || error.code !== 'connection.notConnected') throw error
-      // Save the connection even though its test failed, so that the user can correct it on the host.
-      await remote.client.connections.add(draft)
+      if (!isUnreachable(error)) throw error
       const message = [error.message, ...problems].join('\n')
       throw new AppError(error.code, message, { hint: error.hint, cause: error })
     }
-    remoteId = (await remote.client.connections.add(draft)).id
+    if (remoteConnection === undefined) remoteId = (await remote.client.connections.add(draft)).id
+    else await remote.client.connections.update({ id: remoteId, endpoint: draft.endpoint })
     return [...problems, ...(await grantAccess())]
   }
 
@@ -191,6 +208,7 @@ export async function prepareMove(
       heartbeat: options.heartbeat && movePlan.plan.heartbeat === 'moves',
     })
     movedCount = result.moved
+    await deps.copyRules(connection.id)
     return result.problems
   }
 

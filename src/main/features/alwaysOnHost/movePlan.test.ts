@@ -31,6 +31,7 @@ const ruleWith = (id: string, action: object = {}) => ({ id, name: id, when: {},
 
 it('refuses a cluster that the host could not or may not reach', async () => {
   const { app, client } = await openInstance({ env: { PATH: '/nonexistent' } })
+  const host = await openInstance()
   mkdirSync(join(app.home, '.ssh'))
   writeFileSync(join(app.home, '.ssh', 'config'), 'Host proxied.invalid\n  ProxyCommand false\n')
   for (const [changes, key, message] of [
@@ -40,9 +41,10 @@ it('refuses a cluster that the host could not or may not reach', async () => {
     [{ endpoint: ssh({ ...login, host: 'proxied.invalid' }) }, 'key', 'ProxyCommand'],
     [{ endpoint: ssh({ ...login, auth: { kind: 'password' } }) }, 'key', 'password is not stored'],
   ] as const) {
+    const saved = await client.connections.add({ ...cluster, ...changes, name: message })
     const move = prepareMove(
-      stub({ ...cluster, ...changes }),
-      { ...fakeHost(client), key },
+      { ...saved, swarmId: 'swarm' },
+      { ...fakeHost(host.client), key },
       stub(app.transferSource()),
       options,
     )
@@ -62,9 +64,14 @@ it('plans no move for the rules of invalid tokens, or for rules that use a local
   vi.spyOn(grantHostAccess, 'resolveDestinations').mockResolvedValue(
     stub([{ destination: { name: 'disk', place }, resolved: place }]),
   )
-  const local = { ...cluster, endpoint: { kind: 'local', socket: '/none' } }
+  const { id } = await client.connections.add({ name: 'prod', endpoint: { kind: 'local', socket: '/none' } })
   const anotherSwarm = { ...cluster, id: 'b', swarmId: 'other' }
-  const plan = await movePlan.planMove(stub(local), fakeHost(client), [anotherSwarm], app.transferSource())
+  const plan = await movePlan.planMove(
+    { ...cluster, id },
+    fakeHost(client),
+    [anotherSwarm],
+    app.transferSource(),
+  )
   expect(plan).toMatchObject({ rules: [{ id: 'moves' }], remoteConnection: undefined })
 })
 
@@ -75,6 +82,7 @@ it('keeps the rules whose destination, stack or repository does not work on the 
     stub({
       plan: { obstacle: null, logins: ['ops'], destinations: ['nas'] },
       route: [],
+      manager: { endpoint: cluster.endpoint, secrets: { hops: [] } },
       rules: [
         deploy('works'),
         deploy('notCopied'),
@@ -99,9 +107,9 @@ it('keeps the rules whose destination, stack or repository does not work on the 
   })
   const start = vi.fn<(...args: unknown[]) => object>(async () => ({ moved: 1, problems: [] }))
   const deps = {
-    store: { secrets: { forEndpoint: () => ({ hops: [] }) } },
     handovers: { start, describe: () => null },
     pairChannels: async () => {},
+    copyRules: async () => {},
   }
   async function move() {
     const { steps, closing } = await prepareMove(

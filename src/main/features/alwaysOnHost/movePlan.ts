@@ -1,5 +1,6 @@
 // Plans which rules, stacks and credentials move to the always-on host, without changing anything.
 import { addressOf } from '../../core/dockerEndpoints/endpoint.ts'
+import type { RouteCandidate } from '../../core/nodeConnections/routeCandidates.ts'
 import { resolveSshRoute, type RouteHop } from '../../core/ssh/sshRoute.ts'
 import type { AlwaysOnMove } from '../../../shared/state/alwaysOn.ts'
 import type { AutomationState } from '../../../shared/state/automation.ts'
@@ -36,6 +37,10 @@ export const stacksDeployedBy = ({ actions }: Pick<AutomationState, 'actions'>):
 
 interface MovePlan {
   readonly plan: AlwaysOnMove
+  /** The manager in use, which differs from the saved one after a failover. */
+  readonly manager: Omit<RouteCandidate, 'way'>
+  /** Why the host cannot be given a connection to that manager, or null. */
+  readonly connectObstacle: string | null
   /** The SSH hops, with the target last. Empty if the connection does not use SSH. */
   readonly route: readonly RouteHop[]
   readonly rules: readonly AutomationState[]
@@ -60,8 +65,11 @@ export async function planMove(
   remoteConnections: readonly Connection[],
   deps: PlanDeps,
 ): Promise<MovePlan> {
-  const { localClient, store, transportDeps } = deps
-  const { id, name, endpoint, address } = connection
+  const { localClient, clusters, transportDeps } = deps
+  const { id, name, address } = connection
+  const saved = clusters.route(id)
+  const manager = saved.other ?? saved
+  const { endpoint, secrets } = manager
   // Check whether the always-on host already has this cluster. Match by swarm ID, because addresses are not
   // unique. If either swarm ID is unknown, match by address; the move verifies the swarm ID later.
   const existingConnection =
@@ -86,6 +94,9 @@ export async function planMove(
     // always-on host would treat the rule as valid and run it.
     if (rule.problem?.code === 'tokenRevoked' || rule.problem?.code === 'tokenExpired')
       return 'This rule belongs to an access token that is no longer valid. Edit the rule to become its owner, then retry the move.'
+    // A move would clear the problem, and leave the rule turned off without an alert.
+    if (rule.problem?.code === 'hostForgotten')
+      return `${rule.problem.text} Check the rule and turn it on first.`
     if (rule.when.kind === 'alert' && hostAlerts.includes(rule.when.rule))
       return 'This rule is triggered when the always-on host is unreachable, so it must stay on this computer.'
     const local = destinationsUsedBy(rule, destinations).find(({ state }) => state === 'local')
@@ -98,10 +109,8 @@ export async function planMove(
   const rules = all.filter((rule) => !rule.fromLabels && getStayReason(rule) === null)
   const alerts = await planAlerts(rules, remote, deps)
   const route = endpoint.kind === 'ssh' ? await resolveSshRoute(endpoint, transportDeps) : []
-  const secrets = store.secrets.forEndpoint(id, endpoint)
   const keyAuthHops = route.filter(({ hop }) => usesKeyAuth(hop.auth))
   const findObstacle = (): string | null => {
-    if (existingConnection !== undefined) return null
     if (endpoint.kind === 'demo') return 'The demo swarm exists only on this computer'
     if (endpoint.kind !== 'ssh')
       return `The cluster is reachable only from this computer (${addressOf(endpoint)})`
@@ -142,10 +151,12 @@ export async function planMove(
     ...alerts.summary,
     passwords: route.some(({ hop }) => hop.auth.kind === 'password') || Boolean(secrets.sudo),
     logins: keyAuthHops.map(({ hop }) => `${hop.user}@${hop.host}`),
-    obstacle: findObstacle(),
+    obstacle: existingConnection === undefined ? findObstacle() : null,
   }
   return {
     plan,
+    manager,
+    connectObstacle: findObstacle(),
     route,
     rules,
     alerts,

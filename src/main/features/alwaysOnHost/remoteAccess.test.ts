@@ -54,7 +54,12 @@ describe('the host’s SSH key', () => {
 
   it('is added to the hops that use a key, and failures are reported', async () => {
     const { deps, edits } = createDeps()
-    const problems = await authorizeOnCluster(stub(cluster), { key: KEY, name: 'server' }, deps, never)
+    const problems = await authorizeOnCluster(
+      { ...cluster, secrets: { hops: [null, 'gate secret', null] } },
+      { key: KEY, name: 'server' },
+      deps,
+      never,
+    )
     expect(edits).toEqual([
       'add inner.invalid [null,"gate secret"]',
       'add manager.invalid [null,"gate secret",null]',

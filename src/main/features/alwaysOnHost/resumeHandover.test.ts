@@ -24,12 +24,13 @@ function setUp({ isForeign = false, hostName = 'server', onHost = [] as object[]
     name: hostName,
     client: { automation: { watch }, alwaysOn: { takeRule: () => record('send')(null) } },
   }
+  const recoveries = [{ id: 'move', connectionId: 'a', state, isForeign }]
   const handovers = new Handovers(
     stub({
       journal: {
-        recoveries: () => [{ id: 'move', connectionId: 'a', state, isForeign }],
+        recoveries: () => recoveries,
         setRecovery() {},
-        forget() {},
+        forget: () => recoveries.pop(),
       },
       rules: {
         find: () => rule,
@@ -72,4 +73,12 @@ it('enables the rule here again when the host is uninstalled', () => {
   const { handovers, calls } = setUp({})
   handovers.abandonAll()
   expect(calls).toEqual(['enable true'])
+  expect(handovers.failures('a')).toEqual([])
+})
+
+it('reports a recovery only after the host has confirmed the move', async () => {
+  const { handovers } = setUp({ onHost: [{ id: 'rule', on: true }] })
+  expect(handovers.failures('a')).toMatchObject([{ state: 'unknown' }])
+  await handovers.resume('a')
+  expect(handovers.failures('a')).toMatchObject([{ state: 'ok' }])
 })

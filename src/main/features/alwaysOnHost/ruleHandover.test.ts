@@ -252,6 +252,14 @@ describe('an unresolved move', () => {
       expect([here.rules[name], there.rules[name]].filter((on) => on !== undefined)).toEqual([true])
   })
 
+  it('is abandoned by Forget host, which turns the rules on again', async () => {
+    const { desktop, link, at, move, state } = await setUp()
+    at('alwaysOn.takeRule before 1', () => (link.error = lostConnection))
+    await move()
+    await desktop.client.alwaysOn.forget()
+    expect(await state()).toEqual(NOT_MOVED)
+  })
+
   it('is abandoned once the host is forgotten and the rules are enabled again', async () => {
     const { desktop, state, moveAlerts } = await interrupt('alwaysOn.takeRule before 1')
     await desktop.client.alwaysOn.detach()

@@ -13,7 +13,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
 import type { AutomationRule, AutomationState } from '../../../shared/state/automation.ts'
 import { formatList } from '../../core/actions/previewText.ts'
-import type { Failure } from '../alerts/index.ts'
+import type { WorkCheck } from '../alerts/index.ts'
 import { isInterruption, withDeadline, type RemoteHost } from './remoteHost.ts'
 import type { Heartbeats } from './heartbeat.ts'
 import type { HostConnection } from './hostConnection.ts'
@@ -92,6 +92,8 @@ export async function readRules(
 
 export class Handovers {
   readonly #deps: HandoverDeps
+  /** The clusters whose latest transfer was confirmed by the host. */
+  readonly #finished = new Set<string>()
 
   constructor(deps: HandoverDeps) {
     this.#deps = deps
@@ -200,21 +202,22 @@ export class Handovers {
       : `These rules were turned off on this computer, but ${state.host} has not confirmed receiving them: ${formatList(names, 5)}`
   }
 
-  failures(connectionId: string): Failure[] {
-    return this.#listUnfinished().flatMap(({ connectionId: id, state: { host, error } }): Failure[] =>
-      id !== connectionId || error === undefined
-        ? []
-        : [
-            {
-              about: 'move',
-              what: 'automation',
-              target: host,
-              text: `The move to ${host} is not finished`,
-              because: `${this.describe(connectionId)}. ${error}`,
-              remedy: `The move will finish automatically when ${host} responds. If ${host} is permanently offline, choose “Forget host” in Settings and re-enable the rules on the Automation page.`,
-            },
-          ],
-    )
+  failures(connectionId: string): WorkCheck[] {
+    const about = 'move'
+    const state = this.#listUnfinished().find((each) => each.connectionId === connectionId)?.state
+    if (state === undefined) return this.#finished.has(connectionId) ? [{ about, state: 'ok' }] : []
+    const { host, error } = state
+    if (error === undefined) return [{ about, state: 'unknown' }]
+    return [
+      {
+        about,
+        what: 'automation',
+        target: host,
+        text: `The move to ${host} is not finished`,
+        because: `${error} The rules are turned off on this computer, and may not be running on ${host}.`,
+        remedy: `The move will finish automatically when ${host} responds. If ${host} is permanently offline, choose “Forget host…” in Settings.`,
+      },
+    ]
   }
 
   #listUnfinished(): Handover[] {
@@ -226,7 +229,8 @@ export class Handovers {
 
   async #complete(handover: Handover): Promise<Result> {
     const { journal, link } = this.#deps
-    const { operationId, state } = handover
+    const { operationId, connectionId, state } = handover
+    this.#finished.delete(connectionId)
     try {
       const result = await link.use((remoteHost) => {
         if (remoteHost.name === state.host)
@@ -234,6 +238,7 @@ export class Handovers {
         throw new AppError('engine.conflict', `${state.host} is no longer the always-on host.`)
       })
       journal.setRecovery(operationId, null)
+      this.#finished.add(connectionId)
       return result
     } catch (error) {
       const reason = error instanceof AppError ? error.message : 'The move failed unexpectedly.'

@@ -101,7 +101,8 @@ export class WatchedClusters {
       const failures = await checkNodeAccess(cluster, state)
       if (this.#checks.get(connectionId) === check) clusters.setHostAccessFailures(connectionId, failures)
     }
-    await this.#mark(connectionId, false).catch(this.#logFailure)
+    // A host that a colleague has forgotten is disconnected from the cluster, and must not be named again.
+    if (status !== 'clusterUnreachable') await this.#mark(connectionId, false).catch(this.#logFailure)
     if (status === 'connected') await this.#use(connectionId, checkNodes, work.signal).catch(this.#logFailure)
     check.isRunning = false
   }

@@ -41,6 +41,8 @@ interface AutomationFeatureDeps {
   readonly metrics: Pick<Metrics, 'latest' | 'charts'>
   readonly commits: AutomationDeps['commits']
   readonly backups: AutomationDeps['backups']
+  /** False on an always-on host until it has checked that it was not forgotten. */
+  readonly mayRunRules: (connectionId: string) => boolean
   /** The last known rules of the always-on host. */
   readonly rulesOnHost: (connectionId: string) => readonly AutomationRule[]
 }
@@ -50,7 +52,7 @@ const JOB_FINISH_TIMEOUT_MS = 2 * 60_000
 
 export function createAutomationFeature(
   { deps, store, clusters, nodeConnections, self, work, wake }: Core,
-  { operations, alerts, metrics, commits, backups, rulesOnHost }: AutomationFeatureDeps,
+  { operations, alerts, metrics, commits, backups, mayRunRules, rulesOnHost }: AutomationFeatureDeps,
 ) {
   const jobs = jobRuns({ clusters, nodeConnections })
   const ruleStore = createRuleStore(store.database)
@@ -71,7 +73,7 @@ export function createAutomationFeature(
     getStallReason: jobs.stallReason,
     isStackStopped: (connectionId, stack) =>
       findStoppedStacks(clusters.snapshot(connectionId)?.services.values() ?? []).has(stack),
-    isConnected: (connectionId) => isLive(clusters.snapshot(connectionId)),
+    isConnected: (connectionId) => isLive(clusters.snapshot(connectionId)) && mayRunRules(connectionId),
     isSettling: () => wake.isSettling(),
     backups,
     alertsAfter: (connectionId, ruleId, mark) =>

@@ -12,6 +12,7 @@ const DEFAULT_ALERT_DELAY_MS = 3_600_000
 const ALERT_DELAY_MS: Partial<Record<RuleProblem['code'], number>> = {
   tokenRevoked: 0,
   tokenExpired: 0,
+  hostForgotten: 0,
   alertRuleMissing: 0,
   internal: 5 * 60_000,
   staleData: 15 * 60_000,

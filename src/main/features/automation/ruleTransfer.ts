@@ -14,6 +14,7 @@ const RUNS_WITH_OUTPUT = 5
 
 export interface RuleTransfer {
   find(id: string): AutomationRule | null
+  list(connectionId: string): AutomationRule[]
   isRunning(id: string): boolean
   /** Keeps the rule's schedule, so that an overdue run still happens. */
   setEnabled(id: string, on: boolean): void
@@ -27,6 +28,7 @@ export function ruleTransfer(database: DatabaseSync): RuleTransfer {
   const ruleStore = createRuleStore(database)
   return {
     find: (id) => ruleStore.find(id)?.rule ?? null,
+    list: (connectionId) => ruleStore.rules(connectionId).map(({ rule }) => rule),
     isRunning: (id) => ruleStore.isRunning(id),
     setEnabled: (id, on) => {
       const found = ruleStore.find(id)

@@ -10,6 +10,8 @@ import { setupTable } from './setupTable.ts'
 import type { SetupTools } from './setupTools.ts'
 import { setupActions } from './actions.ts'
 
+export { findUnusedName } from './setupDeps.ts'
+
 interface SetupFeatureDeps extends Required<Pick<SetupDeps, 'hostAccess'>> {
   readonly run: RunAction
 }

@@ -1,14 +1,14 @@
 // Shows the status of the always-on host, a Swarmdeck instance that runs on a server. The user can install,
 // update and uninstall that instance, open its pages, and move clusters to it.
 import { Button } from '@mantine/core'
-import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
+import { useMutation, useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { useLocation, useNavigate } from 'react-router'
 import { z } from 'zod'
 import type { AlwaysOnHost } from '../../../shared/state/alwaysOn.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/keepStreamOpen.ts'
-import { alwaysOnQuery, keys } from '../../api/queries.ts'
+import { alwaysOnQuery } from '../../api/queries.ts'
 import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
 import { DescriptionList } from '../../ui/DescriptionList.tsx'
 import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
@@ -18,6 +18,7 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
 import { notifyError } from '../../ui/notice/notifyError.ts'
 import { AttachHostDialog } from './AttachHostDialog.tsx'
+import { openForgetDialog } from './ForgetHostDialog.tsx'
 import { openUninstallDialog, openUpdateDialog } from './HostTaskDialogs.tsx'
 import { openInstallDialog } from './InstallHostDialog.tsx'
 import { MoveClustersDialog } from './MoveClustersDialog.tsx'
@@ -71,20 +72,10 @@ export function AlwaysOnPanel() {
   )
 }
 
-function HostDetails({
-  host: { name, address, running, isOutdated, error },
-}: {
-  readonly host: AlwaysOnHost
-}) {
+function HostDetails({ host }: { readonly host: AlwaysOnHost }) {
+  const { name, address, running, isOutdated, error } = host
   const client = useClient()
-  const cache = useQueryClient()
   const open = useMutation({ mutationFn: () => client.alwaysOn.open(), onError: notifyError })
-  const detach = useMutation({
-    mutationFn: () => client.alwaysOn.detach(),
-    onError: notifyError,
-    onSettled: () =>
-      Promise.all([keys.alwaysOn, keys.app].map((queryKey) => cache.invalidateQueries({ queryKey }))),
-  })
   const move = () =>
     openDialog(
       `Move clusters and rules to ${name}`,
@@ -143,8 +134,8 @@ function HostDetails({
         <Button variant="subtle" color="gray" onClick={() => openUninstallDialog(name)}>
           Uninstall…
         </Button>
-        <Button variant="subtle" color="gray" loading={detach.isPending} onClick={() => detach.mutate()}>
-          Forget host
+        <Button variant="subtle" color="gray" onClick={() => openForgetDialog(host)}>
+          Forget host…
         </Button>
       </div>
     </div>

@@ -19,15 +19,45 @@ import classes from './AlwaysOn.module.css'
 export const HEARTBEAT_KEY = ['heartbeat'] as const
 const POLL_INTERVAL_MS = 5_000
 
-export function HeartbeatPanel() {
+function useHeartbeat() {
   const client = useClient()
-  const cache = useQueryClient()
-  const [isEditing, setEditing] = useState(false)
-  const heartbeat = useQuery({
+  return useQuery({
     queryKey: HEARTBEAT_KEY,
     queryFn: ({ signal }) => client.heartbeat.get(undefined, { signal }),
     refetchInterval: POLL_INTERVAL_MS,
   })
+}
+
+/** For the result of an install. */
+export function HeartbeatOffer({ host }: { readonly host: string }) {
+  const { data } = useHeartbeat()
+  const [isEditing, setEditing] = useState(false)
+  if (data === undefined || (data !== null && !data.isOnHost)) return null
+  if (isEditing) return <UrlForm onClose={() => setEditing(false)} />
+  return (
+    <>
+      {data === null ? (
+        <p>To be notified if {host} itself goes down, let it ping a monitor such as Healthchecks.io.</p>
+      ) : (
+        <DescriptionList facts={[{ label: 'Heartbeat', value: <LastResult heartbeat={data} /> }]} />
+      )}
+      {(data === null || data.failures > 0) && (
+        <div className={classes.buttons}>
+          <Button variant="default" onClick={() => setEditing(true)}>
+            Set heartbeat URL…
+          </Button>
+        </div>
+      )}
+    </>
+  )
+}
+
+export function HeartbeatPanel() {
+  const client = useClient()
+  const cache = useQueryClient()
+  const [isEditing, setEditing] = useState(false)
+  const heartbeat = useHeartbeat()
+  const host = useClusterHost()
   const onSettled = () => cache.invalidateQueries({ queryKey: HEARTBEAT_KEY })
   const test = useMutation({
     mutationFn: () => client.heartbeat.test(),
@@ -39,12 +69,11 @@ export function HeartbeatPanel() {
   })
   const remove = useMutation({ mutationFn: () => client.heartbeat.remove(), onError: notifyError, onSettled })
   const { data } = heartbeat
-  const host = useClusterHost()
-  // A heartbeat from this computer would hide an outage of the host.
-  if (host.state !== 'none' && data === null)
+  const isOnHost = host.state !== 'none' && (!data || data.isOnHost === true)
+  if (isOnHost && (host.state === 'unreachable' || host.state === 'outdated'))
     return (
       <Panel title="Heartbeat">
-        To see or set the heartbeat of {host.name}, choose “Open in browser” above, and then Settings.
+        The heartbeat of {host.name} is unknown, because the host is {host.state}.
       </Panel>
     )
   return (
@@ -61,13 +90,16 @@ export function HeartbeatPanel() {
     >
       <div className={classes.content}>
         <p>
-          Swarmdeck pings a URL every minute while automation is running. A monitoring service such as
-          Healthchecks.io or Uptime Kuma notifies you when the pings stop.
+          {isOnHost ? host.name : 'Swarmdeck'} pings a URL every minute while automation is running. A
+          monitoring service such as Healthchecks.io or Uptime Kuma notifies you when the pings stop.
+          {host.state !== 'none' &&
+            !isOnHost &&
+            ` This computer sends this heartbeat. Remove it to set the heartbeat of ${host.name}.`}
         </p>
         {heartbeat.isError && (
           <ErrorNotice error={errorData(heartbeat.error)} onRetry={() => void heartbeat.refetch()} />
         )}
-        {isEditing && <UrlForm onSaved={onSettled} onClose={() => setEditing(false)} />}
+        {isEditing && <UrlForm onClose={() => setEditing(false)} />}
         {data && !isEditing && (
           <>
             <DescriptionList
@@ -111,18 +143,13 @@ function LastResult({ heartbeat: { last, failures } }: { readonly heartbeat: Hea
   )
 }
 
-function UrlForm({
-  onSaved,
-  onClose,
-}: {
-  readonly onSaved: () => Promise<void>
-  readonly onClose: () => void
-}) {
+function UrlForm({ onClose }: { readonly onClose: () => void }) {
   const client = useClient()
+  const cache = useQueryClient()
   const form = useFormState({ initial: { url: '' } })
   const submit = form.onSubmit(async ({ url }) => {
     await client.heartbeat.set({ url: url.trim() })
-    await onSaved()
+    await cache.invalidateQueries({ queryKey: HEARTBEAT_KEY })
     onClose()
   })
   return (

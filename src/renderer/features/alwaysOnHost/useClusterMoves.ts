@@ -30,15 +30,11 @@ export function useClusterMoves(plans: readonly AlwaysOnMove[], control: DialogC
   const selected = plans.filter((each) => canMove(each) && !deselected.has(each.connectionId))
   const [changing, changeDestination] = useState<LocalBackup | null>(null)
   const [changed, setChanged] = useState<readonly LocalBackup[]>([])
-  const start = async (
-    prepare?: () => Promise<unknown>,
-    clusters: ReadonlyArray<{ connectionId: string }> = selected,
-  ) => {
+  const start = async (clusters: ReadonlyArray<{ connectionId: string }> = selected) => {
     stop.current = new AbortController()
     const { signal } = stop.current
     control.setLocked(true)
     setPhase('running')
-    await prepare?.()
     for (const { connectionId } of clusters) {
       if (signal.aborted) break
       const setOutcome = (outcome: MoveOutcome) =>
@@ -74,7 +70,7 @@ export function useClusterMoves(plans: readonly AlwaysOnMove[], control: DialogC
         changeDestination(null)
         if (phase === 'choosing') return replan()
         setChanged([...changed, changing])
-        void start(undefined, [changing])
+        void start([changing])
       },
     },
     phase,

@@ -26,6 +26,7 @@ const PROBLEM_HINTS: Partial<Record<RuleProblem['code'], string>> = {
   repository: 'Check the repository’s address, branch and credentials.',
   tokenRevoked: TAKE_OVER_HINT,
   tokenExpired: TAKE_OVER_HINT,
+  hostForgotten: 'Check the rule and turn it on, or remove it.',
 }
 
 /** Returns the warning or error to show below a rule's table row, if any. */
@@ -66,7 +67,11 @@ export function ProblemNotice({ rule }: { readonly rule: AutomationState }) {
     </DisabledReason>
   )
   return (
-    <AttentionNotice tone="warn" title={problem.text} actions={isOrphaned ? turnOnButton : undefined}>
+    <AttentionNotice
+      tone="warn"
+      title={problem.text}
+      actions={isOrphaned && problem.code !== 'hostForgotten' ? turnOnButton : undefined}
+    >
       Started <RelativeTime at={problem.since} suffix="ago" />. {PROBLEM_HINTS[problem.code]}
     </AttentionNotice>
   )

@@ -38,9 +38,10 @@ export const describeTrigger = (when: AutomationRule['when'], alerts: readonly A
         ? `${when.figure === 'cpu' ? 'CPU' : 'memory'} around ${when.target}%`
         : `alert: ${alerts.find(({ id }) => id === when.rule)?.name ?? 'deleted alert rule'}`
 
-/** Whether the rule was turned off because its owner's access token has expired or was revoked. */
+/** Whether the rule was turned off because its owner's access token has expired or was revoked, or its host was forgotten. */
 export const isOrphanedRule = ({ on, problem }: AutomationState): boolean =>
-  !on && (problem?.code === 'tokenRevoked' || problem?.code === 'tokenExpired')
+  !on &&
+  (problem?.code === 'tokenRevoked' || problem?.code === 'tokenExpired' || problem?.code === 'hostForgotten')
 
 export function getRuleStatus(rule: AutomationState, host = NO_HOST): LabeledStatus {
   const { on, last, problem } = rule

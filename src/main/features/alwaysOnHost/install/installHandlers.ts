@@ -3,6 +3,7 @@ import type { Handlers } from '../../../../shared/contract/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Endpoint } from '../../../../shared/model/connection.ts'
 import type { InstallTarget } from '../../../../shared/state/alwaysOn.ts'
+import { firstOf } from '../../../../shared/util/streams.ts'
 import type { Core } from '../../../core/core.ts'
 import { INSTALL_DIR, STATE_DIR } from '../../../core/platform/servicePaths.ts'
 import { splitEndpoint, type EndpointSecrets } from '../../../core/store/endpointSecrets.ts'
@@ -15,6 +16,7 @@ import { planMoves } from '../movePlan.ts'
 import type { HostTasks } from './hostTasks.ts'
 import { checkServer, createInstallTask } from './installHost.ts'
 import { NODE_VERSION } from './nodeRuntime.ts'
+import { rankNodes } from './rankNodes.ts'
 import { askService } from './runningService.ts'
 import { asRemoteHost, scratchApps, type CreateApp } from './scratchApp.ts'
 import { createUninstallTask } from './uninstallHost.ts'
@@ -80,16 +82,15 @@ export function installHandlers(
   }
 
   return {
-    servers: async () =>
-      listNodes()
-        .filter(({ cluster }) => cluster.endpoint.kind === 'ssh' && !cluster.readOnly)
-        .toSorted((a, b) => Number(b.node.connected ?? false) - Number(a.node.connected ?? false))
-        .map(({ cluster, node: { nodeId, hostname } }) => ({
-          connectionId: cluster.id,
-          cluster: cluster.name,
-          nodeId,
-          hostname,
-        })),
+    servers: async (_, { signal }) => {
+      const writable = clusters.all().filter(({ endpoint, readOnly }) => endpoint.kind === 'ssh' && !readOnly)
+      const ranked = writable.map(async ({ id, name }) =>
+        rankNodes(await firstOf(nodeConnections.watch(id, signal)), clusters.snapshot(id)).map(
+          ({ nodeId, hostname }) => ({ connectionId: id, cluster: name, nodeId, hostname }),
+        ),
+      )
+      return (await Promise.all(ranked)).flat()
+    },
     planInstall: async ({ target }, { signal }) => {
       const { endpoint, secrets } = await resolveTarget(target, signal)
       const host = openHost(endpoint, secrets)

@@ -5,14 +5,18 @@ import type { Connection } from '../../../../shared/model/connection.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { addDestination } from '../grantHostAccess.ts'
 import { moveAlerts } from '../moveAlerts.ts'
-import { destinationsUsedBy, findMissingDestinations, planMove, stacksDeployedBy } from '../movePlan.ts'
-import type { MoveDeps } from '../moveCluster.ts'
+import {
+  destinationsUsedBy,
+  findMissingDestinations,
+  planMove,
+  stacksDeployedBy,
+  type PlanDeps,
+} from '../movePlan.ts'
 import { moveStacks } from '../moveStacks.ts'
 import type { RemoteHost } from '../remoteHost.ts'
 import { Handovers, readRules, type HandoverDeps } from '../ruleHandover.ts'
 
-export type TransferSource = Omit<MoveDeps, 'handovers' | 'pairChannels'> &
-  Pick<HandoverDeps, 'rules' | 'heartbeat'>
+export type TransferSource = PlanDeps & Pick<HandoverDeps, 'rules' | 'heartbeat'>
 
 export interface ReturnPlan {
   /** The ID of the cluster's connection in the source. */

@@ -9,9 +9,11 @@ import {
   type NewestBackup,
 } from '../../../../shared/storage/backupOverview.ts'
 import { stableStringify } from '../../../../shared/util/json.ts'
+import type { Core } from '../../../core/core.ts'
 import { storedDocument } from '../../../core/store/database.ts'
 import { addDestination, resolveDestinations } from '../grantHostAccess.ts'
 import { matchDestinations } from '../matchDestinations.ts'
+import type { MoveDeps } from '../moveCluster.ts'
 import {
   buildDirectory,
   listDestinationNames,
@@ -19,7 +21,7 @@ import {
   toWindowName,
   type Directory,
 } from './destinationDirectory.ts'
-import type { RoutingDeps } from './route.ts'
+import type { HostLink } from './hostLink.ts'
 
 const hostDestinations = z.object({ host: z.string(), destinations: z.array(destinationState) })
 const namesOf = (directory: Directory): string =>
@@ -27,7 +29,7 @@ const namesOf = (directory: Directory): string =>
 
 export type DestinationRouter = ReturnType<typeof createDestinationRouter>
 
-export function createDestinationRouter({ core, link, getMoveDeps }: RoutingDeps) {
+export function createDestinationRouter(core: Core, link: HostLink, getMoveDeps: () => MoveDeps) {
   const document = storedDocument(core.store.database, 'destinations of the always-on host', hostDestinations)
   let lastSeen = document.read()
   let directory: Directory = []

@@ -29,6 +29,7 @@ const MAX_RETRY_DELAY_MS = 15_000
 const watchedClusters = z.object({
   host: z.string(),
   connections: z.array(z.object({ id: z.string(), swarmId: z.string() })),
+  readsStopOrders: z.boolean().optional(),
 })
 
 /** One period in which the host responds. */
@@ -107,6 +108,16 @@ export class HostLink {
       const remote = connections.find((each) => each.swarmId === swarmId)
       return remote === undefined || demo ? [] : { localId: id, remoteId: remote.id }
     })
+  }
+
+  /** Includes the host's swarms that this computer has not saved. */
+  countSwarms(): number {
+    return new Set(this.#watched?.connections.map(({ swarmId }) => swarmId)).size
+  }
+
+  /** Whether the host's build, as last seen, stops automatically after it was forgotten. */
+  get readsStopOrders(): boolean {
+    return this.#watched?.readsStopOrders === true
   }
 
   remoteId(localId: string): string | null {
@@ -279,7 +290,12 @@ export class HostLink {
         () => undefined,
         (error: unknown) => ended.abort(error),
       )
-    this.#remember(await bounded.client.connections.list())
+    // Exactly the builds that have this method read stop orders.
+    const readsStopOrders = await bounded.client.alwaysOn.planForget().then(
+      () => true,
+      (error: unknown) => !(error instanceof AppError && error.code === 'rpc.unknownMethod'),
+    )
+    this.#remember(await bounded.client.connections.list(), readsStopOrders)
     await this.#requireCompatible(bounded)
     const session = { remote, signal, ping }
     const timer = setInterval(() => void ping(), PING_INTERVAL_MS).unref()
@@ -313,13 +329,16 @@ export class HostLink {
   }
 
   /** Returns whether the host's clusters have changed. */
-  #remember(all: ReadonlyArray<{ id: string; swarmId?: string | undefined }>): boolean {
+  #remember(
+    all: ReadonlyArray<{ id: string; swarmId?: string | undefined }>,
+    readsStopOrders = this.readsStopOrders,
+  ): boolean {
     const connections = all.flatMap(({ id, swarmId }) => {
       // The host forgets the swarm ID while a connection is being edited.
       const known = swarmId ?? this.#watched?.connections.find((each) => each.id === id)?.swarmId
       return known === undefined ? [] : { id, swarmId: known }
     })
-    const watched = { host: this.#name ?? '', connections }
+    const watched = { host: this.#name ?? '', connections, readsStopOrders }
     if (isDeepStrictEqual(watched, this.#watched)) return false
     this.#document.write((this.#watched = watched))
     return true

@@ -1,5 +1,5 @@
-// A stored copy of the always-on host's rules. Lists, stack plans and the duplicate check need them while the host
-// is away.
+// A stored copy of the always-on host's rules. Lists, stack plans, the duplicate check and Forget host need them
+// while the host is away.
 import { z } from 'zod'
 import { automationState, type AutomationState } from '../../../../shared/state/automation.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
@@ -67,6 +67,10 @@ export class HostRules {
   get(connectionId: string): ClusterRules {
     const remoteId = this.#link.remoteId(connectionId)
     return (remoteId === null ? undefined : this.#document.read()?.[remoteId]) ?? NO_RULES
+  }
+
+  has(connectionId: string): boolean {
+    return this.get(connectionId) !== NO_RULES
   }
 
   async refresh(connectionId: string): Promise<ClusterRules> {

@@ -4,9 +4,9 @@ import { contract, type HandlerContext, type Handlers } from '../../../../shared
 import { findMethod } from '../../../../shared/rpc/dispatch.ts'
 import { routeAlerts } from './alerts.ts'
 import { routeBackups } from './backups.ts'
-import { createDestinationRouter } from './destinationRouter.ts'
 import { routeDestinations } from './destinations.ts'
 import { followHostBackups } from './followHostBackups.ts'
+import { routeHeartbeat } from './heartbeat.ts'
 import type { Routes, RoutingDeps } from './route.ts'
 import { routeStatus } from './status.ts'
 import { routeApps } from './apps.ts'
@@ -14,8 +14,11 @@ import { routeAutomation } from './automation.ts'
 import { routeOperations } from './operations.ts'
 
 export function routeHandlers(deps: RoutingDeps): Handlers {
-  const destinations = createDestinationRouter(deps)
-  if (deps.core.deps.host === 'desktop') void followHostBackups(deps, destinations)
+  const { destinations } = deps
+  if (deps.core.deps.host === 'desktop') {
+    deps.hostRules.start()
+    void followHostBackups(deps, destinations)
+  }
   const all: Routes[] = [
     // A later entry replaces an earlier entry's handler for the same method.
     routeStatus(deps),
@@ -25,6 +28,7 @@ export function routeHandlers(deps: RoutingDeps): Handlers {
     routeBackups(deps, destinations),
     routeDestinations(deps, destinations),
     routeAlerts(deps),
+    routeHeartbeat(deps),
   ]
   return all.reduce<Handlers>(applyRoutes, deps.local)
 }
