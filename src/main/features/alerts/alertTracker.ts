@@ -23,8 +23,10 @@ const DEPENDENT_FINDINGS = new Set<FindingKind | undefined>([
   'crashLooping',
 ])
 
-/** By alert key. */
-type Times = ReadonlyMap<string, number>
+/** When each problem without an alert was first seen, by key. */
+type Pending = Map<string, number>
+/** When each alert's problem went away, and whether its check has been ok since then. */
+type Cleared = Map<string, { readonly since: number; readonly wasOk: boolean }>
 
 interface Round extends Evaluation {
   readonly cluster: ClusterAlerts['cluster'] & { readonly demo: boolean }
@@ -39,8 +41,8 @@ export const isMuted = (alert: Alert): boolean => !isOpenAndUnmuted({ ...alert, 
 
 export class AlertTracker {
   readonly #deps: TrackerDeps
-  /** When each problem without an alert was first seen, and when each alert's problem went away, by cluster. */
-  readonly #timers = new Map<string, { readonly pending: Times; readonly cleared: Times }>()
+  /** By cluster ID. */
+  readonly #timers = new Map<string, { readonly pending: Pending; readonly cleared: Cleared }>()
 
   constructor(deps: TrackerDeps) {
     this.#deps = deps
@@ -92,7 +94,7 @@ export class AlertTracker {
     }
   }
 
-  #openDue({ cluster, failing, observe, rules, now, open, listRecent }: Round, before: Times): Times {
+  #openDue({ cluster, failing, observe, rules, now, open, listRecent }: Round, before: Pending): Pending {
     const { alertStore, readMutes } = this.#deps
     const pending = new Map([...before].filter(([key]) => observe(key) === 'unknown'))
     // Several findings can share a key, such as two blocked ports of one node.
@@ -127,21 +129,22 @@ export class AlertTracker {
     return pending
   }
 
-  #endCleared({ observe, rules, now, open, listRecent }: Round, before: Times): Times {
-    const cleared = new Map<string, number>()
+  #endCleared({ observe, rules, now, open, listRecent }: Round, before: Cleared): Cleared {
+    const cleared: Cleared = new Map()
     for (const [key, { alert }] of open) {
       const observation = observe(key)
       if (observation === 'failing' || observation === 'unknown') continue
       const rule = findRule(rules, key)
-      const since = before.get(key) ?? now
+      const since = before.get(key)?.since ?? now
+      const wasOk = rule?.on === true && (observation === 'ok' || before.get(key)?.wasOk === true)
       if (rule?.on && now - since < RESOLVE_DELAY_MS) {
-        cleared.set(key, since)
+        cleared.set(key, { since, wasOk })
         continue
       }
       // Each failed deploy or operation is a separate event, so it cannot flap.
       const isEvent = rule?.when.kind === 'failed' && rule.when.what !== 'automation'
       const holdMs = isEvent ? 0 : getResolutionHoldMs(alert, listRecent(key))
-      this.#deps.alertStore.resolve(alert.id, now, observation === 'ok' && !isMuted(alert), holdMs)
+      this.#deps.alertStore.resolve(alert.id, now, wasOk && !isMuted(alert), holdMs)
     }
     return cleared
   }

@@ -132,3 +132,15 @@ it.each<[WorkCheck[], string[]]>([
     expect(alertStates()).toEqual([['Backup failed', true]])
   },
 )
+
+it('resolves a service that is stopped right after its recovery, as by a backup', async () => {
+  const { wait } = await startWithChannel()
+  const set = (running: number, desired: number) =>
+    setClusters(cluster('a', 'prod', { nodes: nodes([]), services: [sampleService({ running, desired })] }))
+  set(0, 1)
+  await wait(2)
+  set(1, 1)
+  await wait(0.5)
+  set(0, 0)
+  expect(await wait(1)).toEqual([expect.stringMatching(/^Resolved/)])
+})
