@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
 import { backupManifest, clusterData, fileProblem, restoreTest, unsupportedMount } from './backup.ts'
 import { backupDestination } from '../model/data/backupDestination.ts'
+import { DAY_MS } from '../util/unitSizes.ts'
 import { nodeReadStatus } from '../model/data/volume.ts'
 
 /** Actions identify a backup by `path`, the path of its manifest at the destination. */
@@ -46,6 +47,12 @@ export const newestBackup = backupManifest
   .extend({ dataId: z.string() })
 export type NewestBackup = z.infer<typeof newestBackup>
 
+/** Without a schedule, an older backup is out of date. */
+export const MAX_UNSCHEDULED_AGE_DAYS = 7
+export const isOldBackup = (createdAt: string): boolean =>
+  Date.now() - Date.parse(createdAt) > MAX_UNSCHEDULED_AGE_DAYS * DAY_MS
+export const OLD_BACKUP_TEXT = `The last backup is more than ${MAX_UNSCHEDULED_AGE_DAYS} days old, and none is scheduled.`
+
 export const dataWithBackups = clusterData.extend({
   /** Identifies the data within its swarm. */
   dataId: z.string(),
@@ -54,7 +61,7 @@ export const dataWithBackups = clusterData.extend({
    * - `damaged`: the file of the newest backup is missing or has the wrong size, its repository is damaged, or a
    *   SQLite database changed while it was read.
    * - `undersized`: a backup was empty or much smaller than the previous one.
-   * - `outOfDate`: the newest backup is older than its rule allows.
+   * - `outOfDate`: the newest backup is older than its rule allows, or is old and has no schedule.
    * - `unreached`: the node that has the data is unreachable.
    * - `unused`: old backups exist, but the data is gone, not in use, included in a database dump, or in
    *   another swarm.
@@ -72,6 +79,8 @@ export const dataWithBackups = clusterData.extend({
     'excluded',
     'unused',
   ]),
+  /** True if the data is out of date only because its backup is old and has no schedule. */
+  isUnscheduled: z.boolean().optional(),
   /** Explains the problem in one or two sentences. Null if there is no problem. */
   why: z.string().nullable(),
   /**

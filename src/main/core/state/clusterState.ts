@@ -57,6 +57,8 @@ export interface ClusterState {
   readonly sites?: readonly MonitoredSite[] | undefined
   /** Null or missing if no service stores data on a node's local disk. */
   readonly backups?: ServiceBackups | null
+  /** The IDs of the services whose backup is old and has no schedule. */
+  readonly outdatedBackups?: readonly string[] | undefined
 }
 
 export interface HostAccessFailure {

@@ -187,8 +187,8 @@ export class Clusters {
     this.#open.get(id)?.feed.setCheckResults({ pressures })
   }
 
-  setBackups(id: string, backups: ServiceBackups | null): void {
-    this.#open.get(id)?.feed.setCheckResults({ backups })
+  setBackups(id: string, backups: ServiceBackups | null, outdatedBackups?: readonly string[]): void {
+    this.#open.get(id)?.feed.setCheckResults({ backups, outdatedBackups })
   }
 
   setShares(id: string, shares: readonly MountedShare[], hasAllShares: boolean): void {

@@ -1,5 +1,6 @@
 // Retries a scheduled backup until it has succeeded, and decides when its failure is worth an alert.
 import type { AutomationRule, AutomationRun } from '../../../shared/state/automation.ts'
+import { toSentence } from '../../../shared/text/strings.ts'
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../shared/util/unitSizes.ts'
 import type { RuleBackupState } from '../backups/index.ts'
 import { getDueBackup, getRunErrors, isBackupRule } from './backupRuns.ts'
@@ -57,7 +58,7 @@ export class DueBackups {
     const probe = this.#findProbe(run)
     const waiting: Problem = {
       code: 'backupRetry',
-      text: `Waiting to retry the backup${probe?.obstacle ? `. ${probe.obstacle}` : ''}`,
+      text: `${toSentence(probe?.obstacle ?? run.errors?.backup?.message ?? run.detail)} The backup will be retried.`,
     }
     const readyMs = this.#readiness.readyMs(rule.connectionId)
     const waitedMs = Math.min(readyMs, elapsedMs(run.endedAt ?? run.beganAt))

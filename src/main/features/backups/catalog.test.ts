@@ -118,7 +118,7 @@ test('backups without ids stay with their swarm when its connection is renamed',
   mkdirSync(join(folder, 'lab', name))
   writeFileSync(join(folder, 'lab', name, manifest.file), 'x')
   writeFileSync(join(folder, 'lab', name, `${stem}.json`), JSON.stringify(manifest))
-  const expected = { state: 'backedUp', cluster: null, copies: [{ origin: 'legacy' }] }
+  const expected = { state: 'outOfDate', cluster: null, copies: [{ origin: 'legacy' }] }
   expect(await row(name)).toMatchObject(expected)
   await demo.app.handlers.connections.update({ id: demo.connectionId, name: 'production' }, demo.context)
   expect(await row(name)).toMatchObject(expected)

@@ -200,7 +200,15 @@ export function openCatalog(
     history.stop,
     clusters.onChange(claimLegacy),
     destinationStore.onChange(claimLegacy),
-    publishCoverage({ clusters, destinationStore, store: backupStore, usesStore, rules, hostSummaries }),
+    publishCoverage({
+      clusters,
+      destinationStore,
+      store: backupStore,
+      usesStore,
+      rules,
+      hostSummaries,
+      log: deps.log,
+    }),
   ]
   return {
     extendTools,

@@ -5,10 +5,11 @@ import { createContext, useContext } from 'react'
 import { action, type Action, type ActionInput } from '../../../shared/actions/index.ts'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { address } from '../../api/pageUrls.ts'
+import { useLiveCluster } from '../../api/clusterHooks.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/keepStreamOpen.ts'
 import { withoutPreconditions } from './withoutPreconditions.ts'
-import { useTrigger, type TriggerState } from '../ruleTriggers/useTrigger.ts'
+import { shouldCatchUp, useTrigger, type TriggerState } from '../ruleTriggers/useTrigger.ts'
 import { useHostOffer } from '../../api/hostOffer.ts'
 import { useRulePlacement, type RulePlacement } from '../ruleTriggers/useRulePlacement.tsx'
 
@@ -41,7 +42,7 @@ export function useSaveAsRule(
 ): SaveAsRule {
   const client = useClient()
   const hostOffer = useHostOffer()
-  const trigger = useTrigger()
+  const trigger = useTrigger(undefined, shouldCatchUp(draftActions, useLiveCluster(connectionId)?.get()))
   const apply = useContext(ApplyToRuleContext)
   const ruleName = useContext(RuleNameContext)
   const isNewRule = apply === null && trigger.values.kind !== 'now'

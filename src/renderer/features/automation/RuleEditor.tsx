@@ -30,6 +30,7 @@ import { ApplyToRuleContext } from '../actions/useSaveAsRule.tsx'
 import { useDialogDraft } from '../drafts/useDialogDraft.tsx'
 import {
   InitialTriggerContext,
+  shouldCatchUp,
   useTrigger,
   type TriggerState,
   type TriggerValues,
@@ -122,7 +123,9 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
   const hostOffer = useHostOffer()
   const connectionId = cluster.connection.id
   const [initialSteps] = useState<readonly RuleStep[]>(() => toSteps(rule.actions))
-  const triggerState = useTrigger(rule.when)
+  // This is state because the form's validation needs the trigger, whose proposal needs the form's actions.
+  const [proposesCatchUp, setProposesCatchUp] = useState(true)
+  const triggerState = useTrigger(rule.when, proposesCatchUp)
   const trigger = triggerState.values.kind
   const form = useFormState({
     initial: { name: rule.name, overlap: rule.overlap, steps: initialSteps },
@@ -132,6 +135,7 @@ export function RuleEditor({ rule, cluster, control }: RuleEditorProps) {
   const [screen, setScreen] = useState<Screen>({ kind: 'rule' })
   const [isConfirmingRemoval, setConfirmingRemoval] = useState(false)
   const actions = steps.flatMap((step) => step.actions)
+  if (proposesCatchUp !== shouldCatchUp(actions, cluster)) setProposesCatchUp(!proposesCatchUp)
   // By default, a rule with an alert trigger queues overlapping runs, so that no alert is missed.
   const chosenOverlap = overlap ?? (trigger === 'alert' ? 'wait' : 'skip')
   const { notice, close } = useDialogDraft(

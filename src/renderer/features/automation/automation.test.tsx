@@ -13,6 +13,7 @@ import {
   type FakeHandlers,
 } from '../../../testing/renderer/renderCluster.tsx'
 import { fakeDrafts } from '../../../testing/renderer/fakeDrafts.ts'
+import { InitialTriggerContext } from '../ruleTriggers/useTrigger.ts'
 import { AutomationPage } from './AutomationPage.tsx'
 import { RuleEditor } from './RuleEditor.tsx'
 import { stub } from '../../../testing/stub.ts'
@@ -379,4 +380,27 @@ describe('with an always-on host', () => {
     await screen.findByText(/The disk is here/)
     expect(screen.getByLabelText('This computer')).toBeChecked()
   })
+})
+
+it.each([
+  ['node.update', false],
+  ['swarm.rotateCa', true],
+] as const)('a new rule for %s proposes to catch up: %s', async (kind, checked) => {
+  function NewRule() {
+    const control = { close: () => {}, setTitle: () => {}, setLocked: () => {} }
+    return (
+      <InitialTriggerContext value="schedule">
+        <RuleEditor
+          rule={{ name: 'New', actions: [{ kind }] }}
+          cluster={useCluster()}
+          control={stub(control)}
+        />
+      </InitialTriggerContext>
+    )
+  }
+  renderPage({}, {}, <NewRule />)
+  const checkbox = await screen.findByLabelText(/If scheduled runs are missed/)
+  expect(checkbox).toHaveProperty('checked', checked)
+  await user.click(checkbox)
+  expect(checkbox).toHaveProperty('checked', !checked)
 })

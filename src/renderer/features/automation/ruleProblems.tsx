@@ -35,6 +35,7 @@ export function reasonOf(rule: AutomationState): RowReason | null {
   if (problem !== null && (isOrphanedRule(rule) || (on && last?.outcome !== 'failed')))
     return { status: 'warn', text: problem.text }
   if (!on) return null
+  if (problem?.code === 'backupRetry') return { status: 'bad', text: problem.text }
   if (last?.outcome === 'missed') return { status: 'warn', text: `Missed: ${last.detail}` }
   if (last?.outcome !== 'failed') return null
   const [action] = rule.actions

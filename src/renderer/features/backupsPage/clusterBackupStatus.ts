@@ -3,6 +3,8 @@ import type { AutomationState } from '../../../shared/state/automation.ts'
 import { isDamaged } from '../../../shared/storage/backup.ts'
 import {
   isAvailable,
+  isOldBackup,
+  OLD_BACKUP_TEXT,
   type BackupOverview,
   type DataWithBackups,
 } from '../../../shared/storage/backupOverview.ts'
@@ -78,6 +80,8 @@ export function getClusterBackupStatus(input: BackupStatusInput): ClusterBackupS
     .map(({ createdAt }) => createdAt)
     .sort()
   if (at === undefined) return { kind: 'none', nextRule }
+  if (data.length === 0 && nextRule === undefined && isOldBackup(at))
+    return { kind: 'problem', status: 'warn', text: 'Out of date', detail: OLD_BACKUP_TEXT, nextRule }
   return {
     kind: 'backedUp',
     at,
@@ -126,7 +130,12 @@ function findRuleProblem(rules: readonly AutomationState[]): Problem | undefined
       kind: 'problem',
       status: 'bad',
       text: `The rule “${failed.name}” failed`,
-      detail: failed.last?.outcome === 'failed' ? failed.last.detail : '',
+      detail:
+        failed.problem?.code === 'backupRetry'
+          ? failed.problem.text
+          : failed.last?.outcome === 'failed'
+            ? failed.last.detail
+            : '',
     }
   const blocked = rules.find(({ problem }) => problem !== null)
   return (

@@ -108,7 +108,7 @@ export function TriggerFields({
   )
 }
 
-export function ScheduleOptions({ trigger: { values, change, next, error } }: TriggerFieldsProps) {
+export function ScheduleOptions({ trigger: { values, catchUp, change, next, error } }: TriggerFieldsProps) {
   const now = useNow()
   if (values.kind !== 'schedule') return null
   return (
@@ -125,7 +125,7 @@ export function ScheduleOptions({ trigger: { values, change, next, error } }: Tr
       )}
       <Checkbox
         label="If scheduled runs are missed, run once as soon as possible"
-        checked={values.catchUp}
+        checked={catchUp}
         onChange={(event) => change({ catchUp: event.currentTarget.checked })}
       />
     </div>

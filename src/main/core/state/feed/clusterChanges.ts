@@ -59,6 +59,7 @@ export function diffStates(before: ClusterState, after: ClusterState): ClusterCh
     'shares',
     'sites',
     'backups',
+    'outdatedBackups',
   ] as const
   if (Object.keys(fields).length === 0 && healthInputs.every((key) => before[key] === after[key])) return null
   const health =

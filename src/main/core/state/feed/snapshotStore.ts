@@ -18,6 +18,7 @@ export type CheckResults = Pick<
   | 'hasAllShares'
   | 'sites'
   | 'backups'
+  | 'outdatedBackups'
 >
 
 export class SnapshotStore {

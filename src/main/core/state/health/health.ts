@@ -124,11 +124,10 @@ function checkPressures(state: ClusterState): Finding[] {
   })
 }
 
-/** Reports services that have local data but no backup. This does not affect the overall health. */
-function checkBackups({ backups, services }: ClusterState): Finding[] {
-  const names = [...(backups ?? [])].flatMap(([id, at]) =>
-    at === null ? (services.get(id)?.name ?? []) : [],
-  )
+/** Reports services that have local data but no recent backup. This does not affect the overall health. */
+function checkBackups({ backups, outdatedBackups = [], services }: ClusterState): Finding[] {
+  const missing = [...(backups ?? [])].flatMap(([id, at]) => (at === null ? id : []))
+  const names = [...missing, ...outdatedBackups].flatMap((id) => services.get(id)?.name ?? [])
   if (names.length === 0) return []
   const [first = '', second = ''] = names.sort()
   const subject =
@@ -141,7 +140,7 @@ function checkBackups({ backups, services }: ClusterState): Finding[] {
     finding({
       severity: 'ongoing',
       kind: 'notBackedUp',
-      text: `there is no data backup for ${subject}`,
+      text: `there is no ${outdatedBackups.length > 0 ? 'recent ' : ''}data backup for ${subject}`,
       remedy:
         'Back up the data on the Backups page. To exclude the service from this check, add the label “swarmdeck.backup=false”.',
     }),

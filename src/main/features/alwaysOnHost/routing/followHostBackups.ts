@@ -32,10 +32,14 @@ export async function followHostBackups(
         localId,
         async (client, connectionId) => {
           const newest = await client.backups.newest({ connectionId })
-          const excluded = (await readRules(client, connectionId)).rules
+          const { rules } = await readRules(client, connectionId)
+          const scheduled = rules
+            .flatMap(({ on, when, actions }) => (on && when.kind === 'schedule' ? actions : []))
+            .filter((each) => each.kind === 'backup.create')
+          const excluded = rules
             .flatMap(({ on, actions }) => (on ? actions : []))
             .flatMap((each) => (each.kind === 'backup.create' ? (each.exclude ?? []) : []))
-          hostSummaries.set(localId, { newest, excluded, shared })
+          hostSummaries.set(localId, { newest, excluded, scheduled, shared })
         },
         { signal },
       )

@@ -23,3 +23,15 @@ it.each([
     expect(data).toMatchObject([{ state }])
   },
 )
+
+it('calls an old backup out of date only if neither side schedules it', () => {
+  const old = { ...row('outOfDate', ['1']), isUnscheduled: true }
+  const merge = (remote: DataWithBackups) =>
+    mergeOverviews(stub({ data: [old] }), [remote], { host: 'server', directory: [], isCurrent: true })
+      .data[0]?.state
+  expect([row('backedUp', ['1']), old, row('none', [])].map(merge)).toEqual([
+    'backedUp',
+    'outOfDate',
+    'outOfDate',
+  ])
+})

@@ -55,8 +55,14 @@ export function mergeStored<T extends { destination: string; path: string; creat
 
 const keyOf = ({ cluster, otherSwarmId, dataId }: DataWithBackups): string =>
   JSON.stringify([otherSwarmId ?? cluster, dataId])
-/** The schema lists the worst state first. */
-const rankOf = ({ state }: DataWithBackups): number => dataWithBackups.shape.state.options.indexOf(state)
+/**
+ * The schema lists the worst state first. A side without a schedule ranks after `backedUp`, because the
+ * other side may have a schedule or a newer backup.
+ */
+function rankOf({ state, isUnscheduled }: DataWithBackups): number {
+  const { options } = dataWithBackups.shape.state
+  return isUnscheduled === true ? options.indexOf('backedUp') + 0.5 : options.indexOf(state)
+}
 
 export function mergeOverviews(
   local: BackupOverview,
@@ -78,11 +84,19 @@ export function mergeOverviews(
     const [worst] = rows
       .filter((each) => each.copies.some(({ path }) => paths.has(path)))
       .sort((a, b) => rankOf(a) - rankOf(b))
-    const { state, why } = worst ?? there ?? row
+    const { state, why, isUnscheduled } = worst ?? there ?? row
     const isUnknown =
       state === 'backedUp' ? !side.isCurrent || copies.length === 0 : state === 'none' && !side.isCurrent
     const { lastTest } = rows.find((each) => each.copies[0]?.path === copies[0]?.path) ?? row
-    return [{ ...row, copies, lastTest, ...(isUnknown ? { state: 'unknown', why: null } : { state, why }) }]
+    return [
+      {
+        ...row,
+        copies,
+        lastTest,
+        isUnscheduled,
+        ...(isUnknown ? { state: 'unknown', why: null } : { state, why }),
+      },
+    ]
   })
   return {
     ...local,

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
 import type { ClusterData } from '../../../../shared/storage/backup.ts'
 import { findBackupProblems, getBackupStatuses, isInUse, type BackupRule } from './backupStatus.ts'
@@ -6,6 +6,9 @@ import type { StoredBackup } from '../backupTypes.ts'
 import { backupAt, LEGACY } from '../../../../testing/backups/backupFixture.ts'
 import { service } from '../../../../testing/backups/servicesAndVolumesFixture.ts'
 import { shareOf } from './backupIdentity.ts'
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ['Date'], now: new Date('2026-12-23T12:00:00Z') }))
+afterEach(() => void vi.useRealTimers())
 
 const data: ClusterData = {
   source: { kind: 'volume', volume: 'uploads', node: 'node4' },
@@ -227,4 +230,14 @@ test('a rule covers a bind mount only if it includes host folders and does not l
   expect(statusWith({})?.[1]).toContain('exists only on')
   expect(statusWith({ hostFolders: true })?.[1]).toContain('on its next run')
   expect(statusWith({ hostFolders: true, exclude: ['/srv/'] })?.[0]).toBe('excluded')
+})
+
+test('an old backup is out of date unless a schedule allows its age', () => {
+  const monthly = { ...nightly, due: [new Date('2026-12-01'), new Date('2026-11-01')] }
+  const stateWith = (rules: BackupRule[]) => statusesOf([backupAt('2026-12-01T00:01:00.000Z')], rules)[0]?.[0]
+  expect([[], [{ ...nightly, due: [] }], [monthly]].map(stateWith)).toEqual([
+    'outOfDate',
+    'outOfDate',
+    'backedUp',
+  ])
 })

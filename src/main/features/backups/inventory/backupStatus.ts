@@ -7,7 +7,12 @@ import {
   type ClusterData,
   type DataSource,
 } from '../../../../shared/storage/backup.ts'
-import type { DataWithBackups, BackupSummary } from '../../../../shared/storage/backupOverview.ts'
+import {
+  isOldBackup,
+  OLD_BACKUP_TEXT,
+  type DataWithBackups,
+  type BackupSummary,
+} from '../../../../shared/storage/backupOverview.ts'
 import { volumeNames } from '../../../../shared/model/swarm/service.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import { pluralize } from '../../../core/actions/previewText.ts'
@@ -47,7 +52,7 @@ export interface BackupRule {
   readonly failed: string | null
 }
 
-type Status = Pick<DataWithBackups, 'state' | 'why'>
+type Status = Pick<DataWithBackups, 'state' | 'why' | 'isUnscheduled'>
 
 /**
  * Lists each volume and database with its backups, followed by backups whose source is no longer in use.
@@ -98,7 +103,7 @@ export function getBackupStatuses(
       getLostDatabaseStatus(each, series, isLost) ??
       computeStatus({ ...each, excluded }, series, matchingRules, findFileBackup(each, ownBackups))
     const status =
-      ownStatus.state === 'backedUp'
+      ownStatus.state === 'backedUp' || ownStatus.isUnscheduled === true
         ? (getLeftDataStatus(series, backupsByName.get(each.name) ?? [], usedIds) ?? ownStatus)
         : ownStatus
     // The node cannot report the type of a path that was deleted.
@@ -307,7 +312,10 @@ function computeStatus(
   if (problem !== undefined && problem.isOlder !== true) return { state: problem.state, why: problem.why }
   const backedUp: Status = { state: 'backedUp', why: problem?.why ?? null }
   if (excluded) return backedUp
-  const newestBackupMs = Date.parse((fileBackup ?? newest).createdAt)
+  const { createdAt } = fileBackup ?? newest
+  if (isOldBackup(createdAt) && rules.every(({ due }) => due.length === 0))
+    return { state: 'outOfDate', why: OLD_BACKUP_TEXT, isUnscheduled: true }
+  const newestBackupMs = Date.parse(createdAt)
   const overdueRule = rules.find(({ due: [latest, previous], failed }) => {
     // The latest scheduled run may still be in progress, so a backup from the run before it is recent enough.
     // Once the latest run has failed, that backup is out of date.

@@ -9,7 +9,7 @@ import {
   taskOf,
 } from '../../../../testing/services/swarmFixtures.ts'
 import { backupAt } from '../../../../testing/backups/backupFixture.ts'
-import { computeCoverage, findDataNodes, findNewestBackups } from './coverage.ts'
+import { computeCoverage, findDataNodes, findNewestBackups, withoutOutdated } from './coverage.ts'
 import { databaseStorage } from '../databases/databaseImages.ts'
 
 const withVolumes = (...volumes: string[]) =>
@@ -56,6 +56,9 @@ test('reports the oldest of a service’s latest backups, and lists services wit
     ongoing.filter(({ kind }) => kind === 'notBackedUp').map(({ text }) => text)
   expect(findingTexts(clusterHealth(state))).toEqual([expect.stringMatching(/archiving.*wiki/)])
   expect(findingTexts(clusterHealth({ ...state, backups: null }))).toEqual([])
+  expect(findingTexts(clusterHealth({ ...state, backups: null, outdatedBackups: ['id-web'] }))).toEqual([
+    'there is no recent data backup for web',
+  ])
 })
 
 test.each([
@@ -116,4 +119,14 @@ test('a volume with the name of a database does not count as its dump', () => {
   const state = { services: byId([postgres('db', 'pg')]), nodes: new Map() }
   const coverage = computeCoverage(state, new Map(), [backup('volume', 'db', '2026-12-22T03:00:00Z')])
   expect([...coverage.values()]).toEqual([null])
+})
+
+test('an old backup counts only if a schedule covers its data', () => {
+  const state = { services: byId([serviceOf('web', { ...withVolumes('uploads'), stack: 'shop' })]) }
+  const backups = [
+    backup('volume', 'uploads', '2020-01-01T00:00:00Z'),
+    backup('postgres', 'db', new Date().toISOString()),
+  ]
+  expect(withoutOutdated(backups, [{ sources: [], stack: 'shop' }], state)).toEqual(backups)
+  expect(withoutOutdated(backups, [{ sources: [], stack: 'wiki' }], state)).toEqual(backups.slice(1))
 })

@@ -1,9 +1,11 @@
 // Determines which services have a backup of their local volumes, and adds the result to the cluster state.
 // Health warnings and the predicted impact of a node failure are based on this result.
 import { isUsable } from '../../../../shared/storage/backup.ts'
-import type { NewestBackup } from '../../../../shared/storage/backupOverview.ts'
+import { isOldBackup, type NewestBackup } from '../../../../shared/storage/backupOverview.ts'
 import type { ClusterState, ServiceBackups } from '../../../core/state/clusterState.ts'
 import type { Clusters } from '../../../core/state/clusters.ts'
+import type { Log } from '../../../core/deps.ts'
+import { startPeriodicJob } from '../../../core/jobs/periodicJob.ts'
 import type { BackupStore } from '../backupTypes.ts'
 import { backupLabel } from '../databases/databaseImages.ts'
 import type { DestinationStore } from '../storage/destinationStore.ts'
@@ -11,8 +13,11 @@ import { belongsTo, dataIdOf, dataIdOfBackup, type Swarm } from './backupIdentit
 import { cleanSource, isHostPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { isInBackup } from '../../../../shared/storage/pathCoverage.ts'
 import { localData } from '../../../../shared/model/swarm/service.ts'
-import type { Action } from '../../../../shared/actions/index.ts'
+import type { Action, ActionOf } from '../../../../shared/actions/index.ts'
 import type { HostSummaries } from './hostSummaries.ts'
+
+/** Rules change and backups age without an event. */
+const REFRESH_INTERVAL_MS = 60_000
 
 /** The IDs of the nodes that hold each service's local volumes, by service ID. */
 type DataNodes = ReadonlyMap<string, readonly string[]>
@@ -104,15 +109,44 @@ export function findNewestBackups(
   return [...newest.values()]
 }
 
+/** Leaves out the old backups of data that no scheduled action covers. */
+export function withoutOutdated(
+  backups: readonly NewestBackup[],
+  scheduled: ReadonlyArray<Pick<ActionOf<'backup.create'>, 'sources' | 'stack' | 'hostFolders'>>,
+  { services }: Pick<ClusterState, 'services'>,
+): readonly NewestBackup[] {
+  if (!backups.some(({ createdAt }) => isOldBackup(createdAt))) return backups
+  const names = new Set(
+    scheduled.flatMap(({ sources, stack, hostFolders = false }) =>
+      sources.length > 0
+        ? sources.map((source) => (source.kind === 'volume' ? cleanSource(source.volume) : source.service))
+        : [...services.values()]
+            .flatMap((service) =>
+              stack === undefined || service.stack === stack
+                ? [service.name, ...localData(service.data)]
+                : [],
+            )
+            .filter((name) => hostFolders || !isHostPath(name)),
+    ),
+  )
+  return backups.filter(({ name, createdAt }) => names.has(name) || !isOldBackup(createdAt))
+}
+
 interface CoverageDeps {
   readonly clusters: Pick<Clusters, 'all' | 'snapshot' | 'setBackups' | 'onChange'>
   readonly destinationStore: Pick<DestinationStore, 'onChange'>
   readonly store: Pick<BackupStore, 'listCached'>
+  readonly log: Log
   readonly hostSummaries: HostSummaries
-  readonly rules: (connectionId: string) => ReadonlyArray<{ readonly actions: readonly Action[] }>
+  readonly rules: (
+    connectionId: string,
+  ) => ReadonlyArray<{ readonly actions: readonly Action[]; readonly due: readonly Date[] }>
   /** Returns true if the connection's backups are kept in `store`. */
   readonly usesStore: (connection: { readonly demo: boolean }) => boolean
 }
+
+const listBackupActions = (rules: ReturnType<CoverageDeps['rules']>) =>
+  rules.flatMap(({ actions }) => actions.filter((each) => each.kind === 'backup.create'))
 
 /** Recomputes coverage whenever services, tasks or backups change. Returns a function that unsubscribes. */
 export function publishCoverage({
@@ -122,9 +156,10 @@ export function publishCoverage({
   usesStore,
   rules,
   hostSummaries,
+  log,
 }: CoverageDeps): () => void {
   const lastRuns = new Map<string, { inputs: readonly unknown[]; dataNodes: DataNodes }>()
-  let excluded = { backups: store.listCached(), byConnection: new Map<string, readonly string[]>() }
+  let ruleCache = { backups: store.listCached(), byConnection: new Map<string, ReturnType<typeof rules>>() }
   const update = (): void => {
     const backups = store.listCached()
     for (const connection of clusters.all().filter(usesStore)) {
@@ -138,23 +173,44 @@ export function publishCoverage({
       const dataNodes = findDataNodes(state, last?.dataNodes)
       lastRuns.set(id, { inputs, dataNodes })
       // Rules are read from the database, so read them only once for each list of backups.
-      if (excluded.backups !== backups) excluded = { backups, byConnection: new Map() }
-      const leftOut =
-        excluded.byConnection.get(id) ??
-        rules(id).flatMap(({ actions }) =>
-          actions.flatMap((each) => (each.kind === 'backup.create' ? (each.exclude ?? []) : [])),
-        )
-      excluded.byConnection.set(id, leftOut)
-      const found = computeCoverage(
-        state,
-        dataNodes,
-        [...findNewestBackups(backups, connection), ...(onHost?.newest ?? [])],
-        [...leftOut, ...(onHost?.excluded ?? [])].map(cleanSource),
+      if (ruleCache.backups !== backups) ruleCache = { backups, byConnection: new Map() }
+      const active = ruleCache.byConnection.get(id) ?? rules(id)
+      ruleCache.byConnection.set(id, active)
+      const excluded = [
+        ...listBackupActions(active).flatMap(({ exclude = [] }) => exclude),
+        ...(onHost?.excluded ?? []),
+      ].map(cleanSource)
+      const newest = [...findNewestBackups(backups, connection), ...(onHost?.newest ?? [])]
+      const found = computeCoverage(state, dataNodes, newest, excluded)
+      const scheduled = [
+        ...listBackupActions(active.filter(({ due }) => due.length > 0)),
+        ...(onHost?.scheduled ?? []),
+      ]
+      const current = onHost?.newest === null ? newest : withoutOutdated(newest, scheduled, state)
+      const covered =
+        current.length === newest.length ? found : computeCoverage(state, dataNodes, current, excluded)
+      const outdated = [...found].flatMap(([serviceId, at]) =>
+        at !== null && covered.get(serviceId) === null ? serviceId : [],
       )
       const known = onHost?.newest === null ? new Map([...found].filter(([, at]) => at !== null)) : found
-      clusters.setBackups(id, known.size > 0 ? known : null)
+      clusters.setBackups(id, known.size > 0 ? known : null, outdated.length > 0 ? outdated : undefined)
     }
   }
-  const disposers = [clusters.onChange(update), records.onChange(update), hostSummaries.onChange(update)]
+  const stopRefreshing = startPeriodicJob({
+    intervalMs: REFRESH_INTERVAL_MS,
+    log,
+    failureMessage: 'The backup coverage could not be refreshed',
+    run: () => {
+      ruleCache.byConnection.clear()
+      for (const run of lastRuns.values()) run.inputs = []
+      update()
+    },
+  })
+  const disposers = [
+    stopRefreshing,
+    clusters.onChange(update),
+    records.onChange(update),
+    hostSummaries.onChange(update),
+  ]
   return () => disposers.forEach((stop) => stop())
 }

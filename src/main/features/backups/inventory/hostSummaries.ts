@@ -2,6 +2,7 @@
 // correct from the start, before the host responds.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
+import { backUpData } from '../../../../shared/actions/backups.ts'
 import { newestBackup } from '../../../../shared/storage/backupOverview.ts'
 import { stableStringify } from '../../../../shared/util/json.ts'
 import { storedDocument } from '../../../core/store/database.ts'
@@ -11,6 +12,8 @@ const hostSummary = z.object({
   newest: z.array(newestBackup).nullable(),
   /** The volumes and host paths that the host's rules leave out. */
   excluded: z.array(z.string()),
+  /** The backups that the host's rules schedule. Missing until the host has reported them. */
+  scheduled: z.array(backUpData.schema).optional(),
   /** The local names of the destinations that the host also has. The host raises their alerts. */
   shared: z.array(z.string()),
 })
