@@ -76,5 +76,7 @@ test('the page shows backups that need attention, and what to do about them', as
   await dialog.root.getByRole('checkbox', { name: /File missing/ }).check()
   await dialog.button('Remove 1 backup…').click()
   await dialog.confirm('Remove 1 backup of shop_db')
-  await expect(screen.main.getByRole('row', { name: /Backed up shop_db/ })).toBeVisible()
+  await expect(screen.main.getByRole('row', { name: /Out of date shop_db/ })).toBeVisible()
+  await screen.goTo('overview')
+  await expect(screen.main).toContainText('no recent data backup for shop_db')
 })

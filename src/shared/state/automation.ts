@@ -164,6 +164,7 @@ export const automationRun = z.object({
       'overlap',
       'noCapacity',
       'stackStopped',
+      'postponed',
     ])
     .optional()
     .catch(undefined),

@@ -12,10 +12,13 @@ import { pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { RunOutcome, RunReason } from './ruleStore.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
 import { isBackupAction, isBackupRule, isRetry } from './backupRuns.ts'
+import { canPostpone } from './runOrder.ts'
+import { isTransientError } from '../../core/jobs/retryPolicy.ts'
 import { hostname } from 'node:os'
 
 const MAX_LOG_LINES = 40
 const MAX_WAIT_HOURS = 24
+const MAX_POSTPONEMENTS = 3
 const RECORD_RETRY_DELAY_MS = 30_000
 const INTERRUPTED_BY_QUIT = 'Interrupted because Swarmdeck quit'
 
@@ -70,9 +73,10 @@ export class Runner {
 
   /**
    * Starts a run, or records a skipped run if the rule is busy.
+   * @param dueAt the scheduled time of this run
    * @returns the id of the run
    */
-  start(rule: AutomationRule, reason: RunReason, nextAt: Date | null): number {
+  start(rule: AutomationRule, reason: RunReason, nextAt: Date | null, dueAt?: Date): number {
     const { ruleStore: store } = this.#deps
     if (this.isBusy(rule))
       return store.startRun(rule, reason, nextAt, {
@@ -83,7 +87,7 @@ export class Runner {
       })
     const runId = store.startRun(rule, reason, nextAt)
     const cancellation = new AbortController()
-    const recorded = this.#runAndRecord(runId, rule, reason, cancellation.signal)
+    const recorded = this.#runAndRecord(runId, rule, reason, dueAt, cancellation.signal)
     this.#active.set(rule.id, { cancellation, recorded })
     return runId
   }
@@ -185,20 +189,41 @@ export class Runner {
     runId: number,
     rule: AutomationRule,
     reason: RunReason,
+    dueAt: Date | undefined,
     cancelSignal: AbortSignal,
   ): Promise<RunOutcome> {
     try {
-      return await this.#deps.track(rule, async () =>
-        this.#record(
+      return await this.#deps.track(rule, async () => {
+        const report = await this.#runActions(rule, reason, cancelSignal)
+        const result = this.#summarize(rule, report, cancelSignal)
+        const isPostponed = dueAt !== undefined && this.#postpone(rule, report, dueAt)
+        return this.#record(
           runId,
           rule,
-          this.#summarize(rule, await this.#runActions(rule, reason, cancelSignal), cancelSignal),
-        ),
-      )
+          isPostponed ? { ...result, outcome: 'skipped', code: 'postponed' } : result,
+        )
+      })
     } catch (error) {
       const { message: detail } = this.#asAppError(error)
       return this.#record(runId, rule, { outcome: 'failed', code: 'actionFailed', detail, log: [] })
     }
+  }
+
+  /** Makes the rule due again if a quit, or an outage that had not been noticed yet, kept it from finishing. */
+  #postpone(rule: AutomationRule, { failures, operations }: RunReport, dueAt: Date): boolean {
+    const { ruleStore } = this.#deps
+    if (failures.length === 0 || !canPostpone(rule)) return false
+    const isOutage =
+      operations.every(({ state }) => state === 'converged') &&
+      failures.every(({ error }) => error !== null && isTransientError(AppError.fromData(error)))
+    if (!isOutage && !this.#closing.signal.aborted) return false
+    const current = ruleStore.find(rule.id)
+    const earlier = ruleStore
+      .runsOf([rule.id], MAX_POSTPONEMENTS + 1)
+      .filter(({ code }) => code === 'postponed')
+    if (current?.rule.on !== true || earlier.length >= MAX_POSTPONEMENTS) return false
+    ruleStore.save(current.rule, dueAt)
+    return true
   }
 
   #record(runId: number, rule: AutomationRule, result: RunOutcome): RunOutcome {

@@ -11,6 +11,10 @@ const RELATED_WAIT_MS = HOUR_MS
 /** The longest wait behind unrelated rules in total. For a backup, also behind related rules. */
 const MAX_QUEUE_WAIT_MS = 10 * MINUTE_MS
 
+/** Scaling twice does no harm, so such a rule stays due if an outage or a quit interrupts it. */
+export const canPostpone = ({ when, actions }: AutomationRule): boolean =>
+  when.kind === 'schedule' && when.catchUp && actions.every(({ kind }) => kind === 'service.scale')
+
 export interface Turn {
   readonly rule: AutomationRule
   /** The latest scheduled time that has passed. */
@@ -29,9 +33,12 @@ export function mustWait(turn: Turn, earlier: Turn, now: number, readyMs: number
   const { startedAt = now } = earlier
   const isRelated = rule.actions.some((a) => earlier.rule.actions.some((b) => affects(a, b) || affects(b, a)))
   const wereBothWaiting = earlier.dueAt < dueAt && startedAt >= dueAt
-  if (!isLate && !earlier.isLate && !(isRelated && wereBothWaiting)) return false
+  const runningMs = Math.min(readyMs, now - startedAt)
+  // An earlier run that is postponed would otherwise be repeated after this one.
+  if (!isLate && !earlier.isLate && !(isRelated && wereBothWaiting))
+    return isRelated && canPostpone(earlier.rule) && runningMs < UNRELATED_WAIT_MS
   if (now - queuedAt >= MAX_QUEUE_WAIT_MS && (!isRelated || rule.actions.every(isBackupAction))) return false
-  return Math.min(readyMs, now - startedAt) < (isRelated ? RELATED_WAIT_MS : UNRELATED_WAIT_MS)
+  return runningMs < (isRelated ? RELATED_WAIT_MS : UNRELATED_WAIT_MS)
 }
 
 function affects(action: Action, other: Action): boolean {

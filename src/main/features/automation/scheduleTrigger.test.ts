@@ -1,6 +1,7 @@
 // Scheduled rules across sleep, restarts and outages.
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { action, type ActionInput } from '../../../shared/actions/index.ts'
+import { AppError } from '../../../shared/errors.ts'
 import { testAutomation, testCaller } from '../../../testing/automation/automationFixture.ts'
 import { Automation } from './automation.ts'
 import { createRuleStore } from './ruleStore.ts'
@@ -212,4 +213,33 @@ test('rules that are on time run in parallel', async () => {
   add('3:00', [restart])
   await pass(0.5)
   expect(started).toHaveLength(2)
+})
+
+describe('after a lost connection', () => {
+  const lost = new AppError('link.lost', 'The connection was lost.')
+
+  test.each([
+    [scale(0), 4],
+    [restart, 1],
+  ])('%j has %i attempts', async (input, attempts) => {
+    const { add, pass, finish, started, ruleFailures } = await setup()
+    add('3:00', [input])
+    for (let round = 1; round <= 6; round += 1) {
+      await pass(1)
+      await finish(lost)
+      expect(ruleFailures()).toHaveLength(round < attempts ? 0 : 1)
+    }
+    expect(started).toHaveLength(attempts)
+  })
+
+  test('a repeated rule still runs before a later one', async () => {
+    const { add, pass, finish, started } = await setup()
+    add('3:00', [scale(0)])
+    add('3:01', [scale(2)])
+    for (const result of [lost, {}, {}]) {
+      await pass(2)
+      await finish(result)
+    }
+    expect(started).toMatchObject([0, 0, 2].map(scale))
+  })
 })

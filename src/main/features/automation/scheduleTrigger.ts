@@ -13,6 +13,7 @@ type Schedule = Extract<AutomationRule['when'], { kind: 'schedule' }>
 
 /** A run that starts later than this counts as missed. */
 const MISSED_RUN_AFTER_MS = 60_000
+const POSTPONE_MS = 30_000
 const MAX_CLOCK_SKEW_MS = 3_600_000
 const ON_TIME: RunReason = { trigger: 'schedule', why: 'schedule' }
 const LATE: RunReason = { trigger: 'catchUp', why: 'schedule, late' }
@@ -86,7 +87,7 @@ export class ScheduleTrigger {
       return waitedFor === 'clusterUnreachable' ? null : rule.problem
     }
     const isSkipped = this.#runner.isBusy(rule)
-    this.#runner.start(rule, reason, next)
+    this.#runner.start(rule, reason, next, new Date(dueAt))
     this.#held.delete(rule.id)
     if (isSkipped) return null
     this.#started.set(rule.id, { ...turn, startedAt: nowMs })
@@ -95,6 +96,8 @@ export class ScheduleTrigger {
   }
 
   #mustWait(turn: Turn, queue: readonly Turn[], now: number): boolean {
+    const [last] = this.#deps.ruleStore.runsOf([turn.rule.id], 1)
+    if (last?.code === 'postponed' && Math.abs(now - Date.parse(last.beganAt)) < POSTPONE_MS) return true
     const readyMs = this.#readiness.readyMs(turn.rule.connectionId)
     return [...this.#started.values(), ...queue].some((earlier) => mustWait(turn, earlier, now, readyMs))
   }
