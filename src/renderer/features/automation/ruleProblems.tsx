@@ -55,7 +55,7 @@ export function ProblemNotice({ rule }: { readonly rule: AutomationState }) {
   const blocked = useRoleBlock()
   const { id, on, problem } = rule
   const isOrphaned = isOrphanedRule(rule)
-  if (problem === null || !(on || isOrphaned)) return null
+  if (problem === null || problem.code === 'backupRetry' || !(on || isOrphaned)) return null
   const turnOnButton = (
     <DisabledReason reason={blocked}>
       <Button

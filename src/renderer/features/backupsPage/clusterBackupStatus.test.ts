@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { BackupSummary, DataWithBackups } from '../../../shared/storage/backupOverview.ts'
 import { backupRule, dataWithBackups, destinationState } from '../../../testing/renderer/backupFixtures.ts'
+import { stub } from '../../../testing/stub.ts'
 import { getClusterBackupStatus, type BackupStatusInput } from './clusterBackupStatus.ts'
 
 const day = (number: number): string => `2026-01-0${number}T03:00:00.000Z`
@@ -91,4 +92,12 @@ test('is neither good nor empty without the always-on host, but still shows a kn
   expect(kindOf([])).toBe('unknown')
   expect(kindOf([{ ...backedUp(day(1)), state: 'unknown' }])).toBe('unknown')
   expect(kindOf([{ ...backedUp(day(1)), state: 'damaged' }])).toBe('problem')
+})
+
+test('an old definition of a cluster without data is out of date unless it has a schedule', () => {
+  const definitions: BackupStatusInput['definitions'] = [
+    stub({ createdAt: day(1), stack: null, format: 1, missingCount: 0, destination: 'disk' }),
+  ]
+  expect(statusOf([], { definitions })).toMatchObject({ text: 'Out of date' })
+  expect(statusOf([], { definitions, rules: [backupRule({ nextAt: day(9) })] }).kind).toBe('backedUp')
 })
