@@ -359,6 +359,16 @@ describe('a retry', () => {
     ])
   })
 
+  test('does not follow an error that occurs after the backup is stored', async () => {
+    swarm.addService('web', ['data:/data'])
+    node.intercept = ({ line }) => {
+      if (stored.length > 0 && line.endsWith('/update'))
+        throw new DockerApiError(500, 'irreparable WAL error')
+    }
+    expect(await backUp({ meanwhile: 'stop' })).toContain('was written, but a later step failed')
+    expect(stored).toHaveLength(1)
+  })
+
   test('replaces a faulty backup only once', async () => {
     swarm.addService('web', ['data:/data'])
     for (const result of [/^converged/, /^converged/, /^failed/]) {

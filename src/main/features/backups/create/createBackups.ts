@@ -217,6 +217,12 @@ async function* backUp(
   context: BackupContext,
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, VolumeBackup> {
+  const startedAt = new Date().toISOString()
+  // If only the restart of its services failed, another copy would stop them again.
+  const isStored = (): boolean =>
+    context.tools.copies
+      .listWrittenSince(context.action.destination, startedAt)
+      .some(({ dataId }) => dataId === dataIdOf(item.data))
   let hasStarted = false
   // Track the start explicitly. The byte count can stay at 0 after a dump has started, because the node's
   // compressor buffers its output.
@@ -234,7 +240,8 @@ async function* backUp(
     })
   return yield* retryWithProgress<VolumeBackup, StepProgress>(read, {
     isRetryable: (error) =>
-      hasFileChanged(error) || (hasStarted && isTransientError(error) && !isStillPaused(error)),
+      hasFileChanged(error) ||
+      (hasStarted && isTransientError(error) && !isStillPaused(error) && !isStored()),
     intervalMs: RETRY_DELAY_MS,
     maxAttempts: MAX_ATTEMPTS,
     signal,
