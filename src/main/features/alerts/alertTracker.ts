@@ -137,7 +137,9 @@ export class AlertTracker {
       const rule = findRule(rules, key)
       const since = before.get(key)?.since ?? now
       const wasOk = rule?.on === true && (observation === 'ok' || before.get(key)?.wasOk === true)
-      if (rule?.on && now - since < RESOLVE_DELAY_MS) {
+      // Unlike a service, a host or heartbeat that was removed does not come back.
+      const isFinal = !rule?.on || (rule.when.kind === 'self' && observation === 'removed')
+      if (!isFinal && now - since < RESOLVE_DELAY_MS) {
         cleared.set(key, { since, wasOk })
         continue
       }

@@ -16,6 +16,7 @@ import {
   store,
 } from '../../../testing/alerts/alertsFixture.ts'
 import { sampleService } from '../../../testing/state/samples.ts'
+import type { SelfCheck } from './evaluateSelfRules.ts'
 import type { WorkCheck } from './workCheck.ts'
 
 beforeEach(openAlerts)
@@ -143,4 +144,13 @@ it('resolves a service that is stopped right after its recovery, as by a backup'
   await wait(0.5)
   set(0, 0)
   expect(await wait(1)).toEqual([expect.stringMatching(/^Resolved/)])
+})
+
+it('ends the alert about a forgotten host at once, without a message', async () => {
+  let host: SelfCheck = { severity: 'critical', text: 'server is unreachable', because: null, remedy: null }
+  const { wait } = await startWithChannel({ self: () => ({ checks: { host }, isOffline: false }) })
+  await wait(3)
+  host = 'removed'
+  expect(await wait(0.2)).toEqual([])
+  expect(alertStates()).toEqual([['server is unreachable', true]])
 })

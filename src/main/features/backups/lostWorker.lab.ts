@@ -69,7 +69,7 @@ describe.skipIf(!hasLab)('a backup that loses a worker during a pause', { timeou
 
   async function listAlerts() {
     for await (const alerts of clientOf(lab).alerts.watch({ connectionId: lab.connectionId }))
-      return alerts.filter(({ text }) => text === 'lost_web is still paused')
+      return alerts.filter(({ text }) => text === 'lost_web was left paused')
     return []
   }
 

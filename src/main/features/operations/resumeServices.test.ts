@@ -78,7 +78,7 @@ describe('a paused container', () => {
     abandon()
     expect(await checksAfter(30)).toMatchObject([{ state: 'unknown' }])
     expect(await checksAfter(3600)).toMatchObject([
-      { text: 'db is still paused', because: expect.stringContaining('“docker unpause db.1” on node2') },
+      { text: 'db was left paused', because: expect.stringContaining('“docker unpause db.1” on node2') },
     ])
     expect(app.checks('c2')).toEqual([])
     swarm.node2.isReachable = true
@@ -120,7 +120,7 @@ describe('a stopped service', () => {
     if (restarts) app = start()
     run.mockRejectedValue(new AppError('swarm.noQuorum', 'No leader.'))
     expect(await checksAfter(600)).toMatchObject([
-      { text: 'web is still stopped', because: expect.stringContaining('docker service scale web=3') },
+      { text: 'web was left stopped', because: expect.stringContaining('docker service scale web=3') },
     ])
     run.mockReset()
     expect(await checksAfter(20)).toMatchObject([{ state: 'ok' }])
@@ -134,7 +134,7 @@ describe('a stopped service', () => {
     hold()
     expect(await checksAfter(90)).toEqual([])
     overrides = { problem: new AppError('swarm.noQuorum', 'No leader.').toData() }
-    expect(await checksAfter(90)).toMatchObject([{ text: 'web is still stopped' }])
+    expect(await checksAfter(90)).toMatchObject([{ text: 'web was left stopped' }])
     expect(run).not.toHaveBeenCalled()
   })
 
