@@ -33,7 +33,7 @@ export interface AuditLog {
   }): AuditEntry[]
   /**
    * Returns the actions that failed or were rolled back after `since`, except those of `ignoredUser`, and all
-   * later actions on their targets. Oldest first.
+   * later actions on their targets. Also returns failed deploys of a branch, whose rule keeps failing. Oldest first.
    */
   listFromFailures(connectionId: string, since: string, ignoredUser: string): FailureEntry[]
   /** Adds facts to a failed action, whose entry stays unchanged. Never throws. */
@@ -134,7 +134,8 @@ export function auditLog(database: DatabaseSync, log: Log): AuditLog {
           .prepare(
             `WITH latest AS (SELECT * FROM audit WHERE connection_id = ? ORDER BY id DESC LIMIT 300),
                failed AS (SELECT target, MIN(id) AS first FROM latest
-                 WHERE at > ? AND outcome IN ('failed', 'rolledBack') AND who != ? GROUP BY target)
+                 WHERE outcome IN ('failed', 'rolledBack') AND ((at > ? AND who != ?) OR what = 'stack.deployNewest')
+                 GROUP BY target)
              SELECT latest.*, COALESCE(document, '{}') AS note FROM latest JOIN failed USING (target)
              LEFT JOIN documents ON name = 'failure ' || id WHERE id >= first ORDER BY id`,
           )

@@ -45,6 +45,7 @@ interface FailureSources {
 
 export function findFailures(connectionId: string, sources: FailureSources): WorkCheck[] {
   const attempts = listFailures(sources.audit, connectionId).flatMap((entry): WorkCheck | [] => {
+    if (entry.who === RULE_USER) return []
     if (entry.failure.end === undefined) return describeFailure(entry, sources.operations)
     return entry.failure.end === 'recovered' ? { about: keyOf(entry), state: 'ok' } : []
   })
@@ -57,6 +58,17 @@ export function findFailures(connectionId: string, sources: FailureSources): Wor
 export const listOpenFailures = (audit: AuditLog, connectionId: string): FailureEntry[] =>
   listFailures(audit, connectionId).filter(({ failure }) => failure.end === undefined)
 
+/** Whether the stack has recovered from a deploy that failed after `since`. */
+export const hasDeployRecovered = (
+  audit: AuditLog,
+  connectionId: string,
+  stack: string,
+  since: string,
+): boolean =>
+  listFailures(audit, connectionId).some(
+    (entry) => keyOf(entry) === `deploy ${stack}` && entry.at >= since && entry.failure.end === 'recovered',
+  )
+
 const getExpiryTime = (): string => new Date(Date.now() - FAILURE_ALERT_DURATION_MS).toISOString()
 const hasFailed = ({ outcome }: AuditEntry): boolean => outcome === 'failed' || outcome === 'rolledBack'
 const keyOf = ({ what, target }: AuditEntry): string =>
@@ -67,7 +79,7 @@ function listFailures(audit: AuditLog, connectionId: string): FailureEntry[] {
   const entries = audit.listFromFailures(connectionId, getExpiryTime(), RULE_USER)
   const latest = new Map(entries.filter(hasFailed).map((each) => [keyOf(each), each]))
   return [...latest.values()].flatMap((entry) => {
-    if (entry.who === RULE_USER) return []
+    if (entry.who === RULE_USER ? entry.what !== 'stack.deployNewest' : entry.at <= getExpiryTime()) return []
     const successes = entries.filter(
       ({ id, target, outcome }) =>
         id > entry.id && target === entry.target && (outcome === 'converged' || outcome === 'done'),

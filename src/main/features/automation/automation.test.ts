@@ -95,6 +95,8 @@ function startProcess(): Automation {
       }),
     isJobRunning: () => false,
     isStackStopped: () => false,
+    hasStack: () => true,
+    hasDeployRecovered: () => false,
     getStallReason: () => stalled,
     loadOf: () => load,
     listAutoscaled: () => labeled,

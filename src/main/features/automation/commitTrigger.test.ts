@@ -13,13 +13,17 @@ let started: Fixture['started']
 let finish: Fixture['finish']
 let id: string
 let isStackStopped = false
+let stack: 'broken' | 'repaired' | 'removed'
 let branchState: StackBranchStatus | Error
 
 beforeEach(async () => {
+  stack = 'broken'
   const commits = () =>
     branchState instanceof Error ? Promise.reject(branchState) : Promise.resolve(branchState)
   ;({ automation, ruleStore, started, finish } = await testAutomation({
     commits,
+    hasStack: () => stack !== 'removed',
+    hasDeployRecovered: () => stack === 'repaired',
     isStackStopped: () => isStackStopped,
   }))
   vi.useFakeTimers({ toFake: ['Date'] })
@@ -143,4 +147,16 @@ it('skips a commit once while the stack is stopped, and deploys it after the sta
   await check(differs('2'))
   await finish()
   expect(outcomes()).toEqual(['done', 'skipped'])
+})
+
+it.each([
+  ['broken', [{ text: 'The newest commit of shop is not deployed' }]],
+  ['repaired', [{ state: 'ok' }]],
+  ['removed', []],
+] as const)('reports a failed deploy whose stack is %s', async (state, expected) => {
+  await check(differs('2'))
+  await finish(blocked)
+  stack = state
+  await check(matches('2', { deployedAt: null }))
+  expect(automation.failures('c1').filter(({ about }) => about === `rule ${id}`)).toMatchObject(expected)
 })

@@ -27,7 +27,7 @@ export function followedStacks(deps: AutomationDeps, runner: Runner): FollowedSt
 
 /** Starts a deploy if the branch's files differ from the deployed files. */
 async function checkCommits(
-  { ruleStore, commits, isStackStopped }: AutomationDeps,
+  { ruleStore, commits, isStackStopped, hasDeployRecovered }: AutomationDeps,
   runner: Runner,
   { id, connectionId }: AutomationRule,
   stack: string,
@@ -46,7 +46,9 @@ async function checkCommits(
   const last = ruleStore.latestRun(id)
   const [newest] = branchState.commits
   if (newest === undefined) {
-    const detail = describeRecovery(last, branchState)
+    const isRepaired = last?.outcome === 'failed' && hasDeployRecovered(connectionId, stack, last.beganAt)
+    const detail =
+      describeRecovery(last, branchState) ?? (isRepaired ? 'The stack is healthy on the newest commit' : null)
     if (detail !== null)
       ruleStore.startRun(rule, { trigger: 'commit', why: 'branch check' }, null, {
         outcome: 'done',

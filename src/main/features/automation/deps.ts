@@ -32,6 +32,9 @@ export interface AutomationDeps {
   /** Explains why none of the job's tasks can start. Returns null if the action has no stalled job. */
   readonly getStallReason: (connectionId: string, action: Action) => string | null
   readonly isStackStopped: (connectionId: string, stack: string) => boolean
+  /** Null if the cluster's state is unknown. */
+  readonly hasStack: (connectionId: string, stack: string) => boolean | null
+  readonly hasDeployRecovered: (connectionId: string, stack: string, since: string) => boolean
   readonly isConnected: (connectionId: string) => boolean
   /** No rule starts in the first minute after a wake, because a dead connection may still look connected. */
   readonly isSettling: () => boolean

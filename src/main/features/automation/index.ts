@@ -6,11 +6,12 @@ import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { ruleResources, type AutomationRule } from '../../../shared/state/automation.ts'
 import type { ActionTools, DataMove } from '../../core/actions/actionTools.ts'
-import { getCapacity, RULE_USER, type AlertStore } from '../alerts/index.ts'
+import { getCapacity, hasDeployRecovered, RULE_USER, type AlertStore } from '../alerts/index.ts'
 import type { Core } from '../../core/core.ts'
 import type { Metrics } from '../metrics/index.ts'
 import type { Operations } from '../operations/index.ts'
 import { tokenStates } from '../accessTokens/index.ts'
+import { hasStackServices } from '../stacks/index.ts'
 import type { Lease } from '../../core/store/crossProcessLease.ts'
 import { findStoppedStacks } from '../../../shared/model/swarm/stoppedService.ts'
 import { DAY_MS } from '../../../shared/util/unitSizes.ts'
@@ -73,6 +74,11 @@ export function createAutomationFeature(
     getStallReason: jobs.stallReason,
     isStackStopped: (connectionId, stack) =>
       findStoppedStacks(clusters.snapshot(connectionId)?.services.values() ?? []).has(stack),
+    hasStack: (connectionId, stack) => {
+      const state = clusters.snapshot(connectionId)
+      return state?.synced === true ? hasStackServices(state, stack) : null
+    },
+    hasDeployRecovered: (...args) => hasDeployRecovered(store.audit, ...args),
     isConnected: (connectionId) => isLive(clusters.snapshot(connectionId)) && mayRunRules(connectionId),
     isSettling: () => wake.isSettling(),
     backups,

@@ -26,7 +26,7 @@ const RECOVERY_TIME_MS = 3 * 60_000
  * @param readyMs how long Swarmdeck has been awake and connected. An outage has its own alert.
  */
 export function checkRule(
-  { ruleStore, backups }: AutomationDeps,
+  { ruleStore, backups, hasStack }: AutomationDeps,
   rule: AutomationRule,
   readyMs: number,
 ): WorkCheck[] {
@@ -35,6 +35,12 @@ export function checkRule(
   // Ignore skipped and unfinished runs, so that they do not clear the alert for an earlier failure.
   const run = on ? ruleStore.lastResult(id) : null
   const { backup, other } = getRunErrors(rule, run)
+  const [action] = rule.actions
+  if (other !== undefined && rule.when.kind === 'commit' && action?.kind === 'stack.deployNewest') {
+    // Such a rule is idle while its stack is removed, so no later run would end the failure.
+    const exists = hasStack(rule.connectionId, action.stack)
+    if (exists !== true) return exists === null ? [{ about, state: 'unknown' }] : []
+  }
   if (other !== undefined) return [{ ...describeFailure(rule, other, true), evidence: run?.evidence }]
   if (problem === null || problem.code === 'backupRetry')
     return on && backup === undefined ? [{ about, state: 'ok' }] : []

@@ -172,7 +172,7 @@ export class Operations {
       if (!work.signal.aborted && !this.#closing.signal.aborted)
         this.#tryWrite(() => this.#deps.unfinished.forget(id))
       if (state === 'running') return
-      if ((state === 'failed' || state === 'rolledBack') && caller.ruleId === undefined)
+      if ((state === 'failed' || state === 'rolledBack') && (caller.ruleId === undefined || accepted.version))
         this.#deps.audit.noteFailure(auditId, { title: updated.title, version: accepted.version?.() })
       this.#deps.audit.settle(auditId, state, detail)
       this.#tryWrite(() => accepted.onEnd?.(state, detail))

@@ -105,4 +105,16 @@ describe.skipIf(!hasLab)('a followed branch', () => {
     await waitForRun({ commit: push('Start over', compose('fourth')), outcome: 'done' })
     expect(environment()).toBe('[DB_PASSWORD=fourth]')
   }, 500_000)
+
+  it('ends the failure of a commit once its service is repaired', async () => {
+    const service = `  notes:
+    image: ${IMAGE}
+    entrypoint: [sh, -c, 'test -e /host/repaired && sleep 9999']
+    volumes: ['/tmp:/host:ro']
+    deploy: { placement: { constraints: [node.hostname==node1] } }
+`
+    await waitForRun({ commit: push('Add notes', compose('fourth') + service), outcome: 'failed' })
+    dockerOn(1, 'run', '--rm', '--volume=/tmp:/host', '--entrypoint=sh', IMAGE, '-c', ': >/host/repaired')
+    await eventually(async () => expect((await runs())[0]).toMatchObject({ outcome: 'done' }), 300_000)
+  }, 500_000)
 })

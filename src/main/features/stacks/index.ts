@@ -30,6 +30,7 @@ import type { Lease } from '../../core/store/crossProcessLease.ts'
 import { runsDeployOrLater, type FailedDeploy } from './revisions/appliedRevision.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 
+export { hasStackServices }
 export type { FailedDeploy } from './revisions/appliedRevision.ts'
 export type { StackBranchStatus } from './autoDeploy/branchChanges.ts'
 export { exportRevision, importRevisions, type StackStores } from './revisions/revisionImportExport.ts'
