@@ -76,6 +76,16 @@ it('sends one late message about an alert that ended while the channel was down'
   expect(channel.messages[0]?.text).toContain('could not be sent earlier')
 })
 
+it('does not send a delayed alert as firing once its problem is over', async () => {
+  const { wait, channel } = await startWithChannel()
+  channel.isUp = false
+  setNodesDown('w1')
+  await wait(2)
+  setNodesDown()
+  channel.isUp = true
+  expect(await wait(2)).toEqual([RESOLVED])
+})
+
 it('sends one message for clusters that are unreachable together', async () => {
   const { wait, channel } = await startWithChannel()
   const readNotifications = collectNotifications()

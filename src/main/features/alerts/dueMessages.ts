@@ -65,7 +65,7 @@ export function findDueMessages(
     (each) => sentAt(each) === undefined && each.observation === 'failing' && !isCovered(each),
   )
   const firing: AlertNotification[] = [
-    ...subscribed.filter((each) => sentAt(each) === QUEUED),
+    ...subscribed.filter((each) => sentAt(each) === QUEUED && !isOutdated(each, now)),
     ...added,
     ...subscribed.flatMap((each) =>
       needsReminder(each, sentAt(each), now) ? { alert: each.alert, isReminder: true } : [],
@@ -105,6 +105,10 @@ export function findDueMessages(
     ],
   }
 }
+
+/** If a problem ended while its message was delayed, the late "resolved" message reports it instead. */
+const isOutdated = ({ alert, observation }: OpenAlert, now: number): boolean =>
+  observation === 'ok' && now - Date.parse(alert.since) > MAX_GROUP_WAIT_MS
 
 /** An alert needs no message while the channel has one about the same outage that is at least as severe. */
 function createCoverageCheck(sent: readonly OpenAlert[]): (open: OpenAlert) => boolean {

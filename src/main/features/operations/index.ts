@@ -30,7 +30,7 @@ interface OperationsFeatureDeps {
 }
 
 export function createOperationsFeature(
-  { deps, store, clusters, nodeConnections, self, work }: Core,
+  { deps, store, clusters, nodeConnections, self, work, wake }: Core,
   { actionTable, tools, previewTools, onInterrupted }: OperationsFeatureDeps,
 ) {
   const { audit } = store
@@ -66,6 +66,7 @@ export function createOperationsFeature(
   const resumer = createServiceResumer({
     replicas: replicaStore,
     pauses,
+    isSettling: () => wake.isSettling(),
     clusters,
     nodeHost: (...args) => nodeConnections.hostUnlessRefused(...args),
     operations,

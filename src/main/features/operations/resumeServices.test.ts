@@ -18,7 +18,7 @@ let isOperationRunning: boolean
 let app: ReturnType<typeof start>
 const run = vi.fn<ResumeDeps['operations']['run']>()
 
-function start() {
+function start(isSettling = () => false) {
   const stores = {
     replicas: createReplicaChangeStore(database, () => true),
     pauses: createPauseStore(database),
@@ -31,6 +31,7 @@ function start() {
     },
     nodeHost: async () => swarm.node2.host,
     operations: { run, hasScaled: () => isOperationRunning },
+    isSettling,
     log: () => {},
     caller: { via: 'desktop', user: 'ana' },
     signal: new AbortController().signal,
@@ -67,7 +68,7 @@ describe('a paused container', () => {
 
   it('stays paused while its backup runs', async () => {
     await app.resumeNow('c1', ['id-node2'])
-    expect([await checksAfter(90), state()]).toEqual([[], 'paused'])
+    expect([await checksAfter(150), state()]).toEqual([[], 'paused'])
   })
 
   it.each([
@@ -84,6 +85,12 @@ describe('a paused container', () => {
     swarm.node2.isReachable = true
     expect([await checksAfter(20), state()]).toMatchObject([[{ state: 'ok' }], 'running'])
     expect(app.pauses.list()).toEqual([])
+  })
+
+  it('is no failure while the network returns after a wake', async () => {
+    swarm.node2.isReachable = false
+    app = start(() => true)
+    expect(await checksAfter(150)).toMatchObject([{ state: 'unknown' }])
   })
 
   it('is unknown right after a restart, and can be unpaused on request', async () => {
@@ -132,9 +139,9 @@ describe('a stopped service', () => {
     ['another process', () => database.exec(`UPDATE second_tasks SET program = '1 another'`)],
   ])('stays stopped while %s needs that, and is a failure only during an outage', async (_, hold) => {
     hold()
-    expect(await checksAfter(90)).toEqual([])
+    expect(await checksAfter(150)).toEqual([])
     overrides = { problem: new AppError('swarm.noQuorum', 'No leader.').toData() }
-    expect(await checksAfter(90)).toMatchObject([{ text: 'web was left stopped' }])
+    expect(await checksAfter(150)).toMatchObject([{ text: 'web was left stopped' }])
     expect(run).not.toHaveBeenCalled()
   })
 

@@ -21,7 +21,7 @@ import type { ReplicaChangeStore, StoredReplicaChange } from './replicaChangeSto
 
 export const RESUME_INTERVAL_MS = 2000
 /** A restart or a short network gap must not raise an alert. */
-const REPORT_AFTER_MS = 60_000
+const REPORT_AFTER_MS = 120_000
 const REQUEST_TIMEOUT_MS = 60_000
 const MAX_OUTAGE_DELAY_MS = 15_000
 /** Each refused attempt adds an entry to the audit log. */
@@ -33,6 +33,7 @@ export interface ResumeDeps {
   readonly clusters: Pick<Clusters, 'snapshot' | 'engine'>
   readonly nodeHost: (connectionId: string, nodeId: string, signal: AbortSignal) => Promise<Host>
   readonly operations: Pick<Operations, 'run' | 'hasScaled'>
+  readonly isSettling: () => boolean
   readonly log: Log
   readonly caller: Caller
   readonly signal: AbortSignal
@@ -154,7 +155,7 @@ export function createServiceResumer(deps: ResumeDeps) {
           continue
         }
         const progress = track(change)
-        progress.stuckMs += RESUME_INTERVAL_MS
+        progress.stuckMs = deps.isSettling() ? 0 : progress.stuckMs + RESUME_INTERVAL_MS
         progress.waitMs -= RESUME_INTERVAL_MS
         const isDisconnected = (clusters.snapshot(connectionId)?.link.state ?? 'idle') === 'idle'
         if (isAbandoned && !isDisconnected && progress.waitMs <= 0) revertOnce(change).catch(() => {})
