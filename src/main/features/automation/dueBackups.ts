@@ -90,9 +90,11 @@ export class DueBackups {
     const readyMs = this.#readiness.readyMs(rule.connectionId)
     if (run !== null && error !== undefined) {
       const failingMs = Math.min(readyMs, elapsedMs(due?.failingSince ?? 0))
+      // The next attempt may finish before a first failure is reported, or one that a sleep or an outage explains.
+      const isExcused = run.dueBackup?.failingSince === undefined || readyMs < elapsedMs(run.beganAt)
       const mayRecover =
         due !== undefined &&
-        (failingMs < FAILURE_ALERT_DELAY_MS || (latest?.outcome === 'running' && due.retries === 0))
+        (failingMs < FAILURE_ALERT_DELAY_MS || (latest?.outcome === 'running' && isExcused))
       const cause = this.#findProbe(run)?.obstacle ?? error.message
       if (!mayRecover)
         return { state: 'failed', destination: error.destination, cause, since: due?.since ?? run.beganAt }

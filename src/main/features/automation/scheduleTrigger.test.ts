@@ -79,6 +79,23 @@ describe('a scheduled backup', () => {
     expect(backupState()).toEqual({ state: 'ok' })
   })
 
+  test.each([
+    [true, 'unknown'],
+    [false, 'failed'],
+  ])('fails twice (after a sleep: %s), and is %s during its retry', async (hasSlept, state) => {
+    const { add, pass, finish, world, backupState } = await setup()
+    add('3:00', [backup])
+    await pass(1)
+    await finish(FAILED)
+    await pass(1)
+    world.isSettling = hasSlept
+    await pass(1)
+    await finish(FAILED)
+    world.isSettling = false
+    await pass(4)
+    expect(backupState()?.state).toBe(state)
+  })
+
   test('reports a lasting outage, and stays due through it and a failed manual run', async () => {
     const { add, pass, finish, world, started, backupState, first } = await setup()
     const id = add('3:00', [backup])
