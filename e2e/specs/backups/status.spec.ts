@@ -77,7 +77,4 @@ test('the page shows backups that need attention, and what to do about them', as
   await dialog.button('Remove 1 backup…').click()
   await dialog.confirm('Remove 1 backup of shop_db')
   await expect(screen.main.getByRole('row', { name: /Out of date shop_db/ })).toBeVisible()
-  await screen.goTo('overview')
-  await screen.main.getByRole('button', { name: /suggestions/ }).click()
-  await expect(screen.main).toContainText('no recent data backup for shop_db')
 })

@@ -202,7 +202,9 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
           sources: [{ kind: 'database', service: 'shop_db' }],
         })
         expect(onNode1('find /mnt/small -type f').trim()).toBe('/mnt/small/.swarmdeck')
-        await eventually(async () => expect(await alerts()).toMatch(/shop_db.*no space left in its folder/))
+        await eventually(async () =>
+          expect(await alerts()).toMatch(/shop_db.*no space left in the folder of “small”/),
+        )
       } finally {
         onNode1('umount /mnt/small')
       }
@@ -248,7 +250,10 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
     const node = lost === 'node2' ? 'node3' : 'node2'
     labScript('kill', lost)
     try {
-      await eventually(async () => expect(await alerts()).toMatch(/Nightly/), 400_000)
+      await eventually(
+        async () => expect(await alerts()).toMatch(/Backup failed.*Last good backup: \d/),
+        400_000,
+      )
       await app.handlers.automation.remove({ id }, context)
       for (const { name, copy } of await saved()) {
         const into = { kind: 'newVolume', volume: `${name}-${place}`, node, move: true } as const

@@ -37,6 +37,7 @@ const place = {
 const FAILED = { tested: { at: '2026-01-03T00:00:00.000Z', passed: false, detail: '' } }
 
 let storage: MemoryStorage
+let outdated: unknown
 let swarm: FakeDataSwarm
 let catalog: ReturnType<typeof openCatalog>
 let rules: ReturnType<BackupsFeatureDeps['rules']>
@@ -58,7 +59,7 @@ beforeEach(() => {
       engine: async () => swarm.node1.engine,
       get: () => ({ feed: { synced: async () => swarm.state() } }),
       onChange: () => () => {},
-      setBackups: () => {},
+      setBackups: (_id: string, _times: unknown, ids: unknown) => void (outdated = ids),
     },
   }
   const { tools } = swarm.context()
@@ -242,4 +243,16 @@ test('leaves the alerts of a shared destination to the always-on host', async ()
   expect(catalog.failures('swarm1').filter(isFailure)).toHaveLength(1)
   catalog.hostSummaries.set('swarm1', { newest: [], excluded: [], shared: ['nas'] })
   expect(catalog.failures('swarm1').filter(isFailure)).toEqual([])
+})
+
+test('reports a service with an old backup to the Overview, unless the always-on host schedules it', async () => {
+  await store(1, { dataId: 'volume:uploads@node1' })
+  expect(outdated).toEqual([...swarm.services.keys()])
+  catalog.hostSummaries.set('swarm1', {
+    newest: [],
+    excluded: [],
+    shared: [],
+    scheduled: [{ kind: 'backup.create', sources: [], destination: 'nas', meanwhile: 'run' }],
+  })
+  expect(outdated).toBeUndefined()
 })
