@@ -123,10 +123,11 @@ export class FaultySwarm {
       this.#updateNode(manager)
     } else if (kind === 'nodeDown' && isActive) {
       markNodeDown(cluster, worker)
-      cluster.pausedContainerIds.clear()
       for (const task of Array.from(cluster.tasksOn(worker.ID)))
         failTask(cluster, task, 255, 'task: non-zero exit (255)')
     } else if (kind === 'nodeDown') {
+      // Until now, nobody could know whether the paused containers had survived.
+      cluster.pausedContainerIds.clear()
       worker.Status = { State: 'ready', Addr: worker.Status.Addr }
       this.#updateNode(worker)
     } else if (kind === 'deploy' && isActive) {

@@ -35,6 +35,7 @@ const CAUSES = {
   swarmdeck: ['diskFull'],
   backup: BACKUP_BLOCKERS,
   automation: BACKUP_BLOCKERS,
+  held: BACKUP_BLOCKERS,
   other: [],
 } as const satisfies Record<string, readonly FaultKind[]>
 type Topic = keyof typeof CAUSES
@@ -56,6 +57,7 @@ function getTopic({ cluster }: Message, { ruleName, link }: Message['alerts'][nu
   if (ruleName === 'Cluster unreachable') return 'cluster'
   if (ruleName === 'Quorum lost') return 'quorum'
   if (ruleName === 'Node down') return 'node'
+  if (ruleName === 'Automation failed' && link === null) return 'held'
   if (ruleName === 'Automation failed') return link?.kind === 'backups' ? 'backup' : 'automation'
   return link?.name === 'web' || link?.name === 'files' ? link.name : 'other'
 }
@@ -126,16 +128,15 @@ function hasRecovered(recording: Recording, topic: Topic, since: number, endedAt
   const latest = findBetween(recording, endedAt - minutes(2), endedAt)
   const isOver = (kinds: readonly FaultKind[]): boolean => latest.some((sample) => !has(sample, kinds))
   const all = findBetween(recording, since - BACKUP_MS, endedAt)
-  if (topic === 'automation')
-    return all.some((sample) => sample.at >= since && !isHeld(sample) && !has(sample, CLUSTER_OUTAGES))
+  if (topic === 'automation') return !latest.every(hasWrongReplicas)
+  if (topic === 'held') return !latest.every(isHeld)
   // A manager without a quorum is reachable, and "Quorum lost" takes over.
   if (topic === 'cluster') return isOver(CLUSTER_OUTAGES.filter((kind) => kind !== 'noQuorum'))
   if (topic !== 'backup') return isOver(CAUSES[topic])
-  // The alerts about the rule, the destination and a paused service all link to the Backups page.
+  // The alerts about the rule and the destination both link to the Backups page.
   return (
     getLastBackup(recording, endedAt) >= since ||
-    (all.some((sample) => has(sample, ['destinationDown'])) && isOver(['destinationDown'])) ||
-    (findBetween(recording, since, since).some(isHeld) && !latest.every(isHeld))
+    (all.some((sample) => has(sample, ['destinationDown'])) && isOver(['destinationDown']))
   )
 }
 

@@ -7,6 +7,7 @@ import { DatabaseSync } from 'node:sqlite'
 import tls from 'node:tls'
 import workerThreads from 'node:worker_threads'
 import { seededRandom } from '../../demo/random.ts'
+import { defaultHeartbeatTiming } from '../../main/core/docker/heartbeat.ts'
 import type { ActionInput } from '../../shared/actions/index.ts'
 import { contract } from '../../shared/contract/index.ts'
 import { localClient } from '../../shared/rpc/localClient.ts'
@@ -36,6 +37,7 @@ const SAMPLE_INTERVAL_MS = 30_000
  * would mistake a much longer interval for sleep.
  */
 const SLOW_POLL_INTERVAL_MS = 15_000
+const PING_INTERVAL_MS = defaultHeartbeatTiming.intervalMs
 const WEBHOOK_URL = 'http://127.0.0.1:3/alerts'
 
 let current: Run
@@ -160,10 +162,11 @@ class Run {
   #needsRealPolling(changes: readonly number[]): boolean {
     // Swarmdeck counts polls to measure how long a service has been paused or stopped.
     const durationMs = this.swarm.filesState === 'running' ? 15_000 : 300_000
-    return changes.some((at) => Date.now() > at - 5000 && Date.now() < at + durationMs)
+    return changes.some((at) => Date.now() > at - SLOW_POLL_INTERVAL_MS && Date.now() < at + durationMs)
   }
 
   async #step(minIntervalMs = SLOW_POLL_INTERVAL_MS): Promise<void> {
+    Object.assign(defaultHeartbeatTiming, { intervalMs: Math.max(PING_INTERVAL_MS, minIntervalMs) })
     this.swarm.advance(STEP_MS)
     await advanceClock(STEP_MS, minIntervalMs)
   }
