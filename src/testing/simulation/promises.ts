@@ -36,6 +36,7 @@ const CAUSES = {
   backup: BACKUP_BLOCKERS,
   automation: BACKUP_BLOCKERS,
   held: BACKUP_BLOCKERS,
+  downtime: [],
   other: [],
 } as const satisfies Record<string, readonly FaultKind[]>
 type Topic = keyof typeof CAUSES
@@ -53,7 +54,7 @@ const REPORTS: ReadonlyArray<{
 ]
 
 function getTopic({ cluster }: Message, { ruleName, link }: Message['alerts'][number]): Topic {
-  if (cluster === 'Swarmdeck') return 'swarmdeck'
+  if (cluster === 'Swarmdeck') return ruleName === 'Swarmdeck was down' ? 'downtime' : 'swarmdeck'
   if (ruleName === 'Cluster unreachable') return 'cluster'
   if (ruleName === 'Quorum lost') return 'quorum'
   if (ruleName === 'Node down') return 'node'
@@ -76,9 +77,22 @@ const listAlerts = ({ messages }: Recording) =>
 /** Returns the alerts that a reader of the channel believes to be firing. */
 function listOpenAlerts(recording: Recording, at: number) {
   const received = listAlerts(recording).filter((alert) => alert.at <= at)
-  const latest = new Map(received.map((alert) => [`${alert.name} ${alert.since}`, alert]))
-  return [...latest.values()].filter(({ state }) => state === 'firing')
+  const exitedAt = findUnrecordedExit(recording, at) ?? 0
+  return received.filter(
+    (alert, index) =>
+      alert.state === 'firing' &&
+      // This notice is about the past, so no "Resolved" follows.
+      alert.topic !== 'downtime' &&
+      !(alert.topic === 'swarmdeck' && alert.at <= exitedAt) &&
+      // An alert that continues a flapping alert has a later start.
+      !received.slice(index + 1).some(({ name, since }) => name === alert.name && since >= alert.since),
+  )
 }
+
+/** If Swarmdeck quits with a full disk, it can save neither its alert about the disk nor that it quit on purpose. */
+const findUnrecordedExit = ({ samples }: Recording, before: number): number | undefined =>
+  samples.findLast((each) => each.at <= before && has(each, ['diskFull']) && has(each, ['quit', 'restart']))
+    ?.at
 
 const has = ({ faults }: Sample, kinds: readonly FaultKind[]): boolean =>
   faults.some((kind) => isOneOf(kinds, kind))
@@ -163,13 +177,16 @@ function getResolveHold({ samples }: Recording, topic: Topic): number {
 function* checkQuiet(recording: Recording): Violations {
   const { messages, scenario } = recording
   for (const { at, since, topic, name } of listAlerts(recording)) {
+    if (topic === 'downtime' && findUnrecordedExit(recording, at) !== undefined) continue
     const delayMs = topic === 'backup' || topic === 'automation' ? BACKUP_MS : REACTION_MS
     if (!findBetween(recording, since - delayMs, since).some((sample) => has(sample, CAUSES[topic])))
       yield { at, text: `Quiet: ${name} was sent without a cause` }
   }
   // The daily message about overdue backups is extra, and a service that stays paused is an outage of its own.
   const held = findLasting(recording, minutes(1), isHeld)
-  const firing = messages.filter(({ state }) => state === 'firing')
+  const firing = messages.filter(
+    (each) => each.state === 'firing' && each.alerts.some((alert) => getTopic(each, alert) !== 'downtime'),
+  )
   for (const { at } of firing) {
     const from = at - DAY_MS + HOUR_MS
     const isRecent = (each: { readonly at: number }): boolean => each.at > from && each.at <= at

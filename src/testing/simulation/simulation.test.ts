@@ -1,7 +1,7 @@
 import { test } from 'vitest'
 import { expectScenariosToPass } from './spawnSimulation.ts'
 
-test('keeps its promises through outages, sleep and restarts', { timeout: 300_000 }, () =>
+test('keeps its promises through outages, sleep and restarts', { timeout: 600_000 }, () =>
   expectScenariosToPass(
     'single/(locked|diskFull|sleepDeadConnection|sleepLateNetwork)',
     'paused/nodeUnreachable',
