@@ -59,7 +59,7 @@ export interface AlertStore {
   listFiring(connectionId: string): Map<string, StoredAlert>
   /**
    * Returns the alerts that were resolved in the last week and whose "resolved" message has not yet reached
-   * every channel.
+   * every channel, even if it is held.
    */
   listPendingResolved(connectionId: string, now: number): StoredAlert[]
   /** Returns the ended alerts whose "resolved" message has been held for long enough. */
@@ -184,7 +184,8 @@ export function createAlertStore(database: DatabaseSync, firstId = 1): AlertStor
       new Map(read(`${OF_CLUSTER} AND ended_at IS NULL`, connectionId).map((each) => [each.key, each])),
     listPendingResolved: (connectionId, now) =>
       read(
-        `${OF_CLUSTER} AND ended_at > ? AND told <> '{}' AND document ->> 'resolvedAt' IS NOT NULL`,
+        `${OF_CLUSTER} AND ended_at > ? AND told <> '{}'
+         AND ifnull(document ->> 'resolvedAt', document ->> 'heldUntil') IS NOT NULL`,
         connectionId,
         toIso(now - 7 * DAY_MS),
       ),

@@ -86,6 +86,28 @@ it('does not send a delayed alert as firing once its problem is over', async () 
   expect(await wait(2)).toEqual([RESOLVED])
 })
 
+it('ends the alert about a channel’s outage once no message is waiting', async () => {
+  const { wait, channel } = await startWithChannel()
+  channel.isUp = false
+  setNodesDown('w1')
+  await wait(2)
+  setClusters(cluster('a', 'prod', {}, {}, { isDisconnected: true }))
+  await wait(7)
+  expect(alertStates()).toContainEqual(['Alerts to Chat are not being delivered', true])
+})
+
+it('does not hold the message about a repeated outage that the channel missed', async () => {
+  const { wait, channel } = await startWithChannel()
+  for (const isUp of [true, false])
+    for (const down of [['w1'], []]) {
+      channel.isUp = isUp
+      setNodesDown(...down)
+      await wait(2)
+    }
+  channel.isUp = true
+  expect(await wait(5)).toEqual([RESOLVED])
+})
+
 it('sends one message for clusters that are unreachable together', async () => {
   const { wait, channel } = await startWithChannel()
   const readNotifications = collectNotifications()

@@ -75,7 +75,7 @@ export function findDueMessages(
     .flatMap((each) => each.resolved)
     .filter((each) => sentAt(each) !== undefined && !isQuiet(channel.quiet, each.alert, now))
     .map((each) => ({ alert: each.alert, isMissed: sentAt(each) === QUEUED }))
-    .filter(({ alert, isMissed }) => !isMissed || !isSentByHost(alert))
+    .filter(({ alert, isMissed }) => (isMissed ? !isSentByHost(alert) : alert.heldUntil === undefined))
 
   const toMessages = (state: DueMessage['state'], notifications: readonly AlertNotification[]) =>
     [...groupByCluster(notifications)].map(([id, group]) => ({

@@ -55,6 +55,7 @@ export class Notifier {
       const isOnHost = (alert: Alert): boolean => isSentByHost?.(alert, channel.id, now) === true
       const { messages, added } = findDueMessages(all, channel, now, isOnHost)
       alertStore.markNotified(added, channel.id, QUEUED)
+      if (messages.length === 0) this.#forgetOldOutage(channel.id, now)
       const isWaiting = this.#busy.has(channel.id) || now < (this.#backoffs.get(channel.id)?.until ?? 0)
       if (isWaiting || messages.length === 0) continue
       this.#busy.add(channel.id)
@@ -96,6 +97,13 @@ export class Notifier {
 
   resetBackoff(channelId: string): void {
     this.#backoffs.delete(channelId)
+  }
+
+  /** Without a message to retry, nothing would end the failure. A rejection stays, because it needs a change. */
+  #forgetOldOutage(channelId: string, now: number): void {
+    const { until = now, failure } = this.#backoffs.get(channelId) ?? {}
+    if (now - until > MAX_BACKOFF_MS && failure?.error.details?.['rejection'] === undefined)
+      this.resetBackoff(channelId)
   }
 
   async #send(channel: Channel, all: readonly DueMessage[], now: number): Promise<void> {
