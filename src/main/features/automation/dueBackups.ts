@@ -3,7 +3,7 @@ import type { AutomationRule, AutomationRun } from '../../../shared/state/automa
 import { toSentence } from '../../../shared/text/strings.ts'
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '../../../shared/util/unitSizes.ts'
 import type { RuleBackupState } from '../backups/index.ts'
-import { getDueBackup, getRunErrors, isBackupRule } from './backupRuns.ts'
+import { getDueBackup, getRunErrors, isBackupAction, isBackupRule } from './backupRuns.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
 import type { Readiness } from './readiness.ts'
 import type { Runner } from './ruleRunner.ts'
@@ -152,6 +152,9 @@ function getRetryDelayMs(
 ): number | undefined {
   if (when.kind !== 'schedule' || (!when.catchUp && elapsedMs(since) > NO_CATCH_UP_WINDOW_MS))
     return undefined
+  // Actions on both sides of a backup may suspend writes. Without them, a retry could save inconsistent data.
+  const others = actions.flatMap((each, index) => (isBackupAction(each) ? [] : index))
+  if (actions.slice(others[0] ?? 0, others.at(-1) ?? 0).some(isBackupAction)) return undefined
   const isDisruptive = actions.some((each) => each.kind === 'backup.create' && each.meanwhile !== 'run')
   const minutes = (isDisruptive ? DISRUPTIVE_RETRY_DELAYS_MINUTES : RETRY_DELAYS_MINUTES)[retries]
   return minutes === undefined ? undefined : minutes * MINUTE_MS

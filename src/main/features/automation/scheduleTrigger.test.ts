@@ -143,6 +143,15 @@ describe('a scheduled backup', () => {
     expect([backupState(), ruleFailures()]).toMatchObject([{ state: 'ok' }, [{ because: 'The job failed.' }]])
   })
 
+  test('is reported instead of retried if its rule stops and starts a service around it', async () => {
+    const { add, pass, finish, started, backupState } = await setup()
+    add('3:00', [scale(0), backup, scale(1)])
+    await pass(1)
+    for (const result of [undefined, FAILED, undefined]) await finish(result)
+    await pass(5)
+    expect([started.length, backupState()?.state]).toEqual([3, 'failed'])
+  })
+
   test('is not skipped because the previous one slept through its time', async () => {
     const { add, pass, finish, started } = await setup()
     add('3:00', [backup])
