@@ -15,7 +15,7 @@ export const openForgetDialog = (host: AlwaysOnHost): void =>
   openDialog(`Forget ${host.name}?`, (control) => <ForgetHostDialog host={host} control={control} />, 560)
 
 function ForgetHostDialog({
-  host: { name, running },
+  host: { name, error: hostError },
   control,
 }: {
   readonly host: AlwaysOnHost
@@ -57,11 +57,12 @@ function ForgetHostDialog({
       ? 'Alerts and auto-deploys will work only while Swarmdeck is open on this computer.'
       : `${count} ${count === 1 ? 'rule' : 'rules'} will return to this computer. Until you install another host, rules and auto-deploys run only while Swarmdeck is open.`
   }
+  const mayBeRunning = hostError === null || ['ssh.authFailed', 'host.rootNeeded'].includes(hostError.code)
   const error = forget.error ?? plan.error
   return (
     <ConfirmForm
       fields={
-        running !== null && (
+        mayBeRunning && (
           <Checkbox
             label={`Leave the rules running on ${name}`}
             description="Select this if other people use the host."

@@ -2,7 +2,7 @@
 // detect when Swarmdeck stops running.
 import { Button, TextInput } from '@mantine/core'
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
-import { useState } from 'react'
+import { useState, type ReactNode } from 'react'
 import type { Heartbeat } from '../../../shared/state/alwaysOn.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/keepStreamOpen.ts'
@@ -28,11 +28,11 @@ function useHeartbeat() {
   })
 }
 
-/** For the result of an install. */
-export function HeartbeatOffer({ host }: { readonly host: string }) {
+/** For the result of an install. The form hides `footer`, whose button would discard the URL. */
+export function HeartbeatOffer({ host, footer }: { readonly host: string; readonly footer: ReactNode }) {
   const { data } = useHeartbeat()
   const [isEditing, setEditing] = useState(false)
-  if (data === undefined || (data !== null && !data.isOnHost)) return null
+  if (data === undefined || (data !== null && !data.isOnHost)) return footer
   if (isEditing) return <UrlForm onClose={() => setEditing(false)} />
   return (
     <>
@@ -48,6 +48,7 @@ export function HeartbeatOffer({ host }: { readonly host: string }) {
           </Button>
         </div>
       )}
+      {footer}
     </>
   )
 }

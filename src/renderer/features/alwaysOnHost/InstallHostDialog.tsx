@@ -40,6 +40,13 @@ export function InstallHostDialog({ connectionId, control }: InstallHostDialogPr
   if (moves.destinationChange !== null) return <ChangeDestination {...moves.destinationChange} />
   if (task.phase !== 'choosing' && plan !== undefined) {
     const isInstalled = task.phase === 'done'
+    const footer = (
+      <ProgressFooter
+        phase={isInstalled ? (moves.phase === 'choosing' ? 'running' : moves.phase) : task.phase}
+        onStop={isInstalled ? moves.stop : task.stop}
+        onDone={control.close}
+      />
+    )
     return (
       <div className={classes.content}>
         {moves.phase === 'done' && (
@@ -47,12 +54,7 @@ export function InstallHostDialog({ connectionId, control }: InstallHostDialogPr
         )}
         <OperationSteps operation={{ title: TITLE, steps: [...task.steps] }} />
         {moves.phase !== 'choosing' && <ClusterMoveList moves={moves} host={plan.name} />}
-        {moves.phase === 'done' && <HeartbeatOffer host={plan.name} />}
-        <ProgressFooter
-          phase={isInstalled ? (moves.phase === 'choosing' ? 'running' : moves.phase) : task.phase}
-          onStop={isInstalled ? moves.stop : task.stop}
-          onDone={control.close}
-        />
+        {moves.phase === 'done' ? <HeartbeatOffer host={plan.name} footer={footer} /> : footer}
       </div>
     )
   }

@@ -18,7 +18,7 @@ const waitForDisconnect = (client: Client) =>
 
 /** Without background work, the host ignores stop orders, like an older build. */
 async function open(deps?: Parameters<typeof openLinkedApps>[0]) {
-  const apps = await openLinkedApps(deps)
+  const apps = await openLinkedApps({ ...deps, speed: 1 })
   onTestFinished(() => void vi.restoreAllMocks())
   const { laptop, host, connectionId, remoteId, service } = apps
   const { client } = laptop
@@ -53,14 +53,22 @@ it('returns the rules of a dead host, which runs no overdue rule when it starts 
   const list = vi.spyOn(configs, 'listInternalConfigs').mockRejectedValue(new AppError('timeout', 'Slow.'))
   const { client } = await openInstance({ homeDir: host.snapshot(), worksInBackground: true })
   await client.services.list({ connectionId: remoteId })
-  await pause(90_000, new AbortController().signal)
+  await pause(20_000, new AbortController().signal)
   list.mockRestore()
   await waitForDisconnect(client)
   expect(await client.automation.get({ id })).toMatchObject({ on: false, last: null })
 })
 
-it('stops a host that this computer cannot reach, but not a colleague’s host', async () => {
-  const { window, host, engine, draft, cut, both } = await open({ host: { worksInBackground: true } })
+it('stops a running host that this computer cannot reach', async () => {
+  const { window, host, cut, both } = await open({ host: { worksInBackground: true } })
+  await cut()
+  await window.alwaysOn.forget()
+  await waitForDisconnect(host.client)
+  expect(await both()).toEqual({ here: [true], there: [false] })
+})
+
+it('does not stop a colleague’s host', async () => {
+  const { window, engine, draft, cut } = await open()
   const { client: other } = await openInstance({ worksInBackground: true })
   const { id } = await other.connections.add({
     name: 'prod',
@@ -69,8 +77,6 @@ it('stops a host that this computer cannot reach, but not a colleague’s host',
   await cut()
   await window.alwaysOn.forget()
   await other.automation.add({ ...draft, connectionId: id, when: { ...when, cron: '* * * * *' } })
-  await waitForDisconnect(host.client)
-  expect(await both()).toEqual({ here: [true], there: [false] })
   await until(other.automation.watch({ connectionId: id }), ({ runs }) => runs[0]?.outcome === 'done')
 })
 

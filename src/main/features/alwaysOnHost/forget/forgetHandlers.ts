@@ -49,7 +49,7 @@ export function forgetHandlers(deps: ForgetDeps): Pick<Handlers['alwaysOn'], 'pl
         const obstacle = readOnly
           ? `${name} is read-only on this computer.`
           : isTaken
-            ? `The rules of ${host} have already been taken over.`
+            ? `Another computer has taken over the rules of ${host}.`
             : null
         return {
           ...cluster,

@@ -144,6 +144,25 @@ describe.skipIf(!canStartLab)('replacing a dead always-on host', { timeout: 900_
     expect(await query('node1', "SELECT document ->> 'on' n FROM automation_rules")).toBe('0')
   })
 
+  it('reports that the replacement lacks access to the returned node, until it is given', async () => {
+    const readResult = () =>
+      query(
+        'node3',
+        "SELECT document n FROM automation_runs WHERE document ->> 'outcome' IN ('done', 'failed') ORDER BY id DESC",
+      )
+    await expect
+      .poll(async () => JSON.parse(await readResult()), WAIT)
+      .toMatchObject({ outcome: 'failed', detail: expect.stringContaining('node1') })
+    await openApp()
+    const grant = await client.actions.run({
+      connectionId,
+      action: { kind: 'alwaysOn.authorize', node: 'node1' },
+    })
+    expect(await waitForEnd(client, grant.id)).toMatchObject({ state: 'converged' })
+    await app.close()
+    await expect.poll(readResult, WAIT).toContain('"outcome":"done"')
+  })
+
   it('saves another manager after the saved one is removed', async () => {
     await servers.lab('kill', 'node1')
     await openApp()
