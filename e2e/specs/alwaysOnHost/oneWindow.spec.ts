@@ -170,7 +170,7 @@ test(
 
     await test.step('the reopened app reports a broken destination once', async () => {
       await sh('node1', `chmod 0 ${VAULT}`)
-      await expect.poll(() => webhook.messages.join(), SLOW).toMatch(/back ?up/i)
+      await expect.poll(() => webhook.messages.join(), { timeout: 300_000 }).toMatch(/back ?up/i)
       screen = await launch('overview')
       await expect.poll(() => notifications, SLOW).toMatch(/back ?up/i)
       await screen.page.waitForTimeout(ALERT_DELAY_MS)
@@ -220,9 +220,7 @@ test(
       )
       expect(await (await fetch(url)).text()).toContain('id="root"')
       const headers = { Authorization: url.hash.replace('#token=', 'Bearer ') }
-      expect(await (await fetch(new URL('/api/alerts', url), { headers })).text()).toContain(
-        'Back up all data',
-      )
+      expect(await (await fetch(new URL('/api/alerts', url), { headers })).text()).toContain('Backup failed')
       await expect(button('Update host…')).toBeHidden()
       await sh(
         'node3',

@@ -135,7 +135,7 @@ export class Heartbeats {
   }
 }
 
-const networkError = z.object({ cause: z.object({ code: z.string().regex(/^[A-Z_\d]+$/) }) })
+const networkError = z.object({ cause: z.object({ code: z.string() }) })
 
 /**
  * Returns the failure reason, or null on success. The reason omits the response body and the original error
@@ -160,7 +160,9 @@ async function ping(address: string, fetchUrl: typeof fetch, signal: AbortSignal
   } catch (error) {
     if (timeout.signal.aborted) return `${host} did not respond within ${TIMEOUT_MS / 1000} s.`
     const code = networkError.safeParse(error).data?.cause.code
-    return `${host} is unreachable${code === undefined ? '' : ` (${code})`}.`
+    if (code === 'ENOTFOUND') return `${host} was not found in DNS.`
+    if (/CERT|SIGNATURE/.test(code ?? '')) return `${host} has a certificate that is expired or not trusted.`
+    return `${host} is unreachable.`
   } finally {
     clearTimeout(timer)
     // Abort the request to discard the unread response body.

@@ -151,7 +151,7 @@ describe.skipIf(!canStartLab)('replacing a dead always-on host', { timeout: 900_
         "SELECT document n FROM automation_runs WHERE document ->> 'outcome' IN ('done', 'failed') ORDER BY id DESC",
       )
     await expect
-      .poll(async () => JSON.parse(await readResult()), WAIT)
+      .poll(async (): Promise<unknown> => JSON.parse(await readResult()), WAIT)
       .toMatchObject({ outcome: 'failed', detail: expect.stringContaining('node1') })
     await openApp()
     const grant = await client.actions.run({
