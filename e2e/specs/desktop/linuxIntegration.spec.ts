@@ -83,9 +83,15 @@ test('a draft survives a crash and a quit, and its password is never on disk in 
       .filter((each) => each.isFile())
       .map((each) => join(each.parentPath, each.name))
       .filter((path) => {
-        const content = readFileSync(path)
-        // Chromium stores some text as UTF-16.
-        return content.includes(password) || content.includes(password, 0, 'utf16le')
+        try {
+          const content = readFileSync(path)
+          // Chromium stores some text as UTF-16.
+          return content.includes(password) || content.includes(password, 0, 'utf16le')
+        } catch (error) {
+          // Chromium renames its temporary files at any time.
+          if (existsSync(path)) throw error
+          return false
+        }
       })
   bus.start('gnome-keyring-daemon', '--foreground', '--unlock', '--components=secrets').stdin?.end('password')
   await expect.poll(hasName(bus, 'org.freedesktop.secrets')).toBe(true)
