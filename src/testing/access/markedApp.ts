@@ -241,6 +241,7 @@ configs: { page: { file: page.txt } }
     [owners.rebuild(connectionId), JSON.stringify({ spare: mark('rebuild') })],
     [owners.app(connectionId, 'forged'), JSON.stringify({ NPM: mark('app') })],
     [owners.alwaysOn, mark('alwaysOn')],
+    [owners.forgottenHost('old'), mark('forgottenHost')],
     [owners.swarmBeside(swarmId), mark('swarmBeside')],
     [owners.backup('none'), mark('backup')],
     [owners.destination('disk'), mark('destination')],
