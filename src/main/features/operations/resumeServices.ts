@@ -2,6 +2,7 @@
 // a crash. It retries until it succeeds, and reports each interrupted service as a failure until then.
 import { toStackResources } from '../../../shared/access/stackScope.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
+import { isLive } from '../../../shared/model/connection.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
@@ -108,7 +109,7 @@ export function createServiceResumer(deps: ResumeDeps) {
 
   function readState(connectionId: string) {
     const state = clusters.snapshot(connectionId)
-    return state?.synced === true && state.problem === null && state.link.state === 'connected' ? state : null
+    return isLive(state) ? state : null
   }
 
   const listChanges = (): Change[] => [
