@@ -15,7 +15,7 @@ export type Recovery = Exclude<Observation, 'failing'>
 
 export interface FailingCheck {
   readonly rule: AlertRule
-  /** The rule's ID, the subject and, for a finding, its topic. */
+  /** Identifies the alert as `RULE_ID SUBJECT`. A finding adds its kind, as in `node x3k nodeDown`. */
   readonly key: string
   readonly details: AlertDetails
   readonly finding?: FindingKind

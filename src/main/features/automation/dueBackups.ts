@@ -90,7 +90,7 @@ export class DueBackups {
     const readyMs = this.#readiness.readyMs(rule.connectionId)
     if (run !== null && error !== undefined) {
       const failingMs = Math.min(readyMs, elapsedMs(due?.failingSince ?? 0))
-      // The next attempt may finish before a first failure is reported, or one that a sleep or an outage explains.
+      // The alert waits for a running retry if this is the first failure, or if a sleep or an outage explains it.
       const isExcused = run.dueBackup?.failingSince === undefined || readyMs < elapsedMs(run.beganAt)
       const mayRecover =
         due !== undefined &&

@@ -44,7 +44,7 @@ export class ForgottenHosts {
     this.#connection = connection
     this.#markers = markers
     this.#document = storedDocument(core.store.database, 'forgotten hosts', z.array(pendingStop))
-    // The user may have connected the forgotten host again.
+    // Retry at once when the configured host changes, because it may now be the forgotten host.
     connection.onChange(() => this.#attempts.clear())
   }
 
