@@ -1,7 +1,6 @@
-// Reads and writes a volume's files as a tar archive, through a helper container that mounts the volume. The
+// Reads a volume's files as a tar archive, through a helper container that mounts the volume. The
 // container is never started, so it can use any image.
 import { posix } from 'node:path'
-import { Readable } from 'node:stream'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
@@ -14,7 +13,7 @@ import { toAppError } from '../../core/docker/toAppError.ts'
 import { listImages } from '../../core/docker/api/images.ts'
 import { isNotFound } from '../../core/docker/notFound.ts'
 import { readContainerArchive } from '../../core/docker/api/containers.ts'
-import { removeContainer, createContainer } from '../../core/containers/createContainer.ts'
+import { createContainer } from '../../core/containers/createContainer.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { HELPER_IMAGE } from '../../core/images/helperImage.ts'
 import { pause } from '../../../shared/util/pause.ts'
@@ -26,7 +25,6 @@ import {
   unpauseContainer,
   scratchLabels,
   createScratchName,
-  describeFileFailure,
 } from '../storage/index.ts'
 import { compressOnNode, type NodeCompressor } from '../../core/transfer/compressOnNode.ts'
 import {
@@ -41,7 +39,6 @@ import { isHostPath } from '../../../shared/storage/hostPaths.ts'
 
 /** The archive includes the volume's root folder, because PostgreSQL checks that folder's owner and mode. */
 const ARCHIVE_ROOT = 'volume'
-const REMOVE_TIMEOUT_MS = 20_000
 /** Short, because a share's writers on other nodes stay paused meanwhile. */
 const UNPAUSE_TIMEOUT_MS = 90_000
 const RETRY_DELAY_MS = 2000
@@ -238,64 +235,6 @@ async function tryUnpause({ node, containers, tools, setStatus }: ReadOptions): 
 const TAR_BLOCK_BYTES = 512
 /** A tar archive ends with two empty blocks. */
 const TAR_END_BYTES = 2 * TAR_BLOCK_BYTES
-
-/** Extracts a tar archive into a volume. If `volume` is null, the files are extracted and then discarded. */
-export async function writeFiles(
-  engine: Engine,
-  volume: string | null,
-  { data, logins }: { readonly data: AsyncIterable<Uint8Array>; readonly logins: RegistryAuthProvider },
-  signal: AbortSignal,
-): Promise<void> {
-  const helperId = await createHelperContainer(
-    engine,
-    { volume, readOnly: false, paused: [], logins },
-    signal,
-  )
-  try {
-    await putFiles(engine, { container: helperId, path: '/', data }, signal)
-  } finally {
-    await removeContainer(engine, helperId, AbortSignal.timeout(REMOVE_TIMEOUT_MS)).catch(() => {})
-  }
-}
-
-/** Extracts a tar archive into a container. Errors from `data` and from Docker are passed on. */
-export async function putFiles(
-  engine: Engine,
-  {
-    container,
-    path,
-    data,
-  }: { readonly container: string; readonly path: string; readonly data: AsyncIterable<Uint8Array> },
-  signal: AbortSignal,
-): Promise<void> {
-  const body = Readable.from(data)
-  let failure: Error | null = null
-  body.once('error', (error) => (failure = error))
-  try {
-    await engine.docker.getContainer(container).putArchive(body, { path, abortSignal: signal })
-  } catch (error) {
-    signal.throwIfAborted()
-    throw failure ?? withoutFileNames(toAppError(error, 'the files of a backup'))
-  } finally {
-    body.destroy()
-  }
-}
-
-const engineResponse = z.object({ status: z.number() })
-
-/**
- * Removes the names of the user's files from Docker's extraction error. Also drops `cause`, which could be
- * logged.
- */
-function withoutFileNames(error: AppError): AppError {
-  const status = engineResponse.safeParse(error.details).data?.status
-  if (status === undefined) return error
-  const reason = describeFileFailure({ status, output: error.message })
-  return new AppError(error.code, `The backup’s files could not be unpacked: ${reason}.`, {
-    hint: error.hint,
-    details: { status },
-  })
-}
 
 interface HelperOptions extends Pick<ReadOptions, 'hidden'> {
   readonly paused: readonly string[]

@@ -7,7 +7,7 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import { createTarStream, type TarEntry } from '../../../core/docker/tar.ts'
 import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
 import { createScratchName, scratchLabels } from '../../storage/index.ts'
-import { putFiles } from '../volumeFiles.ts'
+import { putFiles } from '../writeFiles.ts'
 import type { InspectedServer } from './databaseContainer.ts'
 
 type Owner = NonNullable<TarEntry['owner']>
