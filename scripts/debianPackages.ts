@@ -28,7 +28,6 @@ export const labPackages: RequiredPackages = {
 }
 
 export const vmPackages: RequiredPackages = {
-  'user-mode-linux': ['linux.uml'],
   debootstrap: ['debootstrap'],
   e2fsprogs: ['mke2fs'],
   'build-essential': ['gcc'],

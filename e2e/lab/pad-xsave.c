@@ -1,4 +1,4 @@
-// The test VMs run Debian 12's User Mode Linux, which restores floating-point registers from a fixed-size
+// The test VMs run Debian 13's User Mode Linux, which restores floating-point registers from a fixed-size
 // buffer. On processors with AMX, the host's kernel requires a larger buffer, so the VM crashes. This library
 // is preloaded to intercept that ptrace call and pad the buffer with zeros.
 #define _GNU_SOURCE

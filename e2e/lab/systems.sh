@@ -25,6 +25,7 @@ base() {
     trixie) suite=trixie packages=$DOCKER_PACKAGES ;;
     server) suite=sid packages=$DOCKER_PACKAGES,$SERVER_PACKAGES ;;
     bare) suite=trixie packages=$SERVER_PACKAGES ;;
+    vm-kernel) suite=trixie packages=user-mode-linux ;;
     app-images) suite=bookworm packages=netbase ;;
     databases) suite=bookworm packages=$DATABASE_PACKAGES ;;
     databases-newer) suite=trixie packages=$DATABASE_PACKAGES ;;

@@ -2,7 +2,7 @@
 # Runs the lab of lab.sh in a VM whose kernel has features that this computer's may lack: NFS and CIFS (clients and servers)
 # and IPVS (for the ingress routing mesh). The VM is User Mode Linux, a kernel that runs as an ordinary process. It needs no
 # KVM, so it also works inside another VM, and programs run at nearly full speed. Needs root and these Debian packages:
-#   user-mode-linux debootstrap gcc libc6-dev e2fsprogs iproute2 openssh-client
+#   debootstrap gcc libc6-dev e2fsprogs iproute2 openssh-client
 #
 #   vm-lab.sh check          check that the VM can run here; prints the reason if it cannot
 #   vm-lab.sh build          build the disk image (takes a few minutes; cached in $VM)
@@ -10,11 +10,13 @@
 #   vm-lab.sh exec CMD…      run CMD inside, e.g.: vm-lab.sh exec lab.sh swarm
 #   vm-lab.sh down           power off; the next `up` starts from a clean disk
 #
+# LAB_SYSTEM selects the nodes' Engine for `up`: sid (Debian's newest, the default) or local (20.10).
 # VM sets the folder (default /var/tmp/swarmdeck-vm). With VM_OWNER=PID, the VM stops when that process exits or is killed.
 # The VM's network reaches only this computer. The VM is a bastion (ProxyJump) at 10.76.0.2 (VM_NET sets the first three
 # octets); log in as root with the key $VM/id_ed25519. Behind it, node1..node3 are 10.77.0.11..13. They accept the same key
 # and have the accounts and images of lab.sh. Both file servers are at 10.77.0.1:
-#   NFS   exports /srv/nfs (as :/ for NFSv4, read and write) and /srv/readonly (read only)
+#   NFS   exports /srv/nfs (:/ in NFSv4) with root_squash, /srv/nfs/anonymous with all_squash, /srv/nfs/trusted with
+#         no_root_squash, and /srv/readonly (read only)
 #   CIFS  //10.77.0.1/team, user clerk, password "open sesame"; //10.77.0.1/papers is read-only, and /open allows guests
 set -euo pipefail
 export PATH="$PATH:/usr/local/sbin:/usr/sbin:/sbin"
@@ -24,7 +26,9 @@ TAP=vm-$(echo "$LINK" | cksum | cut -c1-8)              # one TAP device per VM_
 HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 NET=10.77.0
 . "$HERE/claim.sh"                                     # provides `identity` and `alive`
-. "$HERE/systems.sh"                                   # provides `debian_mirror`
+. "$HERE/systems.sh"                                   # provides `base` and `debian_mirror`
+# Debian 13's kernel, because Debian's newest Engine cannot copy files into a container on Linux 6.1.
+KERNEL=$(base_of vm-kernel)
 
 fail() { echo "vm-lab: $*" >&2; exit 1; }
 inside() {
@@ -34,19 +38,19 @@ inside() {
 scripts_checksum() { cat "$HERE"/*.sh | cksum; }
 running() { [ -e "$VM/pid" ] && alive "$(cat "$VM/pid")"; }
 
-packages=docker.io,docker-registry,nfs-kernel-server,nfs-common,samba,openssh-server,openssh-client,iproute2,iptables,busybox-static,kmod,procps,util-linux,openssl,ca-certificates
+packages=docker.io,docker-registry,nfs-kernel-server,nfs-common,samba,openssh-server,openssh-client,iproute2,iptables,busybox-static,kmod,procps,util-linux,openssl,ca-certificates,sudo,ufw
 
 check() {
   local tool missing=''
   [ "$(uname -s)" = Linux ] && [ "$(uname -m)" = x86_64 ] || fail "needs Linux on x86_64, this is $(uname -sm)"
   [ "$(id -u)" = 0 ] || fail "needs root to create the VM's disk and network device"
-  for tool in linux.uml debootstrap gcc mke2fs ip ssh; do command -v "$tool" >/dev/null || missing="$missing $tool"; done
-  [ -z "$missing" ] || fail "these programs are missing:$missing (apt-get install user-mode-linux debootstrap gcc libc6-dev e2fsprogs iproute2 openssh-client)"
+  for tool in debootstrap gcc mke2fs ip ssh; do command -v "$tool" >/dev/null || missing="$missing $tool"; done
+  [ -z "$missing" ] || fail "these programs are missing:$missing (apt-get install debootstrap gcc libc6-dev e2fsprogs iproute2 openssh-client)"
   [ -e /dev/net/tun ] || fail "needs /dev/net/tun for the VM's network"
 }
 
 build() {
-  local mirror root="$VM/root"
+  local mirror system tool root="$VM/root" sid="$VM/root/var/tmp/lab-base-sid"
   mkdir -p "$VM"
   mirror=$(debian_mirror)
   if [ "$(cat "$root/.complete" 2>/dev/null)" != "$packages" ]; then
@@ -59,13 +63,20 @@ build() {
   mkdir -p "$root/root/.ssh" "$root"/srv/{nfs,readonly,team,open} "$root/opt/lab" "$root/lib/modules"
   cp "$VM/id_ed25519.pub" "$root/root/.ssh/authorized_keys"
   install -m 755 "$HERE"/*.sh "$root/opt/lab/"
-  printf '#!/bin/sh\nexport LAB_NAME=vm LAB_NET=%s LAB=/var/tmp/swarm-lab LAB_SYSTEM=local LAB_PACE=one\nexec /opt/lab/lab.sh "$@"\n' "$NET" >"$root/usr/local/bin/lab.sh"
+  printf '#!/bin/sh\nexport LAB_NAME=vm LAB_NET=%s LAB=/var/tmp/swarm-lab LAB_PACE=one\nexec /opt/lab/lab.sh "$@"\n' "$NET" >"$root/usr/local/bin/lab.sh"
   chmod +x "$root/usr/local/bin/lab.sh"
-  rm -rf "$root"/lib/modules/*; cp -r /usr/lib/uml/modules/. "$root/lib/modules/"
+  rm -rf "$root"/lib/modules/*; (base vm-kernel); cp -r "$KERNEL/usr/lib/uml/modules/." "$root/lib/modules/"
+  rm -rf --one-file-system "$sid"; (base sid; cp -a "$(base_of sid)" "$sid")
   # The VM's kernel supports only legacy iptables, not nftables.
-  for tool in iptables ip6tables; do ln -sfn "/usr/sbin/$tool-legacy" "$root/etc/alternatives/$tool"; done
+  for system in "$root" "$sid"; do
+    for tool in ip{,6}tables{,-save,-restore}; do
+      ln -sfn "/usr/sbin/${tool/tables/tables-legacy}" "$system/etc/alternatives/$tool"
+    done
+  done
   cat >"$root/etc/exports" <<'EXPORTS'
-/srv/nfs *(rw,no_root_squash,no_subtree_check,fsid=0)
+/srv/nfs *(rw,no_subtree_check,fsid=0)
+/srv/nfs/anonymous *(rw,all_squash,no_subtree_check,fsid=2)
+/srv/nfs/trusted *(rw,no_root_squash,no_subtree_check,fsid=3)
 /srv/readonly *(ro,no_subtree_check,fsid=1)
 EXPORTS
   cat >"$root/etc/samba/smb.conf" <<'SAMBA'
@@ -113,6 +124,7 @@ for m in overlay vxlan bridge br_netfilter veth ip_vs ip_vs_rr xt_ipvs nfs nfsv3
 hostname bastion; sysctl -qw net.ipv4.ip_forward=1
 ip link set lo up; ip link set eth0 up; ip addr add "$(sed -n 's/.*lab_address=\([0-9.]*\).*/\1/p' /proc/cmdline)/24" dev eth0
 mount -t tmpfs tmpfs /srv/nfs; mkdir -p /srv/nfs/site; echo 'shared page' >/srv/nfs/site/index.html; chmod -R 777 /srv/nfs
+for d in anonymous trusted; do mkdir /srv/nfs/$d; mount -t tmpfs -o mode=777 tmpfs /srv/nfs/$d; done
 rpcbind -w; mount -t nfsd nfsd /proc/fs/nfsd; exportfs -ra; rpc.mountd; rpc.nfsd 4
 id clerk >/dev/null 2>&1 || echo 'clerk:x:2100:2100::/:/usr/sbin/nologin' >>/etc/passwd
 mkdir -p /run/samba; chmod 777 /srv/open; echo 'minutes of the meeting' >/srv/readonly/minutes
@@ -137,6 +149,14 @@ raise_priority() {
   { echo -10 >"/proc/$kernel/autogroup"; } 2>/dev/null || true
 }
 
+# Runs in its own mount namespace. The kernel needs the C library of its Debian release.
+boot() {
+  mount --rbind /dev "$KERNEL/dev"; mount --bind /proc "$KERNEL/proc"; mount --bind "$VM" "$KERNEL/mnt"
+  exec chroot "$KERNEL" env HOME=/root LD_PRELOAD=/mnt/pad-xsave.so linux.uml mem="${MEMORY:-4096}M" ubd0=/mnt/disk.cow,/mnt/base.img \
+    root=/dev/ubda rw init=/init quiet eth0=tuntap,"$TAP" con=null con0=null,fd:1 \
+    LAB_SYSTEM="${LAB_SYSTEM:-sid}" lab_nodes="${NODES:-3}" lab_address="$LINK.2"
+}
+
 up() {
   ! running || fail "the VM is already running (run vm-lab.sh down first)"
   [ -e "$VM/base.img" ] && [ "$(cat "$VM/scripts" 2>/dev/null)" = "$(scripts_checksum)" ] || build
@@ -149,9 +169,7 @@ up() {
   # The VM runs on one CPU only. Each guest system call switches between two host processes, which is much
   # slower if they run on different CPUs.
   setsid env -u TMPDIR taskset -c "$(taskset -pc $$ | grep -o '[0-9]*$')" unshare --pid --fork --kill-child --mount-proc \
-    env LD_PRELOAD="$VM/pad-xsave.so" linux.uml mem="${MEMORY:-4096}M" ubd0="$VM/disk.cow,$VM/base.img" root=/dev/ubda rw init=/init quiet \
-    eth0=tuntap,"$TAP" con=null con0=null,fd:1 \
-    lab_nodes="${NODES:-3}" lab_address="$LINK.2" </dev/null >"$VM/console.log" 2>&1 &
+    "$HERE/vm-lab.sh" boot </dev/null >"$VM/console.log" 2>&1 &
   identity $! >"$VM/pid"; disown
   [ -z "${VM_OWNER:-}" ] || { identity "$VM_OWNER" >"$VM/owner"; VM=$VM setsid "$HERE/vm-lab.sh" guard </dev/null >/dev/null 2>&1 & disown; }
   for _ in $(seq 450); do
@@ -175,7 +193,7 @@ down() {
   # Use SIGKILL, because the VM's init process ignores all other signals.
   if running; then kill -KILL "$(cut -d' ' -f1 "$VM/pid")" 2>/dev/null || true; fi
   ip link del "$TAP" 2>/dev/null || true
-  rm -f "$VM/pid" "$VM/owner" "$VM/disk.cow"
+  rm -f "$VM/pid" "$VM/owner" "$VM/disk.cow" "$VM/ssh.sock"
 }
 
 # Powers off the VM when its owner exits, so that a killed test run leaves nothing behind.
@@ -194,6 +212,7 @@ case ${1:-help} in
   up) check; up ;;
   exec) shift; inside "$@" ;;
   down) down ;;
+  boot) boot ;;
   guard) guard ;;
   *) sed -n '2,/^set -/{/^set -/d;s/^# \{0,1\}//;p}' "${BASH_SOURCE[0]}"; exit 1 ;;
 esac

@@ -108,7 +108,7 @@ export function resetServers(): void {
     'iptables -F INPUT',
     'exportfs -ra',
     `for d in ${EXTRA_EXPORTS}/*; do umount -l "$d" && rmdir "$d"; done`,
-    'find /srv/nfs /srv/team -mindepth 1 ! -path /srv/nfs/site ! -path /srv/nfs/site/index.html -delete',
+    `find /srv/nfs /srv/team -mindepth 1 -regextype egrep ! -regex '/srv/nfs/(anonymous|trusted|site|site/index.html)' -delete`,
   ]
   inVm('sh', '-c', script.join('; '))
 }
