@@ -6,6 +6,7 @@ import { csvFlag, shellLine } from '../text/shellQuote.ts'
 import { maskOptions } from '../storage/volumeOptions.ts'
 import { toStackResources } from '../access/stackScope.ts'
 import { acceptDataLoss, describeAction, labelsFor } from './describeAction.ts'
+import { noCopy } from '../services/serviceChange.ts'
 
 /** Docker's rules for volume names. */
 export const volumeName = z
@@ -187,6 +188,7 @@ export const mountVolume = describeAction(
     name: volumeName,
     target: containerPath,
     readOnly: z.boolean().default(false),
+    noCopy,
     ...volumeFields,
     options: volumeOptions.default({}),
     stackFile,
@@ -208,6 +210,7 @@ export const mountVolume = describeAction(
         ['source', action.name],
         ['target', action.target],
         ...(action.readOnly ? [['readonly'] as const] : []),
+        ...(action.noCopy === true ? [['volume-nocopy'] as const] : []),
         ...(isPlain ? [] : [['volume-driver', action.driver] as const]),
         ...Object.entries(maskOptions(action.options)).map(
           ([key, value]) => ['volume-opt', `${key}=${value}`] as const,

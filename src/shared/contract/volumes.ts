@@ -91,6 +91,11 @@ export const volumesContract = {
     shareTest,
     { role: 'operator' },
   ),
+  /** Tests on one node whether mounts of an NFS volume need `nocopy`. True if the share cannot be tested. */
+  needsNoCopy: command(
+    onConnection.extend({ options: z.record(z.string().max(100), z.string().max(4000)) }),
+    z.boolean(),
+  ),
   profiles: query(z.object({}).optional(), z.array(shareProfile), { clusters: 'none' }),
   /**
    * Saves a network share as a profile. If `password` is omitted, an existing profile keeps its password, and

@@ -17,16 +17,25 @@ interface Mount {
   readonly source?: string
   readonly target: string
   readonly readOnly?: boolean
+  readonly noCopy?: boolean | undefined
   readonly sizeBytes?: number | null
 }
 
 /** For example, `type=volume,source=data,target=/data`. */
-export function mountFlag({ type, source = '', target, readOnly = false, sizeBytes = null }: Mount): string {
+export function mountFlag({
+  type,
+  source = '',
+  target,
+  readOnly = false,
+  noCopy = false,
+  sizeBytes = null,
+}: Mount): string {
   return csvFlag([
     ['type', type],
     ...(source === '' || type === 'tmpfs' ? [] : [['source', source] as const]),
     ['target', target],
     ...(readOnly ? [['readonly'] as const] : []),
+    ...(noCopy && type === 'volume' ? [['volume-nocopy'] as const] : []),
     ...(sizeBytes === null || type !== 'tmpfs' ? [] : [['tmpfs-size', String(sizeBytes)] as const]),
   ])
 }

@@ -38,12 +38,19 @@ export const portSetting = z.object({
 })
 export type PortSetting = z.infer<typeof portSetting>
 
+/**
+ * Whether Docker must not copy the image's files into an empty volume. If omitted, an existing mount keeps its
+ * setting, and a new NFS mount is tested.
+ */
+export const noCopy = z.boolean().optional()
+
 export const mountSetting = z.object({
   type: z.enum(['volume', 'bind', 'tmpfs']),
   /** Empty for tmpfs and anonymous volumes. */
   source: text.default(''),
   target: name,
   readOnly: z.boolean().default(false),
+  noCopy,
   /** Applies only to tmpfs. */
   sizeBytes: nonNegativeInt.nullable().default(null),
   /**

@@ -137,7 +137,11 @@ function normalize(value: unknown): string {
   if (!Array.isArray(value)) return stableStringify(value)
   return value.length === 0
     ? 'null'
-    : stableStringify(value.map((each: unknown) => (isRecord(each) ? without(each, 'was') : each)))
+    : stableStringify(
+        value.map((each: unknown) =>
+          isRecord(each) ? without(each, 'was', ...(each['noCopy'] === true ? [] : ['noCopy'])) : each,
+        ),
+      )
 }
 
 export function withSetting(spec: Json, change: ServiceChange, names: SpecNames): Json {
@@ -183,7 +187,14 @@ export function withSetting(spec: Json, change: ServiceChange, names: SpecNames)
         )
         return rawMount(recordOf(originalMount), mount)
       }
-      return setList('mounts', mergeItems(current, mountOf, change.to ?? [], toRaw))
+      const desired = change.to ?? []
+      const merged = mergeItems(current, (raw) => withoutNoCopy(mountOf(raw)), withoutNoCopy(desired), toRaw)
+      const applyNoCopy = (raw: unknown): unknown => {
+        const mount = desired.find(({ target }) => target === getPath(raw, 'Target'))
+        if (mount?.type !== 'volume' || mount.noCopy === undefined) return raw
+        return put(recordOf(raw), ['VolumeOptions', 'NoCopy'], mount.noCopy || null)
+      }
+      return setList('mounts', merged.map(applyNoCopy))
     }
     case 'secrets':
     case 'configs': {
@@ -291,10 +302,16 @@ function mountOf(raw: unknown): MountSetting[] {
       source: textOf(getPath(raw, 'Source')),
       target: textOf(getPath(raw, 'Target')),
       readOnly: getPath(raw, 'ReadOnly') === true,
+      ...(getPath(raw, 'VolumeOptions', 'NoCopy') === true ? { noCopy: true } : {}),
       sizeBytes: numberOf(getPath(raw, 'TmpfsOptions', 'SizeBytes')) || null,
     },
   ]
 }
+
+/** A client that omits `noCopy` still refers to the same mounts. */
+export const withoutNoCopy = (mounts: readonly MountSetting[]): MountSetting[] =>
+  mounts.map((mount) => ({ ...mount, noCopy: undefined }))
+
 const optionKeys = { volume: 'VolumeOptions', bind: 'BindOptions', tmpfs: 'TmpfsOptions' } as const
 
 /** @param originalMount the mount before the edit. Options that do not apply to the new type are dropped. */
@@ -397,12 +414,11 @@ export function getUneditableFields(spec: Json): Json {
 const getUneditableMountFields = (raw: unknown): readonly unknown[] =>
   mountOf(raw).length === 0
     ? [raw]
-    : getExtraFields(put(recordOf(raw), ['TmpfsOptions', 'SizeBytes'], null), 'Target', [
-        'Type',
-        'Source',
-        'ReadOnly',
+    : getExtraFields(
+        put(put(recordOf(raw), ['VolumeOptions', 'NoCopy'], null), ['TmpfsOptions', 'SizeBytes'], null),
         'Target',
-      ])
+        ['Type', 'Source', 'ReadOnly', 'Target'],
+      )
 
 /**
  * Returns an item's unknown fields, along with the field that identifies the item. `id` is that field's name.

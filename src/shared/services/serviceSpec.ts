@@ -1,6 +1,6 @@
 // The schema and validation messages for a new service. The form and the main process both validate with it.
 import { z } from 'zod'
-import { serviceChange } from './serviceChange.ts'
+import { noCopy, serviceChange } from './serviceChange.ts'
 
 /** Docker's own rule for object names. */
 export const serviceName = z
@@ -123,6 +123,7 @@ export const serviceDraft = z
             source: z.string().trim().default(''),
             target: containerPath,
             readOnly: z.boolean().default(false),
+            noCopy,
           }),
           z.object({
             type: z.literal('bind'),

@@ -61,8 +61,15 @@ export function settingFlags(change: ServiceChange): string[] {
     case 'ports':
       // Docker finds the port to remove by target, protocol and mode, so `--publish-rm` needs all of these.
       return listFlags(change, '--publish', publishFlag, publishFlag)
-    case 'mounts':
-      return listFlags(change, '--mount', mountFlag, ({ target }) => target)
+    case 'mounts': {
+      const to = (change.to ?? []).map((mount) => {
+        const previous = change.from?.find(
+          ({ source, target }) => source === mount.source && target === mount.target,
+        )
+        return { ...mount, noCopy: mount.noCopy ?? previous?.noCopy }
+      })
+      return listFlags({ ...change, to }, '--mount', mountFlag, ({ target }) => target)
+    }
     case 'secrets':
       return listFlags(change, '--secret', fileFlag, ({ name }) => name)
     case 'configs':

@@ -410,6 +410,7 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
       read: [target],
       failures: [target],
       mounted: [target],
+      needsNoCopy: [{ ...target, options: { type: 'nfs', device: ':/data', o: 'addr=127.0.0.1' } }],
       exports: [{ connectionId, server: 'nas' }],
       image: [target],
       test: [{ connectionId, share, profile, image: IMAGE }],

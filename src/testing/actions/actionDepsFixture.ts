@@ -74,6 +74,7 @@ export function toolsWith(overrides: Partial<AllTools>): AllTools {
     stacks,
     stackFile: stackFileTools(stacks),
     findVolumes: unexpected('a volume lookup'),
+    checkNewMount: async () => ({ noCopy: false, warnings: [] }),
     setup: unexpected('a setup'),
     logins: unexpected('registry credentials'),
     savedCredentials: () => null,

@@ -58,6 +58,8 @@ export interface ActionTools {
     nodeIds: readonly string[] | undefined,
     signal: AbortSignal,
   ): Promise<VolumesByNode>
+  /** Tests an NFS volume before a service mounts it. This starts containers, so do not call it in a preview. */
+  checkNewMount(mount: NewMount, signal: AbortSignal): Promise<MountCheck>
   readonly imageUses: ImageUses
   /**
    * Returns a registry that runs inside Swarmdeck. Nodes pull images from it through the connections that
@@ -234,6 +236,21 @@ export interface ReplicaJournal {
 }
 
 export type StackFileResult = Pick<AcceptedAction, 'warnings' | 'onEnd'>
+
+export interface NewMount {
+  readonly name: string
+  readonly driver?: string
+  /** If omitted, the volume is looked up on the nodes. */
+  readonly options?: Readonly<Record<string, string>>
+  readonly readOnly?: boolean
+  /** The name or ID of the service, if it exists and stays on its nodes. */
+  readonly service?: string | undefined
+}
+
+export interface MountCheck {
+  readonly noCopy: boolean
+  readonly warnings: readonly string[]
+}
 
 export interface FoundVolume {
   readonly name: string

@@ -1,7 +1,7 @@
 // Stores a cluster's last known nodes and how each was reached. The list follows the live cluster state.
 import { byName } from '../../../shared/text/naturalSort.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import { getNodeAddress, type SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { NodeRoute } from '../../../shared/model/nodeConnection.ts'
 import type { NodeConnectionRow, NodeConnectionTable } from './nodeConnectionTable.ts'
 
@@ -98,13 +98,6 @@ export class KnownNodes {
   #canRemove(nodeId: string, seenAt: string, now: Date): boolean {
     return (this.#lastNodes?.has(nodeId) ?? false) || now.getTime() - Date.parse(seenAt) > NEW_NODE_GRACE_MS
   }
-}
-
-/** A manager may report 0.0.0.0 as its address. In that case, use the address from its manager status. */
-export function getNodeAddress(node: Pick<SwarmNode, 'address' | 'manager'>): string {
-  if (node.address !== '' && node.address !== '0.0.0.0' && node.address !== '::') return node.address
-  const [, address = ''] = /^\[?(.*?)\]?:\d+$/.exec(node.manager?.address ?? '') ?? []
-  return address
 }
 
 const byHostname = (one: NodeConnectionRow, other: NodeConnectionRow): number =>

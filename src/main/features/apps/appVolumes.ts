@@ -11,7 +11,11 @@ import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { mountAt, mountedSpec, mountsOf, resolveVolumeOptions, type VolumeSpec } from '../storage/index.ts'
 
 export interface ResolvedVolumes {
-  readonly desired: ReadonlyArray<{ readonly path: string; readonly volume: VolumeSpec }>
+  readonly desired: ReadonlyArray<{
+    readonly path: string
+    readonly volume: VolumeSpec
+    readonly noCopy?: boolean
+  }>
   /** Hostname of the node that the app must stay on. Empty if it has no local volumes. */
   readonly pinnedTo: string
 }
@@ -47,7 +51,9 @@ export async function findVolumes(
       } as const
       const { volumeSpec: volume, usage } = await resolveVolumeOptions(engine, state, mount, tools, signal)
       const isShared = !LOCAL_VOLUME_KINDS.has(volumeKind(volume.driver, volume.options))
-      return { path, volume, places: isShared ? null : usage.instances.map(({ node }) => node) }
+      const isMounted = usage.services.some((each) => each.name === app && each.target === path)
+      const noCopy = !isMounted && (await tools.checkNewMount({ ...volume, service: app }, signal)).noCopy
+      return { path, volume, noCopy, places: isShared ? null : usage.instances.map(({ node }) => node) }
     }),
   )
   const nodesByLocalVolume = found.flatMap(({ places }) => (places === null ? [] : [places]))
@@ -63,10 +69,16 @@ export async function findVolumes(
   const keepsVolume = volumes.some(({ name }) => service?.data.localVolumes.includes(name))
   const pinnedNode = service && keepsVolume ? findPinnedNode(service, state.nodes.values()) : null
   return {
-    desired: found.map(({ path, volume }) => ({ path, volume })),
+    desired: found.map(({ path, volume, noCopy }) => ({ path, volume, noCopy })),
     pinnedTo: nodesByLocalVolume.length === 0 ? '' : (pinnedNode?.hostname ?? targetHost),
   }
 }
+
+/** For a preview, which must not start containers. */
+export const skipMountChecks = <T extends ActionTools>(tools: T): T => ({
+  ...tools,
+  checkNewMount: async () => ({ noCopy: false, warnings: [] }),
+})
 
 export const createSingleNodeWarning = (app: string, hostname: string): Consequence =>
   consequence(
@@ -105,9 +117,9 @@ export function withVolumes(
     return existing !== undefined && isVolume(existing) && existing.Source === volume.name ? existing : null
   })
   const next = desired.reduce(
-    (result, { path, volume }, index) =>
+    (result, { path, volume, noCopy }, index) =>
       existingMounts[index] === null
-        ? mountedSpec(result, { target: path, readOnly: false }, volume)
+        ? mountedSpec(result, { target: path, readOnly: false, noCopy }, volume)
         : result,
     withMounts([...others, ...existingMounts.filter((mount) => mount !== null)]),
   )

@@ -22,7 +22,7 @@ import {
   withSettings,
 } from './appSpec.ts'
 import { describeNetworkChanges } from './appNetworks.ts'
-import { createSingleNodeWarning } from './appVolumes.ts'
+import { skipMountChecks, createSingleNodeWarning } from './appVolumes.ts'
 import { hasCanary, canaryConflictError } from './canary/canary.ts'
 import { withoutWeight } from './canary/canarySpec.ts'
 import { chooseBuildNode } from './build/chooseBuildNode.ts'
@@ -148,7 +148,13 @@ export async function previewChange(
 ): Promise<PreviewBody> {
   const { Spec: spec } = await readService(engine, action.app, signal)
   // The password hash does not affect the preview, so skip computing it.
-  const { apply, pinnedTo } = await planSettingsChange(engine, action, tools, async () => '…', signal)
+  const { apply, pinnedTo } = await planSettingsChange(
+    engine,
+    action,
+    skipMountChecks(tools),
+    async () => '…',
+    signal,
+  )
   const after = apply(spec)
   const { networks } = await tools.clusterState(signal)
   const unbuilt = findStaleBuildVariables(action, recordOf(action, spec), spec)

@@ -1,8 +1,7 @@
 // Decides which steps are needed to remove a node, and refuses unsafe removals.
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { getNodeAddress } from '../../core/nodeConnections/knownNodes.ts'
+import { getNodeAddress, type SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { simulateDemotion, forcible, guardQuorum } from './quorum.ts'
 import { isDifferentNode, type NodeReachability } from './reachability.ts'
 

@@ -1,6 +1,5 @@
 // Removes a node from the swarm: demotes it, drains it, makes it leave and deletes its entry.
 import { AppError } from '../../../shared/errors.ts'
-import { getNodeAddress } from '../../core/nodeConnections/knownNodes.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readMembership } from '../../core/docker/swarmMembership.ts'
 import { isNotFound } from '../../core/docker/notFound.ts'
@@ -19,6 +18,7 @@ import { removeCommands } from './nodeRemovalPreview.ts'
 import { planRemoval, type RemoveAction } from './nodeRemovalPlan.ts'
 import { waitUntilDownStep, demoteStep, drainStep, leaveStep, removeStep } from './nodeRemovalSteps.ts'
 import { mayHaveFirewallRules, removeRulesStep, revokeNodeStep } from './portRestriction/nodeRemovalSteps.ts'
+import { getNodeAddress } from '../../../shared/model/swarm/node.ts'
 
 /**
  * Prepares the steps of the removal. Nothing changes until the caller runs them. Errors from `planRemoval`

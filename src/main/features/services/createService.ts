@@ -18,6 +18,7 @@ import { consequence, pluralize, formatList } from '../../core/actions/previewTe
 import { defineAction } from '../../core/actions/defineAction.ts'
 import { loadSpecNames } from './referenceResolver.ts'
 import { toNewService } from './proposals.ts'
+import { checkNewMounts } from './checkNewMounts.ts'
 
 export type CreateAction = ActionOf<'service.create'>
 
@@ -178,6 +179,7 @@ function mountOf(mount: ServiceDraft['mounts'][number]): Record<string, unknown>
         ...(mount.source === '' ? {} : { Source: mount.source }),
         Target: mount.target,
         ...(mount.readOnly ? { ReadOnly: true } : {}),
+        ...(mount.type === 'volume' && mount.noCopy === true ? { VolumeOptions: { NoCopy: true } } : {}),
       }
     default:
       return assertNever(mount)
@@ -317,5 +319,15 @@ export const create = defineAction<'service.create'>({
     await tools.preflight({ services: [toNewService(draft.name, spec)] }, context)
     return createPreview(draft, await tools.clusterState(signal))
   },
-  run: (action, { engine, tools, signal }) => createService(engine, action, tools.logins, signal),
+  run: async (action, context) => {
+    const { engine, tools, signal } = context
+    const { mounts, warnings } = await checkNewMounts(action.draft.mounts, { mounts: [] }, context)
+    const accepted = await createService(
+      engine,
+      { ...action, draft: { ...action.draft, mounts } },
+      tools.logins,
+      signal,
+    )
+    return { ...accepted, warnings: [...warnings, ...accepted.warnings] }
+  },
 })

@@ -7,6 +7,8 @@ import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Consequence } from '../../../shared/state/operation.ts'
 import { serviceChange, type ServiceChange } from '../../../shared/services/serviceChange.ts'
 import {
+  readMounts,
+  withoutNoCopy,
   isSameSetting,
   readSetting,
   withSetting,
@@ -30,6 +32,7 @@ import { liveTasks, formatTaskLocation, type ServiceContext } from './servicePre
 import { summarizeSpec } from './specSummary.ts'
 import { restartStuckUpdate } from './stuckUpdate.ts'
 import { loadSpecNames } from './referenceResolver.ts'
+import { checkNewMounts } from './checkNewMounts.ts'
 
 type EditAction = ActionOf<'service.edit'>
 
@@ -42,6 +45,8 @@ export function applyEdits(spec: RawSpec, changes: readonly ServiceChange[], nam
     if (change.from === undefined) continue
     const current = readSetting(spec, change, names)
     if (isSameSetting(change, current, change.from)) continue
+    if (change.field === 'mounts' && isSameSetting(change, withoutNoCopy(readMounts(spec)), change.from))
+      continue
     const field = 'name' in change ? `${change.field}.${change.name}` : change.field
     const subject = `The ${field} setting of ${spec.Name}`
     // An environment variable may be a password, so its value must not appear in the error.
@@ -198,14 +203,25 @@ export const edit = defineAction<'service.edit'>({
   },
   run: async (action, context) => {
     const { engine, tools, signal } = context
-    const { changes, withRegistryAuth, deleteLogsOn } = action
+    const { withRegistryAuth, deleteLogsOn } = action
     // Fail early if the service does not exist, before contacting a registry.
-    await readService(engine, action.service, signal)
+    const { ID, Spec } = await readService(engine, action.service, signal)
+    const mayMove = action.changes.some(({ field }) => field === 'constraints')
+    const current = { mounts: readMounts(Spec), service: mayMove ? undefined : ID }
+    const warnings: string[] = []
+    const changes = await Promise.all(
+      action.changes.map(async (change) => {
+        if (change.field !== 'mounts' || change.to === null) return change
+        const checked = await checkNewMounts(change.to, current, context)
+        warnings.push(...checked.warnings)
+        return { ...change, to: checked.mounts }
+      }),
+    )
     const names = await loadSpecNames(engine, changes, signal)
     const image = changes.findLast((each) => each.field === 'image')?.to ?? null
     const withPreviousValues = (before: RawSpec) =>
       changes.map((each) => withPreviousValue(each, before, names))
-    return updateServiceAndStackFile(context, action, {
+    const accepted = await updateServiceAndStackFile(context, action, {
       apply: (spec) => applyEdits(spec, changes, names),
       image:
         image === null ? null : await prepareImage(engine, { image, withRegistryAuth }, tools.logins, signal),
@@ -221,5 +237,6 @@ export const edit = defineAction<'service.edit'>({
         changes: withPreviousValues(before),
       }),
     })
+    return { ...accepted, warnings: [...warnings, ...accepted.warnings] }
   },
 })

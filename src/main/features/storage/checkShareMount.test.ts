@@ -1,6 +1,11 @@
-import { describe, expect, it } from 'vitest'
+import { spawnSync } from 'node:child_process'
+import { chmodSync, chownSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import { checkShareMount, type RunScript } from './checkShareMount.ts'
+import { checkShareAccess, checkShareMount, type RunScript } from './checkShareMount.ts'
+import { mountPoint } from './shareTest/testScript.ts'
 
 /**
  * A fake file server. It exports the paths in `devices` over NFS 4 or CIFS, and the paths in `nfs3` over NFS 3.
@@ -73,3 +78,34 @@ describe('checkShareTarget', () => {
     expect(created).toEqual([])
   })
 })
+
+it.for([
+  ['no_root_squash', 33, '770', [], 'root'],
+  ['root_squash', 0, '777', [], 'squashed'],
+  ['root_squash', 33, '770', [], 'squashed'],
+  ['root_squash', 0, '755', ['page'], 'squashed'],
+  ['root_squash', 0, '755', [], 'denied'],
+  ['all_squash', 65_534, '700', [], 'squashed'],
+  ['all_squash', 33, '770', ['page'], 'denied'],
+] as const)(
+  'with %s, owner %i, mode %s and the files %j, access is %s',
+  { tags: 'root' },
+  async ([option, owner, mode, files, access]) => {
+    const folder = mkdtempSync(join(tmpdir(), 'share-'))
+    onTestFinished(() => rmSync(folder, { recursive: true }))
+    for (const file of files) writeFileSync(join(folder, file), '')
+    chownSync(folder, owner, owner)
+    chmodSync(folder, mode)
+    const run: RunScript = async (_, script, user = '0') => {
+      const isSquashed = option === 'all_squash' || (option === 'root_squash' && user === '0')
+      const uid = isSquashed ? 65_534 : Number.parseInt(user, 10)
+      const { status, stdout } = spawnSync('sh', ['-c', script.replaceAll(mountPoint, folder)], {
+        uid,
+        gid: uid,
+      })
+      return { status: status ?? 1, output: String(stdout) }
+    }
+    expect(await checkShareAccess(run, {})).toBe(access)
+    expect(readdirSync(folder)).toEqual(files)
+  },
+)

@@ -11,7 +11,7 @@ import { runContainer } from '../../core/containers/runContainer.ts'
 import { parseMountFailure, type MountFailure } from '../../core/state/health/mountFailure.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { testLabel } from './shareTest/testJob.ts'
-import { mountPoint, portScript, parsePortOutput } from './shareTest/testScript.ts'
+import { parseOwner, PRINT_OWNER, mountPoint, portScript, parsePortOutput } from './shareTest/testScript.ts'
 
 type Options = Readonly<Record<string, string>>
 
@@ -27,6 +27,7 @@ export interface ShareTarget {
 export type RunScript = (
   options: Options | null,
   script: string,
+  user?: string,
 ) => Promise<{ readonly status: number; readonly output: string } | MountFailure>
 
 const CONTAINER_TIMEOUT_MS = 90_000
@@ -62,15 +63,63 @@ export async function checkShareMount(
     const hint = fix.kind === 'use-nfs3' ? 'Choose NFS version 3.' : 'Create the folder, then try again.'
     throw mountError(describeShareFix(fix), { hint, details: { fix } })
   }
-  const created = await run(parentOptions(options, fix.folder), createFolderScript(fix.folder))
+  const created = await runAsRootOrOwner(
+    run,
+    parentOptions(options, fix.folder),
+    createFolderScript(fix.folder),
+  )
   if (!('status' in created)) throw mountError(created.cause)
   if (created.status !== 0)
     throw mountError(`the folder ${fix.folder} could not be created (${created.output})`, {
-      hint: 'Create the folder on the server.',
+      hint: 'Create the folder on the server. For NFS, you can instead export the share with no_root_squash.',
     })
   const remountResult = await run(options, 'true')
   if (!('status' in remountResult)) throw mountError(remountResult.cause)
   return { created: true }
+}
+
+const EXIT_SQUASHED = 20
+const EXIT_DENIED = 21
+/** Write access is required only in an empty folder, because a service may only read, or write in subfolders. */
+const ACCESS_SCRIPT = [
+  `f=${mountPoint}/.swarmdeck-test-$(hostname)`,
+  `if error=$(touch "$f" 2>&1); then chown 1 "$f" && chown 2 "$f"; s=$?; rm -f "$f"; [ $s = 0 ] && exit 0; exit ${EXIT_SQUASHED}; fi`,
+  `cd ${mountPoint} || exit ${EXIT_DENIED}`,
+  `case $error in *denied*) [ -n "$(ls -A 2>&1 | head -n 1)" ] || exit ${EXIT_DENIED} ;; esac`,
+  `exit ${EXIT_SQUASHED}`,
+].join('\n')
+
+/**
+ * Finds out who can use an NFS share. Call `checkShareMount` first, because this waits for a dead server.
+ * - `root`: root can change file owners, so Docker can copy an image's files into the share.
+ * - `squashed`: mounts need `nocopy`. Otherwise, Docker rejects tasks while the folder is empty or private.
+ * - `denied`: neither root nor the folder's owner can use the share.
+ */
+export async function checkShareAccess(
+  run: RunScript,
+  options: Options,
+): Promise<'root' | 'squashed' | 'denied'> {
+  const result = await runAsRootOrOwner(run, options, ACCESS_SCRIPT, EXIT_DENIED)
+  if (!('status' in result))
+    throw new AppError('volume.mountFailed', `${shareAddress(options)} cannot be mounted: ${result.cause}.`)
+  return result.status === 0 ? 'root' : result.status === EXIT_DENIED ? 'denied' : 'squashed'
+}
+
+/**
+ * With root_squash, only its owner can use a private folder, so a failed script runs again as that user.
+ * @param retryStatus if set, other exit codes are final
+ */
+async function runAsRootOrOwner(
+  run: RunScript,
+  options: Options,
+  script: string,
+  retryStatus?: number,
+): ReturnType<RunScript> {
+  const result = await run(options, `(\n${script}\n); s=$?; ${PRINT_OWNER}; exit $s`)
+  if (!('status' in result) || result.status === 0) return result
+  const owner = parseOwner(result.output)
+  if (owner !== null && result.status === (retryStatus ?? result.status)) return run(options, script, owner)
+  return { ...result, output: result.output.replace(/(?:; )?share owner .*/, '') }
 }
 
 /**
@@ -94,7 +143,7 @@ export async function findShareFix(run: RunScript, options: Options): Promise<Sh
   ) {
     const folder = segments.slice(segments.length - missingLevels).join('/')
     const parent = parentOptions(options, folder)
-    const found = missingLevels === 0 ? null : await run(parent, isMissingScript(folder))
+    const found = missingLevels === 0 ? null : await runAsRootOrOwner(run, parent, isMissingScript(folder))
     if (found !== null && 'status' in found)
       return found.status === 0 ? { kind: 'create-folder', parent: shareAddress(parent) ?? '', folder } : null
     if (triesNfs3 && 'status' in (await run(asNfs3(parent), 'true'))) return { kind: 'use-nfs3' }
@@ -152,12 +201,12 @@ async function isUnresponsive(run: RunScript, options: Options, port: number): P
 /** Runs scripts in a temporary container. The share is an anonymous volume, so it is removed with the container. */
 export const containerRunner =
   (host: Host, { image, logins }: Omit<ShareTarget, 'options'>, signal: AbortSignal): RunScript =>
-  async (options, script) => {
+  async (options, script, user = '0') => {
     const labels = { [testLabel]: 'target' }
     const volume = { NoCopy: true, Labels: labels, DriverConfig: { Name: 'local', Options: options } }
     const body = {
       Image: image,
-      User: '0',
+      User: user,
       Entrypoint: [],
       Cmd: ['sh', '-c', script],
       Tty: true,

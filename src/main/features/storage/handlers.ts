@@ -98,6 +98,9 @@ export function volumesHandlers(deps: VolumeHandlerDeps): Handlers['volumes'] {
         auditTest(caller, connectionId, share, finalResult, createFolder)
       }
     },
+    needsNoCopy: async ({ connectionId, options }, { signal }) =>
+      clusters.connection(connectionId).readOnly ||
+      (await toolsOf(connectionId).checkNewMount({ name: '', options }, signal)).noCopy,
     profiles: async () => profiles.list(),
     saveProfile: (input) => profiles.save(input),
     removeProfile: async ({ id }) => profiles.remove(id),

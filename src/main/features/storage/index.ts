@@ -1,7 +1,8 @@
 // Volumes and network shares.
-import type { GetTools } from '../../core/actions/actionTools.ts'
+import type { ActionTools, GetTools } from '../../core/actions/actionTools.ts'
 import type { Core } from '../../core/core.ts'
 import { inspectHostPaths } from '../../core/hosts/inspectHostPaths.ts'
+import { checkNewMount } from './checkNewMount.ts'
 import { volumesHandlers } from './handlers.ts'
 import { checkShareMounts } from '../../core/state/health/shareMounts.ts'
 import { createShareProfileStore } from './shareProfiles.ts'
@@ -134,7 +135,10 @@ export function createStorageFeature(
   return {
     profiles,
     actions: storageActions,
-    tools: () => ({ sharePassword: (profileId: string) => profiles.password(profileId) }),
+    tools: (connection: ActionTools['connection']): Pick<ActionTools, 'sharePassword' | 'checkNewMount'> => ({
+      sharePassword: (profileId) => profiles.password(profileId),
+      checkNewMount: (mount, signal) => checkNewMount(mount, tools(connection), signal),
+    }),
     handlers: { volumes: volumesHandlers({ clusters, tools, profiles, audit: store.audit }) },
   }
 }

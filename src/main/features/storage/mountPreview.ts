@@ -34,6 +34,15 @@ export async function previewMount(action: MountAction, context: ActionContext):
     intro: `The volume will be mounted at ${target}${readOnly ? ', read-only' : ''}.`,
     consequences: [
       ...describeContents(volumeSpec, volume, serviceContext),
+      ...(action.noCopy === undefined && volumeKind(volumeSpec.driver, volumeSpec.options) === 'nfs'
+        ? [
+            consequence(
+              'idle',
+              'The share will be tested first.',
+              'Unless it is exported with no_root_squash, the mount gets nocopy, and the image’s files are not copied to it.',
+            ),
+          ]
+        : []),
       ...describeRollingUpdate(serviceContext, summarizeSpec(serviceContext.raw.Spec).update),
     ],
     commands: commandLine({

@@ -58,7 +58,7 @@ export function withStackLabel(volume: VolumeSpec, spec: RawSpec, replaces?: str
 /** Returns the spec with the mount added. Throws AppError `input.invalid` if the target path already has a mount. */
 export function mountedSpec(
   spec: RawSpec,
-  { target, readOnly }: Pick<MountAction, 'target' | 'readOnly'>,
+  { target, readOnly, noCopy }: Pick<MountAction, 'target' | 'readOnly' | 'noCopy'>,
   volume: VolumeSpec,
 ): RawSpec {
   const existing = mountAt(spec, target)
@@ -71,6 +71,7 @@ export function mountedSpec(
   }
   const { labels } = withStackLabel(volume, spec)
   const options = {
+    ...(noCopy === true ? { NoCopy: true } : {}),
     ...(isDefaultLocalVolume(volume)
       ? {}
       : { DriverConfig: { Name: volume.driver, Options: volume.options } }),
@@ -99,7 +100,10 @@ export function unmountedSpec(spec: RawSpec, target: string): RawSpec {
   )
 }
 
-/** Throws AppError `input.invalid` if the target path already has a mount, or if a required password is not saved. */
+/**
+ * Throws AppError `input.invalid` if the target path already has a mount, or if a required password is not saved.
+ * Throws AppError `volume.mountFailed` if the service's tasks could not use the NFS share.
+ */
 export async function mountVolume(action: MountAction, context: ActionContext): Promise<AcceptedAction> {
   const { engine, tools, signal } = context
   const { volumeSpec: request } = await resolveVolumeOptions(
@@ -109,14 +113,19 @@ export async function mountVolume(action: MountAction, context: ActionContext): 
     tools,
     signal,
   )
+  const { service, readOnly } = action
+  const check =
+    action.noCopy === undefined ? await tools.checkNewMount({ ...request, service, readOnly }, signal) : null
+  const checked = check?.noCopy ? { ...action, noCopy: true } : action
   const { id, name, accepted } = await changeMounts(context, action, (spec) =>
-    mountedSpec(spec, action, request),
+    mountedSpec(spec, checked, request),
   )
   return {
     ...accepted,
+    warnings: [...(check?.warnings ?? []), ...accepted.warnings],
     undo: { kind: 'volume.unmount', service: id, target: action.target, stackFile: action.stackFile },
     action: {
-      ...action,
+      ...checked,
       ...request,
       options: { ...request.options },
       labels: { ...request.labels },

@@ -16,6 +16,7 @@ export interface VolumeForFile {
   readonly options: Readonly<Record<string, string>>
   /** Set this for an existing volume. Its declaration gets a `name:`, so Docker does not add the stack prefix. */
   readonly keepsName?: boolean
+  readonly noCopy?: boolean
   /** The password of the network share, if known. It goes into a stack variable, not into the Compose file. */
   readonly password?: string
 }
@@ -88,7 +89,7 @@ export function sourceWithVolume(
   if (mount === null) return withEntry
   for (const path of source.compose) {
     const text = findSourceFile(withEntry, path)?.text ?? ''
-    const mounted = withMount(text, mount.service, volume.name, mount.target)
+    const mounted = withMount(text, mount.service, volume.name, mount.target, volume.noCopy)
     if (mounted !== null) return withText(withEntry, path, mounted)
   }
   throw new AppError('stack.fileUnchanged', `The mount cannot be added to ${mount.service} automatically.`, {

@@ -18,12 +18,18 @@ export function withVolume(text: string, name: string, entry: readonly string[])
 }
 
 /** Returns null if the file does not define the service, or if the service shares or inherits its mounts. */
-export const withMount = (text: string, service: string, volume: string, target: string): string | null =>
+export const withMount = (
+  text: string,
+  service: string,
+  volume: string,
+  target: string,
+  noCopy = false,
+): string | null =>
   editYamlAt(text, ['services', service, 'volumes'], (editor, root) => {
     const node = mapIn(root, 'services', service)
     if (node === null || isMap(valueOf(node, 'volumes'))) throw new UnsafeEdit()
     const mounts = seqIn(node, 'volumes')
-    const mount = `${volume}:${target.split('$').join('$$')}`
+    const mount = `${volume}:${target.split('$').join('$$')}${noCopy ? ':nocopy' : ''}`
     const item = (mounts ?? node).flow ? JSON.stringify(mount) : toScalarText(mount, mounts?.items.at(-1))
     editor.appendAt(node, ['volumes'], [{ text: item }], true)
   })

@@ -168,6 +168,9 @@ export function NewVolumePage() {
             password={form.password}
             warning={warning}
             blockedReason={blockedReason}
+            needsNoCopy={
+              !isLocal && warning === null && run.test?.lines.some(({ rootSquash }) => rootSquash) === true
+            }
             onSkipTest={() => setSkippedFor(JSON.stringify(share))}
           />
         </div>

@@ -10,6 +10,7 @@ import type { FieldErrors } from '../../ui/form/validation.ts'
 import typography from '../../ui/typography.module.css'
 import { emptyShare, fieldsFromAddress, type ShareForm } from './shareForm.ts'
 import classes from './Storage.module.css'
+import { ExportCommands } from './ExportCommands.tsx'
 
 export interface ShareFieldsProps {
   readonly connectionId: string
@@ -59,6 +60,7 @@ export function ShareFields({ connectionId, form, errors, onChange, hasPassword 
               {...text('path')}
             />
           </Exports>
+          <ExportCommands path={form.path} onPathChange={(path) => onChange({ path })} />
           <div className={classes.pair}>
             <Select
               label="Version"

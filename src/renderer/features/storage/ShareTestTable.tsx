@@ -88,7 +88,7 @@ export function ShareTestTable({ test, stopped }: ShareTestTableProps) {
 function Result({ line, stopped }: { readonly line: ShareTestLine; readonly stopped: boolean }) {
   if (line.outcome !== null) {
     const { status, word } = outcomeLabels[line.outcome]
-    return <StatusLabel status={line.rootSquash === true ? 'warn' : status}>{word}</StatusLabel>
+    return <StatusLabel status={status}>{word}</StatusLabel>
   }
   if (stopped) return <StatusLabel status="idle">Stopped</StatusLabel>
   return (

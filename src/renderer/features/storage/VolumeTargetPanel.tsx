@@ -36,6 +36,8 @@ export interface VolumeTargetPanelProps {
   readonly warning?: string | null
   /** Explains why the buttons are disabled. Set while the share still needs to be tested. */
   readonly blockedReason?: string | null
+  /** True if the share's test found root_squash. */
+  readonly needsNoCopy?: boolean
   readonly onSkipTest?: () => void
 }
 
@@ -53,6 +55,7 @@ export function VolumeTargetPanel({
   password,
   warning = null,
   blockedReason = null,
+  needsNoCopy = false,
   onSkipTest,
 }: VolumeTargetPanelProps) {
   const form = useFormState({
@@ -95,6 +98,12 @@ export function VolumeTargetPanel({
         {target === 'stack' && <AddToStackSection {...sectionProps} showYaml={options !== null} />}
         {target === 'service' && <MountInServiceSection {...sectionProps} />}
         {target === 'nodes' && <CreateOnNodesSection {...sectionProps} />}
+        {needsNoCopy && target !== 'service' && (
+          <p className={classes.description}>
+            If you write the mount yourself, this export needs nocopy:{' '}
+            <code>{sectionProps.name}:/data:nocopy</code>
+          </p>
+        )}
       </div>
     </Panel>
   )

@@ -12,6 +12,7 @@ import { openDialog, type DialogControl } from '../../ui/dialog/openDialog.tsx'
 import { draftWithVolume, newDraftWithVolume, type VolumeForFile } from '../stackDrafts/addVolumeToDraft.ts'
 import { stackDraftKey, startDraft } from '../stackDrafts/stackDraft.ts'
 import classes from './Storage.module.css'
+import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 
 /** Maps each stack to its service names, without the stack prefix. */
 type Stacks = ReadonlyMap<string, readonly string[]>
@@ -51,16 +52,26 @@ function AddToStackDialog({ connectionId, volume, stacks, control }: AddToStackD
   const path = containerPath.safeParse(target)
   const open = async () => {
     const mount = path.success && addsMount ? { service: service ?? '', target: path.data } : null
+    const { options } = volume
+    // If the user may not run the test, assume the Linux default, root_squash.
+    const noCopy =
+      addsMount &&
+      volumeKind('local', options) === 'nfs' &&
+      (await client.volumes.needsNoCopy({ connectionId, options }).catch(() => true))
     const isNew = stack === newStackValue
     const draft = drafts.open(stackDraftKey(connectionId, isNew ? null : stack))
     const showEditor = () =>
       void navigate(isNew ? address.stackDraft(connectionId) : address.editStack(connectionId, stack))
-    if (isNew) await startDraft(draft, newDraftWithVolume(volume, target), showEditor)
+    if (isNew) await startDraft(draft, newDraftWithVolume({ ...volume, noCopy }, target), showEditor)
     else {
       await draft.load()
       const existingDraft = draft.get().value
       draft.replace(
-        await draftWithVolume({ client, queries, connectionId, stack, existingDraft }, volume, mount),
+        await draftWithVolume(
+          { client, queries, connectionId, stack, existingDraft },
+          { ...volume, noCopy },
+          mount,
+        ),
       )
     }
     control.close()

@@ -23,6 +23,7 @@ const answers = {
     source: { ...source(), files: [{ path: 'a.yml', text, encoding: 'utf8' }], compose: ['a.yml'] },
     notes: [],
   }),
+  'volumes.needsNoCopy': () => true,
   'volumes.profiles': () => [],
 }
 
@@ -43,7 +44,7 @@ it('opens the stack editor with the volume and its mount added', async () => {
   await waitFor(() => expect(view.path()).toBe('/c/c1/stacks/shop/edit'))
   const draft = z.object({ source: stackSource }).parse(drafts.get(stackDraftKey('c1', 'shop')))
   expect(parse(draft.source.files[0]?.text ?? '')).toEqual({
-    services: { web: { image: 'nginx', volumes: ['site:/data'] } },
+    services: { web: { image: 'nginx', volumes: ['site:/data:nocopy'] } },
     volumes: { site: { driver: 'local', driver_opts: nfs } },
   })
 })

@@ -125,7 +125,7 @@ export const shareTestLine = z.object({
   writeBytesPerSecond: z.number().nullable(),
   /** The median of five small synchronous writes. */
   latencyMs: z.number().nullable(),
-  /** True if root can write to an NFS share but cannot change file ownership. */
+  /** True if an NFS share works, but root cannot change file ownership. */
   rootSquash: z.boolean().optional(),
 })
 export type ShareTestLine = z.infer<typeof shareTestLine>

@@ -55,3 +55,10 @@ export type SwarmNode = z.infer<typeof swarmNode>
  */
 export const ignoresStartInterval = ({ engineVersion }: Pick<SwarmNode, 'engineVersion'>): boolean =>
   Number.parseInt(engineVersion, 10) < 25
+
+/** A manager may report 0.0.0.0 as its address. In that case, use the address from its manager status. */
+export function getNodeAddress(node: Pick<SwarmNode, 'address' | 'manager'>): string {
+  if (node.address !== '' && node.address !== '0.0.0.0' && node.address !== '::') return node.address
+  const [, address = ''] = /^\[?(.*?)\]?:\d+$/.exec(node.manager?.address ?? '') ?? []
+  return address
+}

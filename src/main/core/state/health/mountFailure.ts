@@ -121,7 +121,7 @@ const OWNER_CHANGE_REFUSED = /\bl?ch(?:own|mod)\b.*(?:operation not permitted|pe
 export function mountRemedy(error: string): string | null {
   const outcome = parseMountFailure(error)?.outcome
   if (outcome === 'not-writable')
-    return 'Mount the volume with nocopy (“volume: { nocopy: true }” in a stack file), or export the share with no_root_squash.'
+    return 'Select nocopy for the mount in the service’s settings, or add it in the stack file, as in “data:/data:nocopy”. If the service needs the image’s files in the volume, export the share with no_root_squash.'
   if (outcome === 'no-such-export')
     return 'Check the path. To create a missing folder on the share, test the share under Storage ▸ New volume, which offers to create the folder.'
   return null

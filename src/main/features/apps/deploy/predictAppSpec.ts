@@ -13,6 +13,7 @@ import type { Proposal } from '../../../core/actions/proposal.ts'
 import { toSpecChange } from '../../services/index.ts'
 import { chooseBuilder } from './planDeploy.ts'
 import { restrictToPlatform } from './serviceSpecForVersion.ts'
+import { skipMountChecks } from '../appVolumes.ts'
 
 type AppAction = ActionOf<'app.deploy' | 'app.switch' | 'app.beside' | 'app.settle' | 'app.settings'>
 
@@ -43,7 +44,7 @@ async function predictAppSpec(
 ): Promise<RawSpec> {
   const { app } = action
   const applySettings = async (settings: ChangeApp): Promise<RawSpec> =>
-    (await planSettingsChange(engine, settings, tools, async () => '…', signal)).apply(spec)
+    (await planSettingsChange(engine, settings, skipMountChecks(tools), async () => '…', signal)).apply(spec)
   if (action.kind === 'app.settings') return applySettings(action)
   if (action.kind === 'app.settle') {
     const next = action.keep === 'next' ? await findService(engine, canaryName(app), signal) : null

@@ -10,7 +10,7 @@ import { prepareBuildContext } from '../build/inspectSource.ts'
 import { describeUpdateOrder, type DeployApp } from '../appSpec.ts'
 import { noAddress, routeLabels } from '../../../core/proxy/traefikLabels.ts'
 import { describeJoinedNetworks } from '../appNetworks.ts'
-import { createSingleNodeWarning } from '../appVolumes.ts'
+import { skipMountChecks, createSingleNodeWarning } from '../appVolumes.ts'
 import { resolveBuildSecrets } from '../build/buildSecrets.ts'
 import { planDeploy, type DeployPlan } from './planDeploy.ts'
 import { findPushBlocker } from '../registry/builtInRegistry.ts'
@@ -25,7 +25,7 @@ export async function previewDeploy(
   signal: AbortSignal,
 ): Promise<PreviewBody> {
   const { app, port } = input
-  const plan = await planDeploy(engine, input, tools, signal)
+  const plan = await planDeploy(engine, input, skipMountChecks(tools), signal)
   const { files, bytes } = await prepareBuildContext(tools.context(input.context), plan.action.dockerfile)
   const { action, existing, builder, otherNodes, registry, resources, target, buildArgs, data } = plan
   const store =

@@ -12,11 +12,10 @@ import {
   type NetworkTest,
   type OverlayTest,
 } from '../../../../shared/model/setup/networkTest.ts'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import { getNodeAddress, type SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import { DEFAULT_DATA_PATH_PORT } from '../../../../shared/model/swarm/swarm.ts'
 import type { Log } from '../../../core/deps.ts'
-import { getNodeAddress } from '../../../core/nodeConnections/knownNodes.ts'
 import type { NodeConnections } from '../../../core/nodeConnections/nodeConnections.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { pollChanges } from '../../../core/jobs/watchChanges.ts'

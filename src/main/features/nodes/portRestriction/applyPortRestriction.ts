@@ -8,7 +8,6 @@ import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import { formatList, pluralize } from '../../../core/actions/previewText.ts'
 import type { ReportProgress } from '../../../core/actions/withProgress.ts'
-import { getNodeAddress } from '../../../core/nodeConnections/knownNodes.ts'
 import { runDemoNetworkTest } from '../network/demoNetworkTest.ts'
 import { runNetworkTest } from '../network/runNetworkTest.ts'
 import {
@@ -21,6 +20,7 @@ import {
   getTrialSeconds,
   type ScriptCommand,
 } from '../../firewall/index.ts'
+import { getNodeAddress } from '../../../../shared/model/swarm/node.ts'
 
 /**
  * Returns a summary for the user. Throws AppError `engine.failed` on failure and `cancelled` if

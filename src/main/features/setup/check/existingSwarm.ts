@@ -3,12 +3,12 @@ import type { MachineCheck, MachineFacts } from '../../../../shared/model/setup/
 import { DEFAULT_DATA_PATH_PORT } from '../../../../shared/model/swarm/swarm.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
-import { getNodeAddress } from '../../../core/nodeConnections/knownNodes.ts'
 import { readClusterInfo } from '../../../core/state/read/clusterInfo.ts'
 import { listNetworks } from '../../../core/state/read/networks.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import type { ComparisonContext, Probes } from '../probe/probes.ts'
 import type { PoolOptions } from '../addressPools.ts'
+import { getNodeAddress } from '../../../../shared/model/swarm/node.ts'
 
 /** A node that is already in the swarm. */
 export interface Member {

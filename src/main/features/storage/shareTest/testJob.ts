@@ -23,6 +23,8 @@ export interface TestJob {
   readonly testId: string
   readonly image: string
   readonly script: string
+  /** Null for root. */
+  readonly user: string | null
   /** The IDs of the nodes on which the job must not run. */
   readonly excludedNodes: readonly string[]
   /** If null, the container mounts nothing and uses the host network. */
@@ -46,7 +48,7 @@ export function createJobSpec(job: TestJob): TemporarySpec {
         Image: job.image,
         Labels: labels,
         Command: ['sh', '-c', job.script],
-        User: '0',
+        User: job.user ?? '0',
         StopGracePeriod: 1_000_000,
         ...(volume === null
           ? {}

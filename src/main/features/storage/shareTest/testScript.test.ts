@@ -21,13 +21,12 @@ beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'share-'))
 })
 afterEach(() => {
-  for (const path of [folder, `${folder}.errors`]) rmSync(path, { recursive: true, force: true })
+  rmSync(folder, { recursive: true, force: true })
 })
 
 const run = (script: string): Promise<{ code: number; output: string }> =>
   new Promise((resolve) => {
-    // The script expects its container's /tmp. On this computer, /tmp/e may belong to another user.
-    const local = script.replaceAll('/tmp/e', `${folder}.errors`).replaceAll(mountPoint, folder)
+    const local = script.replaceAll(mountPoint, folder)
     const child = execFile('sh', ['-c', local], (_, stdout, stderr) =>
       resolve({ code: child.exitCode ?? 0, output: stdout + stderr }),
     )
@@ -111,16 +110,5 @@ describe('the share test script', () => {
     )
     expect(describeOutcome('denied', nfs, 'it is refused')).toBe('It is refused')
     expect(describeOutcome('ok', nfs, '')).toBe('Mounted; write and read tests passed as root')
-  })
-
-  it('explains that other users may have access if root is denied', () => {
-    const describeFailure = (message: string, status: number): string =>
-      describeOutcome(parseShareOutput(`share said ${message}`, status).outcome, nfs, '')
-    expect(describeFailure("sh: can't create /x: Permission denied", 11)).toBe(
-      'Mounted, but writing as root was denied, probably by root_squash. A service that runs as another user may still have write access',
-    )
-    expect(describeFailure("ls: can't open '/x': Permission denied", 15)).toMatch(
-      /reading as root was denied.*may still have read access$/,
-    )
   })
 })

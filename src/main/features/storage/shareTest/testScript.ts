@@ -46,6 +46,14 @@ export function parsePortOutput(output: string): PortResult {
   return { kind: 'unknown' }
 }
 
+export const ACCESS_REMEDY =
+  'Export the share with no_root_squash, or give the folder to the service’s user (with all_squash, to the export’s anonuid)'
+
+export const PRINT_OWNER = `stat -c 'share owner %u:%g' ${mountPoint}`
+/** Returns `uid:gid`, or null if root owns the folder. */
+export const parseOwner = (output: string): string | null =>
+  /share owner (?!0:0\b)(\d+:\d+)/.exec(output)?.[1] ?? null
+
 /** Exit codes identify the outcome even if the script's output cannot be read. */
 const exitCodes = {
   readOnly: 10,
@@ -61,7 +69,7 @@ const exitCodes = {
  * read-only share, it only lists the folder.
  */
 export function shareScript(share: Share): string {
-  const list = `ls ${mountPoint} >/dev/null 2>/tmp/e || { echo "share said $(cat /tmp/e)"; exit ${exitCodes.unreadable}; }`
+  const list = `${PRINT_OWNER}; said=$(ls ${mountPoint} 2>&1 >/dev/null) || { echo "share said $said"; exit ${exitCodes.unreadable}; }`
   if (share.readOnly) return [list, 'echo "share read"'].join('\n')
   return [
     list,
@@ -150,18 +158,21 @@ function outcomeOf(exitCode: number): MountOutcome {
   }
 }
 
-export const ROOT_SQUASH_NOTE =
-  'Mounted, writable and readable, but root cannot change file owners (root_squash). If the image has files at the volume’s mount point, use the “nocopy” volume option'
-
 /**
- * Describes the outcome in one sentence, without the final period. The test runs as root, and NFS servers
- * usually map root to an unprivileged user (root_squash). Several messages therefore say that the result
- * applies to root.
+ * Describes the outcome in one sentence, without the final period.
+ * @param owner set if root was denied, and the test ran again as the folder's owner
  */
-export function describeOutcome(outcome: MountOutcome, share: Share, cause: string): string {
+export function describeOutcome(
+  outcome: MountOutcome,
+  share: Share,
+  cause: string,
+  owner: string | null = null,
+): string {
   const address = share.kind === 'nfs' ? `${share.server}:${share.path}` : `//${share.server}/${share.share}`
   switch (outcome) {
     case 'ok':
+      if (owner !== null)
+        return `Mounted; passed as the folder’s owner (${owner}). Services must use the share as that user`
       return share.readOnly
         ? 'Mounted; read test passed as root'
         : 'Mounted; write and read tests passed as root'
@@ -170,11 +181,11 @@ export function describeOutcome(outcome: MountOutcome, share: Share, cause: stri
     case 'not-writable':
       return share.kind === 'cifs'
         ? 'Mounted and readable, but writing was denied. Either the share is read-only, or this user has no write access'
-        : 'Mounted, but writing as root was denied, probably by root_squash. A service that runs as another user may still have write access'
+        : `Mounted, but writing was denied. ${ACCESS_REMEDY}`
     case 'not-readable':
       return share.kind === 'cifs'
         ? 'Mounted, but reading was denied: this user has no read access'
-        : 'Mounted, but reading as root was denied, probably by root_squash. A service that runs as another user may still have read access'
+        : `Mounted, but reading was denied. ${ACCESS_REMEDY}`
     case 'no-space':
       return `${address} is full`
     case 'damaged':

@@ -34,7 +34,7 @@ import {
   portScript,
   parsePortOutput,
   parseShareOutput,
-  ROOT_SQUASH_NOTE,
+  parseOwner,
   shareScript,
 } from './testScript.ts'
 import { pause } from '../../../../shared/util/pause.ts'
@@ -92,6 +92,10 @@ export async function* testShare(
       ]
     }),
   )
+  /** The folder's owner, if the server denied access to root. */
+  let owner: string | null = null
+  /** The user of the current job. Null for root. */
+  let user: string | null = null
   const updateLine = (nodeId: string, change: Partial<ShareTestLine>): void => {
     const line = lines.get(nodeId)
     if (line !== undefined) lines.set(nodeId, { ...line, ...change })
@@ -105,7 +109,7 @@ export async function* testShare(
     updateLine(nodeId, {
       state: 'done',
       outcome,
-      plain: describeOutcome(outcome, share, cause),
+      plain: describeOutcome(outcome, share, cause, user),
       engine: rawError === null || rawError === '' ? null : withoutMountPasswords(rawError),
       ...metrics,
     })
@@ -130,6 +134,7 @@ export async function* testShare(
     testId,
     image,
     script: part.script,
+    user,
     volume: part.volume,
     excludedNodes: [
       ...excluded,
@@ -222,10 +227,12 @@ export async function* testShare(
         signal,
       )
     }
-    if (pendingNodes().length > 0 && !signal.aborted) {
+    for (const suffix of ['mount', 'owner']) {
+      if (pendingNodes().length === 0 || signal.aborted) break
+      user = owner
       detail = 'Mounting, writing and reading'
       const mountJob = buildJob({
-        suffix: 'mount',
+        suffix,
         script: shareScript(share),
         volume: {
           name: testId,
@@ -285,9 +292,16 @@ export async function* testShare(
       task.state === 'complete' ||
       (task.exitCode !== null && task.exitCode > 0 && parseMountFailure(error) === null)
     ) {
-      const result = parseShareOutput(await readOutput(), task.exitCode)
+      const output = await readOutput()
+      const result = parseShareOutput(output, task.exitCode)
       const { outcome, message, writeBytesPerSecond, latencyMs, rootSquash } = result
-      const note = rootSquash === true && outcome === 'ok' ? { rootSquash, plain: ROOT_SQUASH_NOTE } : {}
+      const isDenied = share.kind === 'nfs' && (outcome === 'not-writable' || outcome === 'not-readable')
+      if (isDenied && user === null) {
+        owner ??= parseOwner(output)
+        // The node stays pending, so the next job tests it as the owner.
+        if (owner !== null) return
+      }
+      const note = outcome === 'ok' && (rootSquash === true || user !== null) ? { rootSquash: true } : {}
       recordOutcome(nodeId, outcome, { engine: message, writeBytesPerSecond, latencyMs, ...note })
       return
     }

@@ -59,6 +59,15 @@ export function MountsSection({ form }: SectionProps) {
                 {...form.getInputProps(`mounts.${index}.readOnly`, { type: 'checkbox' })}
               />
             )}
+            {mount.type === 'volume' && (
+              <Checkbox
+                className={classes.check}
+                label="nocopy"
+                title="Do not copy the image’s files into an empty volume"
+                {...form.getInputProps(`mounts.${index}.noCopy`, { type: 'checkbox' })}
+                checked={mount.noCopy === true}
+              />
+            )}
             <RemoveButton
               noun="mount"
               position={index + 1}

@@ -33,6 +33,7 @@ export interface MountValues {
   readonly source: string
   readonly target: string
   readonly readOnly: boolean
+  readonly noCopy?: boolean | undefined
   readonly size: string
   /** The mount's target path before editing. Undefined for a new mount. */
   readonly was?: string
@@ -309,7 +310,8 @@ function toMountDraft(mount: MountValues, index: number, read: FieldParser) {
       sizeBytes: read.bytes(`mounts.${index}.size`, mount.size),
     }
   }
-  return { type: mount.type, source: mount.source, target: mount.target, readOnly: mount.readOnly }
+  const { type, source, target, readOnly, noCopy } = mount
+  return { type, source, target, readOnly, ...(noCopy === undefined ? {} : { noCopy }) }
 }
 
 /** Maps a path in the draft to the matching form field. */

@@ -158,7 +158,10 @@ export function adaptRelativeBind(
   if (choice.way === 'out') return []
   if (previousConversion === undefined) context.stack.mounted.set(path, { way: choice.way, volume: null })
   const enteredText = (choice.text ?? '').trim()
-  const readOnly = mount.readOnly ? ':ro' : ''
+  // A bind mount never receives the image's files, and Docker cannot copy them to an export with root_squash.
+  const isNfs = (findSavedShare(context, choice.way)?.share.kind ?? choice.way) === 'nfs'
+  const flags = [...(mount.readOnly ? ['ro'] : []), ...(isNfs ? ['nocopy'] : [])]
+  const suffix = flags.length === 0 ? '' : `:${flags.join(',')}`
   if (choice.way === 'configs') {
     for (const file of mountedFiles)
       mountAsFileObject(
@@ -181,7 +184,7 @@ export function adaptRelativeBind(
     ]
   }
   if (previousConversion?.way === choice.way && previousConversion?.volume)
-    return [plainScalar(`${previousConversion.volume}:${target}${readOnly}`)]
+    return [plainScalar(`${previousConversion.volume}:${target}${suffix}`)]
   const name = uniqueName(context.stack.main, 'volumes', nameFromPath(path))
   if (previousConversion === undefined) context.stack.mounted.set(path, { way: choice.way, volume: name })
   if (choice.way === 'local') context.stack.localVolumes.add(name)
@@ -193,7 +196,7 @@ export function adaptRelativeBind(
         })
       : shareVolume(context, choice.way, enteredText)
   setKey(ensureMap(context.stack.main, 'volumes'), name, volumeDefinition)
-  return [plainScalar(`${name}:${target}${readOnly}`)]
+  return [plainScalar(`${name}:${target}${suffix}`)]
 }
 
 /**
