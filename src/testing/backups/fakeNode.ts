@@ -28,6 +28,7 @@ const mount = z.looseObject({
 })
 const containerConfig = z.looseObject({
   Image: z.string().default('web:1'),
+  User: z.string().optional(),
   Entrypoint: words,
   Cmd: words,
   Env: words,
@@ -93,6 +94,9 @@ export class FakeNode {
   intercept: (request: NodeRequest) => unknown = () => undefined
   /** Returns the script to run instead. */
   onScript: (script: string) => string = (script) => script
+  /** If set, scripts run as the returned `UID:GID`, as a file server would map them. This needs root. */
+  mapUser: ((user: string) => string) | null = null
+  shell: readonly [string, ...string[]] = ['sh']
   onExec: (exec: Exec) => ExecOutput = () => ({})
   readonly #execs: Array<{ container: FakeContainer; command: string[]; code?: number | null }> = []
   readonly #fallback: (request: NodeRequest) => unknown
@@ -218,7 +222,7 @@ export class FakeNode {
       case 'DELETE ':
         return this.containers.delete(name) && {}
       case 'POST /start':
-        return setState(this.#runScript(container) ? 'exited' : 'running')
+        return setState(this.#runScript(container, config.Entrypoint) ? 'exited' : 'running')
       case 'POST /stop':
         return setState('exited')
       case 'POST /pause':
@@ -269,8 +273,8 @@ export class FakeNode {
     return { headers: { 'x-docker-container-path-stat': btoa(JSON.stringify(stat)) } }
   }
 
-  #runScript(container: FakeContainer): boolean {
-    const [, , script = '', name, ...args] = container.config.Entrypoint
+  #runScript(container: FakeContainer, command: readonly string[], input?: Buffer): boolean {
+    const [, , script = '', name, ...args] = command
     if (name !== 'restore') return false
     // The second argument of `resolve` is relative to the first.
     const mapped = args.map((arg, index) =>
@@ -279,7 +283,11 @@ export class FakeNode {
         : arg,
     )
     const text = this.onScript(script).replace(' /staging ', ` ${this.#resolve(container, '/staging')} `)
-    const { status, stdout, stderr } = spawnSync('sh', ['-c', text, name, ...mapped], { cwd: this.root })
+    const { User = '0', Env } = container.config
+    const [uid, gid] = this.mapUser?.(User).split(':').map(Number) ?? []
+    const fakeId = uid === undefined ? '' : `id() { echo ${Number.parseInt(User, 10)}; }\n`
+    const words = [...Env, ...this.shell, '-c', fakeId + text, name, ...mapped]
+    const { status, stdout, stderr } = spawnSync('env', words, { cwd: this.root, uid, gid, input })
     container.exit = { code: status ?? 137, log: `${String(stdout)}${String(stderr)}` }
     return true
   }
@@ -287,16 +295,21 @@ export class FakeNode {
   #routeExec(id: number, { line, query }: NodeRequest): object | undefined {
     const exec = this.#execs[id]
     if (exec === undefined || line.startsWith('GET')) return exec && { ExitCode: exec.code }
-    let input = ''
+    const chunks: Buffer[] = []
     const stream = new Duplex({
       read: () => {},
-      write: (chunk: Buffer, _, done) => done(void (input += String(chunk))),
+      write: (chunk: Buffer, _, done) => done(void chunks.push(chunk)),
       final: (done) => {
+        const { container, command } = exec
+        const input = String(Buffer.concat(chunks))
         const last = exec.command.at(-1) ?? ''
         const script = last.startsWith('read -r script')
           ? String(Buffer.from(input.split('\n')[0] ?? '', 'base64'))
           : last
-        const { code = 0, stdout = '', stderr = '' } = this.onExec({ ...exec, script, stdin: input })
+        const output: ExecOutput = this.#runScript(container, command, Buffer.concat(chunks))
+          ? { code: container.exit?.code ?? null, stderr: container.exit?.log ?? '' }
+          : this.onExec({ ...exec, script, stdin: input })
+        const { code = 0, stdout = '', stderr = '' } = output
         exec.code = code
         stream.push(Buffer.concat([toFrame(1, stdout), toFrame(2, stderr)]))
         stream.push(null)

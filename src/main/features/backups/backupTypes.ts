@@ -164,3 +164,13 @@ export interface ScopedBackups extends BackupAccess {
     result: { readonly holds: string } | { readonly error: unknown },
   ): Promise<void>
 }
+
+/** A file or folder in a backup. */
+export interface BackupEntry {
+  /** Relative to the root of the backup, for which it is empty. */
+  readonly path: string
+  readonly isFolder: boolean
+  /** `UID:GID` */
+  readonly owner: string
+  readonly mode: number
+}

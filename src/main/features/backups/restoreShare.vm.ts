@@ -61,7 +61,7 @@ it.skipIf(!hasVm)(
       VM_TIMEOUT_MS,
     )
     expect(backup.state, formatOperation(backup)).toBe('converged')
-    onServer('echo later >photos/note; echo later >extra; chown 1026:100 .; chmod 2775 .')
+    onServer('echo later >photos/note; echo later >extra; chown 33:100 .; chmod 2770 .')
     const earlier = containers()
 
     const copy =
@@ -72,8 +72,8 @@ it.skipIf(!hasVm)(
 
     const current = containers()
     expect(current.filter((id) => earlier.includes(id))).toEqual([])
-    expect(dockerIn(3, 'exec', current[1] ?? '', 'cat', '/data/photos/note')).toBe('backup')
-    expect(onServer('stat -c %u:%g:%a .; stat -c %u photos/note')).toBe('1026:100:2775\n33')
+    expect(dockerIn(3, 'exec', '-u', '33', current[1] ?? '', 'cat', '/data/photos/note')).toBe('backup')
+    expect(onServer('stat -c %u:%g:%a .; stat -c %u photos/note')).toBe('33:100:2770\n33')
     expect(onServer('ls -A').split('\n').sort()).toEqual([
       expect.stringMatching(/^\.swarmdeck-before-/),
       'photos',
@@ -101,7 +101,7 @@ it.skipIf(!hasVm)(
     }, VM_TIMEOUT_MS)
     const onShare = (script: string): string => inVm('sh', '-ec', `cd /srv/nfs/refill; ${script}`)
     inVm('mkdir', '-p', '/srv/nfs/refill')
-    onShare('echo backup >note')
+    onShare('echo backup >note; chown -R 33:33 .')
     const mount = `source=${name},target=/data,volume-nocopy,volume-opt=type=nfs,volume-opt=device=:/refill,"volume-opt=o=addr=${nfsServer},nfsvers=4"`
     const flags = `--name ${name} --label com.docker.stack.namespace=${stack} --stop-grace-period 1s --constraint node.hostname==node2`
     dockerIn(1, 'service', 'create', '-d', ...flags.split(' '), '--mount', mount, image)
@@ -126,7 +126,7 @@ it.skipIf(!hasVm)(
 
     for (const [change, note] of [
       ['echo later >note', 'later'],
-      ['rm note', 'backup'],
+      ['rm note; chmod 700 .', 'backup'],
     ] as const) {
       await removeService()
       onShare(change)

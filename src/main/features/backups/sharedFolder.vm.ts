@@ -66,7 +66,7 @@ it.skipIf(!hasVm)(
     )
     expect(others).toEqual([])
 
-    onServer('echo later >docs/note')
+    onServer('echo later >docs/note; chmod 700 docs')
     const earlier = containers()
     await expectSuccess({
       kind: 'backup.restore',
@@ -76,12 +76,12 @@ it.skipIf(!hasVm)(
       into: { kind: 'inPlace' },
     })
     expect(containers().filter((id) => earlier.includes(id))).toEqual([])
-    expect(dockerIn(3, 'exec', containerOf('docs3', 3), 'cat', '/docs/note')).toBe('backup')
-    expect(onServer('stat -c %u docs/note; cat .swarmdeck-before-*/note')).toBe('33\nlater')
+    expect(dockerIn(3, 'exec', '-u', '33', containerOf('docs3', 3), 'cat', '/docs/note')).toBe('backup')
+    expect(onServer('stat -c %u docs/note; cat docs/.swarmdeck-before-*/note')).toBe('33\nlater')
 
     const listing = onServer('ls -Ai . docs')
     await expectSuccess({ kind: 'service.move', service: 'docs2', node: 'node3' })
-    expect(dockerIn(3, 'exec', containerOf('docs2', 3), 'cat', '/docs/note')).toBe('backup')
+    expect(dockerIn(3, 'exec', '-u', '33', containerOf('docs2', 3), 'cat', '/docs/note')).toBe('backup')
     expect(onServer('ls -Ai . docs')).toBe(listing)
 
     // Without a local volume, nothing keeps a service on its node.

@@ -35,7 +35,6 @@ export {
   EXIT_SWAP_INCOMPLETE,
   SHARE_BEFORE_PREFIX,
   SHARE_STAGING_PREFIX,
-  checkShareEmpty,
   isReservedName,
   RESERVED_NAME_PATTERNS,
   runShareScript,
@@ -47,6 +46,8 @@ export {
   describeFileFailure,
   notSwappableError,
   runVolumeScript,
+  scriptContainer,
+  scriptMount,
   type ScriptJob,
   type ScriptResult,
 } from './replaceData/replaceVolumeContents.ts'
@@ -55,11 +56,29 @@ export {
   EXIT_KEPT_PATH_SET_ASIDE,
   hostStagingFolder,
   hostTarget,
+  inHostFolder,
   runHostScript,
   setAsideFolder,
   resolveHostTarget,
   type PathToKeep,
 } from './replaceData/replaceHostPath.ts'
+export {
+  assertKeepsOwner,
+  checkShareEmpty,
+  detectSquash,
+  findImageWithTar,
+  findOwner,
+  inFolder,
+  isDenied,
+  listOwnedFiles,
+  mapUser,
+  NO_SQUASH_ADVICE,
+  notWritableError,
+  ROOT_USER,
+  uidOf,
+  type RunInFolder,
+  type Squash,
+} from './replaceData/squashedShare.ts'
 export { assertNotCopying, assertNotRestoring, LOCK_SCRIPT, RestoreLock } from './replaceData/restoreLock.ts'
 export { findOverlapping, hostMounts, listBoundVolumes, readDataMounts, usesPath } from './hostMounts.ts'
 export { findMountOptions, resolveVolumeOptions } from './resolveVolumeOptions.ts'

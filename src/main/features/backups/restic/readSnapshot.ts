@@ -1,8 +1,9 @@
 // Reads an incremental backup on a node, straight from the storage.
+import { z } from 'zod'
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 import { RESERVED_NAME_PATTERNS } from '../../storage/index.ts'
 import type { BackupTools } from '../backupTools.ts'
-import type { StoredBackup } from '../backupTypes.ts'
+import type { BackupEntry, StoredBackup } from '../backupTypes.ts'
 import type { Dump } from '../databases/loadDatabase.ts'
 import type { TransferProgress } from '../transferProgress.ts'
 import { removeDeadLocks } from './locks.ts'
@@ -43,6 +44,28 @@ const dumpCommand = ({ sha256, kind }: StoredBackup): string =>
 /** Reads all data of the backup, which verifies its checksums. */
 export const verifySnapshot = (options: ReadOptions, signal: AbortSignal): Promise<void> =>
   runReader(options, `${dumpCommand(options.backup)} >/dev/null`, signal)
+
+const entryRecord = z.object({
+  path: z.string(),
+  type: z.string(),
+  uid: z.number(),
+  gid: z.number(),
+  mode: z.number().default(0),
+})
+
+export function listEntries(
+  options: ReadOptions,
+  onEntry: (entry: BackupEntry) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  // The first line describes the snapshot. The fields from `permissions` on would triple the output.
+  const script = `set -o pipefail; restic ls --json ${READ_OPTIONS} ${options.backup.sha256} | sed '1d; s/,"permissions":.*/}/'`
+  return runReader(options, script, signal, (line) => {
+    const { path, type, uid, gid, mode } = entryRecord.parse(JSON.parse(line))
+    const relative = path.split('/').slice(2).join('/')
+    onEntry({ path: relative, isFolder: type === 'dir', owner: `${uid}:${gid}`, mode: mode & 0o777 })
+  })
+}
 
 /** Samples omit names with line breaks, which would be ambiguous, and the entries that a restore leaves alone. */
 const DESCRIBE_FILES = `echo "files $(find volume -type f -exec stat -c . {} + | wc -l)"

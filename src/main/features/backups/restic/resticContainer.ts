@@ -21,6 +21,8 @@ export type ResticTools = Pick<ActionTools, 'nodeHost' | 'logins'>
 export interface ResticOptions {
   readonly node: ResticNode
   readonly tools: ResticTools
+  /** The `UID:GID` that reads the files. The default is root. */
+  readonly user?: string | undefined
   /** Additions to the container's `HostConfig`. */
   readonly volumes?: { readonly Mounts: readonly object[] } | { readonly VolumesFrom: readonly string[] }
 }
@@ -29,6 +31,7 @@ export interface ResticOptions {
 const IDLE_TIMEOUT_SECONDS = 15 * 60
 const STOP_TIMEOUT_SECONDS = 5
 const CLOSE_TIMEOUT_MS = 20_000
+const UNUSED_GID = 65_533
 const MAX_STDERR_CHARS = 16_000
 
 /** On a stop, restic gets SIGINT, so that it removes its lock. */
@@ -69,11 +72,17 @@ export class ResticContainer {
   }
 
   /** The caller must call `close`. Throws AppError `image.unresolved` if the node cannot pull the image. */
-  static async start({ node, tools, volumes }: ResticOptions, signal: AbortSignal): Promise<ResticContainer> {
+  static async start(
+    { node, tools, user, volumes }: ResticOptions,
+    signal: AbortSignal,
+  ): Promise<ResticContainer> {
     const host = await tools.nodeHost(node.id, signal)
     const engine = await host.engine(signal)
     const container = new ResticContainer(node, host, createScratchName())
+    const [uid, gid] = user?.split(':') ?? []
     const body = {
+      // With another primary group, that user's processes on the node cannot read the keys from restic's memory.
+      ...(user && { User: uid === '0' ? user : `${uid}:${UNUSED_GID}`, Env: ['HOME=/tmp'] }),
       Image: RESTIC_IMAGE,
       Entrypoint: ['sh', '-c', MAIN_SCRIPT],
       // restic writes the hostname into its locks. See `removeDeadLocks`.
@@ -86,6 +95,7 @@ export class ResticContainer {
         SecurityOpt: ['label=disable'],
         LogConfig: { Type: 'none' },
         AutoRemove: true,
+        ...(user && { GroupAdd: [gid] }),
         ...volumes,
       },
     }

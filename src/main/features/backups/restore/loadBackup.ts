@@ -24,6 +24,7 @@ import { withTransferProgress } from '../transferProgress.ts'
 import type { BackupTools } from '../backupTools.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { openDump, restoreFiles, type ReadOptions } from '../restic/readSnapshot.ts'
+import { correctGroups, unpackAsOwner, type OwnerJob } from './restoreAsOwner.ts'
 
 export interface LoadSource {
   readonly backup: StoredBackup
@@ -48,6 +49,8 @@ export interface LoadTarget {
   readonly folder: string | null
   /** The data layout of the database service. If null, the image's default is used. */
   readonly database: DatabaseStorage | null
+  /** Set if files are written to a share that squashes root. */
+  readonly owner?: OwnerJob | undefined
 }
 
 export interface LoadResult {
@@ -85,7 +88,9 @@ export async function* loadBackup(
         if (server === null && snapshot !== null) {
           const volumes = { Mounts: volumeMounts({ volume: target?.volume ?? null, readOnly: false }) }
           const parent = typeof target?.folder === 'string' ? `/volume/${target.folder}` : '/'
-          const { count, samples } = await restoreFiles({ ...snapshot, volumes }, parent, progress, signal)
+          const options = { ...snapshot, volumes, user: target?.owner?.user }
+          const { count, samples } = await restoreFiles(options, parent, progress, signal)
+          if (target?.owner !== undefined) await correctGroups(target.owner, target, signal)
           return { summary: describeFiles(count), expected: samples }
         }
         const dump =
@@ -94,7 +99,9 @@ export async function* loadBackup(
             : openDump(snapshot, signal)
         if (server === null) {
           const files: ArchiveSummary = { count: 0, samples: new Map() }
-          await unpack(engine, target, { data: summarizeArchive(dump.data, files), logins }, signal)
+          const data = summarizeArchive(dump.data, files)
+          if (target?.owner === undefined) await unpack(engine, target, { data, logins }, signal)
+          else await unpackAsOwner(target.owner, target, { backup, data }, signal)
           return { summary: describeFiles(files.count), expected: [...new Set(files.samples.values())] }
         }
         if (target === null)
@@ -133,7 +140,7 @@ export function explainLoadError(
   if (isShare && /operation not permitted|permission denied|read-only file system/i.test(error.message))
     return new AppError(
       'operation.failed',
-      'The network share does not allow the root user to write files or change file ownership.',
+      'The network share does not allow Swarmdeck to write files or change file ownership.',
       {
         hint: 'Before you restore, export the share with write access and no_root_squash.',
       },

@@ -18,6 +18,7 @@ import { restoreBackup } from './restoreBackup.ts'
 import * as planning from './restorePlan.ts'
 import * as swapShare from '../../storage/replaceData/replaceShareContents.ts'
 import * as swapHostPath from '../../storage/replaceData/replaceHostPath.ts'
+import * as squashedShare from '../../storage/replaceData/squashedShare.ts'
 import * as scriptImage from '../scriptImage.ts'
 import * as verifyRestore from './verifyRestore.ts'
 
@@ -76,6 +77,7 @@ beforeEach(async () => {
     yield { detail: 'Loading' }
     return { summary: '1 file', expected: [] }
   })
+  vi.spyOn(squashedShare, 'detectSquash').mockResolvedValue(null)
   vi.spyOn(scriptImage, 'findScriptImage').mockResolvedValue('web:1')
   vi.spyOn(verifyRestore, 'verifyVolume').mockResolvedValue()
   vi.spyOn(verifyRestore, 'verifyServicesStep').mockReturnValue({

@@ -12,6 +12,7 @@ import {
   EXIT_SWAP_INCOMPLETE,
   SHARE_STAGING_PREFIX,
   describeFileFailure,
+  isDenied,
 } from '../../storage/index.ts'
 
 const CLEANUP_TIMEOUT_MS = 60_000
@@ -52,10 +53,10 @@ export async function* restoreIntoNewVolume(
       return { state: 'skipped', detail: `${address} is not empty, so its backup was not loaded` }
     // This is not a failure: with root_squash on an NFS export, root can be denied access to a share that
     // works fine for the service's user.
-    if (result.status === EXIT_SHARE_UNREADABLE && /permission denied|can't cd/i.test(result.output))
+    if (result.status === EXIT_SHARE_UNREADABLE && isDenied(result))
       return {
         state: 'skipped',
-        detail: `The backup was not loaded because the root user cannot read ${address}`,
+        detail: `The backup was not loaded because neither root nor the folder’s owner can read ${address}. Loading it needs no_root_squash`,
       }
     if (result.status === EXIT_SWAP_INCOMPLETE)
       throw new AppError('engine.conflict', `An interrupted restore left ${address} incomplete.`, {

@@ -28,6 +28,13 @@ import {
   hostStagingFolder,
   hostTarget,
   runHostScript,
+  findOwner,
+  inFolder,
+  inHostFolder,
+  NO_SQUASH_ADVICE,
+  scriptMount,
+  uidOf,
+  type RunInFolder,
   type PathToKeep,
   type ScriptJob,
 } from '../../storage/index.ts'
@@ -46,6 +53,8 @@ const stagingRecord = z.object({
   before: z.string().nullable(),
   /** True if the backup is staged in a hidden folder, as it is for shares and host paths. */
   isShare: z.boolean(),
+  /** True if the share squashes root, so that only the hidden folder's owner can remove it. */
+  isSquashed: z.boolean().optional(),
   /** Set if the target is a host path. `before` is then a path on the node. */
   host: hostTarget.optional(),
   /** An image with a shell, in which the restore scripts run. */
@@ -78,8 +87,31 @@ export function runFolderScript(
   signal: AbortSignal,
 ): Promise<ScriptResult> {
   if (host === undefined) return runShareScript(job, script, names, signal)
-  const mount = { Type: 'volume', Source: names.staging, Target: '/staging', VolumeOptions: { NoCopy: true } }
-  return runHostScript(job, script, { ...names, host }, signal, [mount])
+  return runHostScript(job, script, { ...names, host }, signal, [scriptMount(names.staging, '/staging')])
+}
+
+/** Runs scripts in a host folder, or else in the root of the job's volume. */
+export const inTarget = (job: ScriptJob, hostFolder: string | undefined, signal: AbortSignal): RunInFolder =>
+  hostFolder === undefined
+    ? inFolder(job, scriptMount(job.volume, '/share'), signal)
+    : inHostFolder(job, hostFolder, signal)
+
+/** Throws unless the job's user can swap the current and the staged files. */
+export async function assertMovable(
+  job: ScriptJob & { readonly user: string },
+  staging: Parameters<typeof runFolderScript>[2],
+  signal: AbortSignal,
+): Promise<void> {
+  const result = await runFolderScript(job, 'checkMovable', staging, signal)
+  if (result.status === 0) return
+  const name = /immovable (.+)$/.exec(result.output)?.[1]
+  throw new AppError(
+    'operation.failed',
+    `${job.volume} can only be restored as user ${uidOf(job.user)}, who cannot move all of its files.`,
+    {
+      hint: `${name === undefined ? describeFileFailure(result) : `“${name}” is read-only or belongs to another user`}. Correct this on the server, or ${NO_SQUASH_ADVICE}.`,
+    },
+  )
 }
 
 /** Returns the folders that hold the old files of earlier, interrupted swaps of the same share or host path. */
@@ -99,6 +131,17 @@ export async function findInterruptedSwaps(
 /** The hidden folder with the staged backup: a path on the node, or a name in the share. */
 export const stagingFolderOf = ({ host, staging }: Staging): string =>
   host === undefined ? shareStagingFolder(staging) : hostStagingFolder({ host, staging })
+
+/** Returns the volume or host path to mount for a load, and the hidden folder's path in it. */
+export function stagingMountOf(staging: Staging): { readonly volume: string; readonly folder: string } {
+  const { host, target, isSquashed } = staging
+  const folder = shareStagingFolder(staging.staging)
+  if (host === undefined) return { volume: target, folder }
+  // Docker cannot mount a subfolder of a folder that root cannot enter.
+  if (isSquashed === true && host.workFolder === host.path) return { volume: host.path, folder }
+  // Mount only the staging folder, so that no link in the backup can lead out of it.
+  return { volume: stagingFolderOf(staging), folder: '' }
+}
 
 /** Marks the staging volume as unused, so that the next restore on the node can remove it. */
 export const releaseStaging = ({ staging }: Staging): void => void activeStagingVolumes.delete(staging)
@@ -125,7 +168,14 @@ export async function removeStaging(
       : new AppError('host.commandFailed', `Cleaning up ${target} failed: ${describeFileFailure(result)}.`)
   // Check that the volume still exists, because mounting a missing volume would create it.
   if (isShare && (staging.host !== undefined || (await inspectVolume(engine, target, signal)) !== null)) {
-    const result = await runFolderScript(job, 'clean', staging, signal)
+    const user =
+      staging.isSquashed === true
+        ? await findOwner(
+            inTarget(job, staging.host?.workFolder, signal),
+            shareStagingFolder(staging.staging),
+          )
+        : undefined
+    const result = await runFolderScript({ ...job, user }, 'clean', staging, signal)
     if (result.status !== 0) throw toError(result)
   } else if (!isShare && needsRepair) {
     const result = await runVolumeScript(job, 'repair', staging, signal)

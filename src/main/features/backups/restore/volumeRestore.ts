@@ -8,7 +8,6 @@ import { formatList } from '../../../core/actions/previewText.ts'
 import type { StepProgress, Outcome, Step } from '../../../core/actions/steps.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
-import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 import {
   createVolume,
   listVolumeContainers,
@@ -18,7 +17,6 @@ import {
   RestoreLock,
   suspendRecovery,
   type StoppedService,
-  isScratch,
   cleanUpScratch,
   checkShareEmpty,
   SHARE_BEFORE_PREFIX,
@@ -31,12 +29,18 @@ import {
   resolveHostTarget,
   setAsideFolder,
   createStamp,
+  detectSquash,
+  findImageWithTar,
+  ROOT_USER,
+  type Squash,
 } from '../../storage/index.ts'
 import { assertOnlyRestore, lockedDataOf } from './concurrentRestores.ts'
 import { explainLoadError, loadBackup, type ExpectedFile, type LoadResult } from './loadBackup.ts'
-import { hasStarted, volumeExistsError, type RestorePlan } from './restorePlan.ts'
+import { volumeExistsError, type RestorePlan } from './restorePlan.ts'
 import {
+  assertMovable,
   createStaging,
+  inTarget,
   findInterruptedSwaps,
   newStaging,
   releaseStaging,
@@ -45,15 +49,16 @@ import {
   type Staging,
   runFolderScript,
   stagingFolderOf,
+  stagingMountOf,
 } from './restoreStaging.ts'
+import { prepareAsOwner, verifyAsOwner, type OwnerJob } from './restoreAsOwner.ts'
+import { waitUntilUnused } from './waitUntilUnused.ts'
 import { verifyVolume } from './verifyRestore.ts'
 import type { BackupTools } from '../backupTools.ts'
 import { HELPER_IMAGE } from '../../../core/images/helperImage.ts'
 import { findScriptImage } from '../scriptImage.ts'
 import { isWithin } from '../../../../shared/storage/hostPaths.ts'
 
-/** A task's container can keep running for a while after its service was scaled to 0. */
-const STOP_TIMEOUT_MS = 60_000
 /** Replacing a local volume's data takes two renames. A network share needs one rename per top-level entry. */
 const SWAP_TIMEOUT_MS = { local: 60_000, share: 60 * 60_000 }
 const CHECK_TIMEOUT_MS = 30_000
@@ -79,6 +84,9 @@ export class VolumeRestore {
   #expected: readonly ExpectedFile[] = []
   /** The folders into which earlier, interrupted restores moved the original files. */
   #interrupted: readonly string[] = []
+  #squash: Squash | null = null
+  /** Set once the restore works as the owner of the files, because the share squashes root. */
+  #owner: OwnerJob | undefined
 
   constructor(plan: RestorePlan, stoppedServices: readonly StoppedService[], tools: BackupTools) {
     this.#plan = plan
@@ -142,8 +150,10 @@ export class VolumeRestore {
     const host = await this.#tools.nodeHost(this.#plan.node.id, signal)
     const image = (await this.#findImage(await host.engine(signal), signal)) ?? HELPER_IMAGE
     const job = this.#createScriptJob(host, { image })
-    if (this.#plan.hostPath === undefined) return checkShareEmpty(job, signal)
-    const { kind } = await resolveHostTarget(job, this.#plan.hostPath.path, signal)
+    if (this.#plan.hostPath === undefined) return checkShareEmpty(inTarget(job, undefined, signal))
+    const { kind, path } = await resolveHostTarget(job, this.#plan.hostPath.path, signal)
+    // A folder that root cannot read may still be empty.
+    if (kind === 'folder') return checkShareEmpty(inTarget(job, path, signal))
     return { status: kind === 'empty' || kind === 'missing' ? 0 : EXIT_SHARE_HAS_FILES, output: '' }
   }
 
@@ -204,19 +214,12 @@ export class VolumeRestore {
 
   async *#load(manager: GetManager, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
     const { backup, node, volume, hostPath, server, database, isInPlace } = this.#plan
-    const { copies, logins } = this.#tools
+    const { copies } = this.#tools
     const host = await this.#tools.nodeHost(node.id, signal)
     const staging = await this.#prepare(host, signal)
     // For a share or host path, files go directly to the hidden staging folder. A database dump is first loaded
     // into the staging volume, because the running database is still using its folder.
-    const folder = staging?.isShare === true ? stagingFolderOf(staging) : null
-    // For a host path, only the staging folder is mounted, so that no link in the backup can lead out of it.
-    const inFolder =
-      folder === null
-        ? null
-        : staging?.host === undefined
-          ? { volume, folder }
-          : { volume: folder, folder: '' }
+    const inFolder = staging?.isShare === true ? stagingMountOf(staging) : null
     const isUpload = inFolder !== null && server === null
     const target = {
       ...(isUpload ? inFolder : { volume: staging?.staging ?? volume, folder: null }),
@@ -224,7 +227,8 @@ export class VolumeRestore {
     }
     let loaded: LoadResult
     try {
-      loaded = yield* loadBackup(host, this.#plan, target, this.#tools, signal)
+      if (staging !== null && isUpload) await this.#becomeOwner(host, staging, signal)
+      loaded = yield* loadBackup(host, this.#plan, { ...target, owner: this.#owner }, this.#tools, signal)
     } catch (error) {
       if (!signal.aborted) await copies.recordLoad(backup, { error })
       throw error
@@ -232,11 +236,13 @@ export class VolumeRestore {
     const { summary, expected } = loaded
     const kept = (hostPath?.keep ?? []).filter(({ ifMissing }) => ifMissing !== true)
     this.#expected = expected.filter((file) => !kept.some(({ path }) => isWithin(file.path, path)))
-    if (staging !== null && folder !== null && !isUpload) {
+    if (staging !== null && inFolder !== null && !isUpload) {
       yield { detail: `Copying the database to ${volume}` }
-      this.#assertSucceeded(
-        await runFolderScript(this.#createScriptJob(host, staging), 'upload', staging, signal),
-      )
+      await this.#becomeOwner(host, staging, signal)
+      const job = this.#createScriptJob(host, staging)
+      // Root also writes as the anonymous user, and can read the staging volume.
+      const user = this.#squash !== null && job.user === this.#squash.anonymous ? ROOT_USER : job.user
+      this.#assertSucceeded(await runFolderScript({ ...job, user }, 'upload', staging, signal))
     }
     if (isInPlace && staging?.isShare === true)
       this.#interrupted = await findInterruptedSwaps(this.#createScriptJob(host, staging), staging, signal)
@@ -244,8 +250,10 @@ export class VolumeRestore {
       inFolder === null
         ? { volume: target.volume, folder: '' }
         : { ...inFolder, folder: posix.join(inFolder.folder, 'volume') }
-    await verifyVolume(await host.engine(signal), { ...location, expected, logins }, signal)
+    await this.#verify(host, location, expected, signal)
     await copies.recordLoad(backup, { holds: summary })
+    if (staging !== null && this.#owner !== undefined)
+      await assertMovable(this.#owner, { ...staging, keep: hostPath?.keep }, signal)
     if (!isInPlace) {
       if (staging !== null) {
         if (!staging.isShare) await this.#createNewVolume(host, signal)
@@ -257,6 +265,27 @@ export class VolumeRestore {
       this.#phase = 'restored'
     }
     return { state: 'done', detail: summary }
+  }
+
+  async #becomeOwner(host: Host, staging: Staging, signal: AbortSignal): Promise<void> {
+    if (this.#squash === null) return
+    const job = { ...this.#createScriptJob(host, staging), squash: this.#squash }
+    const { backup, node } = this.#plan
+    this.#owner = await prepareAsOwner(job, staging, { backup, node, tools: this.#tools }, signal)
+  }
+
+  async #verify(
+    host: Host,
+    location: { readonly volume: string; readonly folder: string },
+    expected: readonly ExpectedFile[],
+    signal: AbortSignal,
+  ): Promise<void> {
+    if (this.#owner !== undefined) return verifyAsOwner({ ...this.#owner, host }, location, expected, signal)
+    await verifyVolume(
+      await host.engine(signal),
+      { ...location, expected, logins: this.#tools.logins },
+      signal,
+    )
   }
 
   /**
@@ -275,17 +304,20 @@ export class VolumeRestore {
     const needsStaging = isInPlace || isInFolder
     const image = (await this.#findImage(engine, signal)) ?? (needsStaging ? HELPER_IMAGE : null)
     if (image !== null) {
+      const job = this.#createScriptJob(host, { image })
       if (isInPlace) {
-        this.#lock = new RestoreLock(
-          this.#createScriptJob(host, { image }),
-          lockedDataOf(this.#plan),
-          (ownLock, each) => assertOnlyRestore(this.#plan, this.#tools, each, ownLock),
+        this.#lock = new RestoreLock(job, lockedDataOf(this.#plan), (ownLock, each) =>
+          assertOnlyRestore(this.#plan, this.#tools, each, ownLock),
         )
         await this.#lock.hold(signal)
       }
-      const target =
-        hostPath && (await resolveHostTarget(this.#createScriptJob(host, { image }), hostPath.path, signal))
+      let target = hostPath && (await resolveHostTarget(job, hostPath.path, signal))
+      if (share !== null) this.#squash = await detectSquash(inTarget(job, target?.path, signal))
+      const isSquashed = this.#squash !== null
       if (target !== undefined) {
+        // The owner of a folder often cannot write to its parent.
+        if (isSquashed && ['folder', 'empty'].includes(target.kind))
+          target = { ...target, workFolder: target.path }
         // A shared folder may be in use elsewhere, so only a restore in place replaces its content.
         this.#previousDataName = isInPlace || share === null ? setAsideFolder(target, this.#stamp) : null
         this.#hasPreviousData = target.kind === 'folder' || target.kind === 'file'
@@ -295,11 +327,11 @@ export class VolumeRestore {
         before: this.#previousDataName,
         isShare: isInFolder,
         ...(target && { host: { path: target.path, workFolder: target.workFolder } }),
-        image,
+        ...(isSquashed ? { isSquashed, image: await findImageWithTar(job, signal) } : { image }),
       })
       this.#staging = staging
       await createStaging(host, staging, signal)
-      const job = this.#createScriptJob(host, staging)
+      if (isSquashed) return staging
       try {
         this.#assertSucceeded(
           await (!isInFolder
@@ -373,13 +405,12 @@ export class VolumeRestore {
         ? this.#swapShare(host, staging, signal)
         : runVolumeScript(this.#createScriptJob(host, staging), 'swap', staging, signal)),
     )
-    const content = {
-      volume: staging.host?.path ?? staging.target,
-      folder: '',
-      expected: this.#expected,
-      logins: this.#tools.logins,
-    }
-    await verifyVolume(await host.engine(signal), content, signal)
+    await this.#verify(
+      host,
+      { volume: staging.host?.path ?? staging.target, folder: '' },
+      this.#expected,
+      signal,
+    )
   }
 
   async #swapShare(host: Host, staging: Staging, signal: AbortSignal): Promise<ScriptResult> {
@@ -450,7 +481,7 @@ export class VolumeRestore {
   }
 
   #createScriptJob(host: Host, { image }: Pick<Staging, 'image'>): ScriptJob {
-    return { host, image, logins: this.#tools.logins, volume: this.#plan.volume }
+    return { host, image, logins: this.#tools.logins, volume: this.#plan.volume, user: this.#owner?.user }
   }
 
   #assertSucceeded(result: ScriptResult): void {
@@ -473,39 +504,4 @@ export class VolumeRestore {
     )
     throw explainLoadError(error, backup, share !== null)
   }
-}
-
-/** Throws AppError `volume.inUse` if a container still uses the volume after `STOP_TIMEOUT_MS`. */
-async function waitUntilUnused(
-  host: Host,
-  volume: string,
-  manager: GetManager,
-  signal: AbortSignal,
-): Promise<void> {
-  const listBlockingContainers = async (): Promise<string[]> => {
-    const engine = await host.engine(signal)
-    const names: string[] = []
-    for (const container of await listVolumeContainers(engine, volume, signal, manager)) {
-      // `running` is also true for a container that was created but never started. Such a container blocks
-      // the restore in only two cases:
-      // - It belongs to a task, so it may be about to start.
-      // - It is a backup's temporary container, which reads the volume without being started.
-      if (
-        container.running &&
-        (container.readOnly !== true || isScratch(container)) &&
-        (container.task || isScratch(container) || (await hasStarted(engine, container.id, signal)))
-      )
-        names.push(isScratch(container) ? 'A running backup' : container.name)
-    }
-    return names
-  }
-  await waitUntil({
-    read: listBlockingContainers,
-    isDone: (names) => names.length === 0,
-    intervalMs: 500,
-    timeoutMs: STOP_TIMEOUT_MS,
-    timeoutError: (names) =>
-      new AppError('volume.inUse', `${volume} is still in use by ${formatList(names)}.`),
-    signal,
-  })
 }

@@ -8,12 +8,14 @@ import type { KeptPath } from '../../../../shared/storage/backup.ts'
 import { isLogFolder, isSystemPath, type HostPathInfo } from '../../../../shared/storage/classifyMount.ts'
 import { cleanPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { readDockerRootDir } from '../../../core/docker/readDockerRootDir.ts'
+import { inFolder, type RunInFolder } from './squashedShare.ts'
 import {
   EACH_INTERRUPTED,
   EXIT_SHARE_HAS_FILES,
   EXIT_SWAP_INCOMPLETE,
   EXIT_UNLESS_EMPTY,
   FUNCTIONS,
+  MOVABLE,
   SHARE_BEFORE_PREFIX,
   shareScripts,
   shareStagingFolder,
@@ -24,7 +26,7 @@ import { describeFileFailure, runScript, type ScriptJob, type ScriptResult } fro
 export const hostTarget = z.object({
   /** The path without symbolic links. */
   path: z.string(),
-  /** Holds the two hidden folders. This is the parent folder, or `path` itself if that is a mount point. */
+  /** Holds the two hidden folders. This is the parent folder, or `path` itself if that is a mount point or squashes root. */
   workFolder: z.string(),
 })
 export type HostTarget = z.infer<typeof hostTarget>
@@ -81,7 +83,7 @@ const RESOLVE = [
   'path=$root$real kind=missing own=0',
   'if [ -d "$path" ]; then kind=folder; elif [ -f "$path" ]; then kind=file; elif [ -e "$path" ]; then kind=special; fi',
   'if [ $kind = folder ]; then',
-  '  [ "$(stat -c %d "$path")" = "$(stat -c %d "$path/..")" ] && ! grep -qsF " $path " /proc/self/mountinfo || own=1',
+  '  [ "$(stat -c %d "$path")" = "$(stat -c %d "$path/.." 2>/dev/null)" ] && ! grep -qsF " $path " /proc/self/mountinfo || own=1',
   DETECT_ORDINARY,
   `  (set -- "$path"\n${FUNCTIONS}\n${EXIT_UNLESS_EMPTY}\n) >/dev/null 2>&1 && kind=empty`,
   'fi',
@@ -132,23 +134,36 @@ const SWAP_WHOLE = [
   'fi',
 ].join('\n')
 
-/** A file server may refuse this, and the folder is still usable then. */
-const SET_ROOT_ATTRIBUTES = 'chown "$owner" "$path"; chmod "$mode" "$path"'
+/** A kept path at the top level is not moved at all, because it may be a mount point. */
+const SKIP_KEPT = [
+  'skip() {',
+  '  [ "$1" = "?" ] && exists "$staged/$3" && return 0',
+  '  case $3 in */*) ;; *) ! exists "$path/$3" || skipped="$skipped/$3/" ;; esac',
+  '}',
+  'skipped=; each_kept skip "$@"',
+].join('\n')
+
+/** A file server may refuse this, and the folder is still usable then. Only root stages the folder's true owner. */
+const SET_ROOT_ATTRIBUTES = '[ -n "$RUN_AS" ] || { chown "$owner" "$path"; chmod "$mode" "$path"; }'
 
 /** The scripts take the work folder, the staging folder's name, the folder for the old content, and the path. */
 export const hostScripts = {
   resolve: RESOLVE,
   prepare: ['mkdir -p "$1" || exit 1', IN_WORK_FOLDER, shareScripts.prepare].join('\n'),
   upload: [IN_WORK_FOLDER, shareScripts.upload].join('\n'),
+  checkMovable: [
+    READ_ARGUMENTS,
+    MOVABLE,
+    'if [ ! -d "$path" ] || [ ! -d "$staged" ]; then ! exists "$path" || movable "$path"; movable "$staged"; exit; fi',
+    SKIP_KEPT,
+    'all_movable "$path"; all_movable "$staged"',
+    'check_nested() { case $3 in */*) ! exists "$path/$3" || movable "$path/$3" ;; esac; }',
+    'each_kept check_nested "$@"',
+  ].join('\n'),
   swap: [
     SWAP_START,
     SWAP_WHOLE,
-    // A kept path at the top level is not moved at all, because it may be a mount point.
-    'skip() {',
-    '  [ "$1" = "?" ] && exists "$staged/$3" && return 0',
-    '  case $3 in */*) ;; *) ! exists "$path/$3" || skipped="$skipped/$3/" ;; esac',
-    '}',
-    'skipped=; each_kept skip "$@"',
+    SKIP_KEPT,
     `(set -- "$path" "$stage" "$before"\n${SWAP_FILES}\n) || exit`,
     SET_ROOT_ATTRIBUTES,
     'make_way() { rm -rf "$stage/placeholder"; mv "$new" "$stage/placeholder"; }',
@@ -180,6 +195,10 @@ export const hostScripts = {
 
 const rootMount = (ReadOnly: boolean) => ({ Type: 'bind', Source: '/', Target: HOST_ROOT, ReadOnly })
 const inContainer = (path: string): string => cleanPath(HOST_ROOT + path)
+
+/** @param path a result of `resolveHostTarget` */
+export const inHostFolder = (job: ScriptJob, path: string, signal: AbortSignal): RunInFolder =>
+  inFolder(job, rootMount(false), signal, inContainer(path))
 
 /**
  * Finds out where a host path leads, as root. Every change to a host path must start with this call.

@@ -1,6 +1,12 @@
 // Replaces the contents of an NFS or CIFS share by renaming files. The backup is staged in a hidden folder, and the old
 // files move to a second hidden folder. The root folder is never replaced, so it keeps its owner and mode.
-import { runScript, type ScriptJob, type ScriptResult, type SwapNames } from './replaceVolumeContents.ts'
+import {
+  runScript,
+  scriptMount,
+  type ScriptJob,
+  type ScriptResult,
+  type SwapNames,
+} from './replaceVolumeContents.ts'
 
 export const SHARE_STAGING_PREFIX = '.swarmdeck-restoring-'
 export const SHARE_BEFORE_PREFIX = '.swarmdeck-before-'
@@ -71,6 +77,23 @@ export const SWAP_FILES = [
   'rmdir "$before"; rm "$stage/swapping"; exit 1',
 ].join('\n')
 
+/** Sets `$cp_options`. As root, GNU cp fails if it cannot set an owner, whereas BusyBox only warns. */
+export const SET_CP_OPTIONS =
+  'cp_options=-a; [ "$RUN_AS" != 0:0 ] || ! cp --version >/dev/null 2>&1 || cp_options="-a --no-preserve=ownership"'
+
+/**
+ * `all_movable` is a dry run of `move` for a user other than root. A folder that moves must be writable, because its
+ * `..` entry changes. In a sticky folder, only an owner can move an entry.
+ */
+export const MOVABLE = [
+  'movable() {',
+  '  [ -w "${1%/*}" ] && { [ -L "$1" ] || [ ! -d "$1" ] || [ -w "$1" ]; } &&',
+  '    { [ ! -k "${1%/*}" ] || [ -O "${1%/*}" ] || [ "$(stat -c %u "$1")" = "${RUN_AS%:*}" ]; } ||',
+  '    { echo "immovable ${1##*/}"; exit 1; }',
+  '}',
+  'all_movable() { ls -A "$1" >/dev/null && (mv() { movable "$1"; }; move "$1" /dev/null) || exit 1; }',
+].join('\n')
+
 const BEFORE_PATTERN = `${SHARE_BEFORE_PREFIX}????-??-??-??????`
 /**
  * Runs a command for each interrupted swap of the same data. `$old_stage` and `$old_before` are the names of its two
@@ -91,9 +114,15 @@ export const EACH_INTERRUPTED = [
  * the old files.
  */
 export const shareScripts = {
-  prepare: [START, 'mkdir -m 700 "$stage"'].join('\n'),
+  prepare: [
+    START,
+    'mkdir -m 700 "$stage" || exit 1',
+    // Any user must be able to find an interrupted swap. The files must not inherit the group of the share's root.
+    '[ -z "$RUN_AS" ] || chmod go+rx,g-s "$stage"',
+  ].join('\n'),
   /** Copies a restored database from the local staging volume to the share. */
-  upload: [START, 'cp -a /staging "$stage/volume"'].join('\n'),
+  upload: [START, SET_CP_OPTIONS, 'cp $cp_options /staging "$stage/volume"'].join('\n'),
+  checkMovable: [START, FUNCTIONS, MOVABLE, 'all_movable .; all_movable "$stage/volume"'].join('\n'),
   swap: [START, `(${SWAP_FILES}\n) || exit`, 'rm "$stage/swapping"; exit 0'].join('\n'),
   /** Prints the folders with the old files of interrupted swaps. A slash follows each name. */
   findInterrupted: [
@@ -122,7 +151,14 @@ export const shareScripts = {
     `move "$stage/volume" . && rm "$stage/swapping" || exit ${EXIT_SWAP_INCOMPLETE}`,
   ].join('\n'),
   check: [START, EXIT_IF_MIXED].join('\n'),
-  clean: [START, EXIT_IF_MIXED, 'rm -rf "./$stage"'].join('\n'),
+  clean: [
+    START,
+    EXIT_IF_MIXED,
+    'rm -rf "./$stage" 2>/dev/null && exit 0',
+    // Only root can empty a read-only folder.
+    '[ -z "$RUN_AS" ] || chmod -R u+rwX "./$stage"',
+    'rm -rf "./$stage"',
+  ].join('\n'),
 } as const
 
 /** The name of the share's hidden staging folder, which ends in the same random ID as the staging volume. */
@@ -135,26 +171,8 @@ export function runShareScript(
   { staging, target, before }: SwapNames,
   signal: AbortSignal,
 ): Promise<ScriptResult> {
-  const mount = (Source: string, Target: string) => ({
-    Type: 'volume',
-    Source,
-    Target,
-    VolumeOptions: { NoCopy: true },
-  })
   // Also mount the staging volume, so that another Swarmdeck process cannot remove it as a leftover.
-  const mounts = [mount(target, '/share'), mount(staging, '/staging')]
+  const mounts = [scriptMount(target, '/share'), scriptMount(staging, '/staging')]
   const command = [shareScripts[script], '/share', shareStagingFolder(staging), before ?? ''] as const
   return runScript(job, command, mounts, signal)
-}
-
-/** Exits with 0 if the share is empty. The share is mounted read-only. */
-export function checkShareEmpty(job: ScriptJob, signal: AbortSignal): Promise<ScriptResult> {
-  const mount = {
-    Type: 'volume',
-    Source: job.volume,
-    Target: '/share',
-    ReadOnly: true,
-    VolumeOptions: { NoCopy: true },
-  }
-  return runScript(job, [shareScripts.checkEmpty, mount.Target], [mount], signal)
 }

@@ -4,6 +4,7 @@
 import { dirname } from 'node:path/posix'
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
+import { isHostPath } from '../../../../shared/storage/hostPaths.ts'
 import { parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
 import { inspectRawVolume } from '../../../core/docker/api/volumes.ts'
 import type { Host } from '../../../core/hosts/host.ts'
@@ -58,6 +59,8 @@ export interface ScriptJob {
   readonly logins: RegistryAuthProvider
   /** The volume name used in error messages. */
   readonly volume: string
+  /** The `UID:GID` to run as on a share that squashes root. Scripts see it as `$RUN_AS`. */
+  readonly user?: string | undefined
 }
 
 export interface ScriptResult {
@@ -94,34 +97,48 @@ export function describeFileFailure({ status, output }: ScriptResult): string {
   return [...new Set(output.match(OS_ERROR_PATTERN))].join('; ') || `status ${status}`
 }
 
+/** @param Source a volume name or a host path */
+export const scriptMount = (Source: string, Target: string, ReadOnly = false) => ({
+  ...(isHostPath(Source) ? { Type: 'bind' } : { Type: 'volume', VolumeOptions: { NoCopy: true } }),
+  Source,
+  Target,
+  ReadOnly,
+})
+
+export const scriptContainer = ({ image, user }: ScriptJob, mounts: readonly object[]) => ({
+  Image: image,
+  User: user ?? '0',
+  Env: [`RUN_AS=${user ?? ''}`, 'LC_ALL=C'],
+  WorkingDir: '/',
+  Cmd: [],
+  Healthcheck: { Test: ['NONE'] },
+  HostConfig: {
+    NetworkMode: 'none',
+    LogConfig: { Type: 'json-file' },
+    // The script must see the files exactly as the Docker daemon does, even if user namespace remapping or
+    // SELinux is enabled.
+    UsernsMode: 'host',
+    SecurityOpt: ['label=disable'],
+    Mounts: mounts,
+  },
+})
+
 /**
- * Runs a script as root in a container without a network.
+ * Runs a script in a container without a network, by default as root.
  * @throws AppError `image.unresolved` if the image cannot be pulled, or any Docker API error
  */
 export async function runScript(
-  { host, image, logins, volume }: ScriptJob,
-  command: readonly [script: string, ...args: string[]],
+  job: ScriptJob,
+  [script, ...args]: readonly [script: string, ...args: string[]],
   mounts: readonly object[],
   signal: AbortSignal,
 ): Promise<ScriptResult> {
-  const [script, ...args] = command
+  const { host, logins, volume } = job
   const body = {
-    Image: image,
-    User: '0',
+    ...scriptContainer(job, mounts),
     Entrypoint: ['sh', '-c', script, 'restore', ...args],
-    Cmd: [],
     Tty: true,
     Labels: { ...scratchLabels(), [uninterruptibleLabel]: '' },
-    Healthcheck: { Test: ['NONE'] },
-    HostConfig: {
-      NetworkMode: 'none',
-      LogConfig: { Type: 'json-file' },
-      // The script must see the files exactly as the Docker daemon does, even if user namespace remapping or
-      // SELinux is enabled.
-      UsernsMode: 'host',
-      SecurityOpt: ['label=disable'],
-      Mounts: mounts,
-    },
   }
   const running = runContainer(host, body, { about: `volume ${volume}`, description: '', logins }, signal)
   for (;;) {
