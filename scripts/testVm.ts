@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { installMissing, vmPackages } from './debianPackages.ts'
 import { root } from './nodeVersion.mjs'
 import { run, stopAll } from './processes.ts'
-import { formatSummary } from './testReports.ts'
+import { addCounts, formatSummary, zeroCounts } from './testReports.ts'
 import { vitest } from './testRunners.ts'
 
 const script = join(root, 'e2e', 'lab', 'vm-lab.sh')
@@ -36,6 +36,7 @@ const vm = async (command: string, timeoutMs: number, ...args: string[]): Promis
 mkdirSync(join(root, 'test-results', 'reports'), { recursive: true })
 await installMissing(vmPackages)
 await vm('check', MINUTE_MS)
+let total = zeroCounts
 for (const system of systems) {
   env.LAB_SYSTEM = system
   process.stdout.write(
@@ -50,8 +51,9 @@ for (const system of systems) {
     files: process.argv.slice(2),
     show: true,
   })
-  process.stdout.write(`${formatSummary(counts)}\n`)
+  total = addCounts(total, counts)
   if (counts.failed > 0 || counts.passed === 0) process.exitCode = 1
   await vm('down', MINUTE_MS)
   isVmRunning = false
 }
+process.stdout.write(`${formatSummary(total)}\n`)

@@ -59,6 +59,7 @@ export interface Exec {
   /** The last word of the command. For restic, the script that it gets on stdin. */
   readonly script: string
   readonly stdin: string
+  readonly user?: string | undefined
 }
 
 export interface ExecOutput {
@@ -98,7 +99,12 @@ export class FakeNode {
   mapUser: ((user: string) => string) | null = null
   shell: readonly [string, ...string[]] = ['sh']
   onExec: (exec: Exec) => ExecOutput = () => ({})
-  readonly #execs: Array<{ container: FakeContainer; command: string[]; code?: number | null }> = []
+  readonly #execs: Array<{
+    container: FakeContainer
+    command: string[]
+    user?: string | undefined
+    code?: number | null
+  }> = []
   readonly #fallback: (request: NodeRequest) => unknown
 
   /** @param fallback responds to the requests for swarm objects */
@@ -234,7 +240,15 @@ export class FakeNode {
         return Buffer.from(exit?.log ?? '')
       case 'POST /exec':
         if (state !== 'running') throw new DockerApiError(409, `Container ${name} is not running`)
-        return { Id: String(this.#execs.push({ container, command: containerConfig.parse(body).Cmd }) - 1) }
+        return {
+          Id: String(
+            this.#execs.push({
+              container,
+              command: containerConfig.parse(body).Cmd,
+              user: containerConfig.parse(body).User,
+            }) - 1,
+          ),
+        }
       case 'HEAD /archive':
         return this.#stat(container, path)
       case 'GET /archive':

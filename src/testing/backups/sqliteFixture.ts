@@ -29,7 +29,7 @@ export function createSqliteVolume(setup: string, source: Partial<SqliteSource> 
     volume: '/srv/app',
     isFile: false,
     isShared: false,
-    openShell: async () => ({ ...shell, close: async () => void events.push('close') }),
+    openShell: async () => shell,
     async whilePaused(work) {
       sh(app.beforePause)
       events.push('pause')

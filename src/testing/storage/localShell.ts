@@ -14,8 +14,9 @@ export function createLocalShell(label: string, cwd: string, bin: string): Volum
   return {
     label,
     container: label,
-    async *exec([program = '', ...args], input) {
-      const child = spawn(program, args, { cwd, env: { PATH: `${bin}:/usr/bin:/bin` } })
+    async *exec([program = '', ...args], input, _, user) {
+      const [uid, gid] = user?.split(':').map(Number) ?? []
+      const child = spawn(program, args, { cwd, uid, gid, env: { PATH: `${bin}:/usr/bin:/bin` } })
       children.push(child)
       const ended = Promise.all([
         text(child.stderr),

@@ -11,7 +11,7 @@ export interface ExecOptions {
    * Defaults to the container's user. Pass `0` for root, which works even if the image has no user named
    * root.
    */
-  readonly user?: string
+  readonly user?: string | undefined
   /** `NAME=value` entries, added to the container's environment. */
   readonly env?: readonly string[]
   /** Written to stdin, which is then closed. An error from the iterable stops the command and is rethrown. */

@@ -75,12 +75,12 @@ const MAX_STDERR_LENGTH = 4000
 
 /**
  * Creates a variant of `execStream` that runs `docker exec` on the node and compresses the output in transit.
- * It ignores the `input` and `user` options, and falls back to the Docker API if the CLI fails without output.
+ * It ignores the `input` option, and falls back to the Docker API if the CLI fails without output.
  */
 export const compressedExec = (compressor: NodeCompressor): typeof execStream =>
   async function* (engine, container, command, options) {
-    const { signal, env = [] } = options
-    const { line } = toNodeCommand({ container, command, env })
+    const { signal, user, env = [] } = options
+    const { line } = toNodeCommand({ container, command, env, ...(user && { user }) })
     let stderr = ''
     let hasOutput = false
     const compressed = compressOnNode(compressor, line, signal, (text) => {

@@ -34,6 +34,7 @@ import {
   batchChunks,
   inspectZstdStream,
 } from '../../core/transfer/compression.ts'
+import { fileChangedError } from './readErrors.ts'
 import { scheduleUnpause } from './create/scheduleUnpause.ts'
 import { isHostPath } from '../../../shared/storage/hostPaths.ts'
 
@@ -66,6 +67,8 @@ interface ArchiveOptions {
   readonly compressor: NodeCompressor | null
   /** The container's folder that contains the archive's root. Default: `/`. */
   readonly parent?: string
+  /** A plain archive to use instead of Docker's. */
+  readonly source?: AsyncIterable<Uint8Array> | undefined
   /** Yields the archive without compression. */
   readonly isPlain?: boolean
   /** Receives the uncompressed size of each chunk. */
@@ -129,7 +132,7 @@ export async function* withMountedVolume(
 export async function* readArchive(
   engine: Engine,
   helperId: string,
-  { volume, compressor, parent = '/', isPlain = false, onBytes }: ArchiveOptions,
+  { volume, compressor, source, parent = '/', isPlain = false, onBytes }: ArchiveOptions,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
   let bytes = 0
@@ -149,7 +152,7 @@ export async function* readArchive(
     isPlain ? trackChunks(plain) : compressStream(trackChunks(plain), signal)
   const path = posix.join(parent, ARCHIVE_ROOT)
   let hasOutput = false
-  if (compressor !== null) {
+  if (compressor !== null && source === undefined) {
     const command = `docker cp ${shellQuote(`${helperId}:${path}`)} -`
     // The fallback to the Docker API works only if nothing has been yielded yet. The compressor writes a few
     // bytes even if the Docker CLI fails immediately, so `batchChunks` holds those bytes back.
@@ -167,13 +170,11 @@ export async function* readArchive(
       // Fall back to the Docker API. The CLI may be unable to reach the daemon, and the API returns clearer errors.
     }
   }
-  if (!hasOutput) yield* encode(batchChunks(requestArchive(engine, helperId, { volume, path }, signal)))
+  if (!hasOutput)
+    yield* encode(batchChunks(source ?? requestArchive(engine, helperId, { volume, path }, signal)))
   // Check for the tar end marker, because Docker truncates the archive without reporting an error.
   if (bytes % TAR_BLOCK_BYTES !== 0 || tail.length < TAR_END_BYTES || tail.some((byte) => byte !== 0))
-    throw new AppError('engine.conflict', `Files in ${volume} changed while they were being read.`, {
-      hint: 'During the backup, pause or stop the services that use this volume.',
-      details: { hasFileChanged: true },
-    })
+    throw fileChangedError(volume)
 }
 
 async function* requestArchive(

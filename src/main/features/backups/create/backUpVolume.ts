@@ -14,17 +14,18 @@ import {
   stopServiceStep,
   type VolumeContainer,
   type StoppedService,
-  cleanUpScratch,
 } from '../../storage/index.ts'
 import type { BackupAction, VolumeItem } from './backupPlan.ts'
 import type { BackupData, StoredBackup, NewBackup } from '../backupTypes.ts'
 import { dataIdOf } from '../inventory/backupIdentity.ts'
 import type { NodeCompressor } from '../../../core/transfer/compressOnNode.ts'
-import { assertVolumeExists, explainMissingPath, readArchive, volumeMounts } from '../volumeFiles.ts'
+import { explainMissingPath, readArchive, volumeMounts } from '../volumeFiles.ts'
 import type { TransferProgress } from '../transferProgress.ts'
 import { proposeStops } from '../../services/index.ts'
 import type { BackupTools } from '../backupTools.ts'
-import { describeHostPath } from './describeHostPath.ts'
+import { isShareHung } from './deadShares.ts'
+import { RESERVED_PATHS } from './readableFiles.ts'
+import { withVolumeReader, type VolumeReader } from './volumeReader.ts'
 import type { DataInstance } from '../inventory/hostPathData.ts'
 import { createSnapshotSources, withSnapshotWriter } from '../restic/createSnapshot.ts'
 import type { Repository, Snapshot } from '../restic/repository.ts'
@@ -40,7 +41,6 @@ export interface BackupContext {
   readonly tools: BackupTools
   readonly steps: StepTools
   readonly isIncremental: boolean
-  readonly checkedRepository?: Repository | undefined
   /**
    * Called before the backup pauses containers on a node, and again after it unpauses them. `containers` lists
    * every container that may currently be paused.
@@ -85,8 +85,28 @@ export async function backUpVolume(
   progress: TransferProgress,
   signal: AbortSignal,
 ): Promise<VolumeBackup> {
+  await context.tools.replicaJournal.resumeAbandoned?.(item.services.map(({ id }) => id))
+  let firstError: unknown
+  let hasStopped = false
+  for (const on of item.readers.slice(0, MAX_READERS)) {
+    try {
+      return await withVolumeReader({ on, item, context, progress }, signal, (reader, watched) => {
+        hasStopped = context.action.meanwhile === 'stop'
+        return stopAndRead(reader, watched)
+      })
+    } catch (error) {
+      const isNodeProblem =
+        error instanceof AppError && !error.code.startsWith('backup.') && !isShareHung(error)
+      if (signal.aborted || hasStopped || progress.bytes > 0 || !isNodeProblem) throw error
+      firstError ??= error
+    }
+  }
+  throw firstError
+}
+
+async function stopAndRead(reader: VolumeReader, signal: AbortSignal): Promise<VolumeBackup> {
+  const { item, context, progress } = reader
   const { action, tools, steps } = context
-  await tools.replicaJournal.resumeAbandoned?.(item.services.map(({ id }) => id))
   // The backup of the previous volume may have just scaled the same services down and up.
   const state = action.meanwhile === 'stop' ? await tools.clusterState(signal) : null
   const stoppedServices = item.services.flatMap(({ id }): StoppedService[] => {
@@ -95,7 +115,7 @@ export async function backUpVolume(
       ? [{ id, name: service.name, replicas: service.mode.replicas }]
       : []
   })
-  if (stoppedServices.length === 0) return readFromAnyNode(item, context, progress, signal)
+  if (stoppedServices.length === 0) return readOnNode(reader, signal)
   const request = { engine: await steps.engine(signal), signal }
   await tools.preflight(
     await proposeStops(
@@ -105,15 +125,9 @@ export async function backUpVolume(
     request,
   )
   // Pull restic's image and check the repository while the services still run.
-  const [reader] = item.readers
-  const checkedRepository =
-    context.isIncremental && reader !== undefined
-      ? await withSnapshotWriter(
-          writerOptions(reader, item, context, progress),
-          signal,
-          async ({ repository }) => repository,
-        )
-      : undefined
+  const checked = context.isIncremental
+    ? await withSnapshotWriter(writerOptions(reader), signal, async ({ repository }) => repository)
+    : undefined
   let result: VolumeBackup | undefined
   try {
     for (const service of stoppedServices) {
@@ -123,7 +137,7 @@ export async function backUpVolume(
     }
     await waitUntilStopped(item.uses, stoppedServices, context, signal)
     progress.setStatus(null)
-    result = await readFromAnyNode(item, { ...context, checkedRepository }, progress, signal)
+    result = await readOnNode(reader, signal, checked)
     return result
   } finally {
     progress.setStatus('Restarting the stopped services')
@@ -176,45 +190,21 @@ async function waitUntilStopped(
   }
 }
 
-async function readFromAnyNode(
-  item: VolumeItem,
-  context: BackupContext,
-  progress: TransferProgress,
-  signal: AbortSignal,
-): Promise<VolumeBackup> {
-  let firstError: unknown
-  for (const on of item.readers.slice(0, MAX_READERS)) {
-    try {
-      return await readOnNode(on, item, context, progress, signal)
-    } catch (error) {
-      const isNodeProblem = error instanceof AppError && !error.code.startsWith('backup.')
-      if (signal.aborted || progress.bytes > 0 || !isNodeProblem) throw error
-      firstError ??= error
-    }
-  }
-  throw firstError
-}
-
+/** @param checked the repository, if it has just been checked */
 async function readOnNode(
-  on: DataInstance,
-  item: VolumeItem,
-  context: BackupContext,
-  progress: TransferProgress,
+  reader: VolumeReader,
   signal: AbortSignal,
+  checked?: Repository,
 ): Promise<VolumeBackup> {
-  const { databases, omitted = [] } = item
-  const { action, tools, compressorOf } = context
+  const { on, item, context, progress, hostPath, hidden, host, owner, openShell } = reader
+  const { action, tools } = context
   const volume = item.volume.name
-  const pauseAll = action.meanwhile !== 'run' || databases.length > 0 ? {} : null
-  const reader = await tools.nodeHost(on.nodeId, signal)
-  const engine = await reader.engine(signal)
-  await Promise.all([assertVolumeExists(engine, volume, signal), cleanUpScratch(engine, signal)])
-  const { hostPath, hidden } =
-    on.hostPath === undefined
-      ? { hostPath: undefined, hidden: [] }
-      : await describeHostPath(reader, on.hostPath, omitted, signal)
+  const pauseAll = action.meanwhile !== 'run' || item.databases.length > 0 ? {} : null
   const access = new VolumeAccess(item, { on, hidden }, context, progress)
-  const guard = pauseAll === null ? await access.createSqliteGuard(hostPath?.isFile === true, signal) : null
+  const guard =
+    pauseAll === null
+      ? await access.createSqliteGuard({ isFile: hostPath?.isFile === true, openShell }, signal)
+      : null
   const newBackup = { ...describeBackup(on, item, tools), ...(hostPath && { hostPath }) }
   const isInconsistent = (): boolean => guard?.isInconsistent === true
   const add = async (data: Exclude<BackupData, AsyncIterable<Uint8Array>>): Promise<VolumeBackup> => ({
@@ -224,10 +214,15 @@ async function readOnNode(
   if (context.isIncremental) {
     const volumes = { Mounts: volumeMounts({ volume, hidden, readOnly: true }) }
     return withSnapshotWriter(
-      { ...writerOptions(on, item, context, progress), volumes },
+      { ...writerOptions(reader), checked, user: owner?.user, volumes },
       signal,
       (writer) => {
-        const sources = createSnapshotSources(writer, progress, signal)
+        const sources = createSnapshotSources(
+          writer,
+          progress,
+          signal,
+          on.class === 'shared' ? RESERVED_PATHS : [],
+        )
         const createSnapshot = (): Promise<Snapshot> => {
           if (guard !== null) return snapshotWithSqlite(guard, sources, signal)
           return pauseAll === null ? sources.create() : access.whilePaused(sources.create, pauseAll, signal)
@@ -238,19 +233,26 @@ async function readOnNode(
       throw explainMissingPath(error, volume)
     })
   }
-  const options = { volume, compressor: await compressorOf(reader, signal), onBytes: progress.add }
-  const read = (isPlain: boolean): AsyncGenerator<Uint8Array> =>
-    access.read(
-      (each, helper) => readArchive(each, helper, { ...options, isPlain }, signal),
+  const compressor = await context.compressorOf(host, signal)
+  const options = { volume, compressor, onBytes: progress.add }
+  async function* read(isPlain: boolean): AsyncGenerator<Uint8Array> {
+    const source = owner?.readArchive(compressor)
+    yield* access.read(
+      (each, helper) => readArchive(each, helper, { ...options, source, isPlain }, signal),
       pauseAll,
       signal,
     )
+    await reader.checkAgain?.()
+  }
   const merged = new StreamMonitor()
   const sources: ArchiveSources = {
     readCompressed: () => read(false),
     readPlain: () => read(true),
-    readCopies: (helper) =>
-      readArchive(engine, helper, { ...options, parent: `/${COPIES_FOLDER}`, isPlain: true }, signal),
+    async *readCopies(helper) {
+      await owner?.restoreCopyOwners()
+      const copies = { ...options, parent: `/${COPIES_FOLDER}`, isPlain: true }
+      yield* readArchive(await host.engine(signal), helper, copies, signal)
+    },
     compress: (plain) => compressStream(merged.tap(plain), signal),
   }
   const files = guard === null ? read(false) : archiveWithSqlite(guard, sources, signal)
@@ -279,16 +281,10 @@ const describeBackup = (
   mounts: services.map((service) => ({ service: service.name, target: service.target })),
 })
 
-const writerOptions = (
-  on: DataInstance,
-  item: VolumeItem,
-  { action, tools, checkedRepository }: BackupContext,
-  { setStatus }: TransferProgress,
-) => ({
+const writerOptions = ({ on, item, context: { action, tools }, progress: { setStatus } }: VolumeReader) => ({
   tools,
   node: { id: on.nodeId, hostname: on.hostname },
   destination: action.destination,
   backup: describeBackup(on, item, tools),
-  checked: checkedRepository,
   setStatus,
 })

@@ -9,10 +9,18 @@ import { AppError } from '../../../../shared/errors.ts'
 import { toolsWith, type AllTools } from '../../../../testing/actions/actionDepsFixture.ts'
 import { backupAt } from '../../../../testing/backups/backupFixture.ts'
 import { FakeDataSwarm } from '../../../../testing/backups/fakeDataSwarm.ts'
-import { fromTar, toTar, type FakeNode, type Files } from '../../../../testing/backups/fakeNode.ts'
+import {
+  fromTar,
+  toTar,
+  type Exec,
+  type ExecOutput,
+  type FakeNode,
+  type Files,
+} from '../../../../testing/backups/fakeNode.ts'
 import { MemoryStorage, repositoryIn } from '../../../../testing/backups/memoryStorage.ts'
 import { NFS_OPTIONS } from '../../../../testing/backups/servicesAndVolumesFixture.ts'
 import { bindOptions } from '../../../../shared/storage/hostPaths.ts'
+import * as shareMounts from '../../../core/state/health/shareMounts.ts'
 import * as hostPaths from '../../../core/hosts/inspectHostPaths.ts'
 import type { BackupData, ScopedBackups, StoredBackup } from '../backupTypes.ts'
 import * as fullBackups from '../sqlite/archiveWithSqlite.ts'
@@ -113,7 +121,7 @@ describe.each([false, true])('a backup (incremental: %s)', (incremental) => {
       expect(await backUp({ meanwhile })).toMatch(/^converged/)
       expect([reads, listStates().sort()]).toEqual([[states], ['agent.1 running', 'web.1 running']])
       const mounts = node.created.flatMap(({ config }) => config.HostConfig.Mounts)
-      expect(mounts.filter(({ ReadOnly }) => !ReadOnly)).toEqual([])
+      expect(mounts.filter(({ Source, ReadOnly }) => Source !== '' && !ReadOnly)).toEqual([])
       expect(prune).toHaveBeenCalledOnce()
     },
   )
@@ -217,7 +225,7 @@ test('records the pause on the node, and ends it after an outage', async () => {
   }
   await backUp()
   expect(listStates()).toEqual(['web.1 running'])
-  expect(node.created[0]?.config.Labels).toMatchObject({ 'swarmdeck.backup-paused': 'web.1' })
+  expect(node.created.at(-1)?.config.Labels).toMatchObject({ 'swarmdeck.backup-paused': 'web.1' })
 })
 
 test('ends the pause on a new connection if the first one was closed', async () => {
@@ -343,6 +351,119 @@ test('stores a dump only if it is complete', async () => {
   node.onExec = () => ({ stdout: dump })
   await backUp()
   expect(stored).toMatchObject([{ kind: 'postgres', image: 'postgres:16', files: { dump } }])
+})
+
+describe('files that cannot be read', () => {
+  const DENIED = { stdout: 'owner 33:33\nerror find: volume/home: Permission denied\n' }
+  const isScan = ({ script }: Exec): boolean => script.endsWith('-scan')
+  function onExec(respond: (exec: Exec) => ExecOutput | false): void {
+    const fallback = node.onExec
+    node.onExec = (exec) => respond(exec) || fallback(exec)
+  }
+  function addShare(): void {
+    node.addVolume('data', { DriverOpts: NFS_OPTIONS })
+    swarm.addService('web', ['data:/data'])
+  }
+
+  test.each([false, true])('fail before the service stops (incremental: %s)', async (incremental) => {
+    isIncremental = incremental
+    addShare()
+    onExec((exec) => isScan(exec) && DENIED)
+    expect(await backUp({ meanwhile: 'stop' })).toMatch(
+      /^failed: Some files could not be read in data on node1/,
+    )
+    expect([stored, swarm.scaled, [...node.containers.keys()]]).toEqual([[], [], ['web.1']])
+  })
+
+  test('are archived by their owner', async () => {
+    addShare()
+    const stdout = await toTar({ 'home/note': 'private' })
+    onExec((exec) =>
+      exec.user === '33:33' ? exec.script.includes('tar -cf') && { stdout } : isScan(exec) && DENIED,
+    )
+    await backUp()
+    expect(stored).toMatchObject([{ files: { 'volume/home/note': 'private' } }])
+  })
+
+  test('are read by restic as their owner, whose other processes cannot trace it', async () => {
+    isIncremental = true
+    addShare()
+    onExec((exec) => isScan(exec) && exec.user === undefined && DENIED)
+    expect(await backUp()).toMatch(/^converged/)
+    expect(node.created[1]?.config).toMatchObject({ User: '33:65533', HostConfig: { GroupAdd: ['33'] } })
+  })
+
+  test('are found if they appear while Docker reads a share', async () => {
+    addShare()
+    onExec((exec) => isScan(exec) && reads.length > 0 && DENIED)
+    expect([await backUp(), stored]).toEqual([expect.stringMatching(/^failed: Some files/), []])
+  })
+
+  test.each([
+    ['Input/output error', /^failed: Some files/],
+    ['Permission denied', /^converged/],
+  ])('on Docker’s disk: %s', async (reason, result) => {
+    swarm.addService('web', ['data:/data'])
+    onExec((exec) => isScan(exec) && { stdout: `error find: volume/home: ${reason}\n` })
+    expect(await backUp()).toMatch(result)
+  })
+
+  test('cannot be ruled out on a share without a shell', async () => {
+    addShare()
+    swarm.addService('api', ['local:/data'])
+    node.onExec = () => ({ code: 127 })
+    expect(await backUp()).toMatch(/^failed.*no image with a shell/)
+    expect(stored).toMatchObject([{ name: 'local' }])
+  })
+
+  test('are not assumed to be readable if the connection is lost', async () => {
+    swarm.addService('web', ['data:/data'])
+    node.intercept = ({ line }) => (line.endsWith('/start') ? fail('link.lost')() : undefined)
+    expect([await backUp(), stored]).toEqual([expect.stringContaining('link.lost'), []])
+  })
+
+  test('fail after the local data if the share does not mount', async () => {
+    addShare()
+    swarm.addService('api', ['local:/data'])
+    node.intercept = ({ line }) =>
+      line.endsWith('/start') && stored.length > 0 ? new Promise(() => {}) : undefined
+    expect(await backUp()).toMatch(/^failed.*The share of data on node1 .* within 30 s/)
+    expect(stored).toMatchObject([{ name: 'local' }])
+  })
+
+  test('fail and resume the service if the share stops responding', async () => {
+    addShare()
+    const archive = new Readable({ read: () => {} })
+    onRead = () => archive
+    onExec(({ script }) => {
+      if (script !== '/volume') return false
+      // The fake node ignores an abort.
+      setTimeout(() => archive.destroy(new Error('aborted')), 5000)
+      return { stdout: 'dead\n' }
+    })
+    expect(await backUp()).toMatch(/^failed: The share of data on node1 .* within 30 s/)
+    expect([stored, listStates()]).toEqual([[], ['web.1 running']])
+  })
+
+  test.each([
+    ['the file handle is stale', /^failed.*the file handle is stale/],
+    [null, /^converged/],
+  ])('on a share with a known problem, which is now: %s', async (problem, result) => {
+    addShare()
+    const share = {
+      address: 'nas:/data',
+      server: 'nas',
+      volumes: ['data'],
+      readOnly: false,
+      totalBytes: null,
+      freeBytes: null,
+    }
+    const shares = [{ ...share, nodeId: 'id-node1', problem: 'port 2049 is not responding' }]
+    vi.spyOn(swarm.steps, 'state').mockReturnValue({ ...swarm.state(), shares })
+    vi.spyOn(shareMounts, 'checkShareMounts').mockResolvedValue([{ ...share, problem }])
+    expect(await backUp()).toMatch(result)
+    expect(node.created.length === 0).toBe(problem !== null)
+  })
 })
 
 describe('a retry', () => {

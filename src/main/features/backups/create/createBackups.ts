@@ -42,6 +42,8 @@ const RETRY_DELAY_MS = 5000
  */
 const TASK_RESTART_TIMEOUT_MS = 5 * 60_000
 
+const isOnShare = (item: BackupItem): boolean => item.kind === 'volume' && item.readers[0].class === 'shared'
+
 /**
  * If a volume or database fails, the backup continues and reports the failure at the end.
  * @throws AppError `input.invalid` if there is nothing to back up
@@ -62,7 +64,8 @@ export async function createBackups(
   if (series === null) checkNotEmpty(plan)
   const written = new Set<string>()
   const definition = series && createDefinitionSteps({ action, plan, series, written }, tools)
-  const { items } = plan
+  // Shares come last, so that local data never waits for a file server.
+  const items = plan.items.toSorted((a, b) => Number(isOnShare(a)) - Number(isOnShare(b)))
   let bytes = 0
   const unpauseCommands = new Map<string, string>()
   const formats = new Map<string, NodeCompressor['format'] | undefined>()

@@ -1,24 +1,17 @@
-// Gives a backup access to one volume on a node: reads it, runs scripts in it, and pauses its writers.
+// Gives a backup access to one volume on a node: mounts it, and pauses its writers.
 import { hostname } from 'node:os'
 import type { Host } from '../../../core/hosts/host.ts'
-import { findOfficialHelperImage } from '../../../core/images/helperImage.ts'
 import {
   cleanUpScratch,
-  createScratchName,
   type GetManager,
   isScratch,
   listVolumeContainers,
-  openVolumeShell,
-  removeScratch,
-  scratchLabels,
   type VolumeContainer,
 } from '../../storage/index.ts'
 import type { DataInstance } from '../inventory/hostPathData.ts'
-import { RESTIC_IMAGE } from '../restic/resticContainer.ts'
-import { COPIES_FOLDER, REQUIRED_PROGRAMS } from '../sqlite/sqliteFiles.ts'
-import { MAX_PAUSE_MS, SqliteGuard, type OpenShell } from '../sqlite/sqliteGuard.ts'
+import { MAX_PAUSE_MS, SqliteGuard, type SqliteSource } from '../sqlite/sqliteGuard.ts'
 import type { TransferProgress } from '../transferProgress.ts'
-import { volumeMounts, withMountedVolume, type ReadOptions } from '../volumeFiles.ts'
+import { withMountedVolume, type ReadOptions } from '../volumeFiles.ts'
 import type { VolumeItem } from './backupPlan.ts'
 import type { BackupContext } from './backUpVolume.ts'
 
@@ -94,7 +87,10 @@ export class VolumeAccess {
   }
 
   /** Returns null if no container uses the volume. Read-only containers count, because a program outside Docker may write. */
-  async createSqliteGuard(isFile: boolean, signal: AbortSignal): Promise<SqliteGuard | null> {
+  async createSqliteGuard(
+    source: Pick<SqliteSource, 'isFile' | 'openShell'>,
+    signal: AbortSignal,
+  ): Promise<SqliteGuard | null> {
     const { volume, on } = this.#reader
     const users = await listUsers(
       await this.#context.tools.nodeHost(on.nodeId, signal),
@@ -102,12 +98,10 @@ export class VolumeAccess {
       signal,
     )
     if (users.length === 0 && this.#uses.length === 1) return null
-    const images = this.#context.isIncremental ? [RESTIC_IMAGE] : users.map(({ imageId }) => imageId)
     return new SqliteGuard({
       volume,
-      isFile,
+      ...source,
       isShared: on.class === 'shared',
-      openShell: (each) => this.#openShell(images, each),
       whilePaused: (work, each) => this.whilePaused(work, { limitMs: MAX_PAUSE_MS }, each),
     })
   }
@@ -136,34 +130,5 @@ export class VolumeAccess {
       onPaused: (containers) => onPaused(use.volume, use.on, containers),
     }
     yield* withMountedVolume(host, options, signal, read)
-  }
-
-  /** @param images are on the node already, and are tried first */
-  async #openShell(images: readonly string[], signal: AbortSignal): Promise<OpenShell> {
-    const { volume, on } = this.#reader
-    const { tools } = this.#context
-    const host = await tools.nodeHost(on.nodeId, signal)
-    const name = createScratchName()
-    const close = (): Promise<void> => removeScratch(host, name)
-    const options = {
-      name,
-      volume,
-      hostname: on.hostname,
-      mounts: [
-        ...volumeMounts({ volume, hidden: this.#hidden, readOnly: true }),
-        { Type: 'volume', Target: `/${COPIES_FOLDER}`, VolumeOptions: { NoCopy: true } },
-      ],
-      workingDir: '/',
-      images: [...new Set([...images, await findOfficialHelperImage(await host.engine(signal), signal)])],
-      programs: REQUIRED_PROGRAMS,
-      labels: scratchLabels(),
-      logins: tools.logins,
-    }
-    try {
-      return { ...(await openVolumeShell((each) => host.engine(each), options, signal)).shell, close }
-    } catch (error) {
-      await close()
-      throw error
-    }
   }
 }

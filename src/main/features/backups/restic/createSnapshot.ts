@@ -1,6 +1,7 @@
 // Stores files or a dump as a restic snapshot. The data goes from the node straight to the storage.
 import { z } from 'zod'
 import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
+import { shellLine } from '../../../../shared/text/shellQuote.ts'
 import { waitAtMost } from '../../../../shared/util/withTimeout.ts'
 import type { SnapshotSources } from '../sqlite/snapshotWithSqlite.ts'
 import type { BackupTools } from '../backupTools.ts'
@@ -108,14 +109,19 @@ const discardSnapshots = ({ storage, path }: Repository, ids: readonly string[])
     )
     .catch(() => {})
 
-/** Backs up the folder or file that the container mounts at `/volume`. */
+/**
+ * Backs up the folder or file that the container mounts at `/volume`.
+ * @param excluded patterns that start with `volume/`
+ */
 export function createSnapshotSources(
   writer: SnapshotWriter,
   progress: TransferProgress,
   signal: AbortSignal,
+  excluded: readonly string[] = [],
 ): SnapshotSources {
+  const args = shellLine([contentPath('volume'), ...excluded.map((path) => `--exclude=/${path}`)])
   const save = (options: SaveOptions): Promise<Snapshot> =>
-    saveSnapshot(writer, contentPath('volume'), signal, options).then(toSnapshot)
+    saveSnapshot(writer, args, signal, options).then(toSnapshot)
   return {
     create: () => save({ onBytes: progress.bytes === 0 ? progress.add : undefined }),
     hold: async () => {

@@ -173,7 +173,7 @@ describe.skipIf(!hasLab || !canStartLabS3)('incremental backups, on the lab', ()
       onNode('umount /srv/files/confidential; rm /srv/files/confidential'),
     )
     expect(report).toContain('Some files could not be read on node2')
-    expect(report).not.toContain('confidential')
+    expect(report).toContain('Affected: confidential')
     expect(await objects(/\/snapshots\//)).toEqual(snapshots)
   }, 900_000)
 

@@ -1,6 +1,7 @@
-// Explains why restic failed. Its output names the user's files and the bucket, so errors never quote it.
+// Explains why restic failed. Its output names the user's files and the bucket, so messages never quote it.
 import { AppError } from '../../../../shared/errors.ts'
 import { describeFileFailure } from '../../storage/index.ts'
+import { unreadableError } from '../readErrors.ts'
 
 export interface ResticFailure {
   /** Null if Swarmdeck stopped restic because its retries kept failing. */
@@ -55,15 +56,7 @@ export function toResticError({ code, stderr }: ResticFailure, { destination, no
       `Another restic process has locked this data at ${destination}.`,
       'Try again later. The lock of a process that has ended expires after 30 minutes.',
     )
-  if (code === EXIT_UNREADABLE_FILES)
-    return new AppError(
-      'engine.conflict',
-      `Some files could not be read on ${node}: ${describeFileFailure({ status: code, output: stderr })}.`,
-      {
-        hint: 'Check that root may read them. If they change often, pause their services during the backup.',
-        details: { hasFileChanged: stderr.includes('no such file or directory') },
-      },
-    )
+  if (code === EXIT_UNREADABLE_FILES) return unreadableError(`on ${node}`, stderr.split('\n'))
   if (code === EXIT_NO_REPOSITORY)
     return new AppError('backup.notFound', `The backup’s repository is no longer at ${destination}.`)
   if (code === EXIT_KILLED)

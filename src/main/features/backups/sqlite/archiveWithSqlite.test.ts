@@ -3,7 +3,6 @@ import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
-import { AppError } from '../../../../shared/errors.ts'
 import { createSqliteVolume } from '../../../../testing/backups/sqliteFixture.ts'
 import { archiveWithSqlite } from './archiveWithSqlite.ts'
 
@@ -45,7 +44,7 @@ test('saves a busy database and its log as they were during the pause, and reads
   expect(volume.sh('cd restored/volume; grep -c paused app.db app.db-wal; stat -c %a app.db')).toBe(
     'app.db:1\napp.db-wal:1\n640\n',
   )
-  expect(volume.events).toEqual(['pause', 'unpause', 'read', 'close'])
+  expect(volume.events).toEqual(['pause', 'unpause', 'read'])
   expect(volume.guard.assertConsistent()).toEqual([expect.stringMatching(/^paused [\d.]+ s/)])
 })
 
@@ -59,7 +58,7 @@ test('copies an idle database without a pause, and keeps that copy if it is writ
   const volume = createSqliteVolume('database volume/app.db old; idle_for 60')
   await backUp(volume, 'database volume/app.db later')
   expect(volume.sh('grep -c old restored/volume/app.db')).toBe('1\n')
-  expect(volume.events).toEqual(['read', 'close'])
+  expect(volume.events).toEqual(['read'])
   expect(volume.guard.assertConsistent()).toEqual([])
 })
 
@@ -119,7 +118,7 @@ test('does not treat a failed search as a volume without databases', async () =>
 })
 
 test('still backs up on a node that has no image with a shell, and says so', async () => {
-  const openShell = () => Promise.reject(new AppError('image.unresolved', 'No image.'))
+  const openShell = async () => null
   const volume = createSqliteVolume('echo film >volume/film', { openShell })
   expect(await backUp(volume)).toEqual(['volume/film'])
   expect(volume.guard.assertConsistent()).toEqual([expect.stringContaining('not checked for SQLite')])

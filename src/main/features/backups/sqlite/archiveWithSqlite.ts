@@ -39,21 +39,17 @@ export async function* archiveWithSqlite(
     yield* sources.readCompressed()
     return
   }
-  try {
-    const { copied, failed } = await makeCopies(guard, shell, signal)
-    const replaced = new Set([...copied].flatMap(filesOf))
-    // The copies come first, because the rest can contain hard links to them.
-    async function* merge(container: string): Bytes {
-      yield* filterTar(sources.readCopies(container), (name) => replaced.has(name))
-      yield* filterTar(sources.readPlain(), (name) => !replaced.has(name))
-      yield TAR_END
-    }
-    yield* copied.size === 0 ? sources.readCompressed() : sources.compress(merge(shell.container))
-    for (const { path } of await guard.findChanged(shell, signal))
-      if (!copied.has(path)) guard.markInconsistent(path, failed.get(path) ?? 'woke')
-  } finally {
-    await shell.close()
+  const { copied, failed } = await makeCopies(guard, shell, signal)
+  const replaced = new Set([...copied].flatMap(filesOf))
+  // The copies come first, because the rest can contain hard links to them.
+  async function* merge(container: string): Bytes {
+    yield* filterTar(sources.readCopies(container), (name) => replaced.has(name))
+    yield* filterTar(sources.readPlain(), (name) => !replaced.has(name))
+    yield TAR_END
   }
+  yield* copied.size === 0 ? sources.readCompressed() : sources.compress(merge(shell.container))
+  for (const { path } of await guard.findChanged(shell, signal))
+    if (!copied.has(path)) guard.markInconsistent(path, failed.get(path) ?? 'woke')
 }
 
 /** Pauses the writers only for the databases that are being written. */

@@ -26,3 +26,11 @@ test.each([100, 512, 1_000_000])('removes exactly the given entry from chunks of
     expect(filtered.equals(await createArchive(names.filter((name) => name !== removed))), removed).toBe(true)
   }
 })
+
+test('reads a size in the binary format of large files', async () => {
+  const archive = await createArchive(['a', 'empty'])
+  archive.fill(0, 124, 136).writeUInt8(0x80, 124)
+  archive.writeUInt8(128, 135)
+  const filtered = await buffer(filterTar(Readable.from([archive]), (name) => name === 'a'))
+  expect(filtered.equals(archive.subarray(0, 1024))).toBe(true)
+})

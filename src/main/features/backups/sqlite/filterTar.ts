@@ -1,13 +1,30 @@
-// Removes entries from a tar archive that Docker wrote, and leaves the others byte for byte. tar-stream cannot
+// Removes entries from a tar archive, and leaves the others byte for byte. tar-stream cannot
 // do that: it alters names that are not UTF-8, and binary attributes such as file capabilities.
 const BLOCK_BYTES = 512
 const PAX_HEADER = 'x'
+const LONG_NAME = 'L'
+const LONG_LINK = 'K'
 
 export const TAR_END = Buffer.alloc(2 * BLOCK_BYTES)
 
 const padded = (bytes: number): number => Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES
 const readField = (header: Buffer, start: number, length: number): string =>
   header.toString('latin1', start, start + length).split('\0', 1)[0] ?? ''
+
+/** GNU and BusyBox tar write a size of 8 GiB or more as a binary number. */
+const readSize = (header: Buffer): number =>
+  header[124] === 0x80 ? header.readUIntBE(130, 6) : Number.parseInt(readField(header, 124, 12), 8) || 0
+
+/** Returns the fields of the extended headers that precede an entry, with their PAX names. */
+function parseExtended(headers: Buffer): Array<[string, string]> {
+  if (headers.length === 0) return []
+  const [type, size] = [readField(headers, 156, 1), readSize(headers)]
+  const rest = parseExtended(headers.subarray(BLOCK_BYTES + padded(size)))
+  if (type === LONG_NAME) return [['path', readField(headers, BLOCK_BYTES, size)], ...rest]
+  return type === PAX_HEADER
+    ? [...parsePax(headers.toString('latin1', BLOCK_BYTES, BLOCK_BYTES + size)), ...rest]
+    : rest
+}
 
 /** Each record has the form `LENGTH KEY=VALUE\n`. */
 function parsePax(text: string): Map<string, string> {
@@ -31,7 +48,7 @@ export async function* filterTar(
 ): AsyncGenerator<Uint8Array> {
   /** The headers of the next entry, as far as they have arrived. */
   let headers = Buffer.alloc(0)
-  /** The position of the entry's own header in `headers`, after any PAX header. */
+  /** The position of the entry's own header in `headers`, after any extended headers. */
   let start = 0
   let contentBytes = 0
   let isKept = false
@@ -48,12 +65,12 @@ export async function* filterTar(
       headers = Buffer.concat([headers, part])
       if (headers.length < start + BLOCK_BYTES) continue
       const header = headers.subarray(start)
-      const size = Number.parseInt(readField(header, 124, 12), 8) || 0
-      if (start === 0 && readField(header, 156, 1) === PAX_HEADER) {
-        start = BLOCK_BYTES + padded(size)
+      const size = readSize(header)
+      if ([PAX_HEADER, LONG_NAME, LONG_LINK].includes(readField(header, 156, 1))) {
+        start += BLOCK_BYTES + padded(size)
         continue
       }
-      const pax = parsePax(headers.toString('latin1', BLOCK_BYTES, start))
+      const pax = new Map(parseExtended(headers.subarray(0, start)))
       const [prefix, name] = [readField(header, 345, 155), readField(header, 0, 100)]
       const path = pax.get('path') ?? (prefix === '' ? name : `${prefix}/${name}`)
       isKept = path !== '' && isSelected(path)

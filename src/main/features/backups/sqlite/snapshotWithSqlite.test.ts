@@ -1,7 +1,6 @@
 // @module-tag linux
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { createSqliteVolume } from '../../../../testing/backups/sqliteFixture.ts'
-import { AppError } from '../../../../shared/errors.ts'
 import type { PreparedRead } from './sqliteGuard.ts'
 import { snapshotWithSqlite } from './snapshotWithSqlite.ts'
 
@@ -31,14 +30,14 @@ function backUp(
 test('keeps only a snapshot that was read during a pause, which includes neither the start nor the upload', async () => {
   const volume = createSqliteVolume('database volume/app.db old')
   expect(await backUp(volume)).toMatchObject({ id: '2', addedBytes: 20 })
-  expect(volume.events).toEqual(['create', 'hold', 'pause', 'unpause', 'upload', 'close', 'discard 1'])
+  expect(volume.events).toEqual(['create', 'hold', 'pause', 'unpause', 'upload', 'discard 1'])
   expect(volume.guard.isInconsistent).toBe(false)
 })
 
 test('does not pause if no database changed', async () => {
   const volume = createSqliteVolume('database volume/app.db old; idle_for 60')
   expect(await backUp(volume)).toMatchObject({ id: '1' })
-  expect(volume.events).toEqual(['create', 'close', 'discard '])
+  expect(volume.events).toEqual(['create', 'discard '])
 })
 
 test('allows for the clock of a file server', async () => {
@@ -73,12 +72,12 @@ test('leaves no snapshot if the second one fails', async () => {
   await expect(backUp(volume, () => Promise.reject(new Error('restic failed')))).rejects.toThrow(
     'restic failed',
   )
-  expect(volume.events.slice(-3)).toEqual(['unpause', 'close', 'discard 1'])
+  expect(volume.events.slice(-2)).toEqual(['unpause', 'discard 1'])
 })
 
-test('does not skip the check for databases if the connection is lost', async () => {
-  const { guard } = createSqliteVolume('', {
-    openShell: () => Promise.reject(new AppError('link.lost', 'Lost.')),
-  })
-  await expect(guard.openShell(new AbortController().signal)).rejects.toMatchObject({ code: 'link.lost' })
+test('marks a second database that is written after the pause', async () => {
+  const volume = createSqliteVolume('database volume/a.db old')
+  volume.app.afterPause = 'database volume/z.db new'
+  await backUp(volume)
+  expect(() => volume.guard.assertConsistent()).toThrow(/1 SQLite database .* writes began during the backup/)
 })

@@ -50,21 +50,19 @@ async function repeatIfChanged(
 ): Promise<void> {
   const shell = await guard.openShell(signal)
   if (shell === null) return
-  try {
-    const paths = (await guard.findChanged(shell, signal)).map(({ path }) => path)
-    if (paths.length === 0) return
-    if (isLong) snapshots.push(await sources.create())
-    let held: HeldSnapshot | undefined
-    const finish = async (): Promise<void> => void (held && snapshots.push(await held.finish()))
-    const prepare = async (): Promise<PreparedRead> => {
-      await finish()
-      held = await sources.hold()
-      return held.read
-    }
-    const cause = await guard.readPaused(shell, paths, prepare, signal)
+  const paths = (await guard.findChanged(shell, signal)).map(({ path }) => path)
+  if (paths.length === 0) return
+  if (isLong) snapshots.push(await sources.create())
+  let held: HeldSnapshot | undefined
+  const finish = async (): Promise<void> => void (held && snapshots.push(await held.finish()))
+  const prepare = async (): Promise<PreparedRead> => {
     await finish()
-    if (cause !== null) for (const path of paths) guard.markInconsistent(path, cause)
-  } finally {
-    await shell.close()
+    held = await sources.hold()
+    return held.read
   }
+  const cause = await guard.readPaused(shell, paths, prepare, signal)
+  await finish()
+  if (cause !== null) for (const path of paths) guard.markInconsistent(path, cause)
+  for (const { path } of await guard.findChanged(shell, signal))
+    if (!paths.includes(path)) guard.markInconsistent(path, 'woke')
 }

@@ -109,6 +109,20 @@ export async function copyDatabases(
   await runScript(shell, { name: 'copy', text: commands.join('\n') }, signal)
 }
 
+/** Gives the copies the owners of their originals, which `cp` cannot do unless it runs as root. */
+export async function restoreCopyOwners(
+  reader: VolumeShell,
+  root: VolumeShell,
+  signal: AbortSignal,
+): Promise<void> {
+  const text = `find ${COPIES_FOLDER} -type f -exec sh -c 'stat -c "%u:%g//%n//" "\${0#*/}"' {} ';'`
+  const commands = splitRecords(await runScript(reader, { name: 'owners', text }, signal)).map((record) => {
+    const [owner = '', path = ''] = record.split('//')
+    return `chown ${quoteBytes(owner)} ${quoteBytes(`${COPIES_FOLDER}/${path}`)}`
+  })
+  await runScript(root, { name: 'chown', text: commands.join('\n') }, signal)
+}
+
 export async function readFreeBytes(shell: VolumeShell, signal: AbortSignal): Promise<number> {
   const output = await runScript(shell, { name: 'free', text: `stat -f -c '%a %S' ${COPIES_FOLDER}` }, signal)
   const [blocks = 0, blockBytes = 0] = output.split(' ').map(Number)

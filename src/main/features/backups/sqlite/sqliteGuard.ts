@@ -28,18 +28,13 @@ const CAUSES = {
 } as const
 export type Cause = keyof typeof CAUSES
 
-export interface OpenShell extends VolumeShell {
-  /** Never throws. */
-  close(): Promise<void>
-}
-
 export interface SqliteSource {
   /** The volume name or host path. */
   readonly volume: string
   readonly isFile: boolean
   readonly isShared: boolean
-  /** Throws AppError `image.unresolved` if the node has no image with a shell. */
-  openShell(signal: AbortSignal): Promise<OpenShell>
+  /** Returns null if the node has no image with a shell. */
+  openShell(signal: AbortSignal): Promise<VolumeShell | null>
   whilePaused<T>(work: () => Promise<T>, signal: AbortSignal): Promise<T>
 }
 
@@ -58,14 +53,10 @@ export class SqliteGuard {
   }
 
   /** Returns null if the node cannot run scripts. The backup then continues, and its result says so. */
-  async openShell(signal: AbortSignal): Promise<OpenShell | null> {
-    try {
-      return this.#hasShell ? await this.#source.openShell(signal) : null
-    } catch (error) {
-      if (!(error instanceof AppError) || error.code !== 'image.unresolved') throw error
-      this.#hasShell = false
-      return null
-    }
+  async openShell(signal: AbortSignal): Promise<VolumeShell | null> {
+    const shell = await this.#source.openShell(signal)
+    this.#hasShell = shell !== null
+    return shell
   }
 
   /** A database counts as idle only if its last write is older than this, because file times are imprecise. */

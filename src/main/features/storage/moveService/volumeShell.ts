@@ -35,6 +35,8 @@ export interface VolumeShell {
     command: readonly string[],
     input: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
+    /** `UID:GID`. The default is root. */
+    user?: string,
   ): AsyncGenerator<Buffer, CommandExit>
 }
 
@@ -217,8 +219,12 @@ export async function openVolumeShell(
         label: subject,
         container: id,
         hasSessionLimit: engine.maxSockets !== undefined,
-        async *exec(command, input, execSignal) {
-          return yield* execStream(await connect(execSignal), id, command, { input, signal: execSignal })
+        async *exec(command, input, execSignal, user) {
+          return yield* execStream(await connect(execSignal), id, command, {
+            input,
+            user,
+            signal: execSignal,
+          })
         },
       }
       const output = await runScript(
