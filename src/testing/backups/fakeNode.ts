@@ -96,7 +96,7 @@ export class FakeNode {
   /** Returns the script to run instead. */
   onScript: (script: string) => string = (script) => script
   /** If set, scripts run as the returned `UID:GID`, as a file server would map them. This needs root. */
-  mapUser: ((user: string) => string) | null = null
+  mapUser: ((user: string, container: FakeContainer) => string) | null = null
   shell: readonly [string, ...string[]] = ['sh']
   onExec: (exec: Exec) => ExecOutput = () => ({})
   readonly #execs: Array<{
@@ -228,7 +228,9 @@ export class FakeNode {
       case 'DELETE ':
         return this.containers.delete(name) && {}
       case 'POST /start':
-        return setState(this.#runScript(container, config.Entrypoint) ? 'exited' : 'running')
+        return setState(
+          this.#runScript(container, [...config.Entrypoint, ...config.Cmd]) ? 'exited' : 'running',
+        )
       case 'POST /stop':
         return setState('exited')
       case 'POST /pause':
@@ -289,7 +291,7 @@ export class FakeNode {
 
   #runScript(container: FakeContainer, command: readonly string[], input?: Buffer): boolean {
     const [, , script = '', name, ...args] = command
-    if (name !== 'restore') return false
+    if (name !== 'restore' && name !== 'copy') return false
     // The second argument of `resolve` is relative to the first.
     const mapped = args.map((arg, index) =>
       arg.startsWith('/') && !(script === hostScripts.resolve && index === 1)
@@ -298,7 +300,7 @@ export class FakeNode {
     )
     const text = this.onScript(script).replace(' /staging ', ` ${this.#resolve(container, '/staging')} `)
     const { User = '0', Env } = container.config
-    const [uid, gid] = this.mapUser?.(User).split(':').map(Number) ?? []
+    const [uid, gid] = this.mapUser?.(User, container).split(':').map(Number) ?? []
     const fakeId = uid === undefined ? '' : `id() { echo ${Number.parseInt(User, 10)}; }\n`
     const words = [...Env, ...this.shell, '-c', fakeId + text, name, ...mapped]
     const { status, stdout, stderr } = spawnSync('env', words, { cwd: this.root, uid, gid, input })

@@ -1,8 +1,10 @@
 // The shell script that copies a volume. It checks that nothing would be overwritten, copies, and verifies.
 import { AppError } from '../../../shared/errors.ts'
+import { SET_CP_OPTIONS } from './replaceData/replaceShareContents.ts'
+import { NO_SQUASH_ADVICE } from './replaceData/squashedShare.ts'
 
 /** The script's exit codes. They must not collide with the exit codes of cp or the shell. */
-const EXIT_CODES = { samePlace: 81, taken: 82, ownersLost: 83, differs: 84 } as const
+const EXIT_CODES = { samePlace: 81, taken: 82, ownersLost: 83, differs: 84, notFolderOwner: 85 } as const
 
 /**
  * `check` is a dry run.
@@ -11,7 +13,13 @@ const EXIT_CODES = { samePlace: 81, taken: 82, ownersLost: 83, differs: 84 } as 
  */
 export type CopyMode = 'check' | 'copy' | 'verify'
 
-/** Arguments: the source folder, the target folder, a unique name for the probe file, and the `CopyMode`. */
+/** Succeeds if the folder `$to` has no files. */
+export const IS_TARGET_EMPTY = '[ -z "$(ls -A "$to" | grep -vx lost+found | head -n 1)" ]'
+
+/**
+ * Arguments: the source folder, the target folder, a unique name for the probe file, and the `CopyMode`.
+ * `$RUN_AS` is set if `chooseCopyUser` has chosen the user and checked the owners.
+ */
 const script = [
   'from=$1 to=$2 probe=$3 mode=$4',
   // Write a probe file to the target and look for it in the source. This detects two dangerous cases:
@@ -23,19 +31,23 @@ const script = [
   'for each in "$from/$probe" "$from"/*/"$probe" "$from"/*/*/"$probe"; do',
   '  [ ! -e "$each" ] || shows=yes',
   'done',
-  // Some shares cannot preserve file owners (NFS with root_squash, or CIFS). On those shares, BusyBox cp only
+  // Some shares cannot preserve file owners (CIFS). On those shares, BusyBox cp only
   // warns and exits with 0, so test chown explicitly. The test uses the owner of a source file. That owner
   // must differ from root and from the default owner of new files on the target.
   'owner() { set -- $(ls -dln "$1"); echo "$3:$4"; }',
   'made=$(owner "$to/$probe") lost=',
   'other=$(find "$from" ! -user 0 ! "(" -user "${made%:*}" -group "${made#*:}" ")" | head -n 1)',
-  'if [ -z "$shows" ] && [ -n "$other" ]; then',
+  'if [ -z "$shows$RUN_AS" ] && [ -n "$other" ]; then',
   '  lost=$(owner "$other")',
   '  chown "$lost" "$to/$probe" && [ "$(owner "$to/$probe")" = "$lost" ] && lost=',
   'fi',
   'rm -f "$to/$probe"',
   `[ -z "$shows" ] || exit ${EXIT_CODES.samePlace}`,
   `[ -z "$lost" ] || { echo "owner $lost"; exit ${EXIT_CODES.ownersLost}; }`,
+  // Without root, the target folder keeps its owner. The source folder's mode could then lock the service out.
+  'old=$(owner "$from") new=$(owner "$to") keeps_root=',
+  '[ -z "$RUN_AS" ] || [ "${old%:*} ${new%:*}" = "${made%:*} ${made%:*}" ] || keeps_root=yes',
+  `[ -z "$keeps_root" ] || [ ! -e "$from/PG_VERSION" ] || { echo "owner $old"; exit ${EXIT_CODES.notFolderOwner}; }`,
   'for each in "$from"/* "$from"/.[!.]* "$from"/..?*; do',
   '  name=${each##*/}',
   '  [ -e "$to/$name" ] || [ -L "$to/$name" ] || continue',
@@ -48,9 +60,10 @@ const script = [
   'done',
   '[ "$mode" != check ] || exit 0',
   'cd "$from" || exit 1',
+  SET_CP_OPTIONS,
   // Copying "." overwrites the target folder's owner and mode, so copy "." only if the target is empty.
-  'if [ -z "$(ls -A "$to" | grep -vx lost+found | head -n 1)" ]; then cp -a . "$to/"',
-  `else find . -mindepth 1 -maxdepth 1 -exec sh -c 'cp -a "$@" "$0/"' "$to" {} +; fi || exit 1`,
+  `if [ -z "$keeps_root" ] && ${IS_TARGET_EMPTY}; then cp $cp_options . "$to/"`,
+  `else find . -mindepth 1 -maxdepth 1 -exec sh -c "cp $cp_options"' "$@" "$0/"' "$to" {} +; fi || exit 1`,
   'sync',
   '[ "$mode" = verify ] || exit 0',
   `sums='old=$(md5sum "$@") && cd "$0" && new=$(md5sum "$@") && [ "$old" = "$new" ]'`,
@@ -101,8 +114,14 @@ export function toCopyError(
       },
     )
   }
+  const [, user = '?', group = '?'] = /(?:^|; )owner ([0-9]+):([0-9]+)/.exec(output) ?? []
+  if (status === EXIT_CODES.notFolderOwner) {
+    return new AppError('input.invalid', `Nothing was copied: PostgreSQL must own the folder of ${to}.`, {
+      field: 'options',
+      hint: `On the server, run “chown ${user}:${group}” on the folder, or ${NO_SQUASH_ADVICE}.`,
+    })
+  }
   if (status === EXIT_CODES.ownersLost) {
-    const [, user = '?', group = '?'] = /(?:^|; )owner ([0-9]+):([0-9]+)/.exec(output) ?? []
     return new AppError(
       'input.invalid',
       `Nothing was copied: ${to} cannot preserve the ownership of the files in ${from} (user ${user}, group ${group}).`,

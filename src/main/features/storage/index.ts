@@ -64,6 +64,7 @@ export {
 } from './replaceData/replaceHostPath.ts'
 export {
   assertKeepsOwner,
+  CHECK_READABLE,
   checkShareEmpty,
   detectSquash,
   findImageWithTar,

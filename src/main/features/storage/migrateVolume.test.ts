@@ -17,6 +17,7 @@ import { eventually } from '../../../testing/lab/eventually.ts'
 import { manager } from '../../../testing/services/swarmFixtures.ts'
 import { rawSpec, replicasOf } from '../../core/state/read/rawService.ts'
 import { toolsWith } from '../../../testing/actions/actionDepsFixture.ts'
+import * as shareMount from './checkShareMount.ts'
 import { migrateVolume } from './migrateVolume.ts'
 import type { MigrateAction } from './migrationPlan.ts'
 import { previewMigration } from './migrationPreview.ts'
@@ -224,8 +225,31 @@ it('lets a copy run for more than a day', async () => {
   expect(mounted).toBe('data-2')
 })
 
+const share = { type: 'nfs', device: ':/srv/data', o: 'addr=nas.invalid' }
+
+it.each([
+  ['root', false],
+  ['squashed', true],
+] as const)('sets nocopy only if the share needs it: %s', async (access, noCopy) => {
+  copy = { Status: 'exited', ExitCode: 0 }
+  vi.spyOn(shareMount, 'checkShareAccess').mockResolvedValue(access)
+  await runMigration({ ...migration, options: share, copy: false })
+  const updates = fake.requests.filter(({ path }) => path === '/services/s1/update')
+  expect([mounted, JSON.stringify(updates).includes('"NoCopy":true')]).toEqual(['data-2', noCopy])
+})
+
+it('stops nothing if a share that is copied to a local volume has an unreadable folder', async () => {
+  fake.intercept = ({ path }) =>
+    path === '/volumes/data' ? { body: { Name: 'data', Driver: 'local', Options: share } } : undefined
+  copy = { Status: 'exited', ExitCode: 1 }
+  copyOutput = 'find: /from/private: Permission denied'
+  expect(await runMigration(migration)).toMatchObject({
+    hint: expect.stringMatching(/private.*no_root_squash/),
+  })
+  expect(journalAtUpdates).toEqual([])
+})
+
 describe('a migration keeps a service on its node', () => {
-  const share = { type: 'nfs', device: ':/srv/data', o: 'addr=nas.invalid' }
   beforeEach(() => {
     const Status = { State: 'running', ContainerStatus: { ContainerID: 'c1' } }
     tasks = [{ ServiceID: 's1', NodeID: node.id, Slot: 1, DesiredState: 'running', Status }]

@@ -5,6 +5,7 @@
 // 4. Optionally remove the old volume.
 import { AppError } from '../../../shared/errors.ts'
 import type { DataRisk } from '../../../shared/model/data/dataRisk.ts'
+import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import { lowerFirst } from '../../../shared/text/strings.ts'
 import type { AcceptedAction, StepTools } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
@@ -16,12 +17,12 @@ import { runSteps, watch, type StepProgress, type Outcome, type Step } from '../
 import { whileNodesRespond } from '../../core/actions/whileNodesRespond.ts'
 import { forEachConcurrent as forEachLimited } from '../../core/jobs/forEachConcurrent.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
-import { copyVolumeData } from './copyVolumeData.ts'
+import { copyVolumeData, maySquash } from './copyVolumeData.ts'
 import { planMigration, type MigrateAction, type MigrationPlan, proposeMigration } from './migrationPlan.ts'
 import { movedSpec, moveServiceStep } from './switchVolume.ts'
 import { removeOldVolumeStep } from './removeOldVolume.ts'
 import { getVolumeLocation } from './volumeLocation.ts'
-import { checkShareMount } from './checkShareMount.ts'
+import { checkShareAccess, checkShareMount, containerRunner } from './checkShareMount.ts'
 import { pinServiceStep, restartServicesStep, stopServiceStep, type StoppedService } from './stopServices.ts'
 import { volumeExistsError, type NodeRef } from './checkVolumeName.ts'
 import { describeLeftoverVolume } from './leftoverVolume.ts'
@@ -41,12 +42,21 @@ export async function migrateVolume(action: MigrateAction, context: ActionContex
   const movedServices: string[] = []
   const warnings = new Set<string>()
   const constrainedServices = [...plan.stops, ...plan.servicesToConstrain]
+  // An NFS export squashes root unless the test shows otherwise.
+  const services = plan.services.map((each) => ({
+    ...each,
+    move: { ...each.move, noCopy: isNfs(plan.newVolume) },
+  }))
+  const onRootAccess = (): void => {
+    for (const { move } of services) move.noCopy = false
+  }
+  const needsTest = getVolumeLocation(plan.newVolume) !== null || plan.copies.some(maySquash)
   const steps: Step[] = [
-    ...(getVolumeLocation(plan.newVolume) === null ? [] : [testTargetStep(plan, action, tools)]),
+    ...(needsTest ? [testTargetStep(plan, action, tools, onRootAccess)] : []),
     ...plan.stops.map((service) => stopServiceStep(service, tools.replicaJournal)),
     ...plan.servicesToConstrain.map((service) => pinServiceStep(service, tools.replicaJournal)),
     ...copySteps(plan, action, tools, (warning) => warnings.add(warning)),
-    ...plan.services.map(({ id, name: service, move }) =>
+    ...services.map(({ id, name: service, move }) =>
       moveServiceStep(
         { id, name: service },
         move,
@@ -117,13 +127,17 @@ function copyNotChosenError({ volume, name }: MigrateAction, { services }: Migra
   )
 }
 
+const isNfs = ({ driver, options }: MigrationPlan['newVolume']): boolean =>
+  volumeKind(driver, options) === 'nfs'
+
 const MAX_PARALLEL_TESTS = 8
 
-/** Tests the new volume before any service is stopped, to catch a wrong path, bad credentials or conflicting files. */
+/** Runs before any service is stopped, to catch a wrong path, bad credentials, and unreadable or conflicting files. */
 function testTargetStep(
-  { newVolume: request, usage: context, copies, services }: MigrationPlan,
+  { newVolume: request, usage: context, copies, services, rootDatabase }: MigrationPlan,
   { volume, image: requestedImage = '', createFolder = false }: MigrateAction,
   tools: ActionTools,
+  onRootAccess: () => void,
 ): Step {
   const { logins } = tools
   const image = requestedImage === '' ? (services[0]?.image ?? '') : requestedImage
@@ -145,10 +159,19 @@ function testTargetStep(
         // Test one node before the others, because the first test may have to create the folder on the share.
         const { created } = await test(first)
         await forEachLimited(others, MAX_PARALLEL_TESTS, async (node) => void (await test(node)))
-        for (const { node } of copies) {
-          const check = { from: volume, to: request, mode: 'check', image, logins } as const
+        const host = await tools.nodeHost(first.id, signal)
+        if (
+          isNfs(request) &&
+          (host.simulated !== undefined ||
+            (await checkShareAccess(containerRunner(host, target, signal), request.options)) === 'root')
+        )
+          onRootAccess()
+        for (const { node, driver, options } of copies) {
+          const from = { name: volume, driver, options }
+          const check = { from, to: request, mode: 'check', image, logins, rootDatabase } as const
           yield* copyVolumeData(await tools.nodeHost(node.id, signal), check, signal)
         }
+        if (getVolumeLocation(request) === null) return { state: 'done', detail: `${volume} can be copied` }
         return { state: 'done', detail: created ? 'Created the folder' : 'The share can be mounted' }
       } catch (error) {
         if (signal.aborted) return { state: 'stopped' }
@@ -220,11 +243,11 @@ function copySteps(
   tools: Pick<ActionTools, 'nodeHost' | 'logins'>,
   warn: (warning: string) => void,
 ): Step[] {
-  const { copies, newVolume: to, keepRunning, stops } = plan
+  const { copies, newVolume: to, keepRunning, stops, rootDatabase } = plan
   const createdOn: NodeRef[] = []
   const mode = keepRunning.length === 0 ? 'verify' : 'copy'
   async function* copyOn(
-    node: NodeRef,
+    { node, driver, options }: MigrationPlan['copies'][number],
     steps: StepTools,
     signal: AbortSignal,
   ): AsyncGenerator<StepProgress, void> {
@@ -238,14 +261,15 @@ function copySteps(
     if (!isNew) throw volumeExistsError(to.name, [node.hostname])
     createdOn.push(node)
     yield { detail: `Copying ${from} to ${to.name}` }
-    yield* copyVolumeData(host, { from, to, mode, image, logins: tools.logins }, signal)
+    const source = { name: from, driver, options }
+    yield* copyVolumeData(host, { from: source, to, mode, image, logins: tools.logins, rootDatabase }, signal)
   }
-  return copies.map(({ node }) => ({
-    title: `Copy on ${node.hostname}`,
+  return copies.map((copy) => ({
+    title: `Copy on ${copy.node.hostname}`,
     async *run(steps: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       try {
-        yield* whileNodesRespond(stops.length > 0 ? [node] : [], tools, steps, signal, (each) =>
-          copyOn(node, steps, each),
+        yield* whileNodesRespond(stops.length > 0 ? [copy.node] : [], tools, steps, signal, (each) =>
+          copyOn(copy, steps, each),
         )
       } catch (error) {
         await removeCreated()

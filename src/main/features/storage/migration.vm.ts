@@ -18,9 +18,11 @@ import {
   nfsServer,
   VM_TIMEOUT_MS,
   cleanVm,
-  tryInVm,
   vmApp,
 } from '../../../testing/lab/vmLab.ts'
+
+const PRIVATE_FILES = 'umask 077; mkdir own; echo precious >own/file; chown -R 33:33 own'
+const DESCRIBE = 'stat -c "%u:%g %a" . own/file; cat own/file'
 
 const migration = (volume: string, name: string, path: string) =>
   ({
@@ -41,13 +43,12 @@ describe.skipIf(!hasVm)('migrating to NFS', { timeout: 1_200_000 }, () => {
   afterAll(async () => {
     await lab.close()
     await cleanVm()
-    tryInVm('sh', '-c', 'rm -rf /srv/nfs/mig-team /srv/nfs/mig-new')
   }, VM_TIMEOUT_MS)
 
   it('tests the target folder first, keeps the owner of a shared folder, and creates a missing folder', async () => {
     await deployWithVolume(lab, 'mig', image, VM_TIMEOUT_MS)
     const node = dockerIn(1, 'service', 'ps', '--format', '{{.Node}}', 'mig_app').split('\n')[0] ?? ''
-    inVm('lab.sh', 'exec', node, 'sh', '-c', 'echo precious >/var/lib/docker/volumes/mig_data/_data/file')
+    inVm('lab.sh', 'exec', node, 'sh', '-c', `cd /var/lib/docker/volumes/mig_data/_data; ${PRIVATE_FILES}`)
     const version = (): string => dockerIn(1, 'service', 'inspect', '-f', '{{.Version.Index}}', 'mig_app')
     const before = version()
     const refused = await lab.runToEnd(migration('mig_data', 'mig_new', '/mig-new/sub'), VM_TIMEOUT_MS)
@@ -60,19 +61,21 @@ describe.skipIf(!hasVm)('migrating to NFS', { timeout: 1_200_000 }, () => {
     inVm(
       'sh',
       '-c',
-      'cd /srv/nfs && mkdir mig-team && touch mig-team/notes && chown 1026:100 mig-team && chmod 2775 mig-team',
+      'cd /srv/nfs && mkdir mig-team && touch mig-team/notes && chown -R 33:100 mig-team && chmod 2770 mig-team',
     )
     await runToSuccess(lab, migration('mig_data', 'mig_team', '/mig-team'), VM_TIMEOUT_MS)
-    expect(inVm('sh', '-c', 'cd /srv/nfs/mig-team && stat -c "%u:%g %a" . && cat file')).toBe(
-      '1026:100 2775\nprecious',
+    expect(inVm('sh', '-ec', `cd /srv/nfs/mig-team; rm notes; ${DESCRIBE}`)).toBe(
+      '33:100 2770\n33:33 600\nprecious',
     )
     expect(serviceVerbs(await planSavedFile(lab, 'mig'))).toEqual(['leave'])
 
     await runToSuccess(
       lab,
-      { ...migration('mig_team', 'mig_new', '/mig-new/sub'), createFolder: true },
+      { ...migration('mig_team', 'mig_new', '/anonymous/new/sub'), createFolder: true },
       VM_TIMEOUT_MS,
     )
-    expect(inVm('cat', '/srv/nfs/mig-new/sub/file')).toBe('precious')
+    expect(inVm('sh', '-ec', `cd /srv/nfs/anonymous/new/sub; ${DESCRIBE}`)).toBe(
+      '65534:65534 777\n65534:65534 600\nprecious',
+    )
   })
 })

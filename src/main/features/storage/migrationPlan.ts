@@ -1,5 +1,7 @@
 // Plans a volume migration without changing anything. The plan lists the data to copy, the services to stop
 // and the services to switch to the new volume.
+import { z } from 'zod'
+import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
@@ -51,6 +53,8 @@ export interface MigrationPlan {
   readonly servicesToConstrain: readonly StoppedService[]
   /** Services that keep running during the copy. */
   readonly keepRunning: readonly string[]
+  /** A database service that has its data in the volume and no user. */
+  readonly rootDatabase: string | undefined
 }
 
 /**
@@ -152,8 +156,15 @@ export async function planMigration(
     stops: servicesToStop,
     servicesToConstrain: servicesToPin,
     keepRunning,
+    rootDatabase: services.find(
+      ({ spec }) => databaseStorage(spec)?.mount?.source === action.volume && !hasUser(spec),
+    )?.name,
   }
 }
+
+const nonRootContainer = z.object({ User: z.string().regex(/^(?!(?:0|root)?(?::|$))/) })
+const hasUser = (spec: RawSpec): boolean =>
+  nonRootContainer.safeParse(spec.TaskTemplate.ContainerSpec).success
 
 /** Throws if the volume is in use on an unreachable node, because the service would end up with an empty volume. */
 function assertDataReachable(

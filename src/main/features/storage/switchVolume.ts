@@ -19,6 +19,8 @@ import type { VolumeSpec } from './volumeApi.ts'
 export interface VolumeMove {
   readonly from: string
   readonly to: VolumeSpec
+  /** Adds `nocopy` to the mounts. */
+  readonly noCopy?: boolean
   /** New placement constraints for the service. Set if the new volume is on another node. */
   readonly constraints?: readonly string[]
   /** IDs of the nodes that have the new volume. Defaults to the nodes that satisfy `constraints`. */
@@ -142,7 +144,7 @@ const mount = z.looseObject({
 })
 const mounts = z.looseObject({ Mounts: z.array(mount).nullish() })
 
-export function movedSpec(spec: RawSpec, { from, to, constraints }: VolumeMove): RawSpec {
+export function movedSpec(spec: RawSpec, { from, to, noCopy, constraints }: VolumeMove): RawSpec {
   const container = mounts.parse(spec.TaskTemplate.ContainerSpec ?? {})
   const isPlain = to.driver === 'local' && Object.keys(to.options).length === 0
   const moved = (container.Mounts ?? []).map((each) => {
@@ -152,6 +154,7 @@ export function movedSpec(spec: RawSpec, { from, to, constraints }: VolumeMove):
     const { DriverConfig: _, Labels: __, ...otherOptions } = each.VolumeOptions ?? {}
     const options = {
       ...otherOptions,
+      ...(noCopy === true && { NoCopy: true }),
       ...(isPlain ? {} : { DriverConfig: { Name: to.driver, Options: to.options } }),
       ...(Object.keys(to.labels).length === 0 ? {} : { Labels: to.labels }),
     }

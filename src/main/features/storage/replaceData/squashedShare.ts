@@ -30,10 +30,11 @@ const ARBITRARY_USER = '54321:54321'
 const EXIT_PRINTED = 87
 export const NO_SQUASH_ADVICE = 'export the share with no_root_squash and without all_squash'
 
-export const isDenied = ({ output }: ScriptResult): boolean =>
+export const isDenied = ({ output }: Pick<ScriptResult, 'output'>): boolean =>
   /permission denied|operation not permitted|can't cd/i.test(output)
 export const uidOf = (owner: string): string => owner.split(':')[0] ?? ''
-const parseOwner = ({ output }: ScriptResult): string | null => /owner (\d+:\d+)/.exec(output)?.[1] ?? null
+export const parseOwner = ({ output }: ScriptResult): string | null =>
+  /owner (\d+:\d+)/.exec(output)?.[1] ?? null
 
 export const inFolder =
   (
@@ -87,6 +88,17 @@ export async function checkShareEmpty(run: RunInFolder): Promise<ScriptResult> {
   return isDenied(result) ? run(await findOwner(run), shareScripts.checkEmpty) : result
 }
 
+/**
+ * Fails if the user cannot read something in the folder `$1`, and prints that entry's owner. BusyBox's `test -r` would
+ * not ask the server. Files may disappear meanwhile, so other errors do not count.
+ */
+export const CHECK_READABLE = `try='for each; do
+  if [ -d "$each" ]; then true <"$each/."; else true <"$each"; fi || stat -c "owner %u:%g" "$each"
+done'
+denied=$(find "$1" \\( -type d ! -perm -005 -o -type f ! -perm -004 \\) -exec sh -c "$try" sh {} + 2>&1 | grep -E '^owner |Permission denied$')
+printf '%s\\n' "$denied" | grep -m 1 'denied$' >&2 || exit 0
+printf '%s\\n' "$denied" | grep -m 1 ^owner >&2; exit 1`
+
 const LIST_OWNERS = `cd "$1" && command -v find >/dev/null || exit 1
 echo files $(find . -mindepth 1 \\( ${RESERVED_NAME_PATTERNS.map((name) => `-path ${shellQuote(`./${name}`)}`).join(' -o ')} \\) -prune \\
   -o -name PG_VERSION -exec stat -c %u:%g,%a,postgres {} + -o -exec stat -c %u:%g,%a {} + 2>/dev/null | sort -u | head -n 500)
@@ -118,19 +130,19 @@ export function assertKeepsOwner(share: string, squash: Squash, user: string, fi
   const owner = mapUser(squash, file.owner)
   if (file.isPostgres && uidOf(owner) !== uidOf(file.owner))
     throw new AppError(
-      'operation.failed',
+      'input.invalid',
       `PostgreSQL must own its files, but ${share} gives every file to user ${uidOf(owner)}.`,
       { hint: `Export the share without all_squash, or with anonuid=${uidOf(file.owner)}.` },
     )
   if (uidOf(owner) !== uidOf(user) || (owner !== user && dependsOnGroup(file)))
     throw new AppError(
-      'operation.failed',
-      `The files have several owners (${user === squash.anonymous ? 'root' : user} and ${file.owner}), and ${share} does not let root set a file’s owner.`,
+      'input.invalid',
+      `The files have several owners (${user === squash.anonymous ? 'root' : user} and ${file.owner}), which Swarmdeck cannot preserve because ${share} restricts root.`,
       { hint: 'Export the share with no_root_squash, then try again. You can change it back afterward.' },
     )
 }
 
 export const notWritableError = (share: string, user: string): AppError =>
-  new AppError('operation.failed', `${share} does not let user ${uidOf(user)} write the files.`, {
+  new AppError('input.invalid', `${share} does not let user ${uidOf(user)} write the files.`, {
     hint: `On the server, give that user write access to the folder, or ${NO_SQUASH_ADVICE}.`,
   })
