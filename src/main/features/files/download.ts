@@ -3,9 +3,10 @@ import { extract } from 'tar-stream'
 import { AppError } from '../../../shared/errors.ts'
 import { MAX_TRANSFER_BYTES, baseNameOf } from '../../../shared/model/containers/containerFile.ts'
 import type { DownloadItem } from '../../../shared/model/containers/download.ts'
-import { isNotFound } from '../../core/docker/notFound.ts'
+import { isNodeUnreachable } from '../../core/jobs/retryPolicy.ts'
 import { toPieces } from '../../core/downloads/toPieces.ts'
 import { readArchive } from './archive.ts'
+import { checkArchive } from './checkArchive.ts'
 import { statPath, type PathStat } from '../../core/containers/statPath.ts'
 import { isNoShell, runFileScript, streamFileScript, type FileContainer } from './runFileScript.ts'
 
@@ -25,8 +26,9 @@ export async function* download(
   try {
     stat = await statPath(container, path, signal)
   } catch (error) {
-    if (!isNotFound(error) || !container.isRunning) throw error
-    // The archive API cannot see in-memory files such as secrets and /proc, but a process in the container can.
+    if (isNodeUnreachable(error) || !container.isRunning) throw error
+    // The archive API cannot see in-memory files such as secrets and /proc, or private folders on a share
+    // with root_squash. A process in the container can.
     try {
       yield* downloadWithShell(container, path, name, signal)
       return
@@ -37,15 +39,33 @@ export async function* download(
   if (stat.kind === 'file') {
     if (stat.bytes > MAX_TRANSFER_BYTES) throw tooLargeError(container, path)
     yield { kind: 'begin', name, bytes: stat.bytes }
-    yield* toPieces(limitSize(readFromArchive(container, stat, signal), container, path))
+    yield* toPieces(limitSize(readFile(container, stat, signal), container, path))
     return
   }
   const archive = await readArchive(container, stat.path, signal)
   try {
     yield { kind: 'begin', name: `${name}.tar`, bytes: null }
-    yield* toPieces(limitSize(archive, container, path))
+    yield* toPieces(checkArchive(limitSize(archive, container, path), container, stat.path, signal))
   } finally {
     archive.destroy()
+  }
+}
+
+/** Docker sends no content if root cannot open the file. Its owner may be able to. */
+async function* readFile(
+  container: FileContainer,
+  stat: PathStat,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array> {
+  let hasOutput = false
+  try {
+    for await (const chunk of readFromArchive(container, stat, signal)) {
+      hasOutput = true
+      yield chunk
+    }
+  } catch (error) {
+    if (hasOutput || signal.aborted) throw error
+    yield* streamFileScript(container, { script: 'read', path: stat.path }, signal)
   }
 }
 
@@ -85,9 +105,17 @@ async function* downloadWithShell(
   const size = (await runFileScript(container, { script: 'size', path }, signal)).output.toString().trim()
   const isFolder = size === 'folder'
   if (Number(size) > MAX_TRANSFER_BYTES) throw tooLargeError(container, path)
+  // No other user can be tried once tar has sent something.
+  const reader = isFolder && {
+    user: (await runFileScript(container, { script: 'readable', path }, signal)).user,
+  }
   // Files in /proc report a size of 0.
   yield { kind: 'begin', name: isFolder ? `${name}.tar` : name, bytes: Number(size) || null }
-  const bytes = streamFileScript(container, { script: isFolder ? 'archive' : 'read', path }, signal)
+  const bytes = streamFileScript(
+    container,
+    { script: isFolder ? 'archive' : 'read', path, ...reader },
+    signal,
+  )
   yield* toPieces(limitSize(bytes, container, path))
 }
 

@@ -213,6 +213,23 @@ for (const shell of ['dash', 'busybox sh'])
       await upload('/own', 'c')
       expect(sh('stat -c %u:%g */* | uniq -c; cat own/*')).toBe('4 12:34\nnewnew')
     })
+
+    test.for(['chmod 777 .', 'chown 33 .; chmod 700 .'])(
+      'works on private files with root_squash after %s',
+      { tags: 'root' },
+      async (root) => {
+        const setup = `umask 077; mkdir own; echo secret >own/a; touch b; chown -R 33:33 *; ${root}`
+        const volume = createVolume(shell, setup, { squashesRoot: true })
+        await volume.upload('/', 'b')
+        await volume.upload('/', 'own/c')
+        expect(volume.sh('stat -c %u:%g:%a b own/c')).toBe('33:33:600\n33:33:644')
+        await volume.download('/')
+        volume.sh('mkdir -m 700 own/other; chown 34 own/other')
+        await expect(volume.download('/')).rejects.toMatchObject({
+          hint: expect.stringContaining('no_root_squash'),
+        })
+      },
+    )
   })
 
 test('reports storage that does not respond', async () => {

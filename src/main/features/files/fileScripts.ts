@@ -1,6 +1,7 @@
 // Shell scripts that read and change files in a container, with BusyBox or GNU tools. Each takes the root of the
 // location (empty for a task), a path below that root, and its own arguments.
 import { FILE_EXIT } from '../../../shared/model/containers/containerFile.ts'
+import { CHECK_READABLE } from '../storage/index.ts'
 
 export const MAX_LISTED_FILES = 200_000
 
@@ -54,6 +55,8 @@ exit 0`,
   // Takes an optional limit in bytes.
   read: `resolve "$path"; regular "$real"; [ $# = 0 ] || exec head -c "$1" "$real"; exec cat "$real"`,
 
+  readable: `enter "$path"; set -- .\n${CHECK_READABLE}`,
+
   archive: `
 enter "$path"; true <. || exit
 [ "$PWD" != "$root" ] || exec tar -cf - .
@@ -80,11 +83,11 @@ trap '' HUP TERM PIPE
 overwrite "$new" || { overwrite "$old"; exit 1; }`,
 
   // The folder gets its parent's owner, so that the service can write to it. If that fails even for the
-  // owner, the share maps all users to one.
+  // owner, the share maps all users to one. Takes an optional sibling, whose owner is used instead.
   createFolder: `
 enter_parent; ! exists "$name" || exit ${FILE_EXIT.exists}
 umask 022; mkdir "$name" || exit
-copy_owner . "$name" || [ "$RUN_AS" = "$owner" ] || { rmdir "$name"; exit 1; }`,
+copy_owner "./$1" "$name" || [ "$RUN_AS" = "$owner" ] || { rmdir "$name"; echo "owner $owner" >&2; exit 1; }`,
 
   // Some versions of `mv -n` report success if they skip the file.
   rename: `
@@ -97,7 +100,8 @@ enter_parent; stat "$name" >/dev/null || exit
 ! has_mount "\${PWD%/}\${name#.}" || exit ${FILE_EXIT.mounted}
 rm -rf "$name"`,
 
-  extract: `enter "$path"; umask 0; exec tar -xf -`,
+  // Takes `-o` if the owners cannot be set, which is an error for GNU tar.
+  extract: `enter "$path"; umask 0; exec tar -xf - $1`,
 
   // Takes pairs of a temporary and a final name. Merges folders, and keeps the owner and mode of existing files.
   place: `

@@ -26,7 +26,7 @@ type Exit = Omit<ExecResult, 'stdout'>
 
 const STALL_TIMEOUT_MS = 45_000
 /** These scripts print nothing while they work through any number of files. */
-const LONG_SCRIPTS: readonly ScriptName[] = ['remove', 'extract', 'place']
+const LONG_SCRIPTS: readonly ScriptName[] = ['readable', 'remove', 'extract', 'place']
 const LONG_TIMEOUT_MS = 12 * 3600_000
 const DENIED = /(?:Permission denied|Operation not permitted)$/m
 
@@ -89,6 +89,7 @@ async function* attempt(
 /**
  * Yields the script's output, and returns the user that ran it. Root has no special rights on a share with
  * root_squash or in a task without capabilities, so the owners of the path and its folders are tried next.
+ * A script can name another owner to try on stderr.
  */
 export async function* streamFileScript(
   container: FileContainer,
@@ -103,6 +104,7 @@ export async function* streamFileScript(
     if (exit.code === 0) return user
     failure = exit
     if (call.user !== undefined || exit.hasOutput || !DENIED.test(exit.stderr) || users.size > 10) break
+    for (const owner of exit.stderr.match(/(?<=^owner )\d+:\d+$/gm) ?? []) users.add(owner)
     const { output } = await collect(attempt(container, { script: 'owners', path: call.path }, user, signal))
     for (const owner of output.toString().match(/^\d+:\d+$/gm) ?? []) users.add(owner)
   }
@@ -126,7 +128,7 @@ const HINTS: ReadonlyArray<readonly [reason: RegExp, hint: string]> = [
   [/No space|quota/i, 'Free up space, then try again.'],
   [
     DENIED,
-    'Check the owner and mode of the file and its folder. For a share, also check its export options.',
+    'Check the owner and mode of the file and its folder. If several users own the files on an NFS share, export it with no_root_squash and without all_squash.',
   ],
   [/busy/, 'The file is mounted or in use. To change a mounted file, edit it instead of replacing it.'],
 ]

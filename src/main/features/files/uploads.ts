@@ -69,14 +69,21 @@ export class Uploads {
       )
     if (existing.length > 0 && !replace) return { id: null, existing: existing.map(({ name }) => name) }
     const tempPrefix = hasShell ? `.swarmdeck-${randomBytes(6).toString('hex')}-` : null
-    const user =
-      tempPrefix === null ? '0' : await probeFolder(container, folder, `${tempPrefix}probe`, signal)
+    const writer =
+      tempPrefix === null
+        ? { user: '0', usesArchiveApi: true }
+        : await probeFolder(
+            container,
+            folder,
+            { name: `${tempPrefix}probe`, replaced: existing[0]?.name },
+            signal,
+          )
     const id = randomUUID()
     const buffer = new UploadBuffer()
     const stop = new AbortController()
     const owner = self === null ? { uid: 0, gid: 0 } : { uid: self.uid, gid: self.gid }
     const done = writeUpload(
-      { container, folder, files, known: existingFiles, owner, tempPrefix, buffer, user },
+      { container, folder, files, known: existingFiles, owner, tempPrefix, buffer, ...writer },
       stop.signal,
     ).then(
       () => onEnd(null),

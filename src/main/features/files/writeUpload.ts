@@ -3,9 +3,11 @@
 import { Readable } from 'node:stream'
 import { AppError } from '../../../shared/errors.ts'
 import { firstSegmentOf, joinPath } from '../../../shared/model/containers/containerFile.ts'
+import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { isNotFound, orNull } from '../../core/docker/notFound.ts'
 import { createFileEntry, createTarStream, type TarEntry } from '../../core/docker/tar.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
+import { isDenied } from '../storage/index.ts'
 import type { ListedFile } from './listFolder.ts'
 import { runFileScript, type FileContainer } from './runFileScript.ts'
 import type { UploadBuffer } from './uploadBuffer.ts'
@@ -18,7 +20,13 @@ export interface NewFile {
   readonly bytes: number
 }
 
-interface WriteJob {
+interface Writer {
+  readonly user: string
+  /** Docker's archive API needs no tar in the image. It writes as root, which fails on a share with root_squash. */
+  readonly usesArchiveApi: boolean
+}
+
+interface WriteJob extends Writer {
   readonly container: FileContainer
   readonly folder: string
   readonly files: readonly NewFile[]
@@ -26,7 +34,6 @@ interface WriteJob {
   readonly owner: { readonly uid: number; readonly gid: number }
   /** If null, files are written directly under their final names. */
   readonly tempPrefix: string | null
-  readonly user: string
   readonly buffer: UploadBuffer
 }
 
@@ -39,9 +46,13 @@ export async function writeUpload(job: WriteJob, signal: AbortSignal): Promise<v
   try {
     const entries = entriesOf(job, tempNames)
     const input = () => createTarStream(entries)
-    // The archive API writes as root, which fails on a share with root_squash.
-    if (container.root === undefined) await putArchive(container, folder, entries, signal)
-    else await runFileScript(container, { script: 'extract', path: folder, input, user }, signal)
+    if (job.usesArchiveApi) await putArchive(container, folder, entries, signal)
+    else
+      await runFileScript(
+        container,
+        { script: 'extract', path: folder, args: container.root ? [] : ['-o'], input, user },
+        signal,
+      )
     if (tempPrefix === null) return
     // Move the files in batches, to stay below the size limit for command-line arguments.
     for (let index = 0; index < topLevel.length; index += 200) {
@@ -109,21 +120,33 @@ async function putArchive(
 /**
  * Returns a user that can write to the folder. Throws if a task's folder is a tmpfs mount: Docker accepts uploads
  * to it, but the container cannot see the files.
+ * @param replaced an entry that the upload replaces. Without root, only its owner can preserve its ownership.
  */
 export async function probeFolder(
   container: FileContainer,
   folder: string,
-  name: string,
+  { name, replaced }: { readonly name: string; readonly replaced: string | undefined },
   signal: AbortSignal,
-): Promise<string> {
+): Promise<Writer> {
   const path = joinPath(folder, name)
-  if (container.root !== undefined) {
-    const { user } = await runFileScript(container, { script: 'createFolder', path }, signal)
-    return (await runFileScript(container, { script: 'remove', path, user }, signal)).user
+  const probeWithShell = async (): Promise<Writer> => {
+    const create = (...args: string[]) =>
+      runFileScript(container, { script: 'createFolder', path, args }, signal)
+    const { user } = await (replaced === undefined ? create() : create(replaced).catch(() => create()))
+    await runFileScript(container, { script: 'remove', path, user }, signal)
+    return { user, usesArchiveApi: false }
   }
-  await putArchive(container, folder, [createFileEntry(name, new Uint8Array())], signal)
+  if (container.root !== undefined) return probeWithShell()
+  try {
+    await putArchive(container, folder, [createFileEntry(name, new Uint8Array())], signal)
+  } catch (error) {
+    if (!isDenied({ output: errorMessage(error) })) throw error
+    // Docker leaves the file behind if it cannot set the owner.
+    await orNull(runFileScript(container, { script: 'remove', path }, signal))
+    return probeWithShell()
+  }
   const removed = await orNull(runFileScript(container, { script: 'remove', path }, signal))
-  if (removed !== null) return removed.user
+  if (removed !== null) return { user: removed.user, usesArchiveApi: true }
   throw new AppError(
     'engine.invalid',
     `Docker cannot write to ${folder} in ${container.name}: the folder is in memory (tmpfs).`,
