@@ -92,7 +92,7 @@ export async function previewRestore(
   )
   const previousDataLocation =
     hostPath !== undefined
-      ? `a folder ${SHARE_BEFORE_PREFIX}… next to it`
+      ? `a folder ${SHARE_BEFORE_PREFIX}… ${share === null ? 'next to it' : 'on the share'}`
       : share === null
         ? `the volume ${volume}-before-DATE`
         : `the folder ${SHARE_BEFORE_PREFIX}DATE on the share`
