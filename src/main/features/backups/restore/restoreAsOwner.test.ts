@@ -12,6 +12,7 @@ import { NFS_OPTIONS } from '../../../../testing/backups/servicesAndVolumesFixtu
 import { fastForward } from '../../../../testing/fastForward.ts'
 import { manager } from '../../../../testing/services/swarmFixtures.ts'
 import { runToEnd } from '../../../core/actions/steps.ts'
+import * as hostPaths from '../../../core/hosts/inspectHostPaths.ts'
 import { shareScripts } from '../../storage/replaceData/replaceShareContents.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import * as databases from '../databases/loadDatabase.ts'
@@ -57,7 +58,7 @@ beforeEach(() => {
 
 function createContext() {
   async function* read(): AsyncGenerator<Uint8Array> {
-    yield execFileSync('tar', [
+    const archive = execFileSync('tar', [
       '-c',
       `--format=${format}`,
       '--sort=name',
@@ -65,6 +66,7 @@ function createContext() {
       node.pathOf('/backup'),
       'volume',
     ])
+    for (let start = 0; start < archive.length; start += 700) yield archive.subarray(start, start + 700)
     afterRead()
   }
   return swarm.context({
@@ -183,6 +185,24 @@ test.each([
   expect([await rebuild(), await rebuild()]).toEqual(['done', 'skipped'])
   expect(run(volume, LIST)).toBe(inBackup(LIST))
   expect(run(volume, 'stat -c "%u:%g %a" .; ls -A')).toBe('33:100 770\nprivate\nteam')
+})
+
+test.each([
+  ['a top folder', 'media', /^converged/],
+  ['a nested folder', 'team/media', /^failed.*cannot move/],
+])('a host folder on a share keeps %s of another user that the backup omits', async (_, path, result) => {
+  const folder = '/mnt/nas/docs'
+  run(
+    '/',
+    `mkdir -p .${folder}/${path}; cd .${folder}; chown -R 33:33 .; touch ${path}/film; chown 34 ${path}`,
+  )
+  inBackup(`mkdir ${path}`)
+  const info = { kind: 'folder', realPath: folder, fileSystem: 'nfs' } as const
+  vi.spyOn(hostPaths, 'inspectHostPaths').mockResolvedValue(new Map([[folder, info]]))
+  swarm.addService('web', [`${folder}:/data`])
+  backup = { ...backup, name: folder, hostPath: { path: folder, isFile: false, excluded: [{ path }] } }
+  expect(await restore()).toMatch(result)
+  expect(run(folder, `ls ${path}`)).toBe('film')
 })
 
 test.each([

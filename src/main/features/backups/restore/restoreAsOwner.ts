@@ -32,7 +32,8 @@ import {
 } from '../../storage/index.ts'
 import type { BackupEntry, StoredBackup } from '../backupTypes.ts'
 import { listEntries, type ReadOptions } from '../restic/readSnapshot.ts'
-import { TAR_END, toPortableTar, type TarFixes } from './portableTar.ts'
+import { TAR_END } from '../sqlite/filterTar.ts'
+import { toPortableTar, type TarFixes } from './portableTar.ts'
 import { inTarget, runFolderScript, type Staging } from './restoreStaging.ts'
 
 export interface OwnerJob extends ScriptJob {

@@ -40,11 +40,11 @@ function parsePax(text: string): Map<string, string> {
 
 /**
  * Yields the selected entries without the end marker. The source must detect its own truncation.
- * @param isSelected receives the name as Latin-1. The name of a folder ends with a slash.
+ * @param isSelected receives the name as Latin-1. The name of a folder ends with a slash. It may change `headers`.
  */
 export async function* filterTar(
   archive: AsyncIterable<Uint8Array>,
-  isSelected: (name: string) => boolean,
+  isSelected: (name: string, headers: Buffer, pax: ReadonlyMap<string, string>) => boolean,
 ): AsyncGenerator<Uint8Array> {
   /** The headers of the next entry, as far as they have arrived. */
   let headers = Buffer.alloc(0)
@@ -73,7 +73,7 @@ export async function* filterTar(
       const pax = new Map(parseExtended(headers.subarray(0, start)))
       const [prefix, name] = [readField(header, 345, 155), readField(header, 0, 100)]
       const path = pax.get('path') ?? (prefix === '' ? name : `${prefix}/${name}`)
-      isKept = path !== '' && isSelected(path)
+      isKept = path !== '' && isSelected(path, headers, pax)
       if (isKept) output.push(headers)
       contentBytes = padded(Number(pax.get('size') ?? size))
       headers = Buffer.alloc(0)
