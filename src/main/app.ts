@@ -51,6 +51,7 @@ import { createSetupFeature } from './features/setup/index.ts'
 import { createSiteChecksFeature } from './features/siteChecks/index.ts'
 import { createStacksFeature } from './features/stacks/index.ts'
 import { createStandaloneFeature } from './features/composeProjects/index.ts'
+import { createShareLocationsFeature } from './features/shareLocations/index.ts'
 import { createMoveFeature, createStorageFeature } from './features/storage/index.ts'
 import { createFilesFeature } from './features/files/index.ts'
 import { createTasksFeature } from './features/tasks/index.ts'
@@ -319,6 +320,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     createNodeUpdatesFeature(core, { testNetwork: nodes.testNetwork }),
     createEndFailuresFeature(core, stacks.runsDeploy),
     createServicesFeature(core),
+    createShareLocationsFeature(core, backups.moveHistory),
     createMoveFeature(core, {
       tools: repeatingTools,
       journal: operations.journal,

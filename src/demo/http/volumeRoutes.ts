@@ -113,7 +113,8 @@ export function volumesOf(cluster: Cluster, localNode: DemoNode | undefined): De
   const found = new Map<string, DemoVolume>()
   for (const task of listLocalTasks(cluster, localNode)) {
     for (const { Source = '', VolumeOptions } of mountsOf(task)) {
-      const options = VolumeOptions?.DriverConfig?.Options ?? null
+      // Like Docker, ignore the mount's options if the volume exists.
+      const options = stored.get(Source)?.Options ?? VolumeOptions?.DriverConfig?.Options ?? null
       const stack = cluster.services.get(task.serviceId)?.Spec.Labels?.[STACK_LABEL]
       const labels = stack === undefined ? null : { [STACK_LABEL]: stack }
       const volume = volumeOf(Source, options, labels, cluster.swarm.createdAt)

@@ -661,6 +661,7 @@ const bodies: Readonly<Record<string, unknown>> = {
   'POST /api/swarm/configs/:config/rotate': { text: 'x' },
   'POST /api/swarm/networks': { name: 'x' },
   'POST /api/swarm/volumes': { name: 'files' },
+  'POST /api/swarm/volumes/relocate': { volumes: [{ name: 'missing' }] },
   'POST /api/swarm/volumes/test-nfs': { server: '127.0.0.1', path: '/srv', image: 'alpine' },
   'POST /create': appBody,
   'POST /api/apps': appBody,

@@ -91,6 +91,7 @@ const descriptions = [
   storage.createVolume,
   storage.removeVolumes,
   storage.migrateVolume,
+  storage.relocateVolumes,
   storage.moveService,
   storage.mountVolume,
   storage.unmountVolume,

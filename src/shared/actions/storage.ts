@@ -3,10 +3,11 @@ import { z } from 'zod'
 import { hasMovableData } from '../model/swarm/service.ts'
 import { containerPath, labels } from '../services/serviceSpec.ts'
 import { csvFlag, shellLine } from '../text/shellQuote.ts'
-import { maskOptions } from '../storage/volumeOptions.ts'
+import { maskOptionValue, maskOptions } from '../storage/volumeOptions.ts'
 import { toStackResources } from '../access/stackScope.ts'
 import { acceptDataLoss, describeAction, labelsFor } from './describeAction.ts'
 import { noCopy } from '../services/serviceChange.ts'
+import { shareMove } from '../model/data/networkShare.ts'
 
 /** Docker's rules for volume names. */
 export const volumeName = z
@@ -137,6 +138,47 @@ export const migrateVolume = describeAction(
       ...(action.removeOld ? [shellLine(['docker', 'volume', 'rm', action.volume])] : []),
     ],
     withoutSecrets: withoutPasswords,
+  },
+)
+
+/**
+ * Recreates NFS or CIFS volumes on every node, at a new location or at the same one. It takes several volumes,
+ * because a service cannot start while any of its volumes points to a dead server.
+ */
+export const relocateVolumes = describeAction(
+  z.object({
+    kind: z.literal('volume.relocate'),
+    acceptDataLoss,
+    volumes: z
+      .array(shareMove)
+      .min(1)
+      .max(200)
+      .refine((all) => new Set(all.map(({ name }) => name)).size === all.length, 'List each volume once.'),
+    /** Continues even if a new location is empty and the old one may have files. */
+    allowEmpty: z.boolean().optional(),
+    /** The image that tests the new locations. It needs a shell. Defaults to BusyBox. */
+    image: z.string().trim().min(1).max(512).optional(),
+    stackFile,
+  }),
+  {
+    // `resources` is omitted on purpose: the action stops the services of every stack that uses the volumes.
+    verb: ({ volumes }) => (volumes.some(({ location }) => location) ? 'Change location of' : 'Remount'),
+    labels: ({ volumes }) => {
+      const name = volumes.length === 1 ? (volumes[0]?.name ?? '') : `${volumes.length} volumes`
+      const locations = volumes.flatMap(({ location }) => location ?? []).join(', ')
+      return locations === ''
+        ? onVolume(name, `Remounting ${name}`, 'remount')
+        : onVolume(name, `Changing the location of ${name}`, `change the location to ${locations}`)
+    },
+    commands: () => [],
+    withoutSecrets: (action) => ({
+      ...action,
+      volumes: action.volumes.map((each) =>
+        each.mountOptions === undefined
+          ? each
+          : { ...each, mountOptions: maskOptionValue(each.mountOptions) },
+      ),
+    }),
   },
 )
 

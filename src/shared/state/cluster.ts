@@ -70,13 +70,14 @@ export const healthReason = z.object({
     'notBackedUp',
     'shareHung',
     'shareFull',
+    'shareSplit',
     'siteDown',
     'siteCertificate',
     'dataNotInVolume',
     'hostAccess',
     'engineBug',
   ]),
-  /** Identifies the affected object if `link` is null. For a network share, this is the share's server. */
+  /** Identifies the affected object if `link` is null. For a network share, this is the share's server or volume. */
   subject: z.string().optional(),
   /** The component that is failing. Set if `kind` is `siteDown` or `siteCertificate`. */
   cause: siteCause.optional(),

@@ -1,5 +1,6 @@
 // Evaluates placement constraints the same way as SwarmKit's constraint package.
 import type { SwarmNode } from '../model/swarm/node.ts'
+import { STOPPED_CONSTRAINT } from '../model/swarm/stoppedService.ts'
 
 type NodeFacts = Pick<
   SwarmNode,
@@ -89,3 +90,13 @@ export function architectureAliases(architecture: string): readonly string[] {
   const other = pairs[architecture]
   return other === undefined ? [architecture] : [architecture, other]
 }
+
+/** Whether the node meets the service's constraints, apart from the one that stops a global service. */
+export const mayRunWhenStarted = (
+  { constraints }: { readonly constraints: readonly string[] },
+  node: SwarmNode,
+): boolean =>
+  meetsConstraints(
+    node,
+    constraints.filter((each) => each !== STOPPED_CONSTRAINT),
+  )

@@ -120,6 +120,7 @@ export async function getActionInputs(marked: MarkedApp, target: Target): Promis
     'volume.create': { ...onShare, nodes },
     'volume.remove': { volumes: [{ node, name: volume }] },
     'volume.migrate': { ...onShare, volume, stackFile: true },
+    'volume.relocate': { volumes: [{ name: volume, location: '//127.0.0.1/moved' }], stackFile: true },
     'service.move': { service, node, stackFile: true },
     'volume.mount': { ...onShare, service, target: '/new', stackFile: true },
     'volume.unmount': { service, target: '/a', stackFile: true },

@@ -9,6 +9,7 @@ import type { ClusterTools } from '../../main/features/cluster/clusterTools.ts'
 import type { NodeTools } from '../../main/features/nodes/nodeTools.ts'
 import type { UpdateTools } from '../../main/features/nodeUpdates/updateTools.ts'
 import type { RebuildTools } from '../../main/features/clusterRebuild/rebuildTools.ts'
+import type { RelocationTools } from '../../main/features/shareLocations/relocationPlan.ts'
 import type { SetupTools } from '../../main/features/setup/setupTools.ts'
 import type { ProjectTools } from '../../main/features/composeProjects/projectTools.ts'
 import type { MoveTools } from '../../main/features/storage/moveService/moveJournalEntry.ts'
@@ -21,6 +22,7 @@ export type AllTools = AlwaysOnTools &
   NodeTools &
   UpdateTools &
   RebuildTools &
+  RelocationTools &
   SetupTools &
   ProjectTools
 
@@ -107,6 +109,7 @@ export function toolsWith(overrides: Partial<AllTools>): AllTools {
     },
     preflight: async () => ({ willPin: () => false, pinNow: async () => {} }),
     followMove: () => [],
+    moveBackupHistory: () => {},
     replicaJournal: { note: () => {}, forget: () => {} },
     appStore: { addBuild: () => {}, builds: () => [], commits: () => [], forget: () => {} },
     allowRepository: () => {},

@@ -22,6 +22,7 @@ import { moveActions } from '../../main/features/storage/moveService/moveFeature
 import { taskActions } from '../../main/features/tasks/actions.ts'
 import { createActionRegistry } from '../../main/features/operations/actionRegistry.ts'
 import { toolsWith } from './actionDepsFixture.ts'
+import { shareLocationActions } from '../../main/features/shareLocations/index.ts'
 
 const table = bindTools(
   {
@@ -43,6 +44,7 @@ const table = bindTools(
     ...standaloneActions,
     ...storageActions,
     ...moveActions,
+    ...shareLocationActions,
     ...taskActions,
   },
   toolsWith,

@@ -135,7 +135,7 @@ export interface StackFileTools {
   ): Promise<(specs: SpecPair) => Promise<StackFileResult>>
   previewRotation(
     context: ActionContext,
-    rotation: StackFileRotation,
+    rotation: StackFileRotation | StackFileRelocation,
     stack: string,
     body: PreviewBody,
     stale: StaleFileWarning,
@@ -146,7 +146,7 @@ export interface StackFileTools {
    */
   saveRotation(
     context: ActionContext,
-    rotation: StackFileRotation,
+    rotation: StackFileRotation | StackFileRelocation,
     stack: string,
   ): Promise<string | AppError | null>
 }
@@ -156,6 +156,13 @@ export interface StackFileRotation {
   /** The names of the replaced versions. */
   readonly from: readonly string[]
   readonly to: string
+  readonly stackFile: boolean
+}
+
+export interface StackFileRelocation {
+  readonly kind: 'volume'
+  /** The new driver options, by volume name. */
+  readonly options: ReadonlyMap<string, Readonly<Record<string, string>>>
   readonly stackFile: boolean
 }
 

@@ -51,6 +51,8 @@ export interface ClusterState {
   readonly shares?: readonly MountedShare[]
   /** True if `shares` has the results of all nodes, except those that Swarmdeck has no access to. */
   readonly hasAllShares?: boolean
+  /** Undefined until the first check. */
+  readonly splitShares?: readonly SplitShare[]
   /** The file systems of host paths, and the recorded moves. `Service.data` and `withoutData` reflect them. */
   readonly dataFacts?: DataFacts
   /** The websites that Swarmdeck monitors. Missing until monitoring has started. */
@@ -113,4 +115,14 @@ export function countStates(tasks: readonly Task[]): Partial<Record<TaskState, n
   const counts: Partial<Record<TaskState, number>> = {}
   for (const task of tasks) counts[task.state] = (counts[task.state] ?? 0) + 1
   return counts
+}
+
+/** A share volume that a service could use at more than one location. */
+export interface SplitShare {
+  readonly volume: string
+  readonly serviceId: string
+  /** The location in the service's spec. Undefined for an external volume. */
+  readonly expected: string | undefined
+  /** The nodes that have another location. */
+  readonly copies: ReadonlyArray<{ readonly nodeId: string; readonly location: string }>
 }

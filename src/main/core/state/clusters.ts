@@ -195,6 +195,10 @@ export class Clusters {
     this.#open.get(id)?.feed.setCheckResults({ shares, hasAllShares })
   }
 
+  setSplitShares(id: string, splitShares: NonNullable<ClusterState['splitShares']>): void {
+    this.#open.get(id)?.feed.setCheckResults({ splitShares })
+  }
+
   setDataFacts(id: string, changes: Partial<DataFacts>): void {
     this.#open.get(id)?.feed.setDataFacts(changes)
   }

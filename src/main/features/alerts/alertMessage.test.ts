@@ -93,6 +93,14 @@ function createBrokenCluster() {
       { ...share, server: 'nas', address: 'nas:/a', freeBytes: null, problem: 'port 2049 is not responding' },
       { ...share, server: 'nas2', address: 'nas2:/photos', freeBytes: 2 ** 30 },
     ],
+    splitShares: [
+      {
+        volume: 'photos',
+        serviceId: 'web',
+        expected: 'nas2:/photos',
+        copies: [{ nodeId: share.nodeId, location: 'nas:/a' }],
+      },
+    ],
     sites: [
       stub({ ...site, state: 'down', cause: 'service', text: 'Responds with 502' }),
       stub({

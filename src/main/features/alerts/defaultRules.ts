@@ -75,6 +75,7 @@ const rules = [
   rule('data', 'Service data at risk', onFindings('dataLeft', 'dataNotInVolume'), 1),
   rule('mesh', 'Routing mesh missing', onFindings('meshMissing'), 2),
   rule('monitoring', 'Monitoring stopped', { kind: 'self', what: 'monitoring' }, 1),
+  rule('shareSplit', 'Share in two locations', onFindings('shareSplit'), 1),
 ]
 
 type WatchedFinding = Extract<(typeof rules)[number]['when'], { kind: 'finding' }>['findings'][number]

@@ -78,6 +78,11 @@ export function observeRecovery(
       if (state.hasAllShares !== true) return 'unknown'
       return shares.length === 0 ? 'removed' : okIf(shares.every(({ problem }) => problem === null))
     }
+    case 'shareSplit':
+      // A node that is down may still have the old volume.
+      return okIf(
+        state.splitShares !== undefined && [...state.nodes.values()].every((each) => each.state === 'ready'),
+      )
     // These follow from the cluster state alone, or have no alert.
     case 'quorumLost':
     case 'quorumTight':

@@ -133,3 +133,20 @@ it.each([
 ])('tells whether the command %j starts a database server', (command, isServer) => {
   expect(runsServer(command)).toBe(isServer)
 })
+
+it.each([
+  [false, undefined],
+  [true, 'outage'],
+])('reports a restart on a stale mount (unattended: %s)', async (isUnattended, harm) => {
+  const spec = specOf({ Mounts: [{ Type: 'volume', Source: 'files', Target: '/files' }] })
+  const data = { written: ['files'], localVolumes: ['files'], hostPaths: [] }
+  const service = { ...sampleService({ data }), reason: { plain: '', engine: null, staleVolume: 'files' } }
+  const { problems } = await checkProposal(
+    {
+      services: [{ id: service.id, name: 'web', before: spec, after: spec, restarts: true }],
+      managesData: true,
+    },
+    { state: sampleState({ nodes: [node], services: [service] }), isUnattended },
+  )
+  expect(problems.map((each) => [each.code, each.harm?.kind])).toEqual([['plan.shareStale', harm]])
+})

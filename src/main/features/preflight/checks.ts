@@ -9,6 +9,7 @@ import { checkPlacement, checkStartFirst, checkStartInterval } from './checkPlac
 import { checkExposure, checkPortConflicts, checkRoutingMesh } from './checkPorts.ts'
 import { checkRoutes } from './checkRoutes.ts'
 import { checkStoppedStack } from './checkStoppedStack.ts'
+import { checkShareLocation, checkStaleMount, checkUnfinishedRelocation } from './checkShares.ts'
 
 export const CHECKS: readonly Check[] = [
   checkStoppedStack,
@@ -17,6 +18,9 @@ export const CHECKS: readonly Check[] = [
   checkDatabaseMount,
   checkDataLocation,
   checkUnmountedData,
+  checkShareLocation,
+  checkUnfinishedRelocation,
+  checkStaleMount,
   checkImage,
   checkRoutes,
   checkPortConflicts,

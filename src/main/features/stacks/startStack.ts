@@ -92,7 +92,11 @@ export const startStack = defineAction<'stack.start'>({
   },
 })
 
-function startStep(service: Service, isPinned: boolean, read: ReturnType<typeof createBatchReader>): Step {
+export function startStep(
+  service: Service,
+  isPinned: boolean,
+  read: ReturnType<typeof createBatchReader>,
+): Step {
   const { id, name } = service
   // A rollback must not stop the service again. Removing a pin replaces the previous spec anyway.
   const forgetStop = async (engine: Engine, signal: AbortSignal): Promise<void> => {

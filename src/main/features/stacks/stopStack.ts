@@ -28,7 +28,7 @@ import { readStackServices, type StackService } from './readStackServices.ts'
 import { waitForTasksStep } from './removal/stackRemovalSteps.ts'
 
 /** Docker runs a job again after any update, and a finished task after scaling, so these stay untouched. */
-const isStoppable = (service: Service): boolean =>
+export const isStoppable = (service: Service): boolean =>
   !isJob(service) &&
   service.health !== 'complete' &&
   (!runsToCompletion(service) || (service.mode.kind === 'replicated' && service.mode.replicas === 0))
@@ -125,7 +125,12 @@ export const stopStack = defineAction<'stack.stop'>({
   },
 })
 
-function stopStep({ id, name }: Service, { replicaJournal }: ActionTools): Step {
+/** @param mark changes the stopped spec in the same update */
+export function stopStep(
+  { id, name }: Service,
+  { replicaJournal }: ActionTools,
+  mark = (spec: RawSpec) => spec,
+): Step {
   const { pins, findOriginal } = replicaJournal
   const stop = async (engine: Engine, signal: AbortSignal): Promise<void> => {
     const apply = async ({ Spec: spec }: RawService): Promise<RawSpec> => {
@@ -142,7 +147,7 @@ function stopStep({ id, name }: Service, { replicaJournal }: ActionTools): Step 
       const location = { serviceId: id, nodes, stoppedWith: getStorageFingerprint(stopped) }
       return rawSpec.parse(nodes.length === 0 ? stopped : withStoppedLocation(stopped, location))
     }
-    await updateServiceSpec(engine, id, { apply }, signal)
+    await updateServiceSpec(engine, id, { apply: async (service) => mark(await apply(service)) }, signal)
   }
   return {
     id,

@@ -51,9 +51,9 @@ export async function checkShareMount(
   const address = shareAddress(options) ?? ''
   const mountError = (cause: string, extras = {}): AppError =>
     new AppError('volume.mountFailed', `${address} cannot be mounted: ${cause}.`, extras)
-  const port = Number(mountOption(options, 'port')) || (kind === 'nfs' ? 2049 : 445)
+  const port = portOf(options)
   // Check the port first, because mounting from an unresponsive server blocks for minutes.
-  if (!/udp|rdma/.test(mountOption(options, 'proto') ?? '') && (await isUnresponsive(run, options, port)))
+  if (usesTcp(options) && (await isUnresponsive(run, options, port)))
     throw mountError(`${serverOf(options)} is not responding on port ${port}`)
   const mounted = await run(options, 'true')
   if ('status' in mounted) return { created: false }
@@ -190,11 +190,23 @@ function asNfs3(options: Options): Options {
 const serverOf = (options: Options): string =>
   mountOption(options, 'addr') ?? /^(?:\/\/)?([^/:]*)/.exec(options['device'] ?? '')?.[1] ?? ''
 
-async function isUnresponsive(run: RunScript, options: Options, port: number): Promise<boolean> {
+const portOf = (options: Options): number =>
+  Number(mountOption(options, 'port')) || (volumeKind('local', options) === 'nfs' ? 2049 : 445)
+const usesTcp = (options: Options): boolean => !/udp|rdma/.test(mountOption(options, 'proto') ?? '')
+
+/** False if the port cannot be checked. */
+export const isServerDown = async (run: RunScript, options: Options): Promise<boolean> =>
+  usesTcp(options) && (await checkPort(run, options, portOf(options))).kind === 'closed'
+
+async function checkPort(run: RunScript, options: Options, port: number) {
   // The script always exits with code 1, because `run` returns a container's output only if the container
   // fails.
   const result = await run(null, `(\n${portScript(serverOf(options), port)}\n); exit 1`)
-  const portResult = parsePortOutput('output' in result ? result.output : '')
+  return parsePortOutput('output' in result ? result.output : '')
+}
+
+async function isUnresponsive(run: RunScript, options: Options, port: number): Promise<boolean> {
+  const portResult = await checkPort(run, options, port)
   return portResult.kind === 'closed' && portResult.outcome === 'silent'
 }
 

@@ -24,8 +24,10 @@ export function groupVolumes(
     ),
   )
   const problems = new Map(
-    (state.shares ?? []).flatMap(({ volumes, problem }) =>
-      problem === null ? [] : volumes.map((name) => [name, { shareProblem: problem }] as const),
+    (state.shares ?? []).flatMap(({ volumes, problem, isStale }) =>
+      problem === null
+        ? []
+        : volumes.map((name) => [name, { shareProblem: problem, ...(isStale && { isStale }) }] as const),
     ),
   )
   return [...new Set([...instances.keys(), ...mounts.keys()])]

@@ -9,6 +9,14 @@ import { createShareProfileStore } from './shareProfiles.ts'
 import { ShareHealthMonitor } from './shareHealthMonitor.ts'
 import { storageActions } from './actions.ts'
 
+export {
+  checkShareAccess,
+  checkShareMount,
+  containerRunner,
+  isServerDown,
+  type RunScript,
+} from './checkShareMount.ts'
+export { mountPoint, parseOwner, PRINT_OWNER } from './shareTest/testScript.ts'
 export { createVolumeWithFiles, type FillVolumeOptions } from './createVolumeWithFiles.ts'
 export { withStackFiles } from './migrationPreview.ts'
 export { mountAt, mountedSpec, mountsOf, withMounts, type RawMount } from './mountVolume.ts'

@@ -19,6 +19,7 @@ import { ScaleDialog } from '../services/ScaleDialog.tsx'
 import { provisionalTitle } from '../actions/actionLabels.ts'
 import { withoutPreconditions } from '../actions/withoutPreconditions.ts'
 import type { ActionDialogProps } from '../actions/useActionDialog.tsx'
+import { RelocateDialog } from '../storage/RelocateDialog.tsx'
 
 export function SelectedActionDialog({ connectionId, actions, onTitle, onClose }: ActionDialogProps) {
   const [first, ...rest] = actions
@@ -44,6 +45,8 @@ export function SelectedActionDialog({ connectionId, actions, onTitle, onClose }
   if ((first.kind === 'stack.remove' || first.kind === 'app.remove') && rest.length === 0) {
     return <RemoveWithVolumesDialog {...common} action={first} />
   }
+  if (first.kind === 'volume.relocate' && first.volumes.some(({ location }) => location !== undefined))
+    return <RelocateDialog {...common} action={first} />
   if (first.kind === 'node.update') return <UpdateNodesDialog {...common} action={first} />
   if (first.kind === 'cluster.restrictPorts') return <RestrictPortsDialog {...common} action={first} />
   if (first.kind === 'cluster.installSshKey') return <InstallKeyDialog {...common} action={first} />

@@ -21,6 +21,7 @@ export const FINDING_LABELS: Partial<Record<Finding, string>> = {
   updatePaused: 'a service update stopped',
   diskFull: 'a disk is nearly full',
   shareHung: 'a network share is not responding',
+  shareSplit: 'a volume points to more than one share',
   shareFull: 'a network share is nearly full',
   siteDown: 'a site is down',
   siteCertificate: 'a site’s certificate expires soon',

@@ -158,6 +158,8 @@ export const volumePages: readonly ObjectPage[] = [
   { ...files, to: address.volumeFiles },
   { ...backUp, to: address.volume, ...press('Back up…') },
   { label: 'Migrate', keywords: 'move copy', to: address.volume, ...press('Migrate…') },
+  // Only a network share has the button, so this opens the page.
+  { label: 'Location of', keywords: 'change relocate remount nas address', to: address.volume },
   { label: 'Mount', keywords: 'attach', to: address.volume, ...press('Mount in a service…') },
   {
     label: 'Mounts of',

@@ -156,6 +156,7 @@ const entriesByKind: Partial<Record<ActionKind, readonly [query: string, label: 
   'volume.create': ['create volume', 'New volume'],
   'volume.migrate': ['migrate pgdata', 'Migrate pgdata…'],
   'volume.mount': ['mount pgdata', 'Mount pgdata…'],
+  'volume.relocate': ['relocate pgdata', 'Location of pgdata'],
   'volume.remove': ['delete pgdata', 'Remove pgdata…'],
   'volume.unmount': ['unmount pgdata', 'Mounts of pgdata'],
 }

@@ -129,8 +129,10 @@ function toLine(
   connectionId: string,
 ): ListLine {
   const { kind, text, because, remedy, evidence, action = null, link, host } = problem
-  // A row stays short if its action or its linked page has the fix. A node's page has none.
-  const hasFix = action !== null || (link !== null && link.kind !== 'node')
+  // A row stays short if its action or its linked page has the fix. A node's page has none, and a share's action
+  // is only part of its fix.
+  const isShare = kind === 'shareHung' || kind === 'shareSplit'
+  const hasFix = (action !== null && !isShare) || (link !== null && link.kind !== 'node')
   const details = hasFix ? [because ?? remedy] : [because, remedy]
   return {
     id: `${kind} ${link?.id ?? text}`,

@@ -10,7 +10,7 @@ export function getProblemPage(
   if (kind === 'networkBroken') return { label: 'Network test', to: address.networkTest(connectionId) }
   if (kind === 'notBackedUp' || link?.kind === 'backups')
     return { label: 'Show backups', to: address.backups(connectionId) }
-  if (kind === 'shareHung' || kind === 'shareFull')
+  if (kind === 'shareHung' || kind === 'shareFull' || kind === 'shareSplit')
     return { label: 'Show storage', to: address.storage(connectionId) }
   if (link === null)
     return kind === 'failure' ? { label: 'Show activity', to: address.activity(connectionId) } : null

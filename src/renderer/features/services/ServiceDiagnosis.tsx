@@ -156,6 +156,8 @@ function getSuggestedFixes(
   const { name, mode } = service
   const action = finding?.action?.action
   const fix = specificRemedy ?? suggestFix(service, tasks, finding)
+  // A rollback or any other update would make a stale mount permanent.
+  if (action?.kind === 'volume.relocate' && fix !== null) return [fix]
   return [
     ...(action?.kind === 'service.restart'
       ? [

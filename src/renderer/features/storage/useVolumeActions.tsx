@@ -1,4 +1,12 @@
-import { IconArchive, IconArrowsRightLeft, IconFolder, IconStack2, IconTrash } from '@tabler/icons-react'
+import {
+  IconArchive,
+  IconArrowsRightLeft,
+  IconFolder,
+  IconRefresh,
+  IconServer,
+  IconStack2,
+  IconTrash,
+} from '@tabler/icons-react'
 import type { Volume } from '../../../shared/model/data/volume.ts'
 import { useConnectionId } from '../../api/clusterHooks.ts'
 import { address } from '../../api/pageUrls.ts'
@@ -11,6 +19,7 @@ import { sourcesOf } from '../backups/backupLabels.ts'
 import { useBackUpDialog } from '../backups/useBackUpDialog.tsx'
 import { MigrateVolumeDialog } from './MigrateVolumeDialog.tsx'
 import { useAddToStack } from './useAddToStack.tsx'
+import { toShareMove } from '../../../shared/storage/shareLocation.ts'
 
 /** @param isComplete whether every node has been read, so that `volume.on` is complete */
 export function useVolumeActions(volume: Volume, isComplete: boolean): ObjectActions {
@@ -23,6 +32,7 @@ export function useVolumeActions(volume: Volume, isComplete: boolean): ObjectAct
   const loading = isComplete ? null : 'Volumes are still being loaded from the nodes'
   const blocked = useDisabledReason() ?? loading
   const onNoNode = on.length === 0 ? 'No reachable node has this volume' : null
+  const move = [...services, ...on].map(({ options }) => toShareMove(name, options)).find(Boolean)
   const actions = [
     { label: 'Files', icon: IconFolder, isRowOnly: true, to: address.volumeFiles(connectionId, name) },
     {
@@ -36,6 +46,18 @@ export function useVolumeActions(volume: Volume, isComplete: boolean): ObjectAct
       disabledReason: scopeReason ?? blocked ?? onNoNode,
       run: () => backUp({ kind: 'sources', sources: sourcesOf(volume) }),
     },
+    ...(volume.isStale === true
+      ? [{ label: 'Remount…', icon: IconRefresh, ...opens({ kind: 'volume.relocate', volumes: [{ name }] }) }]
+      : []),
+    ...(move === undefined
+      ? []
+      : [
+          {
+            label: 'Change location…',
+            icon: IconServer,
+            ...opens({ kind: 'volume.relocate', volumes: [move] }),
+          },
+        ]),
     {
       label: 'Migrate…',
       icon: IconArrowsRightLeft,

@@ -8,7 +8,7 @@ import { capitalize } from '../../../shared/text/strings.ts'
 
 export function volumeStatus(volume: Volume): LabeledStatus {
   const { failures, differs, drifted, on, services, space, shareProblem } = volume
-  if (shareProblem !== undefined) return { status: 'bad', word: 'No response' }
+  if (shareProblem !== undefined) return { status: 'bad', word: volume.isStale ? 'Stale' : 'No response' }
   if (failures.length > 0) return { status: 'bad', word: 'Mount failed' }
   if (space !== undefined && isNearlyFull(space)) return { status: 'warn', word: 'Low space' }
   if (differs.length > 0) return { status: 'warn', word: 'Differs' }
@@ -21,6 +21,7 @@ export function volumeStatus(volume: Volume): LabeledStatus {
 /** Returns the text for the second line of a volume's row, or null if the volume is healthy. */
 export function describeVolumeProblem(volume: Volume): string | null {
   const { failures, differs, drifted, space, shareProblem } = volume
+  if (volume.isStale) return 'The folder was replaced on the file server, so the volume must be remounted'
   if (shareProblem !== undefined) return `The share is not responding: ${shareProblem}`
   const [first] = failures
   if (first !== undefined) {

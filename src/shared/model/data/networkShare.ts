@@ -72,6 +72,23 @@ export const sharePassword = z
   .max(1000)
   .regex(/^[^\n]*$/, 'The password cannot contain line breaks.')
 
+/** Matches `//server/share` and `server:/path`. */
+export const SHARE_LOCATION = /^(?:\/\/([\w.:-]+)(\/[^/].*)|\[?([\w.:-]+?)\]?:(\/(?!\/).*))$/
+
+export const shareMove = z.object({
+  name: z.string().min(1).max(255),
+  /** Defaults to the current location, which remounts the volume. */
+  location: z
+    .string()
+    .trim()
+    .max(1300)
+    .regex(SHARE_LOCATION, 'Enter a server and a path, such as nas:/srv/data or //nas/team.')
+    .optional(),
+  /** Replaces the driver option `o`. `password=…` stands for the current password. */
+  mountOptions: z.string().trim().max(2000).optional(),
+})
+export type ShareMove = z.infer<typeof shareMove>
+
 /** A saved share. Its password is stored separately, encrypted, and never returned. */
 export const shareProfile = z.object({
   id: z.string(),
@@ -168,6 +185,8 @@ export const mountedShare = z.object({
   readOnly: z.boolean(),
   /** Why the share is not responding. Null if the share is responding. */
   problem: z.string().nullable(),
+  /** True if the server responds, but no longer knows the mounted folder. */
+  isStale: z.boolean().optional(),
   /** Null if the share is not responding or Swarmdeck has no root access on the node. */
   totalBytes: z.number().nullable(),
   freeBytes: z.number().nullable(),

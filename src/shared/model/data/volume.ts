@@ -78,6 +78,8 @@ export const volume = z.object({
   space: mountedShare.pick({ totalBytes: true, freeBytes: true }).optional(),
   /** Why the volume's network share did not respond to the last check. */
   shareProblem: z.string().optional(),
+  /** True if the problem is a stale file handle. */
+  isStale: z.boolean().optional(),
 })
 export type Volume = z.infer<typeof volume>
 

@@ -55,6 +55,8 @@ export const serviceData = z.object({
   boundFolders: z.record(z.string(), z.string()).optional(),
   /** Volumes that the service spec defines as NFS or CIFS shares, including read-only ones. Absent if there are none. */
   shares: z.array(z.string()).optional(),
+  /** The server and path of each volume in `shares`. */
+  shareLocations: z.record(z.string(), z.string()).optional(),
 })
 export type ServiceData = z.infer<typeof serviceData>
 
@@ -252,6 +254,8 @@ export const service = z.object({
       remedy: z.string().optional(),
       /** Set if the tasks lack a suitable node, a network address or, possibly, valid registry credentials. */
       lacks: z.enum(['node', 'address', 'credentials']).optional(),
+      /** Set if the tasks fail because the mount of this volume has a stale file handle. */
+      staleVolume: z.string().optional(),
       /** True if an update or a rollback waits for a task that no node accepts. */
       isUpdateStuck: z.boolean().optional(),
       /** True if the service is a failed job that Docker will not retry. */

@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { serviceEdit } from './serviceEdit.ts'
 import { risks } from '../data/dataRisk.ts'
 import { templateAnswers } from '../apps/template.ts'
+import { shareMove } from '../data/networkShare.ts'
 
 /** The names that `docker stack deploy` accepts. */
 export const stackName = z
@@ -358,6 +359,8 @@ export const planFinding = z.object({
    * in the stack files.
    */
   dnsrrServices: z.array(z.string()).optional(),
+  /** Set if the problem can be fixed by `volume.relocate`. */
+  relocate: shareMove.optional(),
   /** Set if the problem can be fixed by creating this volume. */
   newVolume: z
     .object({

@@ -16,6 +16,7 @@ export type CheckResults = Pick<
   | 'hostAccessFailures'
   | 'shares'
   | 'hasAllShares'
+  | 'splitShares'
   | 'sites'
   | 'backups'
   | 'outdatedBackups'

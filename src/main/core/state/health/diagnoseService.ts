@@ -9,6 +9,7 @@ import { DAY_MS } from '../../../../shared/util/unitSizes.ts'
 import type { ClusterState } from '../clusterState.ts'
 import type { Finding } from './finding.ts'
 import { describePressure } from './resourcePressure.ts'
+import { listStaleVolumes, offerRemount } from './shareFindings.ts'
 
 type Diagnosis = Partial<Pick<Finding, 'because' | 'remedy' | 'action'>>
 
@@ -20,6 +21,8 @@ const MAX_PLACEMENT_NODES = 250
 export function diagnoseService(service: Service, state: ClusterState, mayScan: boolean): Diagnosis {
   const { name, image, reason } = service
   if (reason === null) return {}
+  const stale = listStaleVolumes(service, state)
+  if (stale.length > 0 && reason.lacks === undefined) return offerRemount(stale)
   if (reason.lacks === 'node') return mayScan ? diagnosePlacement(service, state) : {}
   if (reason.lacks === 'address')
     return mayScan ? diagnoseAddresses(service, state.services, state.networks, state.nodes) : {}

@@ -15,6 +15,7 @@ import {
 } from './taskFailure.ts'
 import { describeSchedulingError } from './schedulingError.ts'
 import { getSlotKey } from '../taskOrder.ts'
+import { parseMountFailure } from './mountFailure.ts'
 
 export type Reason = NonNullable<Service['reason']>
 type Nodes = ReadonlyMap<string, Pick<SwarmNode, 'hostname'>>
@@ -99,6 +100,7 @@ function describeCrashLoop(
   return {
     plain: `Crash looping: ${frequency}${exitLabel === null ? '' : `, ${exitLabel}`}`,
     engine: evidenceOf(last),
+    ...findStaleVolume(last),
     remedy: remedyFor(last),
   }
 }
@@ -125,9 +127,15 @@ function describeFailure(task: Task, { ports }: Service, nodes: Nodes): Reason {
     plain: describeTaskFailure(task, { node, ports }),
     engine: evidenceOf(task),
     remedy: remedyFor(task),
+    ...findStaleVolume(task),
     ...(lacksAddress(task) && { lacks: 'address' }),
     ...(mayLackCredentials(task) && { lacks: 'credentials' }),
   }
+}
+
+function findStaleVolume({ error }: Task): Pick<Reason, 'staleVolume'> {
+  const { isStale, volume } = parseMountFailure(error ?? '') ?? {}
+  return isStale && volume ? { staleVolume: volume } : {}
 }
 
 const HEALTH_CHECK_PREFIX = 'Last health check, '

@@ -16,6 +16,7 @@ import { siteFindings } from './siteFindings.ts'
 import { describeExpiry, describePressure } from './resourcePressure.ts'
 import { nonDatabasePorts } from '../../../../shared/databases/databasePorts.ts'
 import { DAY_MS } from '../../../../shared/util/unitSizes.ts'
+import { shareLocationFindings } from './shareLocationFindings.ts'
 
 /** Snapshots are immutable, so health is computed once per snapshot. */
 const healthCache = new WeakMap<ClusterState, ClusterHealth>()
@@ -37,6 +38,7 @@ function computeHealth(state: ClusterState): ClusterHealth {
     ...checkPressures(state),
     ...networkFindings(state).map((description) => finding({ ...description, severity: 'critical' })),
     ...shareFindings(state).map(finding),
+    ...shareLocationFindings(state),
     ...checkCertificate(state),
     ...checkLocalClock(state),
     ...nodeFindings(state),

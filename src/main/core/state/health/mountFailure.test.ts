@@ -12,7 +12,11 @@ const mountError = (
 describe('why a mount failed', () => {
   it.each([
     ['permission denied', 'denied', '10.0.0.5 does not let this node mount /srv/web'],
-    ['no such file or directory', 'no-such-export', '10.0.0.5 has no export or folder /srv/web'],
+    [
+      'no such file or directory',
+      'no-such-export',
+      '10.0.0.5 has no export or folder /srv/web, or does not export it to this node',
+    ],
     ['connection refused', 'refused', '10.0.0.5 refuses the connection: no NFS server is listening there'],
     ['no route to host', 'unreachable', 'this node has no route to 10.0.0.5, or no host has that address'],
     ['connection timed out', 'silent', '10.0.0.5 is not responding: it is down or blocked by a firewall'],
@@ -65,7 +69,7 @@ describe('why a mount failed', () => {
     )
     expect(
       parseMountFailure(mountError('no such file or directory', ':/srv/my data', 'addr=fd00::5'))?.cause,
-    ).toBe('fd00::5 has no export or folder /srv/my data')
+    ).toBe('fd00::5 has no export or folder /srv/my data, or does not export it to this node')
   })
 
   it('names a server that DNS cannot resolve', () => {

@@ -8,6 +8,8 @@ export interface MountFailure {
   readonly cause: string
   /** Null if the error does not name the volume. */
   readonly volume: string | null
+  /** True if the node has already mounted the volume, and that mount has a stale file handle. */
+  readonly isStale?: boolean
 }
 
 interface Cause {
@@ -18,6 +20,12 @@ interface Cause {
   /** `source` is the export or share. */
   readonly describe: (source: string, server: string, kind: 'nfs' | 'cifs' | 'other') => string
 }
+
+export const STALE_HANDLE = /stale (?:nfs )?file handle/i
+
+/** Docker keeps the stale mount if a new task is prepared before the old one has stopped, as in a restart. */
+export const STALE_REMEDY =
+  'Remount the volume, which stops all of its services and then starts them. Do not restart a service: Docker would then keep the stale mount until Docker itself is restarted.'
 
 /** The first match wins. */
 const causes: readonly Cause[] = [
@@ -46,7 +54,7 @@ const causes: readonly Cause[] = [
     describe: (source, server, kind) =>
       kind === 'other'
         ? `${source} does not exist`
-        : `${server} has no ${kind === 'cifs' ? 'share' : 'export'} or folder ${source}`,
+        : `${server} has no ${kind === 'cifs' ? 'share' : 'export'} or folder ${source}${kind === 'nfs' ? ', or does not export it to this node' : ''}`,
   },
   {
     test: /not a directory/i,
@@ -97,9 +105,9 @@ const causes: readonly Cause[] = [
   },
   { test: /no space left/i, outcome: 'no-space', describe: (source) => `${source} is full` },
   {
-    test: /stale (?:nfs )?file handle/i,
+    test: STALE_HANDLE,
     outcome: 'no-such-export',
-    describe: (source, server) => `${source} on ${server} was replaced: the file handle is stale`,
+    describe: (source, server) => `${source} on ${server} was replaced, and must be exported again`,
   },
   {
     test: /input\/output error/i,
@@ -119,11 +127,13 @@ const OWNER_CHANGE_REFUSED = /\bl?ch(?:own|mod)\b.*(?:operation not permitted|pe
 
 /** Suggests a fix for a mount error. Returns null if there is no specific advice. */
 export function mountRemedy(error: string): string | null {
-  const outcome = parseMountFailure(error)?.outcome
+  const { outcome, isStale } = parseMountFailure(error) ?? {}
+  if (isStale) return STALE_REMEDY
+  if (outcome !== undefined && STALE_HANDLE.test(error)) return 'Run “exportfs -ra” on the file server.'
   if (outcome === 'not-writable')
     return 'Select nocopy for the mount in the service’s settings, or add it in the stack file, as in “data:/data:nocopy”. If the service needs the image’s files in the volume, export the share with no_root_squash.'
   if (outcome === 'no-such-export')
-    return 'Check the path. To create a missing folder on the share, test the share under Storage ▸ New volume, which offers to create the folder.'
+    return 'Check the path, and that the export allows this node. To create a missing folder on the share, test the share under Storage ▸ New volume, which offers to create the folder.'
   return null
 }
 
@@ -134,6 +144,13 @@ export function parseMountFailure(error: string): MountFailure | null {
     const cause = 'the NFS server does not let Docker change file ownership in the volume (root_squash)'
     return { outcome: 'not-writable', cause, volume }
   }
+  if (volume !== null && STALE_HANDLE.test(error) && !error.includes('failed to mount local volume'))
+    return {
+      outcome: 'failed',
+      cause: 'its folder was replaced on the file server (stale file handle)',
+      volume,
+      isStale: true,
+    }
   if (!MOUNT_ERROR.test(error)) return null
   const [, device = '', data = ''] =
     /(?:^|: )mount ((?:\/\/|:)?[^\n]*?):\/[^:]*\/volumes\/[^/]+\/_data(?:, (?:flags|data): (.*))?/s.exec(

@@ -48,6 +48,31 @@ it('offers a rollback only after a recent update', () => {
   expect(offerAfter('2026-01-20T09:00:00Z')).toBeNull()
 })
 
+describe('a stale file handle', () => {
+  const remount = { kind: 'volume.relocate', volumes: [{ name: 'files' }], stackFile: true }
+  const data = { written: ['files'], localVolumes: ['files'], hostPaths: [] }
+
+  it('in a task’s error gets a remount instead of a rollback', () => {
+    const task = failed('stat /var/lib/docker/volumes/files/_data: stale file handle')
+    const paused = { ...update, state: 'paused' } as const
+    expect(
+      findProblem({ running: 0, data, canRollBack: true, update: paused }, [task])?.action?.action,
+    ).toEqual(remount)
+  })
+
+  it('on a mounted share gets a remount instead of a wait for the server', () => {
+    const share = {
+      nodeId: sampleNode().id,
+      address: 'nas:/a',
+      server: 'nas',
+      volumes: ['files'],
+      readOnly: false,
+    }
+    const shares = [{ ...share, problem: 'stale', isStale: true, totalBytes: null, freeBytes: null }]
+    expect(findProblem({ data }, [], { shares })?.action?.action).toEqual(remount)
+  })
+})
+
 it('offers no CPU limit above a node’s cores', () => {
   const pressures = [{ kind: 'throttled', id: 'web', amount: 50, left: 0 }] as const
   expect(findProblem({ cpuLimit: 1e9 }, [], { pressures })?.action?.action).toMatchObject({

@@ -1,11 +1,20 @@
 // Reports problems with mounted network shares. Problems are grouped by file server, because the shares of
 // one server usually fail together.
 import type { HealthReason } from '../../../../shared/state/cluster.ts'
-import { isNearlyFull, usedPercent, type MountedShare } from '../../../../shared/model/data/networkShare.ts'
+import {
+  shareMove,
+  type ShareMove,
+  isNearlyFull,
+  usedPercent,
+  type MountedShare,
+} from '../../../../shared/model/data/networkShare.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import type { ClusterState } from '../clusterState.ts'
+import { volumeNames, type Service } from '../../../../shared/model/swarm/service.ts'
+import { STALE_REMEDY } from './mountFailure.ts'
 
-type ShareFinding = Pick<HealthReason, 'severity' | 'kind' | 'subject' | 'text' | 'because' | 'remedy'>
+type ShareFinding = Pick<HealthReason, 'severity' | 'kind' | 'subject' | 'text' | 'because' | 'remedy'> &
+  Partial<Pick<HealthReason, 'action'>>
 
 const MAX_NAMES = 3
 /** A share with less free space than this counts as full. */
@@ -20,6 +29,29 @@ export function listNames(names: readonly string[]): string {
 export const hungShareRemedy = (server: string): string =>
   `Check the file server ${server}, its exports, and the firewall between the server and the nodes. Tasks that use a hard mount will resume when the server responds again.`
 
+export const listStaleVolumes = (
+  { data, reason }: Service,
+  { shares = [] }: Pick<ClusterState, 'shares'>,
+): string[] =>
+  volumeNames(data).filter(
+    (name) =>
+      name === reason?.staleVolume ||
+      shares.some(({ isStale, volumes }) => isStale && volumes.includes(name)),
+  )
+
+export const offerRelocation = (label: string, volumes: ShareMove[]): HealthReason['action'] => ({
+  label,
+  action: { kind: 'volume.relocate', volumes, stackFile: true },
+})
+
+export const offerRemount = (volumes: readonly string[]) => ({
+  remedy: STALE_REMEDY,
+  action: offerRelocation(
+    'Remount',
+    [...new Set(volumes)].map((name) => ({ name })),
+  ),
+})
+
 export function shareFindings({
   shares = [],
   nodes,
@@ -30,15 +62,35 @@ export function shareFindings({
     listNames(group.flatMap(({ volumes }) => volumes))
   return [...Map.groupBy(current, ({ server }) => server)].flatMap(([server, group]) => {
     const findings: ShareFinding[] = []
-    const hung = group.filter(({ problem }) => problem !== null)
+    const hung = group.filter(({ problem, isStale }) => problem !== null && isStale !== true)
+    const stale = group.filter(({ isStale }) => isStale)
     if (hung[0] !== undefined) {
+      const locations = new Map(
+        hung.flatMap(({ volumes, address }) => volumes.map((name) => [name, address])),
+      )
       findings.push({
         severity: 'critical',
         kind: 'shareHung',
         subject: server,
         text: `the file server ${server} is not responding to ${listNames(hung.map(hostname))}`,
         because: `${hung[0].problem}; this blocks ${volumesOf(hung)}`,
-        remedy: hungShareRemedy(server),
+        remedy: `${hungShareRemedy(server)} If the server has a new address, change the location.`,
+        action: offerRelocation(
+          'Change location',
+          [...locations].map(([name, location]) => ({
+            name,
+            location: shareMove.shape.location.safeParse(location).data,
+          })),
+        ),
+      })
+    } else if (stale.length > 0) {
+      findings.push({
+        severity: 'critical',
+        kind: 'shareHung',
+        subject: server,
+        text: `the mount of ${volumesOf(stale)} is stale on ${listNames(stale.map(hostname))}`,
+        because: `the folder was replaced, moved or unexported on ${server}`,
+        ...offerRemount(stale.flatMap(({ volumes }) => volumes)),
       })
     }
     const full = group

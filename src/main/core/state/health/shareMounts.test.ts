@@ -58,7 +58,7 @@ describe('checkShareMounts', () => {
     ['', 124, /port 2049 is not responding/],
     ['Killed', 1, /port 2049 is closed/],
     ['', 0, /port 2049 is open/],
-    ['stat: cannot read file system information: Stale file handle', 0, /Stale file handle/],
+    ['stat: cannot read file system information: Stale file handle', 0, /^the file handle is stale/],
   ])('explains the stat output %j with port status %i', async (stat, status, problem) => {
     expect((await checkShareMounts(node(stat, status), signal))[0]?.problem).toMatch(problem)
   })
@@ -81,6 +81,7 @@ describe('checkShareMounts', () => {
 
   it('reports no problem for a share that responds or cannot be checked', async () => {
     expect(await findShareHang(node('nfs 4096 100 50', 124), 'node2', signal)).toBeNull()
+    expect(await findShareHang(node('Stale file handle', 0), 'node2', signal)).toBeNull()
     expect(await findShareHang(fakeHost({}), 'node2', signal)).toBeNull()
   })
 })

@@ -8,6 +8,7 @@ import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { Host, Shell } from '../../hosts/host.ts'
 import { hungShareRemedy, listNames } from './shareFindings.ts'
 import { runAsRootIfPossible } from '../../hosts/runAsRootIfPossible.ts'
+import { STALE_HANDLE } from './mountFailure.ts'
 
 export type NodeShare = Omit<MountedShare, 'nodeId'>
 
@@ -41,6 +42,8 @@ export async function checkShareMounts(
     const { address, server, volumes, readOnly } = mount
     const share = { address, server, volumes, readOnly, totalBytes: null, freeBytes: null, problem: null }
     if (stat.state === 'ok') return { ...share, totalBytes: stat.totalBytes, freeBytes: stat.freeBytes }
+    if (stat.state === 'failed' && STALE_HANDLE.test(stat.error ?? ''))
+      return { ...share, problem: 'the file handle is stale', isStale: true }
     const port = ports.get(endpointKey(mount))
     const name = `port ${mount.endpoint?.port}`
     if (port === 'silent') return { ...share, problem: `${name} is not responding` }
@@ -62,7 +65,7 @@ export async function findShareHang(
 ): Promise<AppError | null> {
   const timeoutSignal = withTimeout(signal, SHARE_CHECK_TIMEOUT_MS)
   const hung = (await checkShareMounts(host, timeoutSignal).catch(() => [])).filter(
-    ({ problem }) => problem !== null,
+    ({ problem, isStale }) => problem !== null && isStale !== true,
   )
   const [first] = hung
   if (first === undefined) return null

@@ -12,6 +12,7 @@ import {
   type Json,
 } from '../../../../shared/util/json.ts'
 import { STOPPED_LABEL } from '../../../../shared/model/swarm/service.ts'
+import { RELOCATING_LABEL } from '../../../../shared/storage/shareLocation.ts'
 
 /** Docker deletes the tasks of a stopped service, which are its only record of where the data is. */
 const LOCATION_LABEL = 'swarmdeck.stopped.data'
@@ -66,7 +67,12 @@ export function toStartedSpec(spec: Json): Json {
 
 export function withoutStoppedLabels(spec: Json): Json {
   if (!hasStoppedLabel(spec)) return spec
-  const { [STOPPED_LABEL]: _, [LOCATION_LABEL]: __, ...Labels } = recordOf(spec['Labels'])
+  const {
+    [STOPPED_LABEL]: _,
+    [LOCATION_LABEL]: __,
+    [RELOCATING_LABEL]: ___,
+    ...Labels
+  } = recordOf(spec['Labels'])
   return { ...spec, Labels }
 }
 

@@ -10,6 +10,7 @@ import {
 } from '../../../../shared/storage/classifyMount.ts'
 import { cleanSource } from '../../../../shared/storage/hostPaths.ts'
 import { recordOf } from '../../../../shared/util/json.ts'
+import { locationOf } from '../../../../shared/storage/shareLocation.ts'
 
 const text = z
   .string()
@@ -48,6 +49,15 @@ export const toMountFacts = ({ Type, Source, Target, VolumeOptions }: Mounts[num
   options: VolumeOptions?.DriverConfig?.Options ?? {},
 })
 
+/** The locations that the mounts specify, by volume name. */
+export const listShareLocations = (mounts: Mounts): Map<string, string> =>
+  new Map(
+    mounts.map(toMountFacts).flatMap(({ source, driver, options = {} }) => {
+      const location = locationOf(options, driver || 'local')
+      return location === null || source.includes('{{') ? [] : [[source, location]]
+    }),
+  )
+
 /** @param onNode returns what the service's node reports about a host path, if that is known */
 export function getServiceData(
   all: Mounts,
@@ -71,7 +81,7 @@ export function getServiceData(
     type === 'volume' && path !== null ? [[source, path] as const] : [],
   )
   return {
-    ...(shares.length > 0 && { shares }),
+    ...(shares.length > 0 && { shares, shareLocations: Object.fromEntries(listShareLocations(all)) }),
     ...(readOnlyPaths.length > 0 && { readOnlyPaths }),
     ...(boundFolders.length > 0 && { boundFolders: Object.fromEntries(boundFolders) }),
     written: sources(mounts.filter((mount) => !mount.readOnly && ['local', 'shared'].includes(mount.class))),

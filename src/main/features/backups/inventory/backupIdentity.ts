@@ -4,7 +4,7 @@
 // Backups from earlier releases have neither ID. For those backups, the data ID is derived from the manifest,
 // and the swarm is matched by cluster name.
 import type { BackupManifest, ClusterData } from '../../../../shared/storage/backup.ts'
-import { shareAddress, volumeKind } from '../../../../shared/storage/shareOptions.ts'
+import { shareOf } from '../../../../shared/storage/shareLocation.ts'
 
 export interface Swarm {
   /** Undefined if the connection has never reached a manager. */
@@ -19,23 +19,6 @@ export const isLegacy = ({ dataId }: Pick<BackupManifest, 'dataId'>): boolean =>
 
 export const belongsTo = (backup: Pick<BackupManifest, 'cluster' | 'swarmId'>, swarm: Swarm): boolean =>
   backup.swarmId === undefined ? backup.cluster === swarm.name : backup.swarmId === swarm.swarmId
-
-/** The normalized address of an NFS or CIFS volume, as in `nas:/srv/data` or `//nas/team`. Null for other volumes. */
-export function shareOf(driver: string, options: Readonly<Record<string, string>>): string | null {
-  const kind = volumeKind(driver, options)
-  const address = shareAddress(options)
-  if (address === null || (kind !== 'nfs' && kind !== 'cifs')) return null
-  if (kind === 'cifs') {
-    // Server and share names are case-insensitive; folders within the share may not be.
-    const [server = '', share = '', ...folders] = segments(address.replaceAll('\\', '/'))
-    return `//${[server.toLowerCase(), share.toLowerCase(), ...folders].join('/')}`
-  }
-  const [, server = '', path = ''] = /^(.*?):(\/.*)$/.exec(address) ?? []
-  if (path === '') return address
-  return `${server.replaceAll(/[[\]]/g, '').toLowerCase()}:/${segments(path).join('/')}`
-}
-
-const segments = (path: string): string[] => path.split('/').filter((each) => each !== '' && each !== '.')
 
 export function dataIdOf({ source, name, share }: Pick<ClusterData, 'source' | 'name' | 'share'>): string {
   if (source.kind === 'database') return `database:${name}`

@@ -5,7 +5,7 @@ import { findBackupProblems, getBackupStatuses, isInUse, type BackupRule } from 
 import type { StoredBackup } from '../backupTypes.ts'
 import { backupAt, LEGACY } from '../../../../testing/backups/backupFixture.ts'
 import { service } from '../../../../testing/backups/servicesAndVolumesFixture.ts'
-import { shareOf } from './backupIdentity.ts'
+import { shareOf } from '../../../../shared/storage/shareLocation.ts'
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['Date'], now: new Date('2026-12-23T12:00:00Z') }))
 afterEach(() => void vi.useRealTimers())

@@ -6,7 +6,7 @@ import type { NodeReadStatus, NodeVolume, Volume } from '../../../../shared/mode
 import { parseImage } from '../../../core/docker/imageReference.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { backupLabel } from '../databases/databaseImages.ts'
-import { shareOf } from './backupIdentity.ts'
+import { shareOf } from '../../../../shared/storage/shareLocation.ts'
 import { isScratch } from '../../storage/index.ts'
 import { mayRunOn, type DataInstance, type DataVolume } from './hostPathData.ts'
 import { isMarked, isSystemPath } from '../../../../shared/storage/classifyMount.ts'

@@ -3,8 +3,15 @@
 import { z } from 'zod'
 import type { BackupManifest } from '../../../../shared/storage/backup.ts'
 import { dataIdOf, dataIdOfBackup, isLegacy } from './backupIdentity.ts'
+import { withLocation } from '../../../../shared/storage/shareLocation.ts'
 
-const location = z.object({ volume: z.string(), hostname: z.string(), reference: z.string() })
+const location = z.object({
+  volume: z.string(),
+  hostname: z.string(),
+  reference: z.string(),
+  /** Set if a network share changed its location. The node's fields are then empty. */
+  share: z.string().optional(),
+})
 export const recordedMove = z.object({
   swarmId: z.string(),
   at: z.string(),
@@ -16,8 +23,8 @@ export const recordedMove = z.object({
 })
 export type RecordedMove = z.infer<typeof recordedMove>
 
-const dataIdAt = ({ volume, reference }: RecordedMove['source']): string =>
-  dataIdOf({ source: { kind: 'volume', volume, node: reference }, name: volume })
+const dataIdAt = ({ volume, reference, share }: RecordedMove['source']): string =>
+  dataIdOf({ source: { kind: 'volume', volume, node: reference }, name: volume, share })
 
 /**
  * Returns the data's ID, and the IDs that it had before its moves.
@@ -48,6 +55,15 @@ export const applyMoves = (
     if (backup.kind !== 'volume' && backup.node === source.hostname && move.services.includes(backup.name))
       return { ...backup, node: target.hostname }
     if (dataIdOfBackup(backup) !== dataIdAt(source)) return backup
+    if (target.share !== undefined) {
+      // Another volume may still use the old location.
+      if (backup.name !== source.volume || backup.volume === null) return backup
+      return {
+        ...backup,
+        volume: { ...backup.volume, options: withLocation(backup.volume.options, target.share) },
+        ...(!isLegacy(backup) && { dataId: dataIdAt(target) }),
+      }
+    }
     return {
       ...backup,
       name: target.volume,

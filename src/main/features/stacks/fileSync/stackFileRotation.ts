@@ -1,8 +1,8 @@
-// Points a stack's saved files at the new version of a rotated secret or config.
-import { isMap, stringify } from 'yaml'
+// Points a stack's saved files at the new version of a rotated secret or config, or at a share's new location.
+import { isMap, stringify, type YAMLMap } from 'yaml'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { getPath } from '../../../../shared/util/json.ts'
-import type { StackFileRotation } from '../../../core/actions/actionTools.ts'
+import type { StackFileRelocation, StackFileRotation } from '../../../core/actions/actionTools.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
 import { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
 import { hasKey, mapping, plainScalar, valueOf } from '../../../../shared/yaml/yamlNodes.ts'
@@ -29,6 +29,8 @@ import {
 } from './stackFileChange.ts'
 import { digestServices, isRunning, prepareRestore } from './stackFileRollback.ts'
 import { withNameSupport } from '../plan/versionConfigsAndSecrets.ts'
+import { listShareEdits } from './stackFileShares.ts'
+import { maskOptionValue } from '../../../../shared/storage/volumeOptions.ts'
 
 interface PreparedRotation extends PreparedChange {
   /** The fields that the edit changes, by service name. */
@@ -38,27 +40,34 @@ interface PreparedRotation extends PreparedChange {
 }
 
 /**
- * Declares the new version as external. A declaration that kept its `file` would bring back the old value.
  * Returns null if the files name no old version. Throws AppError `stack.fileUnchanged` if the edit is not safe.
  */
 export async function prepareFileRotation(
   context: ActionContext<StackActionTools>,
-  { kind, from: oldNames, to }: StackFileRotation,
+  change: StackFileRotation | StackFileRelocation,
   stack: string,
 ): Promise<PreparedRotation | null> {
   const saved = await readSavedStack(context, stack)
   const from = getNewestRevision(context.tools.stacks, saved)
   const source = getSavedSource(from, context.tools.stacks)
+  const { kind } = change
   const section = `${kind}s` as const
-  const keys = Object.entries(loadStack(source).file?.[section] ?? {}).flatMap(([key, object]) =>
-    oldNames.includes(engineName(stack, key, object)) ? [key] : [],
-  )
+  const { file: loaded } = loadStack(source)
+  const edits =
+    change.kind === 'volume'
+      ? listShareEdits(loaded?.volumes ?? {}, stack, change)
+      : Object.entries(loaded?.[section] ?? {}).flatMap(([key, object]) =>
+          change.from.includes(engineName(stack, key, object))
+            ? { key, apply: (declaration: YAMLMap) => declareExternal(declaration, key, change.to) }
+            : [],
+        )
+  const keys = edits.map(({ key }) => key)
   if (keys.length === 0) return null
   assertDeployed(from, saved)
   const declares = (text: string): boolean =>
     keys.every((key) => getPath(parseComposeRoot(text), section, key) !== undefined)
   const { path = '', text = '' } =
-    withNameSupport(source).files.findLast(
+    (kind === 'volume' ? source : withNameSupport(source)).files.findLast(
       (each) => source.compose.includes(each.path) && declares(each.text),
     ) ?? {}
   const file = new YamlFile(path, text)
@@ -67,13 +76,10 @@ export async function prepareFileRotation(
     `Swarmdeck cannot change this ${kind} in the stack file automatically.`,
   )
   if (!isMap(declarations)) throw unsupported
-  for (const key of keys) {
+  for (const { key, apply } of edits) {
     const old = inlineValue(file, declarations, key)
     if (!isMap(old) || old.anchor !== undefined) throw unsupported
-    assertNoVariable(`the name of ${key}`, valueOf(old, hasKey(old, 'name') ? 'name' : 'external'))
-    const name = plainScalar(to)
-    if (!/^[a-z].*[_.-]/i.test(to)) name.type = 'QUOTE_DOUBLE'
-    old.items = mapping({ external: plainScalar('true'), name }).items
+    apply(old, file)
   }
   const after = printEditedFile(file, text)
   const edited = {
@@ -87,9 +93,14 @@ export async function prepareFileRotation(
   }
   const [before, next] = [digestFiles(source), digestFiles(edited)]
   const excerptOf = (yaml: string): string =>
-    stringify({
-      [section]: Object.fromEntries(keys.map((key) => [key, getPath(parseComposeRoot(yaml), section, key)])),
-    })
+    stringify(
+      {
+        [section]: Object.fromEntries(
+          keys.map((key) => [key, getPath(parseComposeRoot(yaml), section, key)]),
+        ),
+      },
+      (key, value) => (key === 'o' ? maskOptionValue(String(value)) : value),
+    )
   return {
     ...saved,
     from,
@@ -102,10 +113,18 @@ export async function prepareFileRotation(
   }
 }
 
+/** A declaration that kept its `file` would bring back the old value. */
+function declareExternal(old: YAMLMap, key: string, to: string): void {
+  assertNoVariable(`the name of ${key}`, valueOf(old, hasKey(old, 'name') ? 'name' : 'external'))
+  const name = plainScalar(to)
+  if (!/^[a-z].*[_.-]/i.test(to)) name.type = 'QUOTE_DOUBLE'
+  old.items = mapping({ external: plainScalar('true'), name }).items
+}
+
 /** Call this after the services have switched. Returns the name of the changed file, or null if none changed. */
 export async function saveFileRotation(
   context: ActionContext<StackActionTools>,
-  rotation: StackFileRotation,
+  rotation: StackFileRotation | StackFileRelocation,
   stack: string,
 ): Promise<string | null> {
   const { tools } = context
@@ -132,6 +151,11 @@ export async function saveFileRotation(
       updated: [...fields.values()].filter((each) => each.length > 0).length,
     },
   )
-  onEnd('converged', `Switched to the ${rotation.kind} ${rotation.to}`)
+  onEnd(
+    'converged',
+    rotation.kind === 'volume'
+      ? 'Changed the location of a share'
+      : `Switched to the ${rotation.kind} ${rotation.to}`,
+  )
   return change.path
 }

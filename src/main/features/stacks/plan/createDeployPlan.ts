@@ -230,7 +230,9 @@ export async function createDeployPlan(
     ...findSharedNames(desiredServices, stack, live),
     ...passwords.findings,
     ...findCronjobLabels(desiredServices, state),
-    ...volumePlan.findings,
+    ...volumePlan.findings.filter(
+      ({ relocate }) => !relocate || !problems.some((each) => each.relocate?.name === relocate.name),
+    ),
     ...(rollbackTarget === undefined
       ? []
       : findMovedTags(rollbackTarget, requests.services, services.digests)),

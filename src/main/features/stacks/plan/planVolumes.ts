@@ -13,6 +13,7 @@ import type { DesiredService } from './pendingPlans.ts'
 import type { LiveService } from './readLiveSwarm.ts'
 import type { FoundVolume, VolumesByNode } from '../../../core/actions/actionTools.ts'
 import { findDesiredVolumes, type DesiredVolume } from './desiredVolumes.ts'
+import { locationOf, toShareMove } from '../../../../shared/storage/shareLocation.ts'
 
 export interface VolumePlanContext {
   readonly stack: string
@@ -146,7 +147,7 @@ function planVolume(
       volume: { asked: asked === null ? null : { ...asked }, nodes: locations },
     },
     findings: [
-      ...findOptionMismatch(name, locations),
+      ...findOptionMismatch(volume, locations),
       ...(share === undefined
         ? []
         : findMissingShare(
@@ -231,17 +232,27 @@ function describeLocations(
   return `${locationText}${localNote}`
 }
 
-function findOptionMismatch(name: string, locations: readonly VolumeLocation[]): PlanFinding[] {
+function findOptionMismatch(
+  { name, asked }: DesiredVolume,
+  locations: readonly VolumeLocation[],
+): PlanFinding[] {
   const mismatched = locations.filter(({ state }) => state === 'differs')
   if (mismatched.length === 0) return []
   const keys = [...new Set(mismatched.flatMap(({ differs }) => differs))]
   const nodesWithVolume = formatList(mismatched.map(({ hostname }) => hostname))
+  const hasMoved = mismatched.some(
+    ({ options }) => ![null, locationOf(asked ?? {})].includes(locationOf(options)),
+  )
+  const relocate = hasMoved ? toShareMove(name, asked ?? {}) : undefined
   return [
     {
       severity: 'warning',
       code: 'plan.volumeDiffers',
       message: `The volume ${name} already exists on ${nodesWithVolume} with different options (${formatList(keys)}). Tasks there will use the existing options.`,
-      hint: 'To apply the new options, migrate to a new volume, or remove the existing volume when it is not in use.',
+      ...(relocate && { relocate }),
+      hint: relocate
+        ? 'To apply the new options, change the volume’s location.'
+        : 'To apply the new options, migrate to a new volume, or remove the existing volume when it is not in use.',
       item: name,
       kind: 'volume',
       place: null,

@@ -113,7 +113,7 @@ export type CopyAppImage = (
 
 /** A volume's name and node, before and after a move. */
 export type VolumeRelocation = { readonly services: string[] } & Readonly<
-  Record<Side, { volume: string; hostname: string; reference: string }>
+  Record<Side, { volume: string; hostname: string; reference: string; share?: string }>
 >
 
 export interface MoveTools extends ActionTools {

@@ -70,6 +70,17 @@ export function PlanFindings({ title, findings, onShow, files, stack = '' }: Pla
                 Create volume…
               </ActionButton>
             )}
+            {finding.relocate !== undefined && (
+              <ActionButton
+                action={{
+                  kind: 'volume.relocate',
+                  volumes: findings.flatMap(({ relocate }) => relocate ?? []),
+                }}
+                size="xs"
+              >
+                Change location…
+              </ActionButton>
+            )}
             {finding.place !== null && onShow !== undefined && (
               <ShowButton place={finding.place} onShow={onShow} />
             )}

@@ -300,12 +300,12 @@ type PlanInput = { readonly source: StackSource } | { readonly revision: string 
 function usePlan(connectionId: string, stack: string, planned: PlanInput, choices: PlanOptions): PlanState {
   const client = useClient()
   const { prune, resolveImage } = choices
-  // This timestamp is part of the query key, so the plan is recomputed after the user creates a missing volume.
+  // This timestamp is part of the query key, so the plan is recomputed after the user creates or recreates a volume.
   const lastVolumeCreation = useOperations()
     .filter(
       (each) =>
         each.connectionId === connectionId &&
-        each.action.kind === 'volume.create' &&
+        ['volume.create', 'volume.relocate'].includes(each.action.kind) &&
         each.state !== 'running',
     )
     .map(({ startedAt }) => startedAt)

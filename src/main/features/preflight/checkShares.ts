@@ -1,0 +1,102 @@
+// Checks changes to services that mount NFS or CIFS volumes.
+import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
+import { locationOf, readUnfinishedMoves, toShareMove } from '../../../shared/storage/shareLocation.ts'
+import { recordOf, type Json } from '../../../shared/util/json.ts'
+import { formatList } from '../../core/actions/previewText.ts'
+import type { ProposedService } from '../../core/actions/proposal.ts'
+import { listStaleVolumes } from '../../core/state/health/shareFindings.ts'
+import { isStoppedSpec } from '../../core/state/read/stoppedSpec.ts'
+import { listShareLocations, toMountFacts } from '../../core/state/records/mountsRecord.ts'
+import { mountsOf, summarizeSpec } from '../services/index.ts'
+import { asDataLoss, forEachService, warning, type Check, type Facts, type Problem } from './check.ts'
+import { mayRunWhenStarted } from '../../../shared/swarm/constraintMatch.ts'
+
+const startsAgain = ({ before, after }: ProposedService): boolean =>
+  before !== null && isStoppedSpec(before) && !isStoppedSpec(after)
+
+/** Returns the writable shares for which the change could bring a second location into use. */
+function listCandidates(service: ProposedService, { nodes, managesData }: Facts) {
+  const { before, after, replacedVolumes = [] } = service
+  const mounts = mountsOf(after).filter(
+    ({ ReadOnly, Source }) => !ReadOnly && !replacedVolumes.includes(Source),
+  )
+  const locations = listShareLocations(mounts)
+  if (locations.size === 0 || before === after) return []
+  const allowedBy = (spec: Json): SwarmNode[] => {
+    const summary = summarizeSpec(spec)
+    return [...nodes.values()].filter((node) => mayRunWhenStarted(summary, node))
+  }
+  const oldNodes = before === null ? [] : allowedBy(before)
+  const allNodes = [...new Set([...oldNodes, ...allowedBy(after)])]
+  const gainsNodes = !managesData && (allNodes.length > oldNodes.length || startsAgain(service))
+  const current = listShareLocations(before === null ? [] : mountsOf(before))
+  return mounts.map(toMountFacts).flatMap(({ source: volume, options = {} }) => {
+    const [location, live] = [locations.get(volume), current.get(volume)]
+    if (location === undefined || (location === live && !gainsNodes)) return []
+    return { service: service.name, volume, options, location, live, nodes: allNodes }
+  })
+}
+
+/** A node that has a volume ignores the options in the spec, and any other node follows them. */
+export const checkShareLocation: Check = async (services, facts) => {
+  const candidates = services.flatMap((service) => listCandidates(service, facts))
+  if (candidates.length === 0) return []
+  const found = await facts.readVolumes(
+    candidates.map(({ volume }) => volume),
+    [...new Set(candidates.flatMap(({ nodes }) => nodes.map(({ id }) => id)))],
+  )
+  const problems = new Map<string, Problem>()
+  for (const { service, volume, options, location, live, nodes } of candidates) {
+    // A node that does not respond, as with a dead share, is assumed to have the live service's location.
+    const others = nodes
+      .flatMap(
+        ({ id }) =>
+          (found.has(id)
+            ? locationOf(found.get(id)?.find(({ name }) => name === volume)?.options ?? {})
+            : live) ?? [],
+      )
+      .filter((each) => each !== location)
+    if (others.length === 0) continue
+    const problem = warning(
+      'plan.shareMoved',
+      volume,
+      `The data of ${volume} would be split between ${formatList([...new Set(others), location])}.`,
+      'Docker keeps the existing volume on each node. Change the volume’s location first (volume.relocate), or keep the current one.',
+    )
+    const relocate = toShareMove(volume, options)
+    problems.set(volume, asDataLoss({ ...problem, kind: 'volume', relocate }, { service, volumes: [volume] }))
+  }
+  return [...problems.values()]
+}
+
+export const checkUnfinishedRelocation = forEachService((service) => {
+  const { name, before, after, replacedVolumes = [] } = service
+  if (!startsAgain(service)) return null
+  const mounted = mountsOf(after).flatMap(({ Source }) => (replacedVolumes.includes(Source) ? [] : Source))
+  const volumes = readUnfinishedMoves(recordOf(before?.['Labels']), mounted).map((move) => move.name)
+  if (volumes.length === 0) return null
+  const message = `${name} could write to two locations, because recreating ${formatList(volumes)} has not finished.`
+  return asDataLoss(
+    warning('plan.shareUnfinished', name, message, 'Finish that change first (volume.relocate).'),
+    { volumes },
+  )
+})
+
+export const checkStaleMount = forEachService(
+  ({ id, name, after, restarts, replacedVolumes = [] }, { state, isUnattended }) => {
+    const service = state.services.get(id ?? '')
+    if (service === undefined || !restarts || isStoppedSpec(after)) return null
+    const stale = listStaleVolumes(service, state).filter(
+      (volume) =>
+        !replacedVolumes.includes(volume) && mountsOf(after).some(({ Source }) => Source === volume),
+    )
+    if (stale.length === 0) return null
+    const problem = warning(
+      'plan.shareStale',
+      name,
+      `The new tasks of ${name} will fail, because the mount of ${formatList(stale)} is stale.`,
+      'Remount the volume first. Otherwise, you will have to restart Docker on the node.',
+    )
+    return isUnattended ? { ...problem, harm: { kind: 'outage', code: 'volume.mountFailed' } } : problem
+  },
+)
