@@ -284,6 +284,18 @@ test('waits for a suitable node, gives the reason, and fails after ten minutes w
   })
 })
 
+test.each([
+  ['starting', 'running'],
+  ['pending', 'failed'],
+] as const)('with a task that is %s during a long start period, the update is %s', (state, result) => {
+  const poll = createPoller({ replicas: 1 })
+  const spec = { TaskTemplate: { ContainerSpec: { Healthcheck: { StartPeriod: 30 * 60e9 } } } }
+  const states = [0, 29, 12].map(
+    (minutes) => poll([task('a', 1, state)], { spec, after: minutes * 60_000 }).state,
+  )
+  expect(states).toEqual(['running', result, 'failed'])
+})
+
 test('a global service converges when a task is running on each node', () => {
   const poll = createPoller()
   const mode = { kind: 'global' } as const

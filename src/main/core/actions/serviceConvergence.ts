@@ -131,7 +131,11 @@ export class ServiceConvergence {
     if (this.#spec === undefined) this.#init(snapshot)
     const counts = this.#count(snapshot)
     const status = this.#evaluate(snapshot, counts)
-    const timeoutMs = STALL_TIMEOUT_MS + this.#stall.pullMs + snapshot.monitorMs + snapshot.delayMs
+    // Swarm lets a starting task use its health check's whole start period.
+    const startMs = snapshot.tasks.some(({ state }) => state === 'starting')
+      ? numberOf(getPath(snapshot.spec, 'TaskTemplate', 'ContainerSpec', 'Healthcheck', 'StartPeriod')) / 1e6
+      : 0
+    const timeoutMs = STALL_TIMEOUT_MS + startMs + this.#stall.pullMs + snapshot.monitorMs + snapshot.delayMs
     if (status.state !== 'running' || counts.idleMs < timeoutMs) return status
     return finalStatus(
       'failed',

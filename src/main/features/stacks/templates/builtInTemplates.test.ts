@@ -1,6 +1,8 @@
 // Fills in each built-in template with its default values, and plans a deploy of it on the demo swarm.
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
 import { parse } from 'yaml'
+import { z } from 'zod'
+import { databaseKindOf } from '../../../../shared/databases/databaseStorage.ts'
 import { pinnedImages } from '../../../../shared/imageTags.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { firstVisit, type TemplateAnswers } from '../../../../shared/model/apps/template.ts'
@@ -129,16 +131,47 @@ it.each(builtInTemplates.map(({ entry }) => [entry.name, entry] as const))(
   },
 )
 
+const healthSettings = z.object({
+  services: z.record(
+    z.string(),
+    z.object({
+      image: z.string(),
+      volumes: z.array(z.unknown()).default([]),
+      healthcheck: z
+        .object({ test: z.array(z.string()).default([]), start_period: z.string().default('') })
+        .optional(),
+    }),
+  ),
+})
+/** Any other image may have its own check, whose start period the template must override. */
+const WITHOUT_BUILT_IN_CHECK = /^(?:\$|adguard\/|ghost:|nextcloud:|prom\/|traefik\/|valkey\/|vikunja\/)/
+const STARTS_AT_ONCE = /^(?:traefik|registry|binwiederhier\/ntfy):/
+const READS_HTACCESS = /-apache$/
+
+it.each(builtInTemplates.map(({ entry }) => entry.id))(
+  'no health check of %s kills a slow first start or a customized site',
+  async (id) => {
+    const { services } = healthSettings.parse(composeOf(await fill(id)))
+    const problems = Object.values(services).flatMap(({ image, volumes, healthcheck }) => {
+      if (healthcheck === undefined)
+        return WITHOUT_BUILT_IN_CHECK.test(image) ? [] : `${image}: no start period`
+      const kind = databaseKindOf(image, {})
+      if (STARTS_AT_ONCE.test(image) || (kind === 'redis' && volumes.length === 0)) return []
+      const minutes = Number(/^(\d+)m$/.exec(healthcheck.start_period)?.[1] ?? 0)
+      if (minutes < (kind === null ? 10 : 30)) return `${image}: short start period`
+      const checksStatus = /wget|--fail| -\w*f/.test(healthcheck.test.join(' '))
+      return READS_HTACCESS.test(image) && checksStatus ? `${image}: fails on a blocked path` : []
+    })
+    expect(problems).toEqual([])
+  },
+)
+
 const readTimeouts = ['web', 'websecure'].map((name): unknown =>
   expect.stringContaining(`.${name}.transport.respondingTimeouts.readTimeout=`),
 )
-const slowStart = { healthcheck: { start_period: expect.stringMatching(/^\d+m$/) } }
 
 it.each([
   ['immich', 'database', { environment: { POSTGRES_USER: 'postgres' } }],
-  ['immich', 'immich-server', slowStart],
-  ['paperless', 'paperless', slowStart],
-  ['matomo', 'matomo', { healthcheck: { test: expect.arrayContaining(['http://127.0.0.1:80/matomo.js']) } }],
   ['vikunja', 'vikunja', { user: '0' }],
   [
     'traefik',

@@ -25,7 +25,7 @@ export const actualBudget = defineTemplate({
       interval: 15s
       timeout: 10s
       retries: 3
-      start_period: 2m
+      start_period: 10m
 
 volumes:
   data: {}

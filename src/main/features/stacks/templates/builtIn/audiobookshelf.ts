@@ -28,7 +28,7 @@ export const audiobookshelf = defineTemplate({
       interval: 30s
       timeout: 5s
       retries: 5
-      start_period: 30s
+      start_period: 10m
 
 volumes:
   audiobooks: {}

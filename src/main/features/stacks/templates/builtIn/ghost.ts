@@ -46,9 +46,9 @@ export const ghost = defineTemplate({
     healthcheck:
       test: ['CMD', 'mysqladmin', 'ping', '-h', '127.0.0.1']
       interval: 10s
-      timeout: 5s
-      retries: 5
-      start_period: 1m
+      timeout: 10s
+      retries: 12
+      start_period: 30m
 
 volumes:
   content: {}

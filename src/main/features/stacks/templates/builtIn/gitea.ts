@@ -40,7 +40,7 @@ export const gitea = defineTemplate({
       interval: 30s
       timeout: 5s
       retries: 5
-      start_period: 30s
+      start_period: 10m
 
   db:
     image: ${pinnedImage('postgres')}
@@ -55,9 +55,9 @@ export const gitea = defineTemplate({
     healthcheck:
       test: ['CMD', 'pg_isready', '-h', '127.0.0.1', '-U', 'gitea']
       interval: 10s
-      timeout: 5s
-      retries: 5
-      start_period: 5m
+      timeout: 10s
+      retries: 12
+      start_period: 30m
 
 volumes:
   gitea: {}

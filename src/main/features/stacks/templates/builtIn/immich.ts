@@ -59,9 +59,9 @@ export const immich = defineTemplate({
       # The image's own check runs only every 5 minutes before Engine 25.
       test: ['CMD', 'pg_isready', '-h', '127.0.0.1', '-U', 'postgres']
       interval: 10s
-      timeout: 5s
-      retries: 5
-      start_period: 5m
+      timeout: 10s
+      retries: 12
+      start_period: 30m
 
   redis:
     image: ${pinnedImage('valkey/valkey')}

@@ -25,6 +25,9 @@ export const jellyfin = defineTemplate({
       - config:/config
       - cache:/cache
       - media:/media
+    healthcheck:
+      # With the image's own timing, Swarm would kill a slow start or migration.
+      start_period: 10m
 
 volumes:
   config: {}

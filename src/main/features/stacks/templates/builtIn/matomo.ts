@@ -27,12 +27,12 @@ export const matomo = defineTemplate({
     volumes:
       - site:/var/www/html
     healthcheck:
-      # A static file: matomo.php responds with 503 until the installer has run.
-      test: ['CMD', 'curl', '-fsS', '-o', '/dev/null', 'http://127.0.0.1:80/matomo.js']
+      # Any response counts, because plugins and .htaccess rules can block any path.
+      test: ['CMD', 'curl', '-sS', '-o', '/dev/null', 'http://127.0.0.1:80/matomo.js']
       interval: 30s
       timeout: 5s
       retries: 5
-      start_period: 1m
+      start_period: 10m
 
   db:
     image: ${pinnedImage('mariadb')}
@@ -46,9 +46,9 @@ export const matomo = defineTemplate({
     healthcheck:
       test: ['CMD', 'healthcheck.sh', '--connect', '--innodb_initialized']
       interval: 10s
-      timeout: 5s
-      retries: 5
-      start_period: 1m
+      timeout: 10s
+      retries: 12
+      start_period: 30m
 
 volumes:
   site: {}

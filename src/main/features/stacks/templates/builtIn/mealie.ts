@@ -27,7 +27,7 @@ export const mealie = defineTemplate({
       - data:/app/data
     healthcheck:
       # The image's own check has no start period, so Swarm would kill a slow first start.
-      start_period: 5m
+      start_period: 10m
 
 volumes:
   data: {}

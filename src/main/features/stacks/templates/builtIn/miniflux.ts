@@ -36,7 +36,7 @@ export const miniflux = defineTemplate({
       interval: 30s
       timeout: 5s
       retries: 5
-      start_period: 30s
+      start_period: 10m
 
   db:
     image: ${pinnedImage('postgres')}
@@ -50,9 +50,9 @@ export const miniflux = defineTemplate({
     healthcheck:
       test: ['CMD', 'pg_isready', '-h', '127.0.0.1', '-U', 'miniflux']
       interval: 10s
-      timeout: 5s
-      retries: 5
-      start_period: 5m
+      timeout: 10s
+      retries: 12
+      start_period: 30m
 
 volumes:
   database: {}

@@ -55,7 +55,7 @@ export const monitoring = defineTemplate({
       interval: 30s
       timeout: 5s
       retries: 5
-      start_period: 30s
+      start_period: 10m
 
   grafana:
     image: ${pinnedImage('grafana/grafana')}
@@ -73,7 +73,7 @@ export const monitoring = defineTemplate({
       interval: 30s
       timeout: 5s
       retries: 5
-      start_period: 5m
+      start_period: 10m
 
 volumes:
   prometheus: {}

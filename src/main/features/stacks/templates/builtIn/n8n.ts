@@ -34,7 +34,7 @@ export const n8n = defineTemplate({
       interval: 30s
       timeout: 10s
       retries: 5
-      start_period: 5m
+      start_period: 10m
 
 volumes:
   n8n: {}

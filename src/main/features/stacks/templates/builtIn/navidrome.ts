@@ -29,7 +29,7 @@ export const navidrome = defineTemplate({
       interval: 30s
       timeout: 5s
       retries: 5
-      start_period: 30s
+      start_period: 10m
 
 volumes:
   data: {}

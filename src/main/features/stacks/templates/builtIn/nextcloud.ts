@@ -40,7 +40,8 @@ export const nextcloud = defineTemplate({
     volumes:
       - nextcloud:/var/www/html
     healthcheck:
-      test: ['CMD', 'curl', '-fsS', '-o', '/dev/null', 'http://127.0.0.1:80/status.php']
+      # Any response counts, because plugins and .htaccess rules can block any path.
+      test: ['CMD', 'curl', '-sS', '-o', '/dev/null', 'http://127.0.0.1:80/status.php']
       interval: 30s
       timeout: 5s
       retries: 5
@@ -67,9 +68,9 @@ export const nextcloud = defineTemplate({
     healthcheck:
       test: ['CMD', 'pg_isready', '-h', '127.0.0.1', '-U', 'nextcloud']
       interval: 10s
-      timeout: 5s
-      retries: 5
-      start_period: 5m
+      timeout: 10s
+      retries: 12
+      start_period: 30m
 
   redis:
     image: ${pinnedImage('redis')}

@@ -37,6 +37,9 @@ export const syncthing = defineTemplate({
       - $SYNC_PORT:22000/udp
     volumes:
       - data:/var/syncthing
+    healthcheck:
+      # With the image's own timing, Swarm would kill a slow start or migration.
+      start_period: 10m
 
 volumes:
   data: {}

@@ -20,6 +20,9 @@ export const uptimeKuma = defineTemplate({
     image: ${pinnedImage('louislam/uptime-kuma')}
     volumes:
       - data:/app/data
+    healthcheck:
+      # With the image's own timing, Swarm would kill a slow start or migration.
+      start_period: 10m
 
 volumes:
   data: {}

@@ -50,6 +50,9 @@ export const vaultwarden = defineTemplate({
     secrets: [admin_token]
     volumes:
       - vault:/data
+    healthcheck:
+      # With the image's own timing, Swarm would kill a slow start or migration.
+      start_period: 10m
 
 volumes:
   vault: {}

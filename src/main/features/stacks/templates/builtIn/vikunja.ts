@@ -18,6 +18,7 @@ export const vikunja = defineTemplate({
     access: 'open',
     note: 'Anyone can register. Create your accounts, then turn off registration: in the stack file, add VIKUNJA_SERVICE_ENABLEREGISTRATION: "false" to the vikunja service’s environment and deploy again.',
   },
+  // The app has no health check, because `vikunja healthcheck` runs migrations, which a timeout would interrupt.
   compose: `services:
   vikunja:
     image: ${pinnedImage('vikunja/vikunja')}
@@ -34,12 +35,6 @@ export const vikunja = defineTemplate({
     secrets: [service_secret, db_password]
     volumes:
       - files:/app/vikunja/files
-    healthcheck:
-      test: ['CMD', '/app/vikunja/vikunja', 'healthcheck']
-      interval: 30s
-      timeout: 5s
-      retries: 5
-      start_period: 30s
 
   db:
     image: ${pinnedImage('postgres')}
@@ -54,9 +49,9 @@ export const vikunja = defineTemplate({
     healthcheck:
       test: ['CMD', 'pg_isready', '-h', '127.0.0.1', '-U', 'vikunja']
       interval: 10s
-      timeout: 5s
-      retries: 5
-      start_period: 5m
+      timeout: 10s
+      retries: 12
+      start_period: 30m
 
 volumes:
   files: {}

@@ -45,9 +45,9 @@ export const webServerWithDatabase = defineTemplate({
     healthcheck:
       test: ['CMD', 'pg_isready', '-h', '127.0.0.1', '-U', 'app']
       interval: 10s
-      timeout: 5s
-      retries: 5
-      start_period: 5m
+      timeout: 10s
+      retries: 12
+      start_period: 30m
     networks: [back]
 
 networks:

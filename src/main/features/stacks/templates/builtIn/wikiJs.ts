@@ -34,7 +34,7 @@ export const wikiJs = defineTemplate({
       interval: 30s
       timeout: 5s
       retries: 5
-      start_period: 1m
+      start_period: 10m
 
   db:
     image: ${pinnedImage('postgres')}
@@ -49,9 +49,9 @@ export const wikiJs = defineTemplate({
     healthcheck:
       test: ['CMD', 'pg_isready', '-h', '127.0.0.1', '-U', 'wiki']
       interval: 10s
-      timeout: 5s
-      retries: 5
-      start_period: 5m
+      timeout: 10s
+      retries: 12
+      start_period: 30m
 
 volumes:
   content: {}

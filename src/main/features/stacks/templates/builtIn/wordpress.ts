@@ -28,11 +28,12 @@ export const wordpress = defineTemplate({
     volumes:
       - site:/var/www/html
     healthcheck:
-      test: ['CMD', 'curl', '-fsS', '-o', '/dev/null', 'http://127.0.0.1:80/wp-login.php']
+      # Any response counts, because plugins and .htaccess rules can block any path.
+      test: ['CMD', 'curl', '-sS', '-o', '/dev/null', 'http://127.0.0.1:80/wp-includes/images/blank.gif']
       interval: 30s
       timeout: 5s
       retries: 5
-      start_period: 1m
+      start_period: 10m
 
   db:
     image: ${pinnedImage('mariadb')}
@@ -47,9 +48,9 @@ export const wordpress = defineTemplate({
     healthcheck:
       test: ['CMD', 'healthcheck.sh', '--connect', '--innodb_initialized']
       interval: 10s
-      timeout: 5s
-      retries: 5
-      start_period: 1m
+      timeout: 10s
+      retries: 12
+      start_period: 30m
 
 volumes:
   site: {}
