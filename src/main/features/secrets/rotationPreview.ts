@@ -1,3 +1,4 @@
+import { passwordSecretName, readDatabaseRecord } from '../../../shared/databases/databaseStateLabels.ts'
 import type { Consequence } from '../../../shared/state/operation.ts'
 import { isJob, type Service } from '../../../shared/model/swarm/service.ts'
 import { pathInContainer } from '../../../shared/model/swarm/secretOrConfig.ts'
@@ -16,7 +17,7 @@ const MAX_LISTED_SERVICES = 12
 
 export function rotationPreview(plan: RotationPlan, context: RotationContext): PreviewBody {
   const { from, to, existing, affected, kept, pruned, unrelated } = plan
-  const lockout = describeLockout(plan, context)
+  const lockout = [...describeLockout(plan, context), ...describeStaleVariables(plan, context)]
   const unlistedCount = affected.length - MAX_LISTED_SERVICES
   return {
     subject: from.name,
@@ -168,6 +169,26 @@ function describeLockout(
       ),
     ),
   ]
+}
+
+/** Adding a database copies the password into the app's variables, which a rotation does not change. */
+function describeStaleVariables(
+  { kind, from, affected, existing }: RotationPlan,
+  { services }: RotationContext,
+): Consequence[] {
+  return affected.flatMap(({ id, name }) => {
+    const record = readDatabaseRecord(services.get(id)?.labels ?? {})
+    if (kind === 'config' || record?.passwordAs !== 'variable' || from.base !== passwordSecretName(name))
+      return []
+    if (![...services.values()].some((each) => each.name === record.app)) return []
+    return consequence(
+      existing === null && record.engine === 'redis' ? 'bad' : 'warn',
+      record.engine === 'redis'
+        ? `${record.app} will lose access to ${name}, because its variables keep the old password.`
+        : `The variables of ${record.app} will keep the old password.`,
+      'Afterward, choose “Change variables…” in the database’s panel.',
+    )
+  })
 }
 
 function describeDowntime({ affected }: RotationPlan, { services, facts }: RotationContext): Consequence[] {

@@ -1,4 +1,6 @@
 import { describe, expect, it } from 'vitest'
+import { databaseLabel } from '../../../shared/databases/databaseStateLabels.ts'
+import { service } from '../../../testing/backups/servicesAndVolumesFixture.ts'
 import { z } from 'zod'
 import type { ObjectUser, SwarmObject } from '../../../shared/model/swarm/secretOrConfig.ts'
 import { versionOf } from '../../../shared/swarm/secretAndConfigVersions.ts'
@@ -124,6 +126,27 @@ describe('a rotation', () => {
     })
     expect(preview({ Image: 'nginx' })).toMatchObject({ confirm: 'Rotate db', destructive: false })
   })
+
+  it.each([
+    ['variable', 'cache-password', true],
+    ['file', 'cache-password', false],
+    ['variable', 'certificate', false],
+  ] as const)(
+    'if an app has its Redis password in a %s, rotating %s warns: %s',
+    (passwordAs, name, warns) => {
+      const labels = databaseLabel({ engine: 'redis', app: 'shop', prefix: 'REDIS', passwordAs, others: [] })
+      const services = new Map([
+        ['id-cache', service('cache', [], { labels }).model],
+        ['id-shop', service('shop', []).model],
+      ])
+      const plan = planRotation(rotate(name), [secret(name, [user('cache')])])
+      const { consequences, destructive } = rotationPreview(plan, { services, facts: new Map() })
+      expect([
+        destructive,
+        /shop will lose access.*Change variables…/.test(JSON.stringify(consequences[0])),
+      ]).toEqual([warns, warns])
+    },
+  )
 
   it('resumes with an existing version without creating another', () => {
     const plan = planRotation({ ...rotate('db'), data: { from: 'version', name: 'db_v2' } }, [
