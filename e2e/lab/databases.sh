@@ -33,15 +33,23 @@ build_databases() {
   local root=$1 postgres=$2 mariadb=$3 redis=$4
   chroot "$root" sh -ec '
     mkdir -p /docker-entrypoint-initdb.d
+    localedef -i en_US -f UTF-8 en_US.UTF-8
+    sed -i "s/^#listen_addresses = .localhost./listen_addresses = \x27*\x27/" /usr/share/postgresql/*/postgresql.conf.sample
+    sed -i "s/^bind-address.*/skip-name-resolve/" /etc/mysql/mariadb.conf.d/50-server.cnf
+    groupmod -o -g 999 postgres; usermod -o -u 999 postgres >/dev/null
     folder() { install -d -o "$1" -g "$1" -m "$2" "$3"; }
     folder postgres 1777 /var/lib/postgresql; folder postgres 1777 /var/lib/postgresql/data; folder postgres 3777 /run/postgresql
     folder mysql 755 /var/lib/mysql; folder mysql 1777 /run/mysqld
     folder redis 755 /data'
-  printf '%s\n' "${UNUSED_IN_DATABASES[@]}" | tar -C "$root" -c --numeric-owner --exclude-from=- . \
-    -C "$HERE" --mode=a+rx --transform='s,^database-start.sh$,./usr/bin/docker-entrypoint.sh,' database-start.sh | on node1 docker import - databases >/dev/null
-  push_database "postgres:$postgres" /var/lib/postgresql/data "PGDATA=/var/lib/postgresql/data PATH=/usr/lib/postgresql/$postgres/bin:/usr/sbin:/usr/bin:/sbin:/bin" postgres 'STOPSIGNAL SIGINT'
+  printf '%s\n' "${UNUSED_IN_DATABASES[@]}" | tar -C "$root" -c --numeric-owner --exclude-from=- . -C "$HERE" --mode=a+rx \
+    --transform='s,^database-start.sh$,./usr/bin/docker-entrypoint.sh,;s,^database-health.sh$,./usr/bin/healthcheck.sh,' \
+    database-start.sh database-health.sh | on node1 docker import - databases >/dev/null
+  local env="LANG=en_US.utf8 PATH=/usr/lib/postgresql/$postgres/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+  push_database "postgres:$postgres" /var/lib/postgresql/data "$env PG_MAJOR=$postgres PGDATA=/var/lib/postgresql/data" postgres 'STOPSIGNAL SIGINT'
+  # The folders of version 18, with an older server.
+  [ "$postgres" != 15 ] || push_database postgres:18-layout /var/lib/postgresql "$env PG_MAJOR=18 PGDATA=/var/lib/postgresql/18/docker" postgres 'STOPSIGNAL SIGINT'
   push_database "mariadb:$mariadb" /var/lib/mysql 'LANG=C.UTF-8' mariadbd
-  push_database "redis:$redis" /data 'LANG=C.UTF-8' redis-server 'WORKDIR /data'
+  push_database "redis:$redis" /data "LANG=C.UTF-8 REDIS_VERSION=$redis" redis-server 'WORKDIR /data'
 }
 
 # $1 name:tag, $2 data folder, $3 environment variables, $4 server command, $5 extra Dockerfile line

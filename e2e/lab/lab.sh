@@ -18,7 +18,7 @@
 #   lab.sh status            print the address and swarm state of each host
 #   lab.sh whole             recreate the swarm if any node is down, drained or has the wrong role
 #   lab.sh base SYSTEM       build the base of SYSTEM now instead of on first use (about a minute, once)
-#   lab.sh databases [newer] push postgres:15, mariadb:10.11 and redis:7 to the registry; newer: 17, 11.8 and 8
+#   lab.sh databases [newer] push postgres:15, postgres:18-layout, mariadb:10.11 and redis:7 to the registry; newer: 17, 11.8 and 8
 #   lab.sh sqlite            push sqlite:3, which has sqlite3 and the busy app `write-sqlite`
 #   lab.sh add NODE [SYSTEM] add a host
 #   lab.sh uplink on|off     let the hosts reach the package registry, so that `apt-get install docker.io` works on them
