@@ -150,12 +150,17 @@ export const findContainingMount = <T extends { readonly target: string }>(
     .filter(({ target }) => isWithin(folder, target))
     .toSorted((a, b) => b.target.length - a.target.length)[0]
 
+/** Matches a mount target or an argument. */
+const CUSTOM_CONFIG =
+  /^\/etc\/my|\.co?nf$|config[-_]file=|^(?:-f$|--config|--defaults-|--innodb[\w-]+dir(?:ectory)?\b)/
+
 const stringList = z.array(z.string()).nullish()
 const mountRecord = z.object({
   Type: z.string().nullish(),
   Source: z.string().nullish(),
   Target: z.string().nullish(),
 })
+const fileReferences = z.array(z.object({ File: z.object({ Name: z.string() }).nullish() })).nullish()
 const specRecord = z.object({
   Labels: z.record(z.string(), z.string()).nullish(),
   TaskTemplate: z.object({
@@ -165,6 +170,8 @@ const specRecord = z.object({
       Command: stringList,
       Args: stringList,
       Mounts: z.array(mountRecord).nullish(),
+      Configs: fileReferences,
+      Secrets: fileReferences,
     }),
   }),
   Mode: z
@@ -187,7 +194,7 @@ export function databaseStorage(
 ): DatabaseStorage | null {
   const { data } = specRecord.safeParse(spec)
   if (data === undefined) return null
-  const { Image: image, Env, Command, Args, Mounts } = data.TaskTemplate.ContainerSpec
+  const { Image: image, Env, Command, Args, Mounts, Configs, Secrets } = data.TaskTemplate.ContainerSpec
   const kind = databaseKindOf(image, data.Labels ?? {})
   if (kind === null) return null
   const mounts = (Mounts ?? []).map(({ Type, Source, Target }) => ({
@@ -219,8 +226,15 @@ export function databaseStorage(
       : undefined
   const whyNotDumped = explainNotDumped(kind, data.Labels?.[backupLabel], settings)
   const isSingle = !data.Mode?.Global && (data.Mode?.Replicated?.Replicas ?? 1) <= 1
+  const files = [...(Configs ?? []), ...(Secrets ?? [])].map(({ File }) => File?.Name ?? '')
+  const hasCustomConfig =
+    kind !== 'redis' &&
+    [...settings.targets, ...files, ...serverArgs(settings.command, [])].some((each) =>
+      CUSTOM_CONFIG.test(each),
+    )
   return {
     kind,
+    ...(hasCustomConfig && { hasCustomConfig }),
     dumped: whyNotDumped === null,
     whyNotDumped,
     dumpedVolume:

@@ -172,6 +172,10 @@ export const backupManifest = z.object({
   empty: z.boolean().optional(),
   /** Set for Redis. True if its data has no mount or is marked as disposable, so that a drop in size is expected. */
   cache: z.boolean().optional(),
+  /** The server options that a dump needs, for a restore while its service is not running. */
+  configOptions: z.array(z.string()).optional(),
+  /** Set if the dump contains only this database, because the root password was unknown. */
+  onlyDatabase: z.string().optional(),
   /**
    * True if a SQLite database changed while it was read. A test cannot show whether it is corrupt. The other files
    * can be restored, so the backup stays usable.

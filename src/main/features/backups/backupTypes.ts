@@ -21,6 +21,8 @@ export type NewBackup = Pick<
   | 'dataId'
   | 'hostPath'
   | 'cache'
+  | 'configOptions'
+  | 'onlyDatabase'
 >
 
 /** `path` is the path of the manifest at the destination. */

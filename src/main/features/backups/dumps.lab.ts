@@ -1,6 +1,6 @@
 // Dumps of real databases with unusual settings and data: custom users, ports and folders, large rows, odd
 // names, setup scripts and locks.
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
 import { type LabDestination, openDestination } from '../../../testing/backups/labDestination.ts'
@@ -280,6 +280,133 @@ describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
     await lab.stop(running)
     await eventually(() => expect(sessions('Waiting for table%')).toBe('0'), 20_000)
     expect(inTask('ls', '/dev/shm')).toBe('')
+  })
+
+  const failureOf = async (action: ActionInput): Promise<string | undefined> =>
+    lab.runToEnd(action, TIMEOUT_MS).then(({ error }) => error?.message, String)
+  const psql = (query: string): string => inTask('psql', '-h127.0.0.1', '-Upostgres', '-qAtc', query)
+
+  describe('with a configuration file', () => {
+    const mountFile = (target: string, ...lines: string[]): string[] => {
+      onNode('printf "%s\\n" "$@" >/srv/dumps.conf', ...lines)
+      return ['--mount', `type=bind,source=/srv/dumps.conf,target=${target},readonly`]
+    }
+    async function createConfigured(name: string, target: string, ...lines: string[]): Promise<void> {
+      const env = ['-e', 'MARIADB_ROOT_PASSWORD=secret', '-e', 'MARIADB_DATABASE=shop']
+      const file = mountFile('/etc/mysql/mariadb.conf.d/99.cnf', '[mysqld]', ...lines)
+      await create(name, target, ...env, ...file, `${REGISTRY}/mariadb:10.11`)
+      await eventually(() => expect(inTask(...mariadb, 'SELECT @@skip_networking')).toBe('0'), TIMEOUT_MS)
+      inTask(...mariadb, 'CREATE TABLE items AS SELECT 7 AS id')
+      await succeed(backUp())
+      inTask(...mariadb, 'DELETE FROM items')
+    }
+
+    it('restores MariaDB into its data folder, with a health check login for its port and socket', async () => {
+      const folder = '/var/lib/mysql/data'
+      await createConfigured(
+        'datadir',
+        '/var/lib/mysql',
+        `datadir=${folder}`,
+        'port=3399',
+        '[client-server]',
+        'socket=/tmp/db.sock',
+      )
+      expect((await storage.listBackups(service)).map(({ kind }) => kind)).toEqual(['mysql'])
+      await succeed(await restore())
+      expect(inTask(...mariadb, 'SELECT id FROM items')).toBe('7')
+      for (const protocol of ['socket', 'tcp'])
+        inTask(
+          'mariadb',
+          `--defaults-extra-file=${folder}/.my-healthcheck.cnf`,
+          `--protocol=${protocol}`,
+          '-e',
+          'DO 1',
+        )
+    })
+
+    it('also copies the files of a MariaDB that could not run on a dump', async () => {
+      await createConfigured(
+        'split',
+        '/var/lib/mysql',
+        'datadir=/var/lib/mysql/data',
+        'innodb_log_group_home_dir=/var/lib/mysql',
+      )
+      const backups = await storage.listBackups(service)
+      const restoreKind = (kind: string): ActionInput => ({
+        kind: 'backup.restore',
+        destination,
+        name: service,
+        into: { kind: 'inPlace' },
+        copy: backups.find((each) => each.kind === kind)?.path ?? '',
+      })
+      expect(await failureOf(restoreKind('mysql'))).toContain('cannot run on a restored dump')
+      await succeed(restoreKind('volume'))
+      expect(inTask(...mariadb, 'SELECT id FROM items')).toBe('7')
+    })
+
+    it('restores PostgreSQL with a preloaded library, and reports a password that has changed', async () => {
+      const file = mountFile(
+        '/etc/pg.conf',
+        "listen_addresses='*'",
+        "shared_preload_libraries='pg_stat_statements'",
+      )
+      await create(
+        'preload',
+        '/var/lib/postgresql',
+        '-e',
+        'POSTGRES_PASSWORD=new',
+        ...file,
+        `${REGISTRY}/postgres:18-layout`,
+        '-c',
+        'config_file=/etc/pg.conf',
+      )
+      await eventually(() => void psql('CREATE EXTENSION pg_stat_statements'))
+      psql(
+        "CREATE MATERIALIZED VIEW seen AS SELECT count(*) >= 0 FROM pg_stat_statements; ALTER ROLE postgres PASSWORD 'old'",
+      )
+      await succeed(backUp())
+      psql("DROP MATERIALIZED VIEW seen; ALTER ROLE postgres PASSWORD 'new'")
+      expect(await failureOf(await restore())).toContain('rejects the current password of postgres')
+      expect(psql('TABLE seen')).toBe('t')
+    })
+  })
+
+  it.each([
+    ['stale', 'MARIADB_ROOT_PASSWORD=secret', 'rejected the credentials'],
+    ['random', 'MARIADB_RANDOM_ROOT_PASSWORD=1', 'only the database shop'],
+  ])('never passes off one database as all, if the root password is %s', async (name, root, message) => {
+    const env = [root, 'MARIADB_DATABASE=shop', 'MARIADB_USER=app', 'MARIADB_PASSWORD=app'].flatMap(
+      (each) => ['-e', each],
+    )
+    await create(name, '/var/lib/mysql', ...env, `${REGISTRY}/mariadb:10.11`)
+    await eventually(() => void inTask('healthcheck.sh'), TIMEOUT_MS)
+    if (name === 'stale') inTask(...mariadb, "SET PASSWORD = PASSWORD('other')")
+    expect(JSON.stringify(await lab.runToEnd(backUp(), TIMEOUT_MS))).toContain(message)
+    expect(await storage.listBackups(service)).toHaveLength(name === 'stale' ? 0 : 1)
+  })
+
+  it('stops a test whose small dump would fill the disk', async () => {
+    const volumes = '/var/lib/docker/volumes'
+    onNode(`mount -t tmpfs -o size=1g disk ${volumes}`)
+    onTestFinished(() => void onNode(`umount -l ${volumes}`))
+    await create(
+      'full',
+      '/var/lib/postgresql/data',
+      '-e',
+      'POSTGRES_PASSWORD=secret',
+      `${REGISTRY}/postgres:15`,
+    )
+    await eventually(() => void psql('CREATE TABLE size AS SELECT 1 AS n'))
+    // The load refreshes the view.
+    psql(
+      'CREATE MATERIALIZED VIEW big AS SELECT repeat(md5(i::text), 8) FROM size, generate_series(1, n) i; UPDATE size SET n = 5e6',
+    )
+    await succeed(backUp())
+    expect(await failureOf({ kind: 'backup.test', ...(await newestBackup()) })).toMatch(
+      /test was stopped, .* \d{3}.* MiB left/,
+    )
+    expect(Number(onNode(`df -m --output=avail ${volumes} | tail -n 1`))).toBeGreaterThan(900)
+    expect((await storage.listBackups(service)).map(({ tested }) => tested)).toEqual([undefined])
   })
 
   it('restores Redis with a custom port, custom file names and extra databases', async () => {

@@ -114,3 +114,4 @@ export function createBackupsFeature(core: Core, featureDeps: BackupsFeatureDeps
     close: () => void Promise.all([realCatalog.close(), demo?.close()]),
   }
 }
+export { readServerConfig } from './databases/readServerConfig.ts'

@@ -103,7 +103,7 @@ export function restoreVolumeStep(
       const server =
         backup.kind === 'volume' || spec === undefined
           ? null
-          : { ...serverFromSpec(backup.kind, spec), passwords }
+          : { ...serverFromSpec(backup.kind, spec), passwords, configOptions: backup.configOptions }
       const image = spec === undefined ? backup.image : imageOf(spec)
       if (server === null && image !== null) {
         yield { detail: 'Pulling the image' }

@@ -6,9 +6,18 @@ import * as backups from '../backups/index.ts'
 import * as scratchContainers from '../storage/replaceData/scratchContainers.ts'
 import { copyDatabase } from './copyDatabase.ts'
 
-it.each(['postgres', 'redis'] as const)(
-  'the copy of a %s database fails if its dump breaks off',
-  async (kind) => {
+it.each([
+  ['postgres', null, 'The dump broke off.'],
+  ['redis', null, 'The dump broke off.'],
+  ['mysql', 'datadir', 'cannot be copied'],
+] as const)(
+  'the copy of a %s database with the unsafe setting %s fails: %s',
+  async (kind, unsafeSetting, message) => {
+    vi.spyOn(backups, 'readServerConfig').mockResolvedValue({
+      options: [],
+      unsafeSetting,
+      onlyDatabase: null,
+    })
     vi.spyOn(scratchContainers, 'cleanUpScratch').mockResolvedValue()
     vi.spyOn(backups, 'dumpDatabase').mockImplementation(async function* () {
       yield Buffer.from('the first rows')
@@ -20,6 +29,6 @@ it.each(['postgres', 'redis'] as const)(
     const source = { engine: engineAt('/nonexistent'), container: 'db', name: 'db' }
     const server = { kind, image: kind, volume: null, env: [], args: [], user: null }
     const copying = copyDatabase(source, server, async () => null, new AbortController().signal)
-    await expect(runToEnd(copying)).rejects.toThrow('The dump broke off.')
+    await expect(runToEnd(copying)).rejects.toThrow(message)
   },
 )

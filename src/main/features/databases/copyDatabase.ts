@@ -2,11 +2,13 @@
 import { mkdtemp, open, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { AppError } from '../../../shared/errors.ts'
 import type { StepProgress } from '../../core/actions/steps.ts'
 import {
   databaseTools,
   dumpDatabase,
   loadDatabase,
+  readServerConfig,
   cleanUpScratch,
   withTransferProgress,
   type NewServer,
@@ -22,12 +24,25 @@ export const copyDatabase = (
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, string> =>
   withTransferProgress(`Copying ${name}`, null, async (progress) => {
+    const config = await readServerConfig(engine, { container, kind: server.kind }, signal)
+    if (config?.unsafeSetting)
+      throw new AppError(
+        'engine.conflict',
+        `${name} cannot be copied, because its “${config.unsafeSetting}” setting puts files in another folder.`,
+        { hint: 'Upgrade it with the database’s own tools.' },
+      )
     // Always abort the dump when the copy ends. If the load fails, an unfinished dump would keep its database locks.
     const finished = new AbortController()
     const dumpSignal = AbortSignal.any([signal, finished.signal])
     const startDump = () => dumpDatabase(engine, { container, kind: server.kind, name }, dumpSignal)
     const load = (data: AsyncIterable<Uint8Array>, bytes: number): Promise<string> =>
-      loadDatabase(engine, server, { data, bytes, probe: startDump() }, getRegistryAuth, signal)
+      loadDatabase(
+        engine,
+        { ...server, configOptions: config?.options },
+        { data, bytes, probe: startDump() },
+        getRegistryAuth,
+        signal,
+      )
     try {
       await cleanUpScratch(engine, signal)
       const dump = progress.count(startDump())

@@ -17,6 +17,8 @@ export const databaseStorage = z.object({
    * Null if the service has several tasks, because a dump reads from only one task.
    */
   dumpedVolume: z.string().nullable(),
+  /** Set if a configuration file or an option may move the files of a database other than Redis. */
+  hasCustomConfig: z.boolean().optional(),
   /** The data folder in the container. */
   folder: z.string(),
   /** The named volume or bind mount that holds the data folder. */

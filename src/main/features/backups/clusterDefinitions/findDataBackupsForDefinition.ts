@@ -65,6 +65,8 @@ export function findDataBackupsForDefinition({
       gaps.push(missingGap('data', item.name, item.error.message, item.error.hint))
       continue
     }
+    // The service needs the copy of its files. See `addFileCopies`.
+    if (item.kind === 'database' && item.service.database?.dumped === false) continue
     const { kind, name } = item.data
     const dataId = dataIdOf(item.data)
     const series = byDataId.get(dataId) ?? []

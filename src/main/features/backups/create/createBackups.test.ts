@@ -516,3 +516,20 @@ test('records that a Redis without a volume is a cache', async () => {
   await backUp({}, { copies: { ...toolsWith({}).copies, add } })
   expect(add.mock.calls[0]?.[1]).toMatchObject({ kind: 'redis', cache: true })
 })
+
+test.each([
+  ['--innodb_buffer_pool_size=1G', ['mysql'], []],
+  ['--innodb_undo_directory=/var/lib/mysql/undo', ['mysql', 'volume'], [['db.1 paused']]],
+])('a database that is configured with %s is backed up as %j', async (setting, kinds, states) => {
+  swarm.addService('db', ['data:/var/lib/mysql', '/etc/db.cnf:/etc/mysql/conf.d/db.cnf:ro'], {
+    image: 'mariadb:11',
+  })
+  const { onExec } = node
+  node.onExec = (exec) =>
+    exec.container.name === 'db.1'
+      ? { stdout: `${setting} --port=1\nonly=shop\n-- Dump completed` }
+      : onExec(exec)
+  await backUp({ sources: [{ kind: 'database', service: 'db' }], meanwhile: 'run' })
+  expect([stored.map(({ kind }) => kind), reads]).toEqual([kinds, states])
+  expect(stored[0]).toMatchObject({ configOptions: ['--port=1'], onlyDatabase: 'shop' })
+})

@@ -21,6 +21,7 @@ import { backUpVolume, type BackupContext, type VolumeBackup } from './backUpVol
 import type { StoredBackup, NewBackup } from '../backupTypes.ts'
 import { createDefinitionSteps, planDefinition } from '../clusterDefinitions/captureDefinition.ts'
 import { dumpDatabase } from '../databases/dumpDatabase.ts'
+import { readServerConfig } from '../databases/readServerConfig.ts'
 import { describeMount, isCache } from '../inventory/findClusterData.ts'
 import { testAndPruneBackups } from '../maintenance/testAndPruneBackups.ts'
 import { dataIdOf } from '../inventory/backupIdentity.ts'
@@ -280,6 +281,12 @@ async function backUpDatabase(
   const { nodes, services } = steps.state()
   const service = services.get(task.serviceId)
   const host = await tools.nodeHost(task.nodeId, signal)
+  const config = await readServerConfig(
+    await host.engine(signal),
+    { container: task.containerId, kind },
+    signal,
+  )
+  const scope = config?.onlyDatabase ? { onlyDatabase: config.onlyDatabase } : {}
   const newBackup: NewBackup = {
     kind,
     cluster: tools.connection.name,
@@ -289,9 +296,11 @@ async function backUpDatabase(
     node: nodes.get(task.nodeId)?.hostname ?? task.nodeId,
     image,
     volume: null,
+    ...scope,
+    ...(config?.options.length ? { configOptions: config.options } : {}),
     ...(kind === 'redis' && { cache: service !== undefined && isCache(service) }),
   }
-  const database = { container: task.containerId, kind, name }
+  const database = { container: task.containerId, kind, name, ...scope }
   if (isIncremental) {
     const node = { id: task.nodeId, hostname: newBackup.node, address: '' }
     const ends = { source: node, target: node, nodeHost: async () => host }

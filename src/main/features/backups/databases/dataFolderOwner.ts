@@ -9,10 +9,12 @@ import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
 import { createScratchName, scratchLabels } from '../../storage/index.ts'
 import { putFiles } from '../writeFiles.ts'
 import type { InspectedServer } from './databaseContainer.ts'
+import type { DatabaseKind } from './databaseImages.ts'
 
 type Owner = NonNullable<TarEntry['owner']>
 
-interface StoppedServer extends Pick<InspectedServer, 'user' | 'folder' | 'dataMount'> {
+interface StoppedServer extends Pick<InspectedServer, 'user' | 'folder' | 'dataMount' | 'volumes'> {
+  readonly kind: DatabaseKind
   readonly container: string
   readonly image: string
 }
@@ -26,8 +28,18 @@ export async function setDataFolderOwner(
   logins: RegistryAuthProvider,
   signal: AbortSignal,
 ): Promise<void> {
-  if (server.user === '') return
-  const owner = await resolveUser(engine, server, logins, signal)
+  const { user, kind, folder, volumes } = server
+  // Even as root, these images do not prepare every custom folder. Their account is named after the database.
+  const isUnprepared = (kind === 'redis' || kind === 'mongodb') && !volumes.includes(folder)
+  if (user === '' && !isUnprepared) return
+  const owner = await resolveUser(engine, { ...server, user: user || kind }, logins, signal).catch(
+    (error: unknown) => {
+      // Variants such as Valkey have no such account.
+      if (user === '' && !signal.aborted) return null
+      throw error
+    },
+  )
+  if (owner === null) return
   const entries = listDataFolders(server).map((path): TarEntry => ({
     path,
     mode: 0o755,

@@ -21,6 +21,8 @@ export interface DatabaseContainer {
   readonly kind: DatabaseKind
   /** The name used in error messages. */
   readonly name: string
+  /** Dumps only this database, as the application's user. See `ServerConfig`. */
+  readonly onlyDatabase?: string
 }
 
 export interface InspectedServer extends DataLayout {
@@ -30,6 +32,7 @@ export interface InspectedServer extends DataLayout {
    * - `undefined`: Docker's response did not list the mounts.
    */
   readonly dataMount: { readonly volume: string; readonly target: string } | null | undefined
+  readonly mounts: ReadonlyArray<{ readonly target: string }>
   /** The container's or the image's user, such as `1000:1000` or `mysql`. Empty if neither sets one. */
   readonly user: string
   readonly args: readonly string[]
@@ -69,6 +72,7 @@ export async function inspectServer(
   return {
     ...layout,
     dataMount: mounts && (findContainingMount(layout.folder, mounts) ?? null),
+    mounts: mounts ?? [],
     user: config.User,
     args: serverArgs(command, config.Env),
     hasRedisConfigFile: kind === 'redis' && hasRedisConfigFile(settings),
@@ -153,6 +157,6 @@ export async function checkDataFiles(
     throw new AppError(
       'engine.conflict',
       `${database.name}’s configuration file overrides the “${changed[0]}” setting, so Redis would not read the restored data.`,
-      { hint },
+      { hint, details: { isMisconfigured: true } },
     )
 }

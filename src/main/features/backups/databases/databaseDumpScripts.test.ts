@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { databaseTools } from './databaseDumpScripts.ts'
+import { CONFIG_SCRIPTS, databaseTools } from './databaseDumpScripts.ts'
 import type { DatabaseKind } from './databaseImages.ts'
 
 const redisEnd = `\xFF${'c'.repeat(8)}`
@@ -38,7 +38,10 @@ describe('the scripts', { tags: 'linux' }, () => {
     ['mongodb', 'mongodump', /--archive/],
     ['redis', 'redis-cli', /--rdb/],
   ])('dump all of %s, and pass on the exit code of %s', (kind, program, options) => {
-    const { status, stdout } = run(databaseTools[kind].dump, { mariadb: '', [program]: 'echo "$@"; exit 7' })
+    const { status, stdout } = run(databaseTools[kind].dump, {
+      mariadb: 'echo "GRANT ALL PRIVILEGES ON *.* TO root"',
+      [program]: 'echo "$@"; exit 7',
+    })
     expect([status, stdout]).toEqual([7, expect.stringMatching(options)])
   })
 
@@ -53,6 +56,31 @@ case $* in *'-o /dev/null') exit ${code} ;; esac; echo 1`
     },
   )
 
+  test.each(['mysql', 'mongodb'] as const)(
+    'do not dump %s as a user who sees only some databases',
+    (kind) => {
+      const { status, stderr } = run(`MONGO_INITDB_ROOT_USERNAME=app\n${databaseTools[kind].dump}`, {
+        mariadb: 'echo "GRANT USAGE ON *.* TO root"; echo "GRANT ALL PRIVILEGES ON shop.* TO root"',
+        'mariadb-dump': '',
+        mongodump: 'case $* in *--db*) echo "Failed: (Unauthorized)" >&2; exit 1 ;; esac',
+      })
+      expect([status, stderr]).toEqual([1, 'swarmdeck: limited user'])
+    },
+  )
+
+  test.each([
+    ['MYSQL_ROOT_PASSWORD=old', 1045, ''],
+    ['MYSQL_ALLOW_EMPTY_PASSWORD=1', 1045, ''],
+    ['MYSQL_RANDOM_ROOT_PASSWORD=1', 2002, ''],
+    ['MYSQL_RANDOM_ROOT_PASSWORD=1 MYSQL_ROOT_PASSWORD=ignored', 1045, 'only=shop\n'],
+    ['MARIADB_ROOT_PASSWORD_HASH=a', 1045, 'only=shop\n'],
+  ])('limit a dump only if the root password is unknown: %s, error %i', (variables, error, output) => {
+    const programs = { mariadb: `echo ERROR ${error} >&2; exit 1`, 'mariadb-dump': '', mariadbd: '' }
+    expect(
+      run(`${variables} MYSQL_USER=app MYSQL_DATABASE=shop\n${CONFIG_SCRIPTS.mysql}`, programs).stdout,
+    ).toBe(output)
+  })
+
   describe('if the MySQL root user cannot log in,', () => {
     const account = `MYSQL_USER=app MYSQL_PASSWORD="it's"`
     const dump = (variables: string, grants = 'echo GRANT ALL') =>
@@ -63,14 +91,14 @@ case $3 in *'CREATE USER'*) echo "CREATE USER app IDENTIFIED AS '<secret>'" ;; *
       })
 
     test('dump the application’s database with its account', () => {
-      expect(dump(`${account} MYSQL_DATABASE=shop`).stdout).toMatch(
+      expect(dump(`${account} SWARMDECK_ONLY_DATABASE=shop`).stdout).toMatch(
         /^CREATE USER app IDENTIFIED BY 'it''s';\nGRANT ALL;\n-uapp .* --databases shop\n$/,
       )
     })
 
     test.each([
-      ['no database is named', account, undefined],
-      ['the grants cannot be read', `${account} MYSQL_DATABASE=shop`, 'exit 1'],
+      ['all databases were requested', `${account} MYSQL_DATABASE=shop`, undefined],
+      ['the grants cannot be read', `${account} SWARMDECK_ONLY_DATABASE=shop`, 'exit 1'],
     ])('fail if %s', (_, variables, grants) => {
       expect(dump(variables, grants).status).toBe(1)
     })

@@ -64,7 +64,7 @@ const FIRST_VALUE_FUNCTION = [
   '}',
 ].join('\n')
 
-const buildScript = (...all: string[]): string => [FIRST_VALUE_FUNCTION, ...all].join('\n')
+export const buildScript = (...all: string[]): string => [FIRST_VALUE_FUNCTION, ...all].join('\n')
 
 const LOCK_TIMEOUT_MS = MINUTE_MS
 /** The highest `max_allowed_packet` that MariaDB and MySQL accept. */
@@ -133,6 +133,35 @@ const SELECT_FIXED_SETTINGS = `SELECT CONCAT('-- Settings:', ${Object.keys(MYSQL
   .join(', ')})`
 const exportTemporaryPassword = `export MYSQL_PWD=${password}`
 
+/** The settings without which a PostgreSQL dump may not load. */
+export const POSTGRES_LOAD_OPTIONS = [
+  '--shared-preload-libraries',
+  '--max-locks-per-transaction',
+  '--cron.database-name',
+]
+
+/** The scripts whose output `parseServerConfig` reads. The output may contain passwords. */
+export const CONFIG_SCRIPTS = {
+  postgres: buildScript(
+    ...postgresLogin,
+    `psql -U "$user" -d template1 -wqAtXc "SELECT '--' || name || '=' || setting FROM pg_settings WHERE source <> 'default'"`,
+  ),
+  mysql: buildScript(
+    ...mysqlPrograms,
+    '"$(command -v mariadbd || command -v mysqld)" ${SWARMDECK_CONFIG:+"$SWARMDECK_CONFIG"} --print-defaults',
+    'export MYSQL_PWD="$(first MARIADB_ROOT_PASSWORD MYSQL_ROOT_PASSWORD)"',
+    // If the variables claim to know the root password, a rejected login must fail the dump.
+    '[ -n "$MARIADB_RANDOM_ROOT_PASSWORD$MYSQL_RANDOM_ROOT_PASSWORD" ] ||',
+    '  [ -z "$MYSQL_PWD$MARIADB_ALLOW_EMPTY_ROOT_PASSWORD$MYSQL_ALLOW_EMPTY_PASSWORD" ] || exit 0',
+    `if "$client" -uroot -e 'DO 1' 2>&1 | grep -qE 'ERROR (1045|1698)' && first MARIADB_USER MYSQL_USER >/dev/null; then`,
+    '  echo "only=$(first MARIADB_DATABASE MYSQL_DATABASE)"',
+    'fi',
+  ),
+  mongodb: '[ -z "$SWARMDECK_CONFIG" ] || mongod --config "$SWARMDECK_CONFIG" --outputConfig',
+}
+
+const FAIL_LIMITED_USER = '{ echo "swarmdeck: limited user" >&2; exit 1; }'
+
 export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
   postgres: {
     dump: buildScript(
@@ -158,7 +187,7 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     // initdb stores the time zone and the locale in the data folder.
     inheritedEnv: ['PGDATA', 'POSTGRES_INITDB_ARGS', 'POSTGRES_HOST_AUTH_METHOD', 'TZ', ...LOCALE_VARIABLES],
     inheritsArgs: true,
-    inheritedOptions: [],
+    inheritedOptions: POSTGRES_LOAD_OPTIONS,
     folderOption: null,
     ready: `PGPASSWORD=${password} psql -h 127.0.0.1 -U "$POSTGRES_USER" -d postgres -qc 'SELECT 1'`,
     loadsFile: false,
@@ -192,12 +221,15 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
       'MYSQL_PWD=$(first MARIADB_ROOT_PASSWORD MYSQL_ROOT_PASSWORD)',
       // Record the settings, because a config file may set them. See `prepareDump`.
       `print_settings() { "$client" -u"$1" -Nse "${SELECT_FIXED_SETTINGS}"; }`,
-      'print_settings root 2>/dev/null && exec "$dump" -uroot "$@" --all-databases',
-      // Logging in as root fails if the image generated a random root password. In that case, dump as the
-      // application user. Such a dump covers only that user's database and account.
-      'user=$(first MARIADB_USER MYSQL_USER) || exec "$dump" -uroot "$@" --all-databases',
+      'if [ -z "$SWARMDECK_ONLY_DATABASE" ]; then',
+      `  print_settings root && grants=$("$client" -uroot -Nse 'SHOW GRANTS') || exit`,
+      // --all-databases silently omits the databases that the user cannot see.
+      String.raw`  printf %s "$grants" | grep -qE '^GRANT (ALL PRIVILEGES|SELECT.*) ON \*\.\* ' || ${FAIL_LIMITED_USER}`,
+      '  exec "$dump" -uroot "$@" --all-databases',
+      'fi',
+      // Such a dump covers only the application's database and account.
+      'user=$(first MARIADB_USER MYSQL_USER)',
       'MYSQL_PWD=$(first MARIADB_PASSWORD MYSQL_PASSWORD)',
-      'name=$(first MARIADB_DATABASE MYSQL_DATABASE) || { echo "root cannot log in, and MYSQL_DATABASE names no database" >&2; exit 1; }',
       'print_settings "$user" || exit',
       'run_sql() { "$client" -u"$user" -Nre "$1"; }',
       'made=$(run_sql "SET print_identified_with_as_hex = ON; SHOW CREATE USER CURRENT_USER()" 2>/dev/null || run_sql "SHOW CREATE USER") && may=$(run_sql "SHOW GRANTS") || exit',
@@ -205,7 +237,7 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
       String.raw`quoted=$(printf %s "$MYSQL_PWD" | sed "s/[\\']/&&/g")`,
       `case $made in *'<secret>'*) made="\${made%% IDENTIFIED *} IDENTIFIED BY '$quoted'" ;; esac`,
       'printf "%s\\n" "$made" "$may" | sed "s/$/;/"',
-      'exec "$dump" -u"$user" "$@" --no-tablespaces --databases "$name"',
+      'exec "$dump" -u"$user" "$@" --no-tablespaces --databases "$SWARMDECK_ONLY_DATABASE"',
     ),
     stop: KILL_DUMP,
     stallTimeoutMs: 5 * MINUTE_MS,
@@ -232,6 +264,8 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
       // The MariaDB image has a `healthcheck` user. Loading the dump overwrites that user's password, so read
       // the password now and set it again afterward.
       `check=$(sed -n 's/^password=//p' "$SWARMDECK_FOLDER/.my-healthcheck.cnf" 2>/dev/null)`,
+      // The service's configuration may name another socket than the one that the image has just saved.
+      `[ -z "$check" ] || sed -i '/^socket=/d' "$SWARMDECK_FOLDER/.my-healthcheck.cnf"`,
       `"$client" -uroot -e "SET GLOBAL max_allowed_packet = ${MAX_PACKET_BYTES}" || exit`,
       '{',
       '  cat',
@@ -250,8 +284,14 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
       'user=$(first MONGO_INITDB_ROOT_USERNAME MONGODB_ROOT_USER) || exec mongodump "$@"',
       "password=$(first MONGO_INITDB_ROOT_PASSWORD MONGODB_ROOT_PASSWORD | sed \"s/'/''/g\")",
       // Pass the password on stdin, because an argument would be visible in the process list.
-      'printf "password: \'%s\'\\n" "$password" |',
-      '  mongodump "$@" --config /dev/stdin --username "$user" --authenticationDatabase admin',
+      `run_dump() { printf "password: '%s'\\n" "$password" | mongodump "$@" --config /dev/stdin --username "$user" --authenticationDatabase admin; }`,
+      // mongodump silently omits the databases that the user cannot read. Only a user who can read all of them can
+      // read one that does not exist.
+      'if ! errors=$(run_dump "$@" --db swarmdeck-access-check 2>&1 >/dev/null); then',
+      `  case $errors in *Unauthorized*) ${FAIL_LIMITED_USER} ;; esac`,
+      '  printf %s "$errors" >&2; exit 1',
+      'fi',
+      'run_dump "$@"',
     ),
     stop: KILL_DUMP,
     stallTimeoutMs: 30 * MINUTE_MS,

@@ -1,4 +1,4 @@
-// Converts the output of database tools to a short error message. The raw output is never included, because
+// Converts the output of database tools to a short error message. The output of a dump or load is never included, because
 // it may quote statements, rows and passwords. A message contains only fixed text, an error number, and
 // sometimes the name of a schema object or setting.
 import { AppError } from '../../../../shared/errors.ts'
@@ -33,6 +33,11 @@ const NODE_REASONS = {
 const CAUSES: readonly Cause[] = [
   [/^swarmdeck: no data files/, NODE_REASONS.outsideVolume, 'Mount the volume at the image’s data folder.'],
   [
+    /^swarmdeck: limited user/,
+    'its user cannot read all databases',
+    `Give the root user in the service’s variables access to all databases, or ${COPY_FILES_HINT}.`,
+  ],
+  [
     /no space left|disk (?:is )?full|^ERROR (?:1021|1114)\b/i,
     NODE_REASONS.diskFull,
     'Free up space on the node, then try again.',
@@ -43,7 +48,7 @@ const CAUSES: readonly Cause[] = [
     LOCK_HINT,
   ],
   [
-    /access denied|authentication ?failed|requires authentication|NOAUTH|WRONGPASS|no password supplied|root cannot log in|FATAL: +role .* does not exist/i,
+    /access denied|authentication ?failed|requires authentication|NOAUTH|WRONGPASS|no password supplied|FATAL: +role .* does not exist/i,
     'the server rejected the credentials',
     `Correct the credentials in the service’s environment variables, or ${COPY_FILES_HINT}.`,
   ],
@@ -86,7 +91,7 @@ const CAUSES: readonly Cause[] = [
   [
     /(?:unrecognized configuration parameter|unknown (?:variable|option)) ["']-*([\w.-]{1,64})/,
     'the server does not recognize the setting $1',
-    'Correct the service’s command.',
+    `Check that the service runs with this setting and its extension. For new backups, you can ${COPY_FILES_HINT}.`,
   ],
   [/ERROR: +23505|^ERROR 1062\b|E11000/, 'a unique key has duplicate values'],
   [/ERROR: +23\w{3}:|^ERROR (?:1452|4025)\b/, 'a row violates a constraint'],
@@ -105,6 +110,11 @@ const CAUSES: readonly Cause[] = [
   [/permission denied|operation not permitted/i, 'permission was denied'],
   [/corrupt|short read|wrong (?:RDB checksum|signature)|invalid page/i, 'the data is damaged'],
   [/no such file/i, 'a file is missing'],
+  [
+    /Unable to start server|server did not start in time/,
+    'the image gave up waiting for it',
+    'Try again when the node is less busy.',
+  ],
 ]
 
 const EXIT_CAUSES: Readonly<Record<number, readonly [reason: string, hint: string]>> = {
@@ -156,6 +166,29 @@ export function loadError(summary: string, failure: ToolFailure, fallbackHint: s
   return Object.values(NODE_REASONS).some((reason) => message.includes(reason))
     ? new AppError('operation.failed', message, { hint })
     : error
+}
+
+const MAX_QUOTED_LINES = 3
+
+/**
+ * Creates the error for a server that exited before it received the dump. The backup is not at fault, and the log
+ * cannot contain its data. Values after `=` are hidden, because they may be passwords from the service's command.
+ */
+export function startError(summary: string, { code, output }: ToolFailure): AppError {
+  const lines = output.split(/\r?\n/).filter((line) => line.trim() !== '')
+  const errors = lines.filter(
+    (line) => /\bERROR\b|FATAL|PANIC|\b[Ee]rror:|"s":"[EF]"/.test(line) && !/\[Warning]/.test(line),
+  )
+  const relevant = errors.length > 0 ? errors : lines.slice(-MAX_QUOTED_LINES)
+  const { message, hint } = databaseError(
+    summary,
+    { code, output: relevant.join('\n') },
+    'Check the node, then try again.',
+  )
+  const quoted = relevant.slice(0, MAX_QUOTED_LINES).map((line) => line.replace(/=.*/, '=…').slice(0, 300))
+  return new AppError('operation.failed', message, {
+    hint: quoted.length === 0 ? hint : `${hint} The server logged: ${quoted.join(' ')}`,
+  })
 }
 
 function findCause(lines: readonly string[]): readonly [reason: string, hint?: string] | undefined {

@@ -3,6 +3,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import { execInContainer } from '../../../core/docker/containerExec.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { inspectServer, type DatabaseContainer } from './databaseContainer.ts'
+import { buildScript } from './databaseDumpScripts.ts'
 import type { DatabaseKind } from './databaseImages.ts'
 
 export interface DatabaseCredentials {
@@ -78,4 +79,44 @@ export async function acceptsPassword(
   const env = [...clientEnv, `LOGIN_USER=${user}`, `LOGIN_FILE=${file}`]
   const command = ['sh', '-c', LOGIN_SCRIPTS[server.kind]]
   return (await execInContainer(engine, server.container, command, { signal, env })).code === 0
+}
+
+/** `check USER VARIABLE…` tries the password in the variables. The first command fails until the server is ready. */
+const LOGIN_CHECKS: Readonly<Record<DatabaseKind, readonly string[]>> = {
+  postgres: ['pg_isready -q || exit', 'check "$(first POSTGRES_USER || echo postgres)" POSTGRES_PASSWORD'],
+  mysql: [
+    '"$(command -v mariadb-admin || command -v mysqladmin)" ping >/dev/null || exit',
+    '[ -n "$MARIADB_RANDOM_ROOT_PASSWORD$MYSQL_RANDOM_ROOT_PASSWORD" ] || check root MARIADB_ROOT_PASSWORD MYSQL_ROOT_PASSWORD',
+    'check "$(first MARIADB_USER MYSQL_USER)" MARIADB_PASSWORD MYSQL_PASSWORD',
+  ],
+  mongodb: [
+    // Checks that the port is open, because the MongoDB tools wait 30 seconds for a server.
+    `grep -qs ":$(printf %04X "\${SWARMDECK_PORT:-27017}") 0*:0000 0A" /proc/net/tcp /proc/net/tcp6 || exit`,
+    'check "$(first MONGO_INITDB_ROOT_USERNAME)" MONGO_INITDB_ROOT_PASSWORD',
+  ],
+  redis: [],
+}
+
+/** Lists the users whose password in the container's variables is rejected. Returns null if the server is not ready. */
+export async function findRejectedUsers(
+  engine: Engine,
+  server: Omit<DatabaseContainer, 'name'>,
+  signal: AbortSignal,
+): Promise<string[] | null> {
+  const { clientEnv: env } = await inspectServer(engine, server, signal)
+  const script = buildScript(
+    'check() {',
+    '  LOGIN_USER=$1 LOGIN_FILE=-; shift',
+    '  [ -n "$LOGIN_USER" ] && password=$(first "$@") || return 0',
+    `  if printf %s "$password" | { ${LOGIN_SCRIPTS[server.kind]}; } 2>&1 | grep -qiE 'authentication ?failed|ERROR (1045|1698)'; then`,
+    '    echo "rejected $LOGIN_USER"',
+    '  fi',
+    '}',
+    ...LOGIN_CHECKS[server.kind],
+  )
+  const { code, stdout } = await execInContainer(engine, server.container, ['sh', '-c', script], {
+    signal,
+    env,
+  })
+  return code === 0 ? (stdout.toString().match(/(?<=^rejected ).+/gm) ?? []) : null
 }

@@ -22,12 +22,16 @@ interface DumpOptions extends DatabaseContainer {
  */
 export async function* dumpDatabase(
   engine: Engine,
-  { container, kind, name, exec = execStream }: DumpOptions,
+  { container, kind, name, onlyDatabase = '', exec = execStream }: DumpOptions,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
   const tools = databaseTools[kind]
   const { clientEnv } = await inspectServer(engine, { container, kind }, signal)
-  const env = [...clientEnv, `SWARMDECK_DUMP=swarmdeck-dump-${randomBytes(6).toString('hex')}`]
+  const env = [
+    ...clientEnv,
+    `SWARMDECK_ONLY_DATABASE=${onlyDatabase}`,
+    `SWARMDECK_DUMP=swarmdeck-dump-${randomBytes(6).toString('hex')}`,
+  ]
   const dump = superviseDump(
     {
       name,

@@ -7,7 +7,7 @@ import { FakeNode, type Exec, type ExecOutput } from '../../../../testing/backup
 import { fastForward } from '../../../../testing/fastForward.ts'
 import { chunksToStream } from '../chunksToStream.ts'
 import { databaseTools } from './databaseDumpScripts.ts'
-import { acceptsPassword } from './databasePasswords.ts'
+import { acceptsPassword, findRejectedUsers } from './databasePasswords.ts'
 import { loadDatabase, type Dump, type NewServer } from './loadDatabase.ts'
 
 const { signal } = new AbortController()
@@ -67,13 +67,13 @@ test('puts a Redis dump into the volume before the server starts', { tags: 'posi
 
 describe('a server that runs as another user', () => {
   /** @param ids the output of the container that reads the user's ID */
-  async function loadAsUser(ids: string): Promise<string[]> {
+  async function loadAsUser(ids: string, server: Partial<NewServer> = {}): Promise<string[]> {
     let archive: unknown
     node.intercept = ({ line, body }) => {
       if (line.startsWith('PUT')) archive = body
       return line.endsWith('/logs') ? Buffer.from(ids) : /\/(?:wait|archive)$/.test(line) ? {} : undefined
     }
-    await load({ user: 'app', env: ['PGDATA=/var/lib/postgresql/data/16'] })
+    await load({ user: 'app', env: ['PGDATA=/var/lib/postgresql/data/16'], ...server })
     const tar = extract()
     tar.end(archive)
     const owners = []
@@ -89,6 +89,11 @@ describe('a server that runs as another user', () => {
       '70:71 var/lib/postgresql/data',
       '70:71 var/lib/postgresql/data/16',
     ])
+  })
+
+  test('owns a custom folder that its image would not prepare', { tags: 'posix' }, async () => {
+    const server = { ...MONGO, user: null, args: ['--dbpath=/data/db/a'] }
+    expect(await loadAsUser('9:9', server)).toEqual(['9:9 data/db', '9:9 data/db/a'])
   })
 
   test('is not started if the user’s ID is unknown', async () => {
@@ -136,6 +141,51 @@ test.each([
     return { code: 1 }
   }
   await expect(load()).rejects.toThrow(message)
+})
+
+test('quotes the log of a server that exits before the load, and does not blame the backup', async () => {
+  node.onExec = ({ container }) => {
+    const log =
+      '[Warning] io_uring: Operation not permitted\n[ERROR] key=secret\n[ERROR] Unable to start server.'
+    Object.assign(container, { state: 'exited', exit: { code: 1, log } })
+    return { code: 1 }
+  }
+  await expect(load()).rejects.toMatchObject({
+    code: 'operation.failed',
+    message: expect.stringContaining('gave up waiting'),
+    hint: expect.stringContaining('key=… [ERROR] Unable to start'),
+  })
+})
+
+test.each([
+  [
+    ['postgres', '-c', 'a=b'],
+    ['postgres', '-c', 'a=b', '--shared-preload-libraries=pg_cron', '--cron.launch-active-jobs=off'],
+  ],
+  [['/run.sh'], []],
+])('adds only known settings to the image’s command %j', async (Cmd, expected) => {
+  node.intercept = ({ line }) => (line.startsWith('GET /images/') ? { Config: { Cmd } } : undefined)
+  await load({
+    configOptions: [
+      '--shared-preload-libraries=pg_cron',
+      '--archive-command=id',
+      '--shared-preload-libraries=/a.so',
+    ],
+  })
+  expect(node.created[0]?.config.Cmd).toEqual(expected)
+})
+
+test.each([
+  ['MYSQL_ROOT_PASSWORD=right MYSQL_USER=app MYSQL_PASSWORD=wrong', ['app']],
+  ['MYSQL_ROOT_PASSWORD=wrong', ['root']],
+  ['MYSQL_ROOT_PASSWORD=wrong MYSQL_RANDOM_ROOT_PASSWORD=1', []],
+])('finds the rejected passwords in %s', { tags: 'linux' }, async (variables, users) => {
+  node.addContainer('db', {})
+  const client = 'command() { echo client; }; client() { [ "$MYSQL_PWD" = right ] || echo ERROR 1045 >&2; }'
+  node.onExec = ({ script }) => ({
+    stdout: spawnSync('sh', ['-c', `${client}\n${variables}\n${script}`]).stdout,
+  })
+  expect(await findRejectedUsers(node.engine, { container: 'db', kind: 'mysql' }, signal)).toEqual(users)
 })
 
 test('fails if the new MongoDB password cannot be set', async () => {

@@ -6,6 +6,7 @@ import {
   commandWords,
   optionValue,
   REDIS_OPTION_VARIABLES,
+  runsServer,
   splitWords,
   variableValue,
 } from '../../../../shared/databases/databaseCommand.ts'
@@ -18,11 +19,13 @@ import { createTarStream } from '../../../core/docker/tar.ts'
 import { inspectContainer, controlContainer, readContainerLogs } from '../../../core/docker/api/containers.ts'
 import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
 import { checkDataFiles, inspectServer } from './databaseContainer.ts'
-import { COPY_FILES_HINT, databaseError, loadError, type ToolFailure } from './databaseErrors.ts'
+import { COPY_FILES_HINT, databaseError, loadError, startError, type ToolFailure } from './databaseErrors.ts'
 import type { DatabaseKind } from './databaseImages.ts'
 import { appendPasswordChanges, setMongoPassword, type DatabaseCredentials } from './databasePasswords.ts'
 import { databaseTools } from './databaseDumpScripts.ts'
 import { setDataFolderOwner } from './dataFolderOwner.ts'
+import { readImageConfig } from './readImageConfig.ts'
+import { isKnownOption, optionName } from './readServerConfig.ts'
 import { prepareDump } from './prepareDump.ts'
 import { scratchLabels, createScratchName } from '../../storage/index.ts'
 import { putFiles } from '../writeFiles.ts'
@@ -40,6 +43,8 @@ export interface NewServer {
   /** The service's entrypoint, if set, followed by its arguments. */
   readonly args: readonly string[]
   readonly user: string | null
+  /** The settings from the service's configuration files. See `ServerConfig`. */
+  readonly configOptions?: readonly string[] | undefined
   /** Passwords that replace the ones in the dump. */
   readonly passwords?: readonly DatabaseCredentials[]
 }
@@ -105,7 +110,14 @@ export async function loadDatabase(
   const about = `a temporary ${image} server`
   const { writeOnNode } = dump
   const { superuser, options, data, head, skippedBytes } = await prepareDump(kind, dump)
-  const { Env, ...command } = serverSettings(server, options)
+  const configOptions = (server.configOptions ?? []).filter(isKnownOption)
+  const imageCommand =
+    configOptions.length === 0 ? [] : ((await readImageConfig(engine, image, logins, signal))?.Cmd ?? [])
+  // An image that starts its server through a script would not pass the options on.
+  const { Env, ...command } =
+    runsServer(imageCommand) && commandWords(imageCommand) === imageCommand
+      ? serverSettings(server, [...options, ...configOptions], imageCommand)
+      : serverSettings(server, options)
   const body = {
     Image: image,
     Env: [...tools.env, ...Env, ...(superuser === null ? [] : [`POSTGRES_USER=${superuser}`])],
@@ -138,7 +150,7 @@ export async function loadDatabase(
         `${image} stores its data in ${folder}, which is not in the volume mounted at ${volume.folder}.`,
         { hint: `Mount the service’s volume at ${dataMount?.target ?? folder}, then try again.` },
       )
-    await setDataFolderOwner(engine, { ...inspected, container: id, image }, logins, signal)
+    await setDataFolderOwner(engine, { ...inspected, container: id, image, kind }, logins, signal)
     const onNode = { container: id, head, skippedBytes }
     // Another container can write the file only if the data folder is in a volume.
     if (tools.loadsFile && writeOnNode !== undefined && dataMount)
@@ -153,7 +165,7 @@ export async function loadDatabase(
     }
     await controlContainer(engine, id, 'start', signal, { about })
     const env = [...clientEnv, `SWARMDECK_FOLDER=${folder}`, `SWARMDECK_MARKER=${marker}`]
-    await waitUntilReady(engine, { id, about, ready: tools.ready, env }, signal)
+    await waitUntilReady(engine, { id, about, kind, env }, signal)
     await checkDataFiles(engine, { container: id, kind, name: image }, signal, true)
     const script = volume === null ? tools.load : `${CHECK_MARKER}\n${tools.load}`
     const load = (text: string, input?: AsyncIterable<Uint8Array>): Promise<ExecResult> =>
@@ -216,11 +228,13 @@ async function loadFromPipe(
 /**
  * Selects the environment variables and arguments to copy from the database service to the temporary server.
  * With these settings, the temporary server writes data files that the service can read.
- * @param dumpOptions the options that the dump records. They apply unless the service's command sets them.
+ * @param dumpOptions the options that the backup needs. They apply unless the service's command sets them.
+ * @param imageCommand precedes the options if the service's command is not copied
  */
 export function serverSettings(
   { kind, volume, env, args }: NewServer,
   dumpOptions: readonly string[] = [],
+  imageCommand: readonly string[] = [],
 ): {
   readonly Env: string[]
   readonly Cmd?: readonly string[]
@@ -252,10 +266,21 @@ export function serverSettings(
   ]
   // If any argument contains a path or a variable, copy only the known options. The service's paths and
   // variables do not exist in the temporary container.
-  const missing = dumpOptions.filter((each) => optionValue(words, each.replace(/=.*/, '')) === null)
+  const missing = dumpOptions.filter(
+    (each) =>
+      names.includes(optionName(each)) &&
+      !words.includes(each) &&
+      optionValue(words, optionName(each)) === null,
+  )
+  // pg_cron would run the restored jobs during the load.
+  if (optionValue([...words, ...missing], '--shared-preload-libraries')?.includes('pg_cron'))
+    missing.push('--cron.launch-active-jobs=off')
   // An option after `sh -c SCRIPT` would not reach the server.
   const canCopyArgs = !args.some((each) => /[/$]/.test(each)) && (words === args || missing.length === 0)
-  const Cmd = [...(inheritsArgs && canCopyArgs ? args : pickOptions(words)), ...missing]
+  const Cmd = [
+    ...(inheritsArgs && canCopyArgs && args.length > 0 ? args : [...imageCommand, ...pickOptions(words)]),
+    ...missing,
+  ]
   // The Redis image's entrypoint runs `chown` only on the working directory. Make the data folder the working
   // directory, so that the Redis user can write to it.
   const folder = kind === 'redis' ? optionValue(Cmd, '--dir') : null
@@ -273,24 +298,28 @@ async function waitUntilReady(
   {
     id,
     about,
-    ready,
+    kind,
     env,
-  }: { readonly id: string; readonly about: string; readonly ready: string; readonly env: readonly string[] },
+  }: {
+    readonly id: string
+    readonly about: string
+    readonly kind: DatabaseKind
+    readonly env: readonly string[]
+  },
   signal: AbortSignal,
 ): Promise<void> {
+  const { ready, loadsFile } = databaseTools[kind]
   let failure: ToolFailure = { code: null, output: '' }
   for await (const attempt of pollAttempts({ intervalMs: POLL_INTERVAL_MS, signal })) {
     if (attempt.elapsedMs() >= START_TIMEOUT_MS) break
     const raw = await inspectContainer(engine, id, signal, { about })
     const { State } = parseRecord(containerState, raw, about)
     if (State.Status !== 'running') {
-      const log = await readContainerLogs(engine, id, signal, { tail: 10, about })
+      const log = await readContainerLogs(engine, id, signal, { tail: loadsFile ? 10 : 50, about })
       const output = Buffer.isBuffer(log) ? log.toString() : ''
-      throw loadError(
-        'The temporary database server did not start',
-        { code: State.ExitCode, output },
-        FAILURE_HINT,
-      )
+      const summary = 'The temporary database server did not start'
+      const exit = { code: State.ExitCode, output }
+      throw loadsFile ? loadError(summary, exit, FAILURE_HINT) : startError(summary, exit)
     }
     try {
       const { code, stderr } = await execInContainer(engine, id, ['sh', '-c', ready], { signal, env })

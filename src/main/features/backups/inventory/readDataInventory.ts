@@ -11,6 +11,7 @@ import {
   hostMounts,
 } from '../../storage/index.ts'
 import { planBackup, type BackupAction, type BackupPlan, type Inventory } from '../create/backupPlan.ts'
+import { addFileCopies } from './addFileCopies.ts'
 import { findData, findUnsupported, type DataSnapshot, type OtherMount } from './findClusterData.ts'
 import type { BackupTools } from '../backupTools.ts'
 import { Semaphore } from '../../../core/jobs/semaphore.ts'
@@ -114,11 +115,14 @@ export async function* readData(
 /** More ids than this would not fit into the request URL. */
 const MAX_FILTER_IDS = 50
 
+export const readPlan = (action: BackupAction, context: ActionContext<BackupTools>): Promise<BackupPlan> =>
+  addFileCopies(planFromSpecs, action, context)
+
 /**
  * Plans a backup. If the backup includes only running databases, skips listing the volumes on every node,
  * which is slow.
  */
-export async function readPlan(
+async function planFromSpecs(
   request: BackupAction,
   { engine, tools, signal }: ActionContext<BackupTools>,
 ): Promise<BackupPlan> {

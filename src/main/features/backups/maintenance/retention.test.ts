@@ -5,7 +5,7 @@ import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
 import { emptyClusterState } from '../../../core/state/clusterState.ts'
 import type { ScopedBackups, StoredBackup } from '../backupTypes.ts'
 import { backupAt, LEGACY } from '../../../../testing/backups/backupFixture.ts'
-import { fitsOnDisk, testAndPruneBackups } from './testAndPruneBackups.ts'
+import { testAndPruneBackups } from './testAndPruneBackups.ts'
 import { getInheritedFields, findExpiredBackups, findProtectedBackups, findSizeDrops } from './retention.ts'
 
 const timeOf = (day: number): string => new Date(Date.UTC(2026, 0, day)).toISOString()
@@ -129,12 +129,6 @@ test('the weekly test of a MySQL database that was always empty finds no drop', 
   expect(
     findSizeDrops([tested, backupAt(timeOf(1), { kind: 'mysql', bytes: 5000, tested: marked })]),
   ).toEqual([])
-})
-
-test('tests a volume only if that leaves space on the node', () => {
-  const GIB = 1024 ** 3
-  expect([fitsOnDisk(4 * GIB, 10 * GIB), fitsOnDisk(1024, undefined)]).toEqual([true, true])
-  expect([fitsOnDisk(6 * GIB, 10 * GIB), fitsOnDisk(GIB, undefined)]).toEqual([false, false])
 })
 
 test('a failed restore test fails the backup and prevents deletion of older backups', async () => {

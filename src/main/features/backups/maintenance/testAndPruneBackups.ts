@@ -6,18 +6,11 @@ import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import { pluralize } from '../../../core/actions/previewText.ts'
 import type { StepProgress } from '../../../core/actions/steps.ts'
 import type { StoredBackup } from '../backupTypes.ts'
-import { getFreeDiskBytes } from '../diskSpace.ts'
+import { isLowSpaceError } from './guardDiskSpace.ts'
 import { findSizeDrops } from './retention.ts'
 import { runTest, planTest } from './testBackup.ts'
 import type { BackupTools } from '../backupTools.ts'
 import { isTestDue, type TestOptions } from './testSchedule.ts'
-
-/** The largest volume to test on a node whose free disk space is unknown. */
-const MAX_UNCHECKED_TEST_BYTES = 256 * 1024 ** 2
-
-/** A test unpacks a second copy of the files on a node that runs services, so it may use half of the free space. */
-export const fitsOnDisk = (bytes: number, freeBytes: number | undefined): boolean =>
-  bytes <= (freeBytes === undefined ? MAX_UNCHECKED_TEST_BYTES : freeBytes / 2)
 
 /** Returns notes to show with the step, such as "deleted 2 older backups". Throws if the restore test fails. */
 export async function* testAndPruneBackups(
@@ -28,17 +21,18 @@ export async function* testAndPruneBackups(
 ): AsyncGenerator<StepProgress, string[]> {
   const { destination, path, name } = backup
   const notes: string[] = []
+  if (backup.onlyDatabase !== undefined)
+    notes.push(`only the database ${backup.onlyDatabase}, because the root password is unknown`)
   if (isTestDue(backup, tools.copies.seriesOf(backup), options)) {
     try {
       const engine = await steps.engine(signal)
       const plan = await planTest({ destination, copy: path, name }, { engine, tools, signal })
-      if (backup.kind !== 'volume' || fitsOnDisk(backup.bytes, getFreeDiskBytes(tools).get(plan.node.id)))
-        notes.push(`restore tested: ${yield* runTest(plan, tools, signal)}`)
-      else notes.push(`not tested, because ${plan.node.hostname} may not have space for a second copy`)
+      notes.push(`restore tested: ${yield* runTest(plan, { tools, isScheduled: true }, signal)}`)
     } catch (error) {
       if (signal.aborted || !(error instanceof AppError)) throw error
       const message = `The backup of ${name} was written, but its restore test failed, so no older backup was deleted: ${error.message}`
-      throw new AppError(error.code, message, { hint: error.hint, cause: error })
+      if (!isLowSpaceError(error)) throw new AppError(error.code, message, { hint: error.hint, cause: error })
+      notes.push(`not tested, because ${backup.node} may not have space for a second copy`)
     }
   }
   if (backup.empty === true) notes.push('the backup is empty')

@@ -1,12 +1,16 @@
 // @module-tag posix
 import { beforeEach, expect, test, vi } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
+import { pause } from '../../../../shared/util/pause.ts'
+import { fastForward } from '../../../../testing/fastForward.ts'
 import { toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
 import { backupAt } from '../../../../testing/backups/backupFixture.ts'
 import { FakeDataSwarm } from '../../../../testing/backups/fakeDataSwarm.ts'
 import { toTar } from '../../../../testing/backups/fakeNode.ts'
 import { runToEnd } from '../../../core/actions/steps.ts'
 import type { ScopedBackups, StoredBackup } from '../backupTypes.ts'
+import * as loading from '../restore/loadBackup.ts'
+import { fitsOnDisk } from './guardDiskSpace.ts'
 import { testAndPruneBackups } from './testAndPruneBackups.ts'
 import { testBackup } from './testBackup.ts'
 
@@ -49,10 +53,57 @@ test.each([
   [{ sha256: '' }, 'no older backup was deleted', 0],
   [{ sha256: '', bytes: 2 ** 40 }, 'not tested, because', 1],
   [{ empty: true }, 'the backup is empty', 1],
+  [{ onlyDatabase: 'shop' }, 'only the database shop', 1],
 ])('a rule that has written a backup with %j reports “%s”', async (changes, message, prunes) => {
   const { backup, context } = setUp({ ruleId: 'nightly', ...changes })
   const deps = { tools: context.tools, steps: swarm.steps }
   const notes = runToEnd(testAndPruneBackups(backup, { testVolumes: true }, deps, context.signal))
   expect(await notes.then(String, String)).toContain(message)
   expect(prune).toHaveBeenCalledTimes(prunes)
+})
+
+test.each([
+  ['volume', 4000, 10_000, true, true],
+  ['volume', 6000, 10_000, false, true],
+  ['volume', 9000, 10_000, false, false],
+  ['postgres', 4000, 10_000, false, true],
+  ['mysql', 1, 200, false, false],
+  ['postgres', 1, undefined, true, true],
+  ['postgres', 1000, undefined, false, true],
+] as const)(
+  'a %s backup of %i MiB with %s MiB free is tested by a rule: %s, by a user: %s',
+  (kind, size, free, ...fits) => {
+    const backup = { kind, bytes: size * 2 ** 20 }
+    expect(
+      [true, false].map((isScheduled) => fitsOnDisk(backup, free && free * 2 ** 20, isScheduled)),
+    ).toEqual(fits)
+  },
+)
+
+const df = (freeKib: number, freeInodes = 1e6): string =>
+  `a 9999999 1 ${freeKib} 1% /\na 9999999 1 ${freeInodes} 1% /`
+
+test.each([
+  ['space stays free', [df(9e6)], 'restore tested', 1],
+  ['space is low', [df(1e5)], 'not tested, because', 1],
+  ['space runs low', [df(9e6), df(1e6)], 'not tested, because', 1],
+  ['inodes run low', [df(9e6), df(9e6, 100)], 'not tested, because', 1],
+  ['space can no longer be measured', [df(9e6), ''], 'could not be measured', 0],
+])('if %s during a rule’s test of a dump', async (_, outputs, message, prunes) => {
+  swarm.node1.onExec = () => ({ stdout: (outputs.length > 1 ? outputs.shift() : outputs[0]) ?? '' })
+  vi.spyOn(loading, 'loadBackup').mockImplementation(async function* (...[, , , , signal]) {
+    yield { detail: 'Loading' }
+    await pause(5000, signal)
+    // An interrupted load can look like a bad dump.
+    if (signal.aborted) throw new AppError('host.commandFailed', 'The dump could not be loaded.')
+    return { summary: '1 table', expected: [] }
+  })
+  const { backup, context } = setUp({ ruleId: 'nightly', kind: 'postgres', image: 'postgres:16' })
+  const deps = { tools: context.tools, steps: swarm.steps }
+  const notes = fastForward(() => runToEnd(testAndPruneBackups(backup, {}, deps, context.signal)))
+  expect(await notes.then(String, String)).toContain(message)
+  expect(recordLoad.mock.calls[0]?.[1]).toMatchObject(
+    message === 'restore tested' ? { holds: '1 table' } : { error: { code: 'operation.failed' } },
+  )
+  expect([prune.mock.calls.length, swarm.node1.containers.size]).toEqual([prunes, 0])
 })

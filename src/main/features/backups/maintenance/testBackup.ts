@@ -11,7 +11,8 @@ import { findReachableNode } from '../findReachableNode.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { loadBackup, type LoadSource } from '../restore/loadBackup.ts'
 import { isEmptySummary } from '../manifests.ts'
-import { checkDiskSpace } from '../diskSpace.ts'
+import { getFreeDiskBytes } from '../diskSpace.ts'
+import { fitsOnDisk, guardDiskSpace } from './guardDiskSpace.ts'
 import { resolveServerConfig } from '../restore/restorePlan.ts'
 import type { BackupTools } from '../backupTools.ts'
 
@@ -31,7 +32,7 @@ export async function planTest(
   const server =
     backup.kind === 'volume'
       ? null
-      : await resolveServerConfig(backup, backup.kind, service, { engine, signal })
+      : await resolveServerConfig(backup, backup.kind, service, { engine, tools, signal })
   return { backup, server, node: await findReachableNode(tools, backup.node, signal) }
 }
 
@@ -50,6 +51,7 @@ export async function previewTest(
   context: ActionContext<BackupTools>,
 ): Promise<PreviewBody> {
   const { backup, server, node } = await planTest(action, context)
+  const free = getFreeDiskBytes(context.tools).get(node.id)
   const subject = `the backup of ${backup.name}`
   return {
     subject: backup.name,
@@ -61,7 +63,15 @@ export async function previewTest(
         'Services and their data will not be affected.',
         `The container ${server === null ? '' : 'has no network access and '}will be removed afterward.`,
       ),
-      ...checkDiskSpace(node, backup.bytes, context.tools),
+      ...(free === undefined || fitsOnDisk(backup, free, false)
+        ? []
+        : [
+            consequence(
+              'bad',
+              `${node.hostname} has only ${formatPreciseBytes(free)} free.`,
+              'The test will not start unless it leaves space for the node’s services.',
+            ),
+          ]),
     ],
     confirm: `Test ${subject}`,
     destructive: false,
@@ -73,12 +83,16 @@ export async function previewTest(
 /** Loads the backup, records the result in its manifest, and returns a summary of its contents. */
 export async function* runTest(
   plan: LoadSource,
-  tools: BackupTools,
+  { tools, isScheduled }: { readonly tools: BackupTools; readonly isScheduled: boolean },
   signal: AbortSignal,
 ): AsyncGenerator<StepProgress, string> {
   const host = await tools.nodeHost(plan.node.id, signal)
   try {
-    const { summary } = yield* loadBackup(host, plan, null, tools, signal)
+    const { summary } = yield* guardDiskSpace(
+      { ...plan, host, tools, isScheduled },
+      (guarded) => loadBackup(host, plan, null, tools, guarded),
+      signal,
+    )
     await tools.copies.recordLoad(plan.backup, { holds: summary })
     return summary
   } catch (error) {
@@ -100,7 +114,7 @@ export async function testBackup(
     title: `Load the backup on ${node.hostname}`,
     async *run(_, signal) {
       try {
-        summary = yield* runTest(plan, tools, signal)
+        summary = yield* runTest(plan, { tools, isScheduled: false }, signal)
       } catch (error) {
         if (signal.aborted) return { state: 'stopped' }
         throw error

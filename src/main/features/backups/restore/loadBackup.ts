@@ -1,7 +1,8 @@
 // Loads a backup on a node. A restore loads it into a volume. A restore test loads it into a temporary
 // container.
+import { posix } from 'node:path'
 import { extract } from 'tar-stream'
-import { z } from 'zod'
+import { commandWords, optionValue } from '../../../../shared/databases/databaseCommand.ts'
 import { backupLabel, databaseStorage } from '../../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { DatabaseStorage } from '../../../../shared/model/data/databaseStorage.ts'
@@ -10,13 +11,11 @@ import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { pluralize } from '../../../core/actions/previewText.ts'
 import type { StepProgress } from '../../../core/actions/steps.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { inspectImage } from '../../../core/docker/api/images.ts'
-import { isNotFound } from '../../../core/docker/notFound.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { removeContainer } from '../../../core/containers/createContainer.ts'
-import { pullImage } from '../../../core/images/pullImage.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { loadDatabase, type NewServer } from '../databases/loadDatabase.ts'
+import { readImageConfig } from '../databases/readImageConfig.ts'
 import { cleanUpScratch, isReservedName } from '../../storage/index.ts'
 import { createHelperContainer, volumeMounts } from '../volumeFiles.ts'
 import { putFiles, writeFiles } from '../writeFiles.ts'
@@ -112,7 +111,15 @@ export async function* loadBackup(
         const { mountAt, marker } = target.database ?? (await readImageLayout(engine, server, logins, signal))
         const volume = { name: target.volume, folder: mountAt }
         const summary = await loadDatabase(engine, { ...server, volume }, dump, logins, signal)
-        return { summary, expected: [{ path: marker, bytes: null }] }
+        const folder = optionValue(
+          [...(server.configOptions ?? []), ...commandWords(server.args)],
+          '--datadir',
+          '--dbpath',
+        )
+        const path = folder?.startsWith('/')
+          ? posix.relative(mountAt, `${folder}/${posix.basename(marker)}`)
+          : marker
+        return { summary, expected: [{ path, bytes: null }] }
       },
     )
   } catch (error) {
@@ -211,12 +218,6 @@ export async function* summarizeArchive(
   }
 }
 
-const imageRecord = z.object({
-  Config: z
-    .object({ Env: z.array(z.string()).nullish(), Volumes: z.record(z.string(), z.unknown()).nullish() })
-    .nullish(),
-})
-
 /** Finds the database's data folder from the environment variables and volumes that its image declares. */
 async function readImageLayout(
   engine: Engine,
@@ -224,13 +225,7 @@ async function readImageLayout(
   logins: ActionTools['logins'],
   signal: AbortSignal,
 ): Promise<DatabaseStorage> {
-  const inspect = async () =>
-    imageRecord.parse(await inspectImage(engine, image, signal, { noTimeout: true })).Config
-  const config = await inspect().catch(async (error: unknown) => {
-    if (!isNotFound(error)) throw error
-    await pullImage(engine, image, logins, signal)
-    return inspect()
-  })
+  const config = await readImageConfig(engine, image, logins, signal)
   const spec = {
     Labels: { [backupLabel]: kind },
     TaskTemplate: { ContainerSpec: { Image: image, Env: env, Args: args } },

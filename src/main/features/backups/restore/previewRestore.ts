@@ -55,7 +55,7 @@ export async function previewRestore(
         : `The backup will first be loaded into a hidden folder on ${share?.address ?? node.hostname}.`,
     server === null
       ? ''
-      : `The dump will be loaded in a temporary ${withoutDigest(server.image)} container without network access. Roles, users and passwords will come from the backup.`,
+      : `The dump will be loaded in a temporary ${withoutDigest(server.image)} container without network access. Roles, users and passwords will come from the backup.${server.kind === 'postgres' ? ' Edits to pg_hba.conf and postgresql.conf in the data folder will not be restored.' : ''}${backup.onlyDatabase === undefined ? '' : ` The backup contains only the database ${backup.onlyDatabase}.`}`,
   )
   const moveConsequences = [
     users.length === 0

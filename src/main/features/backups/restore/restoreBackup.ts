@@ -12,6 +12,7 @@ import {
   type RestoreAction,
   type RestorePlan,
 } from './restorePlan.ts'
+import { createLoginSteps } from './verifyLogins.ts'
 import { verifyServicesStep } from './verifyRestore.ts'
 import type { BackupTools } from '../backupTools.ts'
 import { VolumeRestore } from './volumeRestore.ts'
@@ -45,6 +46,7 @@ export async function restoreBackup(
         ]
       : [restore.cleanUpStep(), ...(await createMoveSteps(plan, action, context))]),
     ...(users.length === 0 ? [] : [verifyServicesStep(plan, tools)]),
+    ...(await createLoginSteps(plan, context)),
   ]
   const usageSuffix =
     isInPlace || users.length === 0

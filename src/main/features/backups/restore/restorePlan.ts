@@ -33,6 +33,7 @@ import {
 } from '../../storage/index.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import type { NewServer } from '../databases/loadDatabase.ts'
+import { readRunningDatabase, readServerConfig } from '../databases/readServerConfig.ts'
 import { assertOnlyRestore } from './concurrentRestores.ts'
 import { findCurrentVolume, findDatabaseVolume, findVolumeInUse } from './restoreTarget.ts'
 import { verifyRunningServer } from './verifyRestore.ts'
@@ -408,17 +409,20 @@ export async function resolveServerConfig(
   backup: StoredBackup,
   kind: DatabaseKind,
   service: Service | undefined,
-  { engine, signal }: Pick<ActionContext, 'engine' | 'signal'>,
+  { engine, tools, signal }: Pick<ActionContext, 'engine' | 'tools' | 'signal'>,
 ): Promise<Omit<NewServer, 'volume'>> {
   if (service === undefined || service.database?.kind !== kind) {
-    if (backup.image !== null) return { kind, image: backup.image, env: [], args: [], user: null }
+    if (backup.image !== null)
+      return { kind, image: backup.image, env: [], args: [], user: null, configOptions: backup.configOptions }
     throw new AppError(
       'backup.damaged',
       `The backup of ${backup.name} does not record which database image is needed to restore it.`,
     )
   }
   const { Spec } = await readService(engine, service.id, signal)
-  return { ...serverFromSpec(kind, Spec), image: service.image }
+  const running = await readRunningDatabase(service, { tools, signal }, readServerConfig)
+  const configOptions = running?.options ?? backup.configOptions
+  return { ...serverFromSpec(kind, Spec), image: service.image, configOptions }
 }
 
 export function serverFromSpec(kind: DatabaseKind, spec: RawSpec): Omit<NewServer, 'volume'> {

@@ -88,6 +88,18 @@ describe('the check of the services fails', { tags: 'posix' }, () => {
       { backup: { ...backup, kind: 'redis' } },
       'overrides the “dbfilename” setting',
     ],
+    [
+      'MariaDB has another data folder than the dump was loaded into',
+      ({ node1 }) => (node1.onExec = () => ({ stdout: '--datadir=/var/lib/mysql/data' })),
+      { backup: { ...backup, kind: 'mysql' } },
+      'expects the files elsewhere',
+    ],
+    [
+      'MariaDB keeps its log in another folder',
+      ({ node1 }) => (node1.onExec = () => ({ stdout: '--innodb-log-group-home-dir=/logs' })),
+      { backup: { ...backup, kind: 'mysql' } },
+      'cannot run on a restored dump',
+    ],
   ])('if %s', async (_, arrange, changes, message) => {
     const swarm = new FakeDataSwarm()
     const { model } = swarm.addService('web', ['data:/data'])

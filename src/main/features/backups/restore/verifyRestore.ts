@@ -13,12 +13,11 @@ import { list, parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
 import { inspectContainer } from '../../../core/docker/api/containers.ts'
 import { isNotFound, orNull } from '../../../core/docker/notFound.ts'
 import { removeContainer } from '../../../core/containers/createContainer.ts'
-import type { ClusterState } from '../../../core/state/clusterState.ts'
-import { checkReachability } from '../../nodes/index.ts'
 import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
 import { compareLocations, inspectVolume } from '../../storage/index.ts'
 import { statPath } from '../../../core/containers/statPath.ts'
-import { checkDataFiles } from '../databases/databaseContainer.ts'
+import { checkDataFiles, type DatabaseContainer } from '../databases/databaseContainer.ts'
+import { isLayoutOption, readRunningDatabase, readServerConfig } from '../databases/readServerConfig.ts'
 import type { ExpectedFile } from './loadBackup.ts'
 import type { RestorePlan, VolumeUse } from './restorePlan.ts'
 import { createHelperContainer } from '../volumeFiles.ts'
@@ -77,43 +76,60 @@ export async function verifyVolume(
   }
 }
 
-/**
- * Before a Redis restore, checks that the running server is configured to read the files that will be
- * restored.
- */
+/** Before the restore of a dump, checks that the running server would read the restored files. */
 export async function verifyRunningServer(
-  { backup, users }: RestorePlan,
-  { state, tools, signal }: { state: ClusterState; tools: ActionTools; signal: AbortSignal },
+  plan: RestorePlan,
+  context: { tools: ActionTools; signal: AbortSignal },
 ): Promise<void> {
-  const service = users.find(({ name }) => name === backup.service)
-  if (backup.kind !== 'redis' || service === undefined) return
-  const { nodeId = null, containerId = null } =
-    [...state.tasks.values()].find(
-      ({ serviceId, phase }) => serviceId === service.id && phase === 'running',
-    ) ?? {}
-  if (
-    nodeId === null ||
-    containerId === null ||
-    (await checkReachability(tools, nodeId, signal)).kind !== 'reached'
+  const service = plan.users.find(({ name }) => name === plan.backup.service)
+  if (plan.backup.kind === 'volume' || service === undefined) return
+  // A server that does not respond does not block the restore. The check runs again afterward.
+  const error = await readRunningDatabase(service, context, (engine, database, signal) =>
+    verifyConfig(engine, database, { service, plan }, signal).catch((cause: unknown) => cause),
   )
-    return
-  const engine = await (await tools.nodeHost(nodeId, signal)).engine(signal)
-  await checkDataFiles(
-    engine,
-    { container: containerId, kind: backup.kind, name: service.name },
-    signal,
-  ).catch((error: unknown) => {
-    // Do not block the restore if Redis is not responding. The check runs again after the restore.
-    if (
-      error instanceof AppError &&
-      error.code === 'engine.conflict' &&
-      !/is not running/.test(error.message)
-    )
-      throw error
-  })
+  if (error instanceof AppError && error.details?.['isMisconfigured'] === true) throw error
 }
 
-type RestoredData = Pick<RestorePlan, 'backup' | 'node' | 'volume' | 'share' | 'hostPath' | 'users' | 'uses'>
+/** Checks that the server looks for its files where the temporary server writes them. */
+async function verifyConfig(
+  engine: Engine,
+  database: DatabaseContainer,
+  { service, plan }: { readonly service: Service; readonly plan: RestoredData },
+  signal: AbortSignal,
+): Promise<void> {
+  await checkDataFiles(engine, database, signal)
+  const config = await readServerConfig(engine, database, signal)
+  if (config === null) {
+    if (service.database?.hasCustomConfig !== true) return
+    throw new AppError('host.commandFailed', `The settings of ${service.name} could not be read.`)
+  }
+  const details = { isMisconfigured: true }
+  if (config.unsafeSetting !== null)
+    throw new AppError(
+      'engine.conflict',
+      `${service.name} cannot run on a restored dump, because its “${config.unsafeSetting}” setting puts files in another folder.`,
+      {
+        hint: 'Restore the backups of its volumes, or restore the dump into a new volume without switching to it.',
+        details,
+      },
+    )
+  const loaded = plan.server?.configOptions ?? plan.backup.configOptions ?? []
+  if (String(loaded.filter(isLayoutOption)) !== String(config.options.filter(isLayoutOption)))
+    throw new AppError(
+      'engine.conflict',
+      `${service.name} is not using the restored data, because its configuration expects the files elsewhere.`,
+      {
+        hint: `Restore again while ${service.name} is running, so that Swarmdeck can read its settings.`,
+        details,
+      },
+    )
+}
+
+type RestoredData = Pick<
+  RestorePlan,
+  'backup' | 'node' | 'volume' | 'share' | 'hostPath' | 'users' | 'uses'
+> &
+  Partial<Pick<RestorePlan, 'server'>>
 
 /**
  * Checks that the services use the restored data. This is the last step of a restore that stops or moves
@@ -143,7 +159,7 @@ export function verifyServicesStep(plan: RestoredData, tools: ActionTools): Step
   }
 }
 
-const shouldRun = ({ mode }: Service): boolean =>
+export const shouldRun = ({ mode }: Service): boolean =>
   mode.kind === 'global' || (mode.kind === 'replicated' && mode.replicas > 0)
 
 /** Waits until the service uses the restored data. Returns a result message, or null if the user canceled. */
@@ -226,7 +242,7 @@ async function verifyContainer(
   }
   const { kind, service: name } = plan.backup
   if (kind !== 'volume' && name === service.name)
-    await checkDataFiles(engine, { container, kind, name }, signal)
+    await verifyConfig(engine, { container, kind, name }, { service, plan }, signal)
 }
 
 /**
