@@ -59,7 +59,7 @@ case $1 in
       printf '\nhost all all all %s\n' "${POSTGRES_HOST_AUTH_METHOD:-scram-sha-256}" >>"$PGDATA/pg_hba.conf"
       options=$(shift; for word; do printf "'%s' " "$word"; done)
       export PGPASSWORD="$POSTGRES_PASSWORD"
-      pg_ctl -o "$options -c listen_addresses='' -p ${PGPORT:-5432}" -w start >/dev/null
+      pg_ctl -o "$options -c listen_addresses='' -p ${PGPORT:-5432}" -w start
       [ "$database" = postgres ] || psql -qU "$user" -d postgres -c "CREATE DATABASE \"$database\""
       initialize psql -qU "$user" -d "$database" -p "${PGPORT:-5432}" -v ON_ERROR_STOP=1
       sleep 1   # the temporary server must not be mistaken for the final one
