@@ -52,6 +52,9 @@ const lowSpaceError = (message: string): AppError =>
     details: { isLowOnSpace: true },
   })
 
+/** Container layers and volumes can be on different disks. */
+type FreeBytes = Readonly<Record<'layers' | 'volumes', number>>
+
 interface GuardOptions extends LoadSource {
   readonly host: Host
   readonly tools: BackupTools
@@ -73,25 +76,31 @@ export async function* guardDiskSpace<T>(
       // For example, the disk is already full, or the node has no image with a shell.
       .catch(() => undefined)
     signal.throwIfAborted()
-    const readMetrics = () => getFreeDiskBytes(tools).get(node.id)
-    const free = measured ?? readMetrics()
+    const readMetrics = (): FreeBytes | undefined => {
+      const bytes = getFreeDiskBytes(tools).get(node.id)
+      return bytes === undefined ? undefined : { layers: bytes, volumes: bytes }
+    }
+    const initial = measured ?? readMetrics()
+    // Files are unpacked into the container's layer, and database images declare a volume.
+    const free = backup.kind === 'volume' ? initial?.layers : initial?.volumes
     if (!fitsOnDisk(backup, free, isScheduled))
       throw lowSpaceError(
         `The backup was not tested, because ${node.hostname} ${free === undefined ? 'may not have space for a second copy' : `has only ${formatPreciseBytes(free)} free`}.`,
       )
-    const watch = async (reserveBytes: number): Promise<void> => {
+    const watch = async (before: FreeBytes): Promise<void> => {
       for (;;) {
         await pause(POLL_INTERVAL_MS, finished.signal)
         if (finished.signal.aborted) return
         const left =
           measured === undefined ? readMetrics() : await measureFreeBytes(host, helper, finished.signal)
-        if (left !== undefined && left < reserveBytes)
-          throw lowSpaceError(
-            `The test was stopped, because ${node.hostname} had only ${formatPreciseBytes(left)} left.`,
-          )
+        for (const disk of ['layers', 'volumes'] as const)
+          if (left !== undefined && left[disk] < getReserveBytes(before[disk]))
+            throw lowSpaceError(
+              `The test was stopped, because ${node.hostname} had only ${formatPreciseBytes(left[disk])} left.`,
+            )
       }
     }
-    if (free !== undefined) watch(getReserveBytes(free)).catch((error: unknown) => stop.abort(error))
+    if (initial !== undefined) watch(initial).catch((error: unknown) => stop.abort(error))
     return yield* load(AbortSignal.any([signal, stop.signal]))
   } catch (error) {
     throw stop.signal.aborted ? stop.signal.reason : error
@@ -101,7 +110,7 @@ export async function* guardDiskSpace<T>(
   }
 }
 
-/** The helper's anonymous volume is on the same disk as the test's. Node metrics can be old or missing. */
+/** The helper uses the same disks as the test. Node metrics can be old or missing. */
 async function startHelper(
   name: string,
   { host, backup, server, tools: { logins } }: GuardOptions,
@@ -121,18 +130,23 @@ async function startHelper(
   await controlContainer(engine, id, 'start', signal, { about })
 }
 
-async function measureFreeBytes(host: Host, helper: string, signal: AbortSignal): Promise<number> {
-  const command = ['sh', '-c', 'df -Pk /swarmdeck-disk && df -Pi /swarmdeck-disk']
+async function measureFreeBytes(host: Host, helper: string, signal: AbortSignal): Promise<FreeBytes> {
+  const command = ['sh', '-c', 'df -Pk / /swarmdeck-disk && df -Pi / /swarmdeck-disk']
   const { stdout } = await runWithTimeout(signal, MEASURE_TIMEOUT_MS, async (limit) =>
     execInContainer(await host.engine(limit), helper, command, { signal: limit }),
   )
-  const [blocks, inodes] = [...stdout.toString().matchAll(/(\d+) +\d+ +(\d+) +\d+%/g)].map(
-    ([, total, free]) => ({
-      total: Number(total),
-      free: Number(free),
-    }),
-  )
-  if (blocks === undefined)
+  const rows = [...stdout.toString().matchAll(/(\d+) +\d+ +(\d+) +(?:\d+%|-) /g)].map(([, total, free]) => ({
+    total: Number(total),
+    free: Number(free),
+  }))
+  const [layers, volumes] = rows.slice(0, 2).map(({ free }, index) => {
+    // Some file systems, such as Btrfs, report 0 inodes in total.
+    const inodes = rows[index + 2]
+    return inodes !== undefined && inodes.free < Math.min(MIN_FREE_INODES, inodes.total / 10)
+      ? 0
+      : free * 1024
+  })
+  if (layers === undefined || volumes === undefined)
     throw new AppError(
       'operation.failed',
       'The test was stopped, because the free disk space could not be measured.',
@@ -140,7 +154,5 @@ async function measureFreeBytes(host: Host, helper: string, signal: AbortSignal)
         hint: 'Check the node, then test again.',
       },
     )
-  // Some file systems, such as Btrfs, report no inodes.
-  const lacksInodes = inodes !== undefined && inodes.free < Math.min(MIN_FREE_INODES, inodes.total / 10)
-  return lacksInodes ? 0 : blocks.free * 1024
+  return { layers, volumes }
 }

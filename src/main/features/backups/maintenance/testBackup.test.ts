@@ -80,13 +80,14 @@ test.each([
   },
 )
 
-const df = (freeKib: number, freeInodes = 1e6): string =>
-  `a 9999999 1 ${freeKib} 1% /\na 9999999 1 ${freeInodes} 1% /`
+const df = (volumeKib: number, inodes = 1e6, layerKib = 9e6): string =>
+  [layerKib, volumeKib, inodes, inodes].map((free) => `disk 9999999 1 ${free} 1% /\n`).join('')
 
 test.each([
   ['space stays free', [df(9e6)], 'restore tested', 1],
   ['space is low', [df(1e5)], 'not tested, because', 1],
   ['space runs low', [df(9e6), df(1e6)], 'not tested, because', 1],
+  ['the disk of the layers runs low', [df(9e6), df(9e6, 1e6, 1e6)], 'not tested, because', 1],
   ['inodes run low', [df(9e6), df(9e6, 100)], 'not tested, because', 1],
   ['space can no longer be measured', [df(9e6), ''], 'could not be measured', 0],
 ])('if %s during a rule’s test of a dump', async (_, outputs, message, prunes) => {
