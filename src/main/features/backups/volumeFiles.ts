@@ -305,7 +305,7 @@ export async function createHelperContainer(
 const imageRecord = z.object({ Id: z.string(), Size: numberOrZero })
 
 /** Returns the IDs of the node's images, smallest first. */
-async function listImagesBySize(engine: Engine, signal: AbortSignal): Promise<string[]> {
+export async function listImagesBySize(engine: Engine, signal: AbortSignal): Promise<string[]> {
   return (await listImages(engine, signal))
     .map((raw) => parseRecord(imageRecord, raw, 'an image'))
     .sort((a, b) => a.Size - b.Size)

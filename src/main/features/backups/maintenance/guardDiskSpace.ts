@@ -9,13 +9,14 @@ import { createContainer } from '../../../core/containers/createContainer.ts'
 import { controlContainer } from '../../../core/docker/api/containers.ts'
 import { execInContainer } from '../../../core/docker/containerExec.ts'
 import type { Host } from '../../../core/hosts/host.ts'
-import { HELPER_IMAGE } from '../../../core/images/helperImage.ts'
+import { HELPER_IMAGE, HELPER_IMAGES } from '../../../core/images/helperImage.ts'
 import { createScratchName, removeScratch, scratchLabels } from '../../storage/index.ts'
 import type { BackupTools } from '../backupTools.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { getFreeDiskBytes } from '../diskSpace.ts'
 import type { LoadSource } from '../restore/loadBackup.ts'
 import { findScriptImage } from '../scriptImage.ts'
+import { listImagesBySize } from '../volumeFiles.ts'
 
 const MIB = 2 ** 20
 /** The largest backup that a rule tests on a node whose free space is unknown. */
@@ -117,14 +118,19 @@ async function startHelper(
   signal: AbortSignal,
 ): Promise<void> {
   const engine = await host.engine(signal)
-  const others = backup.image === null ? [] : [backup.image]
+  // Any image will do, because the helper has no data, network or privileges.
+  const others = [backup.image ?? [], HELPER_IMAGES, await listImagesBySize(engine, signal)].flat()
   const about = 'a helper container'
   const body = {
     Image: (await findScriptImage(engine, server?.image, { others, logins }, signal)) ?? HELPER_IMAGE,
     Entrypoint: ['sleep', String(HELPER_LIFETIME_SECONDS)],
     Healthcheck: { Test: ['NONE'] },
     Labels: scratchLabels(),
-    HostConfig: { NetworkMode: 'none', Mounts: [{ Type: 'volume', Target: '/swarmdeck-disk' }] },
+    HostConfig: {
+      NetworkMode: 'none',
+      CapDrop: ['ALL'],
+      Mounts: [{ Type: 'volume', Target: '/swarmdeck-disk' }],
+    },
   }
   const id = await createContainer(engine, body, { about, logins, name }, signal)
   await controlContainer(engine, id, 'start', signal, { about })
