@@ -3,19 +3,29 @@ import { mkdir, open, readdir, rename, rm, rmdir, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { AppError } from '../../../../shared/errors.ts'
 import { relativePosixPath } from '../../../core/platform/paths.ts'
-import { PARTIAL_FILE_SUFFIX, type BackupStorage, type StoredFile } from './storage.ts'
+import {
+  describeUnreadableFolder,
+  SYSTEM_FOLDER_PREFIXES,
+  PARTIAL_FILE_SUFFIX,
+  type BackupStorage,
+  type StoredFile,
+} from './storage.ts'
 
 const READ_CHUNK_BYTES = 1024 * 1024
 
 export function createFolderStorage(root: string): BackupStorage {
   const toAbsolutePath = (path: string): string => join(root, ...path.split('/'))
   const list = async (folder: string): Promise<StoredFile[]> => {
-    const entries = await readdir(toAbsolutePath(folder), { recursive: true, withFileTypes: true }).catch(
-      (error: unknown) => {
-        if (codeOf(error) === 'ENOENT' && folder !== '') return []
-        throw error
-      },
-    )
+    const entries = await readdir(toAbsolutePath(folder), { withFileTypes: true }).catch((error: unknown) => {
+      if (codeOf(error) === 'ENOENT' && folder !== '') return []
+      if (folder !== '' && (codeOf(error) === 'EACCES' || codeOf(error) === 'EPERM'))
+        throw new AppError(
+          'backup.destinationRefused',
+          `Swarmdeck does not have permission to read a folder in ${root}.`,
+          { cause: error, hint: describeUnreadableFolder(folder) },
+        )
+      throw error
+    })
     const files = entries.filter((entry) => entry.isFile())
     const found = await Promise.all(
       files.map(async ({ parentPath, name }): Promise<StoredFile[]> => {
@@ -30,6 +40,10 @@ export function createFolderStorage(root: string): BackupStorage {
         }
       }),
     )
+    for (const { name } of entries.filter((entry) => entry.isDirectory())) {
+      if (folder !== '') found.push(await list(`${folder}/${name}`))
+      else if (!SYSTEM_FOLDER_PREFIXES.some((prefix) => name.startsWith(prefix))) found.push(await list(name))
+    }
     return found.flat()
   }
   return {

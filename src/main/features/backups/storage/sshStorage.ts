@@ -3,12 +3,21 @@ import { AppError } from '../../../../shared/errors.ts'
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 import type { Host, Shell } from '../../../core/hosts/host.ts'
 import { StreamMonitor } from '../../../core/transfer/compression.ts'
-import { PARTIAL_FILE_SUFFIX, type BackupStorage, type StoredFile } from './storage.ts'
+import {
+  describeUnreadableFolder,
+  SYSTEM_FOLDER_PREFIXES,
+  PARTIAL_FILE_SUFFIX,
+  type BackupStorage,
+  type StoredFile,
+} from './storage.ts'
 
 const EXIT_NO_FOLDER = 44
 const EXIT_NO_ACCESS = 45
 const EXIT_NO_FILE = 46
 const MAX_FILES_PER_REMOVE = 500
+const SKIP_SYSTEM_FOLDERS = SYSTEM_FOLDER_PREFIXES.map(
+  (prefix) => `-path ${shellQuote(`./${prefix}*`)} -prune -o`,
+).join(' ')
 
 export function createSshStorage(host: Host, folder: string): BackupStorage {
   const root = /^~(?=\/|$)/.test(folder) ? `"$HOME"${shellQuote(folder.slice(1))}` : shellQuote(folder)
@@ -58,13 +67,13 @@ export function createSshStorage(host: Host, folder: string): BackupStorage {
     },
     list: (subfolder, signal) =>
       run(signal, async (shell) => {
-        const start = shellQuote(`./${subfolder}`)
+        const start = subfolder === '' ? '.' : shellQuote(`./${subfolder}`)
         const chunks: Uint8Array[] = []
         // Try the GNU and BusyBox syntax of `stat` first, then the BSD syntax.
         const script = `${enter}
 [ -e ${start} ] || exit 0
 if stat -c %s . >/dev/null 2>&1; then set -- -c '%s %Y %n'; else set -- -f '%z %m %N'; fi
-find ${start} -type f -exec stat "$@" {} +`
+LC_ALL=C find ${start} ${subfolder === '' ? SKIP_SYSTEM_FOLDERS : ''} -type f -exec stat "$@" {} +`
         for await (const chunk of shell.bytes(script, { signal })) chunks.push(chunk)
         return Buffer.concat(chunks).toString().split('\n').flatMap(parseFileLine)
       }),
@@ -120,6 +129,13 @@ function toStorageError(error: unknown, address: string, folder: string, path?: 
     return new AppError('backup.notFound', `${path ?? 'The file'} is no longer in ${location}.`)
   if (/no space left|quota exceeded/i.test(text))
     return new AppError('backup.destinationFull', `There is no space left in ${location}.`, { cause: error })
+  const unreadable = /find: '?\.\/(.+?)'?: Permission denied/.exec(text)?.[1]
+  if (unreadable !== undefined)
+    return new AppError(
+      'backup.destinationRefused',
+      `The SSH user does not have permission to read a folder in ${location}.`,
+      { cause: error, hint: describeUnreadableFolder(unreadable) },
+    )
   if (code === EXIT_NO_ACCESS || /permission denied|read-only file system/i.test(text))
     return new AppError(
       'backup.destinationRefused',

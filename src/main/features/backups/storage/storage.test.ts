@@ -1,12 +1,12 @@
 // Every storage type must read, list and remove its files, and leave nothing behind after a failed write.
 // The SSH storage runs its scripts in a local shell. The S3 storage uses a fake in-process server.
 import { randomBytes } from 'node:crypto'
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
+import { chmodSync, writeFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { spawnSync } from 'node:child_process'
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { localDeps } from '../../../../testing/docker/hostFixture.ts'
 import { openHost } from '../../../core/hosts/openHost.ts'
 import { startFakeBucket, type FakeBucket } from '../../../../testing/backups/bucketFixture.ts'
@@ -152,3 +152,40 @@ test.each([
   const storage = createS3Storage(await bucket(), 'secret', { send, maxAttempts: 1 })
   expect(await buffer(storage.read('a', signal)).then(String, (error: AppError) => error.code)).toBe(result)
 })
+
+test.for(['folder', 'ssh'])(
+  '%s skips the system folders of a disk, and names any other unreadable folder',
+  { tags: 'linux' },
+  async (kind) => {
+    const root = mkdtempSync(join(tmpdir(), 'disk-'))
+    const unreadable = ['lost+found', '.Trashes', '$RECYCLE.BIN', 'System Volume Information']
+    onTestFinished(() => {
+      for (const name of [...unreadable, 'prod/web']) chmodSync(join(root, name), 0o700)
+      rmSync(root, { recursive: true })
+    })
+    for (const name of unreadable) mkdirSync(join(root, name), 0)
+    mkdirSync(join(root, 'prod/web'), { recursive: true })
+    writeFileSync(join(root, 'prod/web/a.json'), '')
+    for (const name of ['', 'prod', 'prod/web']) chmodSync(join(root, name), 0o755)
+    const isRoot = process.getuid?.() === 0
+    const host = fakeHost({
+      run: (script) => {
+        const { status, stdout, stderr } = spawnSync('sh', ['-c', script], {
+          encoding: 'utf8',
+          ...(isRoot && { uid: 65_534 }),
+        })
+        return { code: status, stdout, stderr }
+      },
+    })
+    const list = async () => {
+      if (kind === 'ssh') return createSshStorage(host, root).list('', signal)
+      if (isRoot) process.seteuid?.(65_534)
+      return createFolderStorage(root)
+        .list('', signal)
+        .finally(() => isRoot && process.seteuid?.(0))
+    }
+    expect(await list()).toMatchObject([{ path: 'prod/web/a.json' }])
+    chmodSync(join(root, 'prod/web'), 0)
+    await expect(list()).rejects.toMatchObject({ hint: expect.stringMatching(/^prod.web cannot be read/) })
+  },
+)

@@ -20,8 +20,8 @@ export interface BackupStorage {
   ): Promise<void>
   read(path: string, signal: AbortSignal): AsyncIterable<Uint8Array>
   /**
-   * Lists `folder` (`''` for the root) recursively, including `.part` files. A missing folder counts as empty. A
-   * bucket's root is listed without `REPOSITORIES_FOLDER`, which can hold a very large number of files.
+   * Lists `folder` (`''` for the root) recursively, including `.part` files. A missing folder counts as empty. The
+   * root is listed without `REPOSITORIES_FOLDER`, which can hold a very large number of files.
    */
   list(folder: string, signal: AbortSignal): Promise<StoredFile[]>
   /** Ignores files that do not exist. */
@@ -33,3 +33,20 @@ export interface BackupStorage {
 export const PARTIAL_FILE_SUFFIX = '.part'
 /** Holds the restic repositories of incremental backups. No cluster's folder starts with a dot. */
 export const REPOSITORIES_FOLDER = '.restic'
+
+/**
+ * The top of a disk or share has system folders that users cannot read, such as `.Trashes`, `$RECYCLE.BIN`, `#recycle`
+ * and `@eaDir`. Any other unreadable folder fails a listing, so that its backups do not count as deleted.
+ */
+export const SYSTEM_FOLDER_PREFIXES = [
+  '.',
+  '$',
+  '#',
+  '@',
+  'lost+found',
+  'System Volume Information',
+  'found.0',
+]
+
+export const describeUnreadableFolder = (folder: string): string =>
+  `${folder} cannot be read. Change its permissions, or choose a folder that holds only backups.`
