@@ -76,6 +76,7 @@ export const healthReason = z.object({
     'dataNotInVolume',
     'hostAccess',
     'engineBug',
+    'mountMissing',
   ]),
   /** Identifies the affected object if `link` is null. For a network share, this is the share's server or volume. */
   subject: z.string().optional(),

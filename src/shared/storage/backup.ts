@@ -49,6 +49,8 @@ export const clusterData = z.object({
   hostPath: z.string().optional(),
   /** True if `hostPath` is a single file. */
   isFile: z.boolean().optional(),
+  /** Set if the share or disk with the data is not mounted, so that the data cannot be backed up. */
+  missingMount: z.object({ message: z.string(), hint: z.string() }).optional(),
 })
 export type ClusterData = z.infer<typeof clusterData>
 

@@ -31,13 +31,17 @@ export interface HostPathInfo {
   readonly fileSystem: string | null
   /** True if the folder is known not to be empty. Read only on request. */
   readonly hasContent?: boolean
+  /** Set if /etc/fstab has a file system at or above the path that is not mounted. */
+  readonly unmounted?: { readonly point: string; readonly type: string }
+  /** True if a container still uses the folder that the path's mount hides. Read only on request. */
+  readonly isHiddenInUse?: boolean
   /** `owner` is `UID:GID`, and `mode` is octal. */
   readonly attributes?: { readonly owner: string; readonly mode: string }
 }
 
 export const isNetworkFileSystem = (type: string | null | undefined): boolean =>
-  /^(?:nfs4?|cifs|smb3|ceph|fuse\.(?:ceph-fuse|glusterfs))$/.test(type ?? '')
-const MEMORY_FILE_SYSTEM = /^(?:tmpfs|ramfs|devtmpfs|proc|sysfs)$/
+  /^(?:nfs4?|cifs|smb3|ceph|glusterfs|fuse\.(?:ceph|ceph-fuse|glusterfs))$/.test(type ?? '')
+export const MEMORY_FILE_SYSTEM = /^(?:tmpfs|ramfs|devtmpfs|proc|sysfs)$/
 
 /** These paths, everything in them, and the folders that contain them belong to the system. */
 const SYSTEM_PATHS = [

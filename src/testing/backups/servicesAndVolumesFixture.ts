@@ -16,6 +16,7 @@ import {
   listBindMounts,
 } from '../../main/features/backups/inventory/hostPathData.ts'
 import { hostMounts } from '../../main/features/storage/hostMounts.ts'
+import { noDataFacts, type DataFacts } from '../../main/core/state/health/dataFacts.ts'
 
 export const NFS_OPTIONS = { type: 'nfs', device: ':/srv', o: 'addr=nas' }
 
@@ -66,6 +67,7 @@ export const volume = (
 })
 
 interface Conditions {
+  readonly dataFacts?: DataFacts
   /** Extra tasks. A task is already generated for each running container in `volumes`. */
   readonly tasks?: readonly Task[]
   readonly down?: string
@@ -78,7 +80,7 @@ interface Conditions {
 export function inventory(
   services: ReadonlyArray<ReturnType<typeof service>>,
   volumes: ReadonlyArray<ReturnType<typeof volume>>,
-  { tasks = [], down, unread, onNode }: Conditions = {},
+  { tasks = [], down, unread, onNode, dataFacts = noDataFacts }: Conditions = {},
 ): Inventory {
   const nodes = ['node1', 'node2', 'node3'].map((name) => ({
     ...manager(name),
@@ -90,6 +92,7 @@ export function inventory(
     ),
   )
   const state = {
+    dataFacts,
     nodes: byId(nodes),
     services: byId(services.map(({ model }) => model)),
     tasks: byId([...running, ...tasks]),

@@ -7,6 +7,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { localDeps } from '../../../testing/docker/hostFixture.ts'
 import { inspectHostPaths, parseHostPaths } from './inspectHostPaths.ts'
 import { openHost } from './openHost.ts'
+import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 
 const never = new AbortController().signal
 
@@ -46,7 +47,7 @@ it('tells on request whether a folder has content', { tags: 'linux' }, async () 
   for (const path of ['full/.hidden', 'disk/lost+found', 'empty'])
     mkdirSync(join(folder, path), { recursive: true })
   const paths = ['full', 'disk', 'empty', 'missing'].map((name) => join(folder, name))
-  const found = await inspectHostPaths(host, paths, never, true)
+  const found = await inspectHostPaths(host, paths, never, { withContent: true })
   expect(paths.filter((path) => found.get(path)?.hasContent)).toEqual([paths[0]])
 })
 
@@ -71,4 +72,68 @@ it('uses the deepest and latest mount, also if the path did not respond', () => 
   ].join('\n')
   const found = parseHostPaths(['/srv/link', '/mnt/my nas2', '/mnt/my nas/hung', '/mnt/idle/x'], output)
   expect([...found.values()].map(({ fileSystem }) => fileSystem)).toEqual(['nfs4', 'ext4', 'nfs4', null])
+})
+
+it('finds the file systems in fstab that should be mounted', { tags: 'linux' }, async () => {
+  const { folder } = openLocalHost()
+  const fstab = [
+    `nas:/a ${folder}/my\\040nas/ nfs nofail,password=secret 0 0`,
+    `/dev/x\t${folder}/disk\text4`,
+    `/dev/x ${folder}/usb ext4 user,noauto`,
+    `  #/dev/x ${folder}/old ext4 defaults`,
+    `tmpfs ${folder}/cache tmpfs defaults`,
+    '/dev/x / ext4 defaults',
+  ]
+  writeFileSync(join(folder, 'fstab'), fstab.join('\n'))
+  const host = fakeHost({
+    run: (script) => ({
+      stdout: String(execFileSync('sh', ['-c', script.replace('/etc/fstab', 'fstab')], { cwd: folder })),
+    }),
+  })
+  const paths = ['my nas/a/b', 'disk', 'disk2', 'usb', 'old', 'cache'].map((name) => join(folder, name))
+  const found = await inspectHostPaths(host, paths, never)
+  expect([...found.values()].flatMap(({ unmounted }) => unmounted ?? [])).toEqual([
+    { point: `${folder}/my nas`, type: 'nfs' },
+    { point: `${folder}/disk`, type: 'ext4' },
+  ])
+})
+
+it('reports a container that uses the folder below a mount, but not an automount or a bind onto itself', () => {
+  const output = [
+    '1 0 8:1 /@ / rw - btrfs /dev/sda1 rw',
+    '2 1 0:40 / /nas rw - autofs systemd-1 rw',
+    '3 2 0:45 / /nas rw - nfs4 nas:/export rw',
+    '4 1 0:41 / /idle rw - autofs systemd-1 rw',
+    '5 1 8:1 /@/self /self rw - btrfs /dev/sda1 rw',
+    'fstab /nas nfs auto',
+    'fstab /idle nfs auto',
+    ...['8:1 /@/nas/early', '0:45 /late', '0:40 /', '8:1 /@/self'].map((id) => `bound ${id}`),
+  ].join('\n')
+  const found = parseHostPaths(['/nas/early', '/nas/late', '/nas', '/idle', '/self'], output)
+  expect([...found.values()].filter((info) => info.isHiddenInUse ?? info.unmounted)).toMatchObject([
+    { realPath: '/nas/early' },
+  ])
+})
+
+it('keeps the other paths if a dead share keeps the session open', async () => {
+  const host = fakeHost({ run: () => ({}) })
+  const shell = await host.shell(never)
+  shell.run = async (_, { onOutput }) => {
+    onOutput?.('path 1 41ed 0:0 755|/srv\n', 'stdout')
+    throw new AppError('timeout', 'No response.')
+  }
+  const found = await inspectHostPaths(host, ['/dead', '/srv'], never)
+  expect([...found.values()].map(({ kind }) => kind)).toEqual(['unknown', 'folder'])
+})
+
+it('reports an automount only after it has failed', () => {
+  const output = [
+    'path 0 No such device|',
+    'path 1 Permission denied|',
+    '2 1 0:40 / /nas rw - autofs systemd-1 rw',
+    'fstab /nas nfs noauto',
+  ].join('\n')
+  const found = [...parseHostPaths(['/nas/failed', '/nas/denied', '/nas/slow'], output).values()]
+  expect(found.filter(({ unmounted }) => unmounted)).toMatchObject([{ realPath: '/nas/failed' }])
+  expect(found.map(({ fileSystem }) => fileSystem)).toEqual(['nfs', 'nfs', 'nfs'])
 })

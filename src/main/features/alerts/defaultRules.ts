@@ -76,6 +76,7 @@ const rules = [
   rule('mesh', 'Routing mesh missing', onFindings('meshMissing'), 2),
   rule('monitoring', 'Monitoring stopped', { kind: 'self', what: 'monitoring' }, 1),
   rule('shareSplit', 'Share in two locations', onFindings('shareSplit'), 1),
+  rule('mount', 'Share or disk not mounted', onFindings('mountMissing'), 1),
 ]
 
 type WatchedFinding = Extract<(typeof rules)[number]['when'], { kind: 'finding' }>['findings'][number]

@@ -7,6 +7,7 @@ import type { ClusterState } from '../../core/state/clusterState.ts'
 import { OOM_REPORT_MS, PRESSURE_RULES } from '../metrics/index.ts'
 import type { FindingKind, Recovery } from './observation.ts'
 import type { UsageLookup } from './usageLookup.ts'
+import { findMissingMount } from '../../core/state/health/missingMounts.ts'
 
 const okIf = (hasEvidence: boolean): Recovery => (hasEvidence ? 'ok' : 'unknown')
 
@@ -69,6 +70,18 @@ export function observeRecovery(
     case 'dataLeft':
       // Any update of the service ends the finding, even if the data is still on the other node.
       return ofService(isServing && state.partial !== true) === 'unknown' ? 'unknown' : 'removed'
+    case 'mountMissing': {
+      const recovery = ofNode(state.hasAllShares === true && state.partial !== true)
+      const paths = [...(state.dataFacts?.hostPaths.get(subject) ?? [])]
+      const isMounted =
+        paths.length > 0 &&
+        paths.every(
+          ([path, info]) =>
+            findMissingMount({ path, info, hostname: node?.hostname ?? '' }, state.dataFacts) === null,
+        )
+      // The finding also ends if the services stop or leave the node.
+      return recovery === 'ok' && !isMounted ? 'removed' : recovery
+    }
     case 'siteDown':
     case 'siteCertificate':
       return service === undefined ? 'removed' : observeSites(subject, state)

@@ -21,7 +21,7 @@ describe.skipIf(!hasLab)('host folders, on the lab', () => {
   let storage: LabDestination
   let lab: LabApp
   beforeAll(async () => {
-    lab = await labApp()
+    lab = await labApp([1, 2, 3], true, { shareCheckIntervalMs: 1000 })
     storage = await openDestination(destination)
     await storage.addTo(lab)
   })
@@ -230,4 +230,56 @@ describe.skipIf(!hasLab)('host folders, on the lab', () => {
     onNode('mv /srv/blog /srv/blog-moved; ln -s /var/log /srv/blog')
     await expect(lab.runToEnd(restore)).rejects.toThrow('/srv/blog belongs to the system')
   })
+
+  it(
+    'neither backs up nor restores a mount point until its disk is back in the containers',
+    { timeout: 600_000 },
+    async () => {
+      onNode(`mkdir -p /srv/disk/files /mnt/disk/files /srv/intact; echo real >/srv/disk/files/a; touch /srv/intact/a
+      echo '/srv/disk /mnt/disk none bind,nofail' >>/etc/fstab; mount /mnt/disk`)
+      onTestFinished(() => void onNode("sed -i '/mnt.disk/d' /etc/fstab; umount -l /mnt/disk || true"))
+      await createService('disk_web', [
+        'type=bind,src=/mnt/disk,dst=/disk',
+        'type=bind,src=/srv/intact,dst=/intact',
+        'src=disk_files,dst=/files,volume-opt=type=none,volume-opt=o=bind,volume-opt=device=/mnt/disk/files',
+      ])
+      await backUp('disk')
+      const restart = () => expectSuccess({ kind: 'service.restart', service: 'disk_web' })
+      const readProblem = async () => {
+        const { reasons } = await lab.app.handlers.cluster.health(
+          { connectionId: lab.connectionId },
+          lab.context,
+        )
+        return reasons.find(({ kind }) => kind === 'mountMissing')?.text ?? ''
+      }
+      async function expectProblem(text: string) {
+        const backup = await lab.runToEnd({ kind: 'backup.create', sources: [], stack: 'disk', destination })
+        expect(formatOperation(backup)).toContain('Backed up 1 of 3')
+        expect((await readData()).filter(({ name }) => name.includes('disk'))).toMatchObject(
+          ['/mnt/disk', 'disk_files'].map((name) => ({
+            name,
+            state: 'outOfDate',
+            why: expect.stringContaining(text),
+            copies: [{}],
+          })),
+        )
+        await eventually(async () => expect(await readProblem()).toContain(text), 60_000)
+      }
+
+      onNode('umount /mnt/disk')
+      await restart()
+      await expectProblem('/mnt/disk is not mounted on node2')
+      for (const name of ['/mnt/disk', 'disk_files'])
+        await expect(lab.run(await restoreOf(name))).rejects.toThrow('is not mounted')
+
+      onNode('mount /mnt/disk')
+      await expectProblem('after a container started')
+      await restart()
+      expect(dockerOn(2, 'exec', containerOf('disk_web'), 'cat', '/files/a', '/disk/files/a')).toBe(
+        'real\nreal',
+      )
+      await backUp('disk')
+      await eventually(async () => expect(await readProblem()).toBe(''), 60_000)
+    },
+  )
 })

@@ -44,6 +44,7 @@ async function plan(changes: Partial<ClusterDefinition>, backups: StoredBackup[]
             kind: node === second && path === '/srv/kept' ? 'folder' : 'missing',
             realPath: path,
             fileSystem,
+            ...(path === '/mnt/disk' && { unmounted: { point: path, type: 'ext4' } }),
           },
         ]),
       ),
@@ -160,4 +161,9 @@ test('creates an excluded folder only if no node has it', async () => {
   )
   expect([risks, paths.folders.map(({ path }) => path)]).toEqual([[], ['/srv/lost', '/srv/lost']])
   expect(paths.notes[0]?.text).toBe('web cannot start on new1, because /srv/kept is missing there.')
+})
+
+test('refuses to restore into a mount point whose disk is missing', async () => {
+  const services = [savedService('web', ['a'], [bind('/mnt/disk')])]
+  await expect(plan({ services }, [backupOf('/mnt/disk', 'a')])).rejects.toThrow('not mounted on new1')
 })

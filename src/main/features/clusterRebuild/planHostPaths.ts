@@ -19,6 +19,7 @@ import { isCopiedEverywhere, toRestore } from './planVolumeRestores.ts'
 import { describeList } from './rebuildPlan.ts'
 import type { PlanContext, RebuildTools } from './rebuildTools.ts'
 import type { VolumeRestore } from './restoreVolumes.ts'
+import { assertMounted } from '../../core/state/health/missingMounts.ts'
 
 const PARALLEL_NODES = 8
 
@@ -108,6 +109,13 @@ export async function planHostPaths(input: HostPathsInput, context: PlanContext)
       folders.push({ node, path, services, attributes: original.attributes })
     else if (!isRestored && info.kind === 'missing') lacking.push(needed)
   }
+  const written = [
+    ...folders,
+    ...[...restores, ...copies].map(({ node, hostPath }) => ({ node, path: hostPath?.path })),
+  ]
+  for (const { node, path, info } of neededPaths)
+    if (written.some((each) => each.node.id === node.id && each.path === path))
+      assertMounted({ path, hostname: node.hostname, info })
   const hostnamesOf = (all: readonly NeededPath[]): string => formatList(all.map(({ node }) => node.hostname))
   const servicesOf = (all: readonly NeededPath[]): string[] => [
     ...new Set(all.flatMap(({ services }) => services)),

@@ -13,6 +13,7 @@ import { readHostPathState } from './hostPathState.ts'
 import type { VolumeReplacement } from './moveServices.ts'
 import type { RebuildContext } from './rebuildTools.ts'
 import { readVolumeState, type VolumeRestore } from './restoreVolumes.ts'
+import { findMissingMount } from '../../core/state/health/missingMounts.ts'
 
 /** @param moving the services that will move to `node` */
 export async function planLostData(
@@ -36,6 +37,11 @@ export async function planLostData(
     const services = users.map(({ name }) => name)
     const block = (reason: string): void => services.forEach((name) => obstacles.set(name, reason))
     const info = found?.get(path ?? '')
+    const missing = findMissingMount({ path: path ?? '', hostname: node.hostname, info })
+    if (missing !== null) {
+      block(`${missing.message} Mount it, or choose another node.`)
+      continue
+    }
     const isLocal =
       path === null || classifyMount({ type: 'bind', source: path, target: '/' }, {}, info) === 'local'
     const isReadOnly = users.every((user) => !localData(user.data).some((each) => isWithin(each, source)))

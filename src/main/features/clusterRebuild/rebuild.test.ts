@@ -639,6 +639,12 @@ describe('the restore of the lost node1', () => {
     expectRefused(await run(), 'without the data')
   })
 
+  it('does not restore into a mount point whose disk is missing', async () => {
+    lose({ mounts: files, ...pinned }, '/srv/app')
+    swarm.node2.paths.set('/srv/app', { unmounted: { point: '/srv', type: 'ext4' } })
+    expectRefused(await run(), 'cannot be restored on node2')
+  })
+
   it('does not use a volume of the replacement that binds another folder', async () => {
     const Options = { type: 'none', o: 'bind', device: '/srv/app' }
     lose({

@@ -105,7 +105,7 @@ export function createHostPathReader(
     if (state.nodes.get(nodeId)?.state !== 'ready') return null
     try {
       const host = await nodeHost(nodeId, withTimeout(signal, CONNECT_TIMEOUT_MS))
-      return await inspectHostPaths(host, paths, signal, withContent)
+      return await inspectHostPaths(host, paths, signal, { withContent })
     } catch {
       signal.throwIfAborted()
       return null

@@ -151,7 +151,9 @@ export function createStorageFeature(
     check: async (id, nodeId, signal) =>
       checkShareMounts(await nodeConnections.hostUnlessRefused(id, nodeId, signal), signal),
     inspect: async (id, nodeId, paths, signal) =>
-      inspectHostPaths(await nodeConnections.hostUnlessRefused(id, nodeId, signal), paths, signal),
+      inspectHostPaths(await nodeConnections.hostUnlessRefused(id, nodeId, signal), paths, signal, {
+        withContainers: true,
+      }),
     publish: (id, shares, hostPaths, hasAllShares) => {
       clusters.setShares(id, shares, hasAllShares)
       clusters.setDataFacts(id, { hostPaths })

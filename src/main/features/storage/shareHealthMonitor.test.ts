@@ -14,6 +14,7 @@ import {
 } from '../../../testing/state/samples.ts'
 import type { NodeShare } from '../../core/state/health/shareMounts.ts'
 import { ShareHealthMonitor } from './shareHealthMonitor.ts'
+import type { HostPathInfo } from '../../../shared/storage/classifyMount.ts'
 
 const GIB = 1024 ** 3
 const share = (part: Partial<MountedShare> = {}): MountedShare => ({
@@ -43,6 +44,7 @@ function watching(state: ClusterState, check: () => NodeShare[]) {
     check,
     hasAllShares: false,
     checked: [] as string[],
+    mount: {} as Partial<HostPathInfo>,
     inspected: [] as string[],
     published: [] as readonly MountedShare[],
     hostPaths: new Map() as DataFacts['hostPaths'],
@@ -55,7 +57,12 @@ function watching(state: ClusterState, check: () => NodeShare[]) {
     },
     inspect: async (_, nodeId, paths) => {
       context.inspected.push(`${nodeId} ${paths.join()}`)
-      return new Map(paths.map((realPath) => [realPath, { kind: 'folder', realPath, fileSystem: 'nfs4' }]))
+      return new Map(
+        paths.map((realPath) => [
+          realPath,
+          { kind: 'folder', realPath, fileSystem: 'nfs4', ...context.mount },
+        ]),
+      )
     },
     publish: (_, published, hostPaths, hasAllShares) =>
       void Object.assign(context, { published, hostPaths, hasAllShares }),
@@ -100,6 +107,30 @@ describe('ShareHealthMonitor', () => {
     context.state = withPaths([], 'down')
     await context.rounds(1)
     expect(context.hostPaths.get('n0')?.size).toBe(0)
+  })
+
+  it.each([
+    ['runs', sampleTask({ nodeId: 'n0' })],
+    ['is rejected', sampleTask({ nodeId: 'n0', state: 'rejected', phase: 'failed' })],
+  ])('reports a missing mount of a task that %s, until the containers have it', async (_, task) => {
+    const data = { written: [], hostPaths: [], readOnlyPaths: ['/mnt/nas/a'], localVolumes: [] }
+    const services = [sampleService({ data, running: 0, desired: 1 })]
+    const context = watching(
+      sampleState({ nodes: [sampleNode({ id: 'n0' })], services, tasks: [task] }),
+      () => [],
+    )
+    const readProblem = async (mount: Partial<HostPathInfo>, rounds = 1) => {
+      context.mount = mount
+      await context.rounds(rounds)
+      context.state = { ...context.state, dataFacts: { moves: [], hostPaths: context.hostPaths } }
+      return clusterHealth(context.state).reasons.find(({ kind }) => kind === 'mountMissing')?.text
+    }
+    expect(await readProblem({})).toBeUndefined()
+    expect(await readProblem({ unmounted: { point: '/mnt/nas', type: 'nfs' } }, 20)).toContain(
+      'is not mounted',
+    )
+    expect(await readProblem({ isHiddenInUse: true })).toContain('after a container started')
+    expect(await readProblem({})).toBeUndefined()
   })
 
   it('checks a limited number of nodes at a time, and eventually checks every node', async () => {

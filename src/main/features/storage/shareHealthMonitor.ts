@@ -1,5 +1,5 @@
 // Checks mounted network shares in the background, so that a hung or full share is reported even if no
-// Swarmdeck page is open. Also reads the file system of each host path that a task writes to.
+// Swarmdeck page is open. Also reads the file system of each host path that a task mounts.
 // The checks use each node's shell, because Docker's volume list blocks while a share hangs. The results are not
 // stored, so each process runs its own checks.
 import type { MountedShare } from '../../../shared/model/data/networkShare.ts'
@@ -10,8 +10,9 @@ import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Log } from '../../core/deps.ts'
 import { Semaphore } from '../../core/jobs/semaphore.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { listLocalSources, type DataFacts } from '../../core/state/health/dataFacts.ts'
+import type { DataFacts } from '../../core/state/health/dataFacts.ts'
 import { SHARE_CHECK_TIMEOUT_MS, type NodeShare } from '../../core/state/health/shareMounts.ts'
+import { listHostPaths, missingMountFindings, needsHostPaths } from '../../core/state/health/missingMounts.ts'
 
 type HostPaths = ReadonlyMap<string, HostPathInfo>
 
@@ -37,11 +38,13 @@ export interface ShareHealthMonitorDeps {
 interface NodeRecord {
   /**
    * The IDs of the tasks that mounted data on this node at the last check, and their host paths. A node without
-   * network shares is checked again only when these change.
+   * network shares or host paths is checked again only when these change.
    */
   readonly tasks: string
   readonly shares: readonly NodeShare[]
   readonly round: number
+  /** The round in which the host paths were last inspected. */
+  readonly pathsRound?: number | undefined
   readonly failures: number
   /** Whether the last successful check found a share. */
   readonly hadShares: boolean
@@ -95,6 +98,7 @@ export class ShareHealthMonitor {
       const { byNode, allPaths } = findTasksWithData(state)
       const known = retainHostPaths(previousPaths.get(connectionId), state, allPaths)
       this.#hostPaths.set(connectionId, known)
+      const withMissingMount = new Set(missingMountFindings(state).map(({ link }) => link?.id))
       return [...new Set([...byNode.keys(), ...records.keys()])]
         .map((nodeId) => {
           const { ids = [], paths = [] } = byNode.get(nodeId) ?? {}
@@ -105,27 +109,37 @@ export class ShareHealthMonitor {
             known,
             tasks: [...ids, ...paths].sort().join(' '),
             paths: [...paths],
+            // A mount can come and go while the tasks stay the same.
+            isMountDue:
+              withMissingMount.has(nodeId) ||
+              ((byNode.get(nodeId)?.paths.size ?? 0) > 0 &&
+                round - (records.get(nodeId)?.pathsRound ?? round) >= RETRY_ROUNDS),
           }
         })
-        .filter(({ nodeId, tasks }) => isReady(nodeId) && isDue(records.get(nodeId), tasks, round))
+        .filter(
+          ({ nodeId, tasks, isMountDue }) =>
+            isReady(nodeId) && isDue(records.get(nodeId), tasks, round, isMountDue),
+        )
     })
     const lastRound = ({ records, nodeId }: (typeof dueNodes)[number]): number =>
       records.get(nodeId)?.round ?? 0
     const nodesToCheck = dueNodes.sort((a, b) => lastRound(a) - lastRound(b)).slice(0, MAX_NODES_PER_ROUND)
     const slots = new Semaphore(CONCURRENT_CHECKS)
     await Promise.all(
-      nodesToCheck.map(async ({ connectionId, nodeId, records, known, tasks, paths }) => {
+      nodesToCheck.map(async ({ connectionId, nodeId, records, known, tasks, paths, isMountDue }) => {
         const release = await slots.acquire(signal)
         try {
           const deadline = withTimeout(signal, SHARE_CHECK_TIMEOUT_MS)
           const shares = await check(connectionId, nodeId, deadline)
           const last = records.get(nodeId)
-          if (paths.length > 0 && (last?.tasks !== tasks || last.failures > 0)) {
+          const pathsRound =
+            isMountDue || last?.tasks !== tasks || last.failures > 0 ? round : last.pathsRound
+          if (paths.length > 0 && pathsRound === round) {
             const found = [...(await inspect(connectionId, nodeId, paths, signal))]
             const readable = found.filter(([, { fileSystem }]) => fileSystem !== null)
             known.set(nodeId, new Map([...(known.get(nodeId) ?? []), ...readable]))
           }
-          records.set(nodeId, { tasks, round, shares, failures: 0, hadShares: shares.length > 0 })
+          records.set(nodeId, { tasks, round, pathsRound, shares, failures: 0, hadShares: shares.length > 0 })
         } catch {
           // Failing to reach a node does not mean that its shares are broken, so keep the last result for a while.
           // The connection failure is reported elsewhere.
@@ -154,10 +168,12 @@ export class ShareHealthMonitor {
 const isConclusive = ({ failures, hadShares }: NodeRecord): boolean =>
   failures === 0 || (failures >= MAX_FAILURES && !hadShares)
 
-function isDue(record: NodeRecord | undefined, tasks: string, round: number): boolean {
+function isDue(record: NodeRecord | undefined, tasks: string, round: number, isMountDue: boolean): boolean {
   if (record === undefined) return true
   if (record.failures >= MAX_FAILURES) return round - record.round >= RETRY_ROUNDS
-  return record.failures > 0 || record.shares.length > 0 || (tasks !== '' && tasks !== record.tasks)
+  return (
+    isMountDue || record.failures > 0 || record.shares.length > 0 || (tasks !== '' && tasks !== record.tasks)
+  )
 }
 
 /** A node's results stay while it is down, because health then needs them most. */
@@ -173,26 +189,26 @@ const retainHostPaths = (
   )
 
 /**
- * Returns the tasks that mount a named volume or write to a host path, by node ID. Any named volume counts,
+ * Returns the tasks that mount a named volume or a host path, by node ID. Any named volume counts,
  * because a service spec does not show whether an external volume is a network share.
  */
 function findTasksWithData({ services, tasks }: ClusterState) {
   const pathsByService = new Map<string, string[]>()
   for (const service of services.values()) {
     const data = service.declaredData ?? service.data
-    if (volumeNames(data).length === 0 && data.hostPaths.length === 0) continue
-    pathsByService.set(
-      service.id,
-      listLocalSources(data).flatMap(({ path }) => path ?? []),
-    )
+    const paths = listHostPaths(service)
+    if (volumeNames(data).length > 0 || paths.length > 0) pathsByService.set(service.id, paths)
   }
   const byNode = new Map<string, { ids: string[]; paths: Set<string> }>()
-  for (const { id, serviceId, nodeId, phase } of pathsByService.size === 0 ? [] : tasks.values()) {
+  for (const task of pathsByService.size === 0 ? [] : tasks.values()) {
+    const { id, serviceId, nodeId, phase } = task
+    const service = services.get(serviceId)
     const paths = pathsByService.get(serviceId)
-    if (nodeId === null || phase !== 'running' || paths === undefined) continue
+    if (nodeId === null || paths === undefined || service === undefined || !needsHostPaths(task, service))
+      continue
     const node = byNode.get(nodeId) ?? { ids: [], paths: new Set() }
     byNode.set(nodeId, node)
-    node.ids.push(id)
+    if (phase === 'running') node.ids.push(id)
     for (const path of paths) node.paths.add(path)
   }
   return { byNode, allPaths: new Set([...pathsByService.values()].flat()) }

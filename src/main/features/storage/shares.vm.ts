@@ -20,7 +20,7 @@ import {
   vmApp,
 } from '../../../testing/lab/vmLab.ts'
 
-const validShare = { kind: 'nfs', server: nfsServer, path: '/', version: '4.2' } as const
+const validShare = { kind: 'nfs', server: nfsServer, path: '/trusted', version: '4.2' } as const
 const team = { kind: 'cifs', server: nfsServer, share: 'team', user: 'clerk' } as const
 
 describe.skipIf(!hasVm)('the share test', { timeout: 1_200_000 }, () => {
@@ -91,6 +91,15 @@ describe.skipIf(!hasVm)('the share test', { timeout: 1_200_000 }, () => {
     expect(dockerIn(1, 'volume', 'ls', '-q')).toBe('')
   })
 
+  it('tests a private share, and creates its folder, as the owner', async () => {
+    inVm('install', '-d', '-o33', '-g33', '-m770', '/srv/nfs/own')
+    const test = await testShare({ ...validShare, path: '/own/data' }, { createFolder: true })
+    expect(test.lines).toMatchObject([
+      { outcome: 'ok', rootSquash: true, plain: expect.stringContaining('33:33') },
+    ])
+    expect(inVm('stat', '-c', '%u:%g %a', '/srv/nfs/own/data')).toBe('33:33 770')
+  })
+
   it('suggests NFS 3 for an export that has a different path in NFS 4', async () => {
     expect((await testShare({ ...validShare, path: '/srv/nfs' })).fix).toEqual({ kind: 'use-nfs3' })
   })
@@ -115,7 +124,12 @@ describe.skipIf(!hasVm)('the share test', { timeout: 1_200_000 }, () => {
       { connectionId, server: nfsServer },
       lab.context,
     )
-    expect(exports.map(({ path }) => path).sort()).toEqual(['/srv/nfs', '/srv/readonly'])
+    expect(exports.map(({ path }) => path).sort()).toEqual([
+      '/srv/nfs',
+      '/srv/nfs/anonymous',
+      '/srv/nfs/trusted',
+      '/srv/readonly',
+    ])
   })
 
   it('mounts a CIFS share with credentials', async () => {

@@ -19,7 +19,7 @@ import {
 import { filesAt } from '../../../testing/storage/filesAt.ts'
 import { HELPER_IMAGE } from '../../core/images/helperImage.ts'
 
-const validShare = { kind: 'nfs', server: nfsServer, path: '/', version: '4.2' } as const
+const validShare = { kind: 'nfs', server: nfsServer, path: '/trusted', version: '4.2' } as const
 const lines = (text: string): string[] => text.split('\n').filter(Boolean)
 
 describe.skipIf(!hasVm)('storage, on the virtual machine', { timeout: 1_200_000 }, () => {
@@ -77,6 +77,26 @@ describe.skipIf(!hasVm)('storage, on the virtual machine', { timeout: 1_200_000 
     })
   })
 
+  it('mounts squashed shares with nocopy, fills a trusted share, and refuses an unusable share', async () => {
+    inVm('sh', '-ec', 'cd /srv/nfs; install -d -o33 -g33 -m770 own; mkdir -m755 closed')
+    const flags = '--name=app --constraint=node.hostname==node2 --update-monitor=1s --stop-grace-period=1s'
+    dockerIn(1, 'service', 'create', ...flags.split(' '), image)
+    const mount = (name: string, target: string) => {
+      const options = shareOptions(shareSchema.parse({ ...validShare, path: `/${name}` }))
+      return lab.runToEnd({ kind: 'volume.mount', service: 'app', name, target, options }, VM_TIMEOUT_MS)
+    }
+    await expect(mount('closed', '/www')).rejects.toMatchObject({
+      hint: expect.stringContaining('no_root_squash'),
+    })
+    for (const [name, target] of Object.entries({ anonymous: '/tmp', own: '/data', trusted: '/www' })) {
+      const mounted = await mount(name, target)
+      expect(mounted.state, formatOperation(mounted)).toBe('converged')
+    }
+    const format = '{{range .Spec.TaskTemplate.ContainerSpec.Mounts}}{{.VolumeOptions.NoCopy}} {{end}}'
+    expect(dockerIn(1, 'service', 'inspect', '-f', format, 'app')).toBe('true true false')
+    expect(inVm('ls', '/srv/nfs/trusted')).toContain('index.html')
+  })
+
   it('changes private files on a root_squash share, before and after the node has its volume', async () => {
     const path = addExport('private', 'root_squash')
     inVm('sh', '-ec', `cd ${path}; mkdir -m 700 own; echo old >own/a; chown -R 12:34 own`)
@@ -131,7 +151,7 @@ describe.skipIf(!hasVm)('storage, on the virtual machine', { timeout: 1_200_000 
     } as const
     const ended = await lab.runToEnd(action, VM_TIMEOUT_MS)
     expect(ended.state, formatOperation(ended)).toBe('converged')
-    expect(inVm('cat', '/srv/nfs/file')).toBe('precious')
+    expect(inVm('cat', '/srv/nfs/trusted/file')).toBe('precious')
     expect(lines(dockerIn(2, 'volume', 'ls', '-q'))).toEqual(['team'])
   })
 

@@ -16,6 +16,7 @@ export const FINDING_LABELS: Partial<Record<Finding, string>> = {
   serviceDown: 'a service has no running tasks',
   crashLooping: 'a service is crash looping',
   serviceDegraded: 'a service runs too few replicas',
+  mountMissing: 'a share or disk is not mounted',
   dataLeft: 'a service runs without its data',
   dataNotInVolume: 'a database’s data is not in its volume',
   updatePaused: 'a service update stopped',

@@ -40,12 +40,10 @@ function Instructions({ path }: Pick<ExportCommandsProps, 'path'>) {
         root access to the folder. After you add or remove a node, copy and run them again.
       </p>
       {hasPublicAddress && (
-        <div className={classes.warning}>
-          <StatusLabel status="warn">
-            These nodes use public addresses. NFS has no encryption or password, so use a private network or a
-            VPN.
-          </StatusLabel>
-        </div>
+        <StatusLabel status="warn" wrap>
+          These nodes use public addresses. NFS has no encryption or password, so use a private network or a
+          VPN.
+        </StatusLabel>
       )}
       <CommandLine commands={commands} label="Commands for the NFS host" wrap />
     </>

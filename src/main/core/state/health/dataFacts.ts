@@ -37,7 +37,16 @@ export interface DataMove {
   readonly downNodes?: readonly string[] | undefined
 }
 
+export interface PathBackup {
+  /** The hostname of the node that was read. */
+  readonly node: string
+  readonly service: string | null
+  readonly isShare: boolean
+}
+
 export interface DataFacts {
+  /** The backups of each host path that a backup has seen on a share, newest first. */
+  readonly pathBackups?: ReadonlyMap<string, readonly PathBackup[]>
   /** By node ID, then by path. Has only paths whose file system is known. */
   readonly hostPaths: ReadonlyMap<string, ReadonlyMap<string, HostPathInfo>>
   /** Oldest first. */

@@ -17,6 +17,7 @@ import { describeExpiry, describePressure } from './resourcePressure.ts'
 import { nonDatabasePorts } from '../../../../shared/databases/databasePorts.ts'
 import { DAY_MS } from '../../../../shared/util/unitSizes.ts'
 import { shareLocationFindings } from './shareLocationFindings.ts'
+import { missingMountFindings } from './missingMounts.ts'
 
 /** Snapshots are immutable, so health is computed once per snapshot. */
 const healthCache = new WeakMap<ClusterState, ClusterHealth>()
@@ -39,6 +40,7 @@ function computeHealth(state: ClusterState): ClusterHealth {
     ...networkFindings(state).map((description) => finding({ ...description, severity: 'critical' })),
     ...shareFindings(state).map(finding),
     ...shareLocationFindings(state),
+    ...missingMountFindings(state).map(finding),
     ...checkCertificate(state),
     ...checkLocalClock(state),
     ...nodeFindings(state),

@@ -12,6 +12,7 @@ import type { NodeReadStatus, Volume } from '../../../../shared/model/data/volum
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import {
+  findReaders,
   describeVolume,
   findData,
   findUnsupported,
@@ -28,6 +29,7 @@ import type { DataInstance, DataVolume } from '../inventory/hostPathData.ts'
 import { findOmittedPaths } from '../inventory/nestedPaths.ts'
 import { cleanSource, isHostPath } from '../../../../shared/storage/hostPaths.ts'
 import { isStopped } from '../../../../shared/model/swarm/stoppedService.ts'
+import { missingMountError } from '../../../core/state/health/missingMounts.ts'
 
 export type BackupAction = ActionOf<'backup.create'>
 
@@ -219,7 +221,13 @@ function mergeUsers(item: BackupItem, other: BackupItem): BackupItem {
 const missingItem = (name: string, error: AppError): BackupItem => ({ kind: 'missing', name, error })
 
 function itemsOf(source: DataSource, context: Context): BackupItem[] {
-  return source.kind === 'database' ? databaseItems(source.service, context) : [planVolume(source, context)]
+  const items =
+    source.kind === 'database' ? databaseItems(source.service, context) : [planVolume(source, context)]
+  return items.map((item) =>
+    item.kind !== 'missing' && item.data.missingMount !== undefined
+      ? missingItem(item.data.name, missingMountError(item.data.missingMount))
+      : item,
+  )
 }
 
 /** Plans a database dump. If the database is stopped or cannot be dumped, its volumes are backed up instead. */
@@ -280,10 +288,11 @@ const holdsFilesOf = ({ database }: Service, volume: Volume): boolean =>
 function volumeItem(volume: DataVolume, on: DataInstance, state: SwarmObjects): VolumeItem {
   const share = shareAt(on)
   const matchingVolumes = share === null ? [on] : volume.on.filter((each) => shareAt(each) === share)
+  const mounted = findReaders(volume, on)
   // Prefer nodes where a running task already has the share mounted.
   const [reader = on, ...others] = [
     ...new Set([...matchingVolumes.filter(isRunningOn), on, ...matchingVolumes]),
-  ]
+  ].filter((each) => mounted.includes(each))
   const services = servicesOf(volume, state).filter(
     ({ id }) => !isHostPath(volume.name) || volume.services.some((each) => each.id === id && !each.readOnly),
   )

@@ -282,12 +282,17 @@ const findFileBackup = ({ kind, name, node }: ClusterData, backups: readonly Sto
   kind === 'volume' || node !== null ? undefined : backups.find(({ service }) => service === name)
 
 function computeStatus(
-  { excluded, node, share }: ClusterData,
+  { excluded, node, share, missingMount }: ClusterData,
   backups: readonly StoredBackup[],
   rules: readonly BackupRule[],
   fileBackup: StoredBackup | undefined,
 ): Status {
   const [newest] = backups
+  if (missingMount !== undefined && !excluded)
+    return {
+      state: newest === undefined ? 'none' : 'outOfDate',
+      why: `${missingMount.message} ${missingMount.hint}`,
+    }
   if (newest === undefined) {
     if (excluded) return { state: 'excluded', why: null }
     const failed = rules.find((rule) => rule.failed !== null)

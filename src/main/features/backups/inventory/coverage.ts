@@ -15,6 +15,7 @@ import { isInBackup } from '../../../../shared/storage/pathCoverage.ts'
 import { localData } from '../../../../shared/model/swarm/service.ts'
 import type { Action, ActionOf } from '../../../../shared/actions/index.ts'
 import type { HostSummaries } from './hostSummaries.ts'
+import type { PathBackup } from '../../../core/state/health/dataFacts.ts'
 
 /** Rules change and backups age without an event. */
 const REFRESH_INTERVAL_MS = 60_000
@@ -109,6 +110,20 @@ export function findNewestBackups(
   return [...newest.values()]
 }
 
+export function findPathBackups(
+  backups: ReturnType<BackupStore['listCached']>,
+  swarm: Swarm,
+): Map<string, PathBackup[]> {
+  const all = backups.flatMap((backup) => {
+    const { hostPath, node, service, dataId } = backup
+    if (hostPath === undefined || !belongsTo(backup, swarm)) return []
+    return { path: hostPath.path, node, service, isShare: dataId === `share:${hostPath.path}` }
+  })
+  return new Map(
+    [...Map.groupBy(all, ({ path }) => path)].filter(([, series]) => series.some(({ isShare }) => isShare)),
+  )
+}
+
 /** Leaves out the old backups of data that no scheduled action covers. */
 export function withoutOutdated(
   backups: readonly NewestBackup[],
@@ -133,7 +148,7 @@ export function withoutOutdated(
 }
 
 interface CoverageDeps {
-  readonly clusters: Pick<Clusters, 'all' | 'snapshot' | 'setBackups' | 'onChange'>
+  readonly clusters: Pick<Clusters, 'all' | 'snapshot' | 'setBackups' | 'setDataFacts' | 'onChange'>
   readonly destinationStore: Pick<DestinationStore, 'onChange'>
   readonly store: Pick<BackupStore, 'listCached'>
   readonly log: Log
@@ -172,6 +187,8 @@ export function publishCoverage({
       if (inputs.every((input, index) => input === last?.inputs[index])) continue
       const dataNodes = findDataNodes(state, last?.dataNodes)
       lastRuns.set(id, { inputs, dataNodes })
+      if (last?.inputs.includes(backups) !== true || state.dataFacts?.pathBackups === undefined)
+        clusters.setDataFacts(id, { pathBackups: findPathBackups(backups, connection) })
       // Rules are read from the database, so read them only once for each list of backups.
       if (ruleCache.backups !== backups) ruleCache = { backups, byConnection: new Map() }
       const active = ruleCache.byConnection.get(id) ?? rules(id)

@@ -65,13 +65,14 @@ function databaseData(
   service: Service,
   kind: DatabaseKind,
   { tasks, nodes }: SwarmObjects,
-  volumes: readonly Volume[],
+  volumes: readonly DataVolume[],
 ): ClusterData {
   const running = [...tasks.values()].find(
     ({ serviceId, phase }) => serviceId === service.id && phase === 'running',
   )
   const node = running?.nodeId ?? null
   const volume = volumes.find(({ name }) => name === service.database?.mount?.source)
+  const on = volume?.on.find(({ nodeId }) => nodeId === node)
   return {
     source: { kind: 'database', service: service.name },
     kind,
@@ -81,7 +82,8 @@ function databaseData(
     node: node === null ? null : (nodes.get(node)?.hostname ?? node),
     image: service.image,
     version: parseImage(service.image).tag,
-    sizeBytes: volume?.on.find(({ nodeId }) => nodeId === node)?.sizeBytes ?? null,
+    sizeBytes: on?.sizeBytes ?? null,
+    ...(on?.missingMount && { missingMount: on.missingMount }),
     excluded: isExcluded(service),
   }
 }
@@ -130,7 +132,13 @@ export function volumeData(volume: DataVolume, state: SwarmObjects): ClusterData
   return [...running, ...idle].filter(isFirstOfShare).map((each) => describeVolume(volume, each, state))
 }
 
-export function describeVolume(volume: Volume, on: DataInstance, state: SwarmObjects): ClusterData {
+/** The nodes that have the same data as `on`, and have its share or disk mounted. */
+export const findReaders = (volume: DataVolume, on: DataInstance): DataInstance[] =>
+  (shareAt(on) === null ? [on] : volume.on).filter(
+    (each) => shareAt(each) === shareAt(on) && each.missingMount === undefined,
+  )
+
+export function describeVolume(volume: DataVolume, on: DataInstance, state: SwarmObjects): ClusterData {
   const { name, stack } = volume
   const users = servicesOf(volume, state)
   return {
@@ -147,6 +155,7 @@ export function describeVolume(volume: Volume, on: DataInstance, state: SwarmObj
     share: shareAt(on),
     ...(on.hostPath !== undefined && { hostPath: on.hostPath }),
     ...(on.isFile === true && { isFile: true }),
+    ...(on.missingMount && findReaders(volume, on).length === 0 && { missingMount: on.missingMount }),
   }
 }
 

@@ -6,6 +6,11 @@ import { inventory, service, volume } from '../../../../testing/backups/services
 import { taskOf } from '../../../../testing/services/swarmFixtures.ts'
 import { dataIdOf } from './backupIdentity.ts'
 import { planBackup, type BackupPlan } from '../create/backupPlan.ts'
+import { findPathBackups } from './coverage.ts'
+import { findData } from './findClusterData.ts'
+import { getBackupStatuses } from './backupStatus.ts'
+import { backupAt } from '../../../../testing/backups/backupFixture.ts'
+import { noDataFacts } from '../../../core/state/health/dataFacts.ts'
 
 type Services = Parameters<typeof inventory>[0]
 type Conditions = Parameters<typeof inventory>[2]
@@ -189,5 +194,72 @@ describe('access to a node’s files', () => {
       destination: 'disk',
     })
     expect(getAffectedResources([action])).toBeNull()
+  })
+})
+
+describe('a mount point without its share or disk', () => {
+  const web = [service('web', ['/mnt/nas:/nas', '/srv/docs:/docs'])]
+  const swarm = { name: 'prod', swarmId: 'swarm1' }
+  const NOT_MOUNTED = '/mnt/nas is not mounted on node2.'
+  const without = (type: string) => (node: string, path: string) =>
+    !path.startsWith('/mnt/nas')
+      ? {}
+      : node === 'node2'
+        ? { unmounted: { point: '/mnt/nas', type } }
+        : { fileSystem: type }
+  const backupOf = (dataId: string, node = 'node2') =>
+    backupAt(new Date().toISOString(), {
+      name: '/mnt/nas',
+      dataId,
+      node,
+      hostPath: { path: '/mnt/nas', isFile: false, excluded: [] },
+    })
+
+  it.each([
+    ['nfs', 'share:/mnt/nas'],
+    ['ext4', 'volume:/mnt/nas@node2'],
+  ])('fails alone, and keeps its row (%s)', (type, dataId) => {
+    const found = inventory(web, [], { tasks: runOn('node2', web), onNode: without(type) })
+    expect(ids(planBackup(found, everything))).toEqual([NOT_MOUNTED, 'volume:/srv/docs@node2'])
+    const snapshot = { nodes: found.nodes, data: findData(found.state, found.volumes) }
+    expect(getBackupStatuses(swarm, [], snapshot, [backupOf(dataId)], [])).toMatchObject([
+      { dataId, state: 'outOfDate', why: expect.stringContaining(NOT_MOUNTED) },
+      { name: '/srv/docs' },
+    ])
+  })
+
+  it('is read on a node that has the share', () => {
+    const tasks = [...runOn('node2', web), ...runOn('node3', web)]
+    expect(plan(web, {}, { tasks, onNode: without('nfs') }).items[0]).toMatchObject({
+      readers: [{ hostname: 'node3' }],
+    })
+  })
+
+  it('fails if the service cannot start, because its folder is on the missing disk', () => {
+    const onNode = (node: string, path: string) => ({
+      ...without('ext4')(node, path),
+      kind: 'missing' as const,
+    })
+    expect(ids(plan([service('web', ['/mnt/nas/a:/a'])], {}, { tasks: [], onNode }))).toEqual([NOT_MOUNTED])
+  })
+
+  it.each([
+    ['inside another folder', service('web', ['/mnt:/all', '/mnt/nas:/nas'])],
+    ['as a database', service('db', ['/mnt/nas:/var/lib/postgresql/data'], { image: 'postgres:16' })],
+  ])('fails %s', (_, user) => {
+    expect(ids(plan([user], {}, { onNode: without('ext4') }))).toContain(NOT_MOUNTED)
+  })
+
+  it('is recognized by its last backup, unless the user has moved the data', () => {
+    const planAfter = (backups: Array<ReturnType<typeof backupOf>>, labels = {}) => {
+      const dataFacts = { ...noDataFacts, pathBackups: findPathBackups(backups, swarm) }
+      return ids(plan([service('web', ['/mnt/nas:/nas'], { labels })], {}, { dataFacts })).join()
+    }
+    const [share, local] = ['share:/mnt/nas', 'volume:/mnt/nas@node2']
+    for (const node of ['node1', 'node2'])
+      expect(planAfter([backupOf(share, node)])).toContain('was on a network share')
+    expect(planAfter([backupOf(share)], { 'swarmdeck.data.local': 'true' })).toBe(local)
+    expect(planAfter([backupOf(share)], { 'swarmdeck.data.shared': '/nas' })).toBe(share)
+    expect(planAfter([backupOf(share, 'node1'), backupOf(local), backupOf(share)])).toBe(local)
   })
 })

@@ -14,8 +14,10 @@ import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { ServiceMounts } from '../../storage/index.ts'
 import { STOPPED_CONSTRAINT } from '../../../../shared/model/swarm/stoppedService.ts'
 import { mergeNestedPaths } from './nestedPaths.ts'
+import { findMissingMount } from '../../../core/state/health/missingMounts.ts'
+import type { ClusterData } from '../../../../shared/storage/backup.ts'
 
-type SwarmObjects = Pick<ClusterState, 'services' | 'tasks' | 'nodes'>
+type SwarmObjects = Pick<ClusterState, 'services' | 'tasks' | 'nodes' | 'dataFacts'>
 
 export interface DataInstance extends NodeVolume {
   readonly class?: MountClass
@@ -24,6 +26,7 @@ export interface DataInstance extends NodeVolume {
   /** `hostPath` without symbolic links. Null if it is unknown. */
   readonly realPath?: string | null
   readonly isFile?: boolean
+  readonly missingMount?: ClusterData['missingMount']
   /** True if this path needs no backup of its own, because the backup of another mount includes it. */
   readonly isCovered?: boolean
   /** The folders inside `hostPath` whose files need no backup, such as the folder of a dumped database. */
@@ -114,9 +117,19 @@ export function classifyVolumes(
     const on = volume.on.flatMap((instance): DataInstance[] => {
       const hostPath = findHostPath(volume.name, instance)
       const info = found.get(instance.nodeId)?.get(hostPath ?? '')
+      const mountClass = classify(volume, instance, state, info)
+      const services = info && volume.services.flatMap(({ id }) => state.services.get(id) ?? [])
+      const missing =
+        services &&
+        findMissingMount(
+          { path: hostPath ?? '', hostname: instance.hostname, info, services },
+          state.dataFacts,
+        )
       const result = {
         ...instance,
-        class: classify(volume, instance, state, info),
+        // The path keeps the identity of its share, and with it its backups.
+        class: mountClass === 'local' && missing?.isShare ? 'shared' : mountClass,
+        ...(missing && { missingMount: { message: missing.message, hint: missing.hint } }),
         ...(hostPath !== null && { hostPath, realPath: toResolvedPath(hostPath, info).realPath }),
         ...(info?.kind === 'file' && { isFile: true }),
       }
@@ -124,7 +137,7 @@ export function classifyVolumes(
       // Without a running task, only the path itself shows whether this node has the data.
       const mayExist =
         info === undefined || info.kind === 'unknown' ? volume.on.length === 1 : info.kind !== 'missing'
-      return result.class !== 'system' && (instance.users.length > 0 || mayExist) ? [result] : []
+      return result.class !== 'system' && (instance.users.length > 0 || mayExist || missing) ? [result] : []
     })
     return { ...volume, on }
   })

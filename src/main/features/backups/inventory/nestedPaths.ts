@@ -44,6 +44,7 @@ function includes(
     // A mount behind a link always gets its own backup, because a rule may leave out the link's target.
     findCoverage(inner, outer).dataPath === inner.path &&
     outer.omitted.every((path) => !isInside(path, inner.path) || inner.omitted.includes(path)) &&
+    (inner.on.missingMount === undefined || outer.on.missingMount !== undefined) &&
     outer.on.class === inner.on.class &&
     (isWritten(outer.volume) || !isWritten(inner.volume)) &&
     // The backup of one stack must never need the folder of another.

@@ -18,6 +18,7 @@ import { Semaphore } from '../../../core/jobs/semaphore.ts'
 import type { Volume } from '../../../../shared/model/data/volume.ts'
 import { inspectHostPaths } from '../../../core/hosts/inspectHostPaths.ts'
 import { classifyVolumes, findHostPath, listBindMounts, type HostPathsByNode } from './hostPathData.ts'
+import { listHostPaths } from '../../../core/state/health/missingMounts.ts'
 
 const mountRecord = z.object({ Type: text, Source: text, Target: text })
 const serviceRecord = z.object({
@@ -85,7 +86,12 @@ async function inspectNodes(
     try {
       const host = await tools.nodeHost(nodeId, signal)
       return [
-        [nodeId, await inspectHostPaths(host, [...new Set(onNode.map(({ path }) => path))], signal)] as const,
+        [
+          nodeId,
+          await inspectHostPaths(host, [...new Set(onNode.map(({ path }) => path))], signal, {
+            withContainers: true,
+          }),
+        ] as const,
       ]
     } catch {
       signal.throwIfAborted()
@@ -119,8 +125,8 @@ export const readPlan = (action: BackupAction, context: ActionContext<BackupTool
   addFileCopies(planFromSpecs, action, context)
 
 /**
- * Plans a backup. If the backup includes only running databases, skips listing the volumes on every node,
- * which is slow.
+ * Plans a backup. If the backup includes only running databases without host paths, skips listing the volumes on
+ * every node, which is slow.
  */
 async function planFromSpecs(
   request: BackupAction,
@@ -133,7 +139,10 @@ async function planFromSpecs(
   const names = new Set(action.sources.map((source) => (source.kind === 'database' ? source.service : '')))
   let inventory: Inventory = { state, nodes: [], volumes: [], mounts: [] }
   const hasOnlyDatabases = [...names].every((name) => running.has(name)) && !action.reportedServices?.length
-  if (names.size > 0 && names.size <= MAX_FILTER_IDS && hasOnlyDatabases) {
+  const hasHostPaths = [...state.services.values()].some(
+    (each) => names.has(each.name) && listHostPaths(each).length > 0,
+  )
+  if (!hasHostPaths && names.size > 0 && names.size <= MAX_FILTER_IDS && hasOnlyDatabases) {
     const ids = [...state.services.values()].flatMap(({ id, name }) => (names.has(name) ? id : []))
     inventory = {
       ...inventory,

@@ -18,6 +18,7 @@ import {
   type VolumeUsage,
 } from '../../storage/index.ts'
 import type { StoredBackup } from '../backupTypes.ts'
+import { assertMounted } from '../../../core/state/health/missingMounts.ts'
 
 type Context = Pick<ActionContext, 'tools' | 'signal'> & {
   readonly state: ClusterState
@@ -77,6 +78,8 @@ export async function findHostPathUsers({ source, path, node, backup }: HostPath
       field: 'into',
       hint: 'Restore into a new volume.',
     })
+  const services = (context.mounts.get(source) ?? []).flatMap(({ id }) => state.services.get(id) ?? [])
+  assertMounted({ path, hostname: node.hostname, info: found.get(path), services }, state.dataFacts)
   const isShared = classes.includes('shared')
 
   const tasks = Map.groupBy(

@@ -1,4 +1,4 @@
-import { beforeEach, describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it, vi } from 'vitest'
 import { byId, manager, nodeOf, taskOf } from '../../../../testing/services/swarmFixtures.ts'
 import type { Service } from '../../../../shared/model/swarm/service.ts'
 import { bindOptions } from '../../../../shared/storage/hostPaths.ts'
@@ -6,6 +6,7 @@ import { toolsWith, type AllTools } from '../../../../testing/actions/actionDeps
 import { backupAt } from '../../../../testing/backups/backupFixture.ts'
 import { FakeDataSwarm } from '../../../../testing/backups/fakeDataSwarm.ts'
 import { NFS_OPTIONS } from '../../../../testing/backups/servicesAndVolumesFixture.ts'
+import * as hostPaths from '../../../core/hosts/inspectHostPaths.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import { pinConstraints, planRestore, proposeRestore, type RestoreAction } from './restorePlan.ts'
 import { previewRestore } from './previewRestore.ts'
@@ -118,6 +119,17 @@ describe('the plan of a restore', { tags: 'posix' }, () => {
       'no service mounts the path in the manifest',
       () => change({ name: '/srv/private' }),
       'No service mounts',
+    ],
+    [
+      'the folder’s disk is not mounted',
+      () => {
+        const unmounted = { point: '/srv', type: 'ext4' }
+        vi.spyOn(hostPaths, 'inspectHostPaths').mockResolvedValue(
+          new Map([['/srv/app', { kind: 'folder', realPath: '/srv/app', fileSystem: 'ext4', unmounted }]]),
+        )
+        useVolume('/srv/app')
+      },
+      '/srv is not mounted',
     ],
     [
       'the volume binds a system folder',

@@ -49,6 +49,16 @@ describe('a move is refused', () => {
       /may have data on node1 and node3/,
     ],
     ['the source lacks the volume', () => swarm.node1.volumes.clear(), /node1 has no volume named data/],
+    [
+      'the source lacks the disk',
+      () => swarm.node1.paths.set('/srv/app', { unmounted: { point: '/srv', type: 'ext4' } }),
+      /not mounted on node1/,
+    ],
+    [
+      'the target lacks the disk',
+      () => swarm.node2.paths.set('/srv/app', { unmounted: { point: '/srv', type: 'ext4' } }),
+      /not mounted on node2/,
+    ],
     ['the source lacks the folder', () => swarm.node1.paths.clear(), /does not exist on node1/],
     [
       'the volume is a device',

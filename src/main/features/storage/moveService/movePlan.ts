@@ -35,6 +35,7 @@ import {
 } from './checkDataUsers.ts'
 import type { MovedService, MoveRecord, MoveTools, Side } from './moveJournalEntry.ts'
 import { conflictError, mergePaths, planData, type PlannedPath } from './planData.ts'
+import { assertMounted } from '../../../core/state/health/missingMounts.ts'
 
 export type MoveAction = ActionOf<'service.move'>
 type Context = ActionContext<MoveTools>
@@ -153,6 +154,15 @@ export async function draftMove(
   }
   if (volumes.size + mountedPaths.length === 0) throw noDataError(name)
   const paths = mergePaths(mountedPaths, nodes)
+  const moving = [...services.keys()].flatMap((id) => state.services.get(id) ?? [])
+  for (const { path, use, info } of paths.filter((each) => each.use !== 'system'))
+    for (const side of use === 'write' || use === 'read'
+      ? (['source', 'target'] as const)
+      : (['target'] as const))
+      assertMounted(
+        { path, hostname: nodes[side].hostname, info: info[side], services: moving },
+        state.dataFacts,
+      )
   const written = paths.filter(({ use }) => use === 'write')
   for (const path of written)
     for (const user of await findUsers('target', path))

@@ -182,7 +182,7 @@ class CopyPreparation {
     if (hasContent && isNetworkFileSystem(info.target.fileSystem))
       throw conflictError(
         `${path} is on a network share on ${hostname}, and other nodes may use its files.`,
-        'Choose another node, or empty the folder first.',
+        'Choose another node. If the service should use the share, mount it on the service’s current node too.',
       )
     const alias = move.record.staged?.find(
       ({ host }) =>
