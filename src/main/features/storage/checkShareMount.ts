@@ -11,7 +11,14 @@ import { runContainer } from '../../core/containers/runContainer.ts'
 import { parseMountFailure, type MountFailure } from '../../core/state/health/mountFailure.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { testLabel } from './shareTest/testJob.ts'
-import { parseOwner, PRINT_OWNER, mountPoint, portScript, parsePortOutput } from './shareTest/testScript.ts'
+import {
+  NFS_DENIED_REMEDY,
+  parseOwner,
+  PRINT_OWNER,
+  mountPoint,
+  portScript,
+  parsePortOutput,
+} from './shareTest/testScript.ts'
 
 type Options = Readonly<Record<string, string>>
 
@@ -57,6 +64,8 @@ export async function checkShareMount(
     throw mountError(`${serverOf(options)} is not responding on port ${port}`)
   const mounted = await run(options, 'true')
   if ('status' in mounted) return { created: false }
+  if (kind === 'nfs' && mounted.outcome === 'denied')
+    throw mountError(mounted.cause, { hint: `${NFS_DENIED_REMEDY}.` })
   const fix = mounted.outcome === 'no-such-export' ? await findShareFix(run, options) : null
   if (fix === null) throw mountError(mounted.cause)
   if (fix.kind === 'use-nfs3' || !createFolder) {

@@ -92,12 +92,12 @@ describe.skipIf(!hasVm)('the share test', { timeout: 1_200_000 }, () => {
   })
 
   it('tests a private share, and creates its folder, as the owner', async () => {
-    inVm('install', '-d', '-o33', '-g33', '-m770', '/srv/nfs/own')
+    // NFS 4 looks up a subfolder as root, so other users must be able to enter its parent.
+    inVm('install', '-d', '-o33', '-g33', '-m771', '/srv/nfs/own')
     const test = await testShare({ ...validShare, path: '/own/data' }, { createFolder: true })
-    expect(test.lines).toMatchObject([
-      { outcome: 'ok', rootSquash: true, plain: expect.stringContaining('33:33') },
-    ])
-    expect(inVm('stat', '-c', '%u:%g %a', '/srv/nfs/own/data')).toBe('33:33 770')
+    expect(test.lines).toMatchObject([{ outcome: 'ok', rootSquash: true }])
+    expect(test.lines[0]?.plain).toContain('33:33')
+    expect(inVm('stat', '-c', '%u:%g %a', '/srv/nfs/own/data')).toBe('33:33 771')
   })
 
   it('suggests NFS 3 for an export that has a different path in NFS 4', async () => {
@@ -118,7 +118,11 @@ describe.skipIf(!hasVm)('the share test', { timeout: 1_200_000 }, () => {
     expect(outcomes(wrongServer)).toEqual(['refused'])
   })
 
-  it('lists the server’s exports from a node', async () => {
+  it('lists the server’s exports from a node', async ({ skip }) => {
+    skip(
+      inVm('lab.sh', 'exec', 'node1', 'sh', '-c', 'command -v showmount || true') === '',
+      'needs showmount on a node',
+    )
     const { connectionId } = lab
     const { exports } = await lab.app.handlers.volumes.exports(
       { connectionId, server: nfsServer },

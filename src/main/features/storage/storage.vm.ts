@@ -85,9 +85,10 @@ describe.skipIf(!hasVm)('storage, on the virtual machine', { timeout: 1_200_000 
       const options = shareOptions(shareSchema.parse({ ...validShare, path: `/${name}` }))
       return lab.runToEnd({ kind: 'volume.mount', service: 'app', name, target, options }, VM_TIMEOUT_MS)
     }
-    await expect(mount('closed', '/www')).rejects.toMatchObject({
-      hint: expect.stringContaining('no_root_squash'),
-    })
+    await expect(mount('closed', '/www')).rejects.toHaveProperty(
+      'hint',
+      expect.stringContaining('no_root_squash'),
+    )
     for (const [name, target] of Object.entries({ anonymous: '/tmp', own: '/data', trusted: '/www' })) {
       const mounted = await mount(name, target)
       expect(mounted.state, formatOperation(mounted)).toBe('converged')

@@ -108,7 +108,7 @@ describe('the share test script', () => {
     expect(describeOutcome('read-only', nfs, '')).toBe(
       'Mounted and readable, but not writable because the export is read-only',
     )
-    expect(describeOutcome('denied', nfs, 'it is refused')).toBe('It is refused')
+    expect(describeOutcome('denied', nfs, 'it is refused')).toMatch(/^It is refused.*no_root_squash$/)
     expect(describeOutcome('ok', nfs, '')).toBe('Mounted; write and read tests passed as root')
   })
 })

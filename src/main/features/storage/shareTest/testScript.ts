@@ -4,6 +4,7 @@ import { assertNever } from '../../../../shared/errors.ts'
 import { mountOption, shareOptions } from '../../../../shared/storage/shareOptions.ts'
 import type { MountOutcome, Share } from '../../../../shared/model/data/networkShare.ts'
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
+import { capitalize } from '../../../../shared/text/strings.ts'
 
 /** Where the share is mounted in the container. */
 export const mountPoint = '/swarmdeck-share'
@@ -48,6 +49,10 @@ export function parsePortOutput(output: string): PortResult {
 
 export const ACCESS_REMEDY =
   'Export the share with no_root_squash, or give the folder to the service’s user (with all_squash, to the export’s anonuid)'
+
+/** NFS 4 looks up the path as root, so root_squash also denies a mount below a private folder. */
+export const NFS_DENIED_REMEDY =
+  'Check the export’s list of clients. If a parent folder is private, run chmod o+x on it, or export it with no_root_squash'
 
 export const PRINT_OWNER = `stat -c 'share owner %u:%g' ${mountPoint}`
 /** Returns `uid:gid`, or null if root owns the folder. */
@@ -197,6 +202,7 @@ export function describeOutcome(
     case 'not-tried':
       return 'The test did not run on this node'
     case 'denied':
+      return `${capitalize(cause)}${share.kind === 'nfs' ? `. ${NFS_DENIED_REMEDY}` : ''}`
     case 'no-such-export':
     case 'no-such-server':
     case 'refused':
