@@ -74,6 +74,7 @@ function createBrokenCluster() {
       sampleService({
         name: 'web',
         cpuLimit: 1e9,
+        data: { written: [], hostPaths: [], localVolumes: [], readOnlyPaths: ['/mnt/nas'] },
         networks: ['net'],
         ports: [stub({ mode: 'ingress', target: 80 })],
       }),
@@ -93,6 +94,25 @@ function createBrokenCluster() {
       { ...share, server: 'nas', address: 'nas:/a', freeBytes: null, problem: 'port 2049 is not responding' },
       { ...share, server: 'nas2', address: 'nas2:/photos', freeBytes: 2 ** 30 },
     ],
+    dataFacts: {
+      moves: [],
+      hostPaths: new Map([
+        [
+          'node2',
+          new Map([
+            [
+              '/mnt/nas',
+              {
+                kind: 'folder',
+                realPath: '/mnt/nas',
+                fileSystem: 'ext4',
+                unmounted: { point: '/mnt/nas', type: 'nfs' },
+              },
+            ],
+          ]),
+        ],
+      ]),
+    },
     splitShares: [
       {
         volume: 'photos',

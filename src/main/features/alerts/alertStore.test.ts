@@ -64,6 +64,8 @@ it.each([
     { id: 'data', channels: ['all'] },
     { id: 'mesh', channels: ['all'] },
     { id: 'monitoring', channels: ['all', 'pager'] },
+    { id: 'shareSplit', channels: ['all'] },
+    { id: 'mount', channels: ['all'] },
   ])
 })
 

@@ -59,6 +59,7 @@ beforeEach(() => {
       engine: async () => swarm.node1.engine,
       get: () => ({ feed: { synced: async () => swarm.state() } }),
       onChange: () => () => {},
+      setDataFacts: () => {},
       setBackups: (_id: string, _times: unknown, ids: unknown) => void (outdated = ids),
     },
   }
