@@ -11,7 +11,6 @@ import { inspectContainer } from '../../core/docker/api/containers.ts'
 import { list, parseRecord, text } from '../../core/docker/fieldSchemas.ts'
 import { isNotFound } from '../../core/docker/notFound.ts'
 import { isNodeUnreachable } from '../../core/jobs/retryPolicy.ts'
-import { listFolder } from './listFolder.ts'
 import type { FileContainer } from './runFileScript.ts'
 
 const containerRecord = z.object({ Mounts: list(z.object({ Type: text, Destination: text })) })
@@ -32,12 +31,12 @@ export async function* checkArchive(
       },
     )
   const emptyPrivateFolders = new Map<string, Header>()
-  let lastPath = folder
+  let lastPath = ''
   const tar = extract()
   tar.on('entry', (header, entry, next) => {
     lastPath = posix.resolve(posix.dirname(folder), header.name)
     emptyPrivateFolders.delete(posix.dirname(lastPath))
-    if (header.type === 'directory' && (header.mode & 0o5) !== 0o5) emptyPrivateFolders.set(lastPath, header)
+    if (header.type === 'directory' && (header.mode & 0o1) === 0) emptyPrivateFolders.set(lastPath, header)
     entry
       .on('end', next)
       .on('error', () => {})
@@ -53,7 +52,8 @@ export async function* checkArchive(
       yield chunk
     }
     tar.end(undefined)
-    if (!(await isWhole)) throw incompleteError(lastPath)
+    // If root cannot open the folder itself, the archive has no entries.
+    if (!(await isWhole) || lastPath === '') throw incompleteError(lastPath || folder)
   } finally {
     tar.destroy()
   }
@@ -70,19 +70,12 @@ export async function* checkArchive(
     const mounts = Mounts.filter(({ Type, Destination }) => Type !== 'tmpfs' && isWithin(path, Destination))
     const key = JSON.stringify([mounts, uid, gid, mode])
     if (mounts.length === 0 || checked.has(key)) continue
-    if ((mode & 0o1) === 0) checked.add(key)
-    if (await wasSkipped(container, path, mode, signal)) throw incompleteError(path)
+    checked.add(key)
+    if (await wasSkipped(container, path, signal)) throw incompleteError(path)
   }
 }
 
-async function wasSkipped(
-  container: FileContainer,
-  path: string,
-  mode: number,
-  signal: AbortSignal,
-): Promise<boolean> {
-  // Root can look up names in this folder even if it cannot list them.
-  if ((mode & 0o1) !== 0) return (await listFolder(container, path, signal)).files.length > 0
+async function wasSkipped(container: FileContainer, path: string, signal: AbortSignal): Promise<boolean> {
   try {
     await statPath(container, `${path}/.swarmdeck-probe`, signal)
     return false

@@ -3,8 +3,10 @@ import { extract } from 'tar-stream'
 import { AppError } from '../../../shared/errors.ts'
 import { MAX_TRANSFER_BYTES, baseNameOf } from '../../../shared/model/containers/containerFile.ts'
 import type { DownloadItem } from '../../../shared/model/containers/download.ts'
+import { isWithin } from '../../../shared/storage/hostPaths.ts'
 import { isNodeUnreachable } from '../../core/jobs/retryPolicy.ts'
 import { toPieces } from '../../core/downloads/toPieces.ts'
+import { ROOT_USER } from '../storage/index.ts'
 import { readArchive } from './archive.ts'
 import { checkArchive } from './checkArchive.ts'
 import { statPath, type PathStat } from '../../core/containers/statPath.ts'
@@ -42,6 +44,10 @@ export async function* download(
     yield* toPieces(limitSize(readFile(container, stat, signal), container, path))
     return
   }
+  if (await needsOwner(container, stat.path, signal)) {
+    yield* downloadWithShell(container, path, name, signal)
+    return
+  }
   const archive = await readArchive(container, stat.path, signal)
   try {
     yield { kind: 'begin', name: `${name}.tar`, bytes: null }
@@ -49,6 +55,22 @@ export async function* download(
   } finally {
     archive.destroy()
   }
+}
+
+/** Whether a task's folder has files on NFS that root cannot read. Without a shell, `checkArchive` finds out later. */
+async function needsOwner(container: FileContainer, folder: string, signal: AbortSignal): Promise<boolean> {
+  try {
+    const { output } = await runFileScript(container, { script: 'nfsMounts', path: folder }, signal)
+    for (const mount of output.toString().replaceAll('\\040', ' ').match(/^\/.*/gm) ?? []) {
+      const path = isWithin(folder, mount) ? folder : mount
+      if (!isWithin(path, folder)) continue
+      if ((await runFileScript(container, { script: 'readable', path }, signal)).user !== ROOT_USER)
+        return true
+    }
+  } catch (error) {
+    if (!isNoShell(error)) throw error
+  }
+  return false
 }
 
 /** Docker sends no content if root cannot open the file. Its owner may be able to. */

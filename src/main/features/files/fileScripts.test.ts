@@ -10,6 +10,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { MAX_TEXT_BYTES } from '../../../shared/model/containers/containerFile.ts'
 import { needs } from '../../../testing/platform/needs.ts'
 import { stub } from '../../../testing/stub.ts'
+import * as pathStats from '../../core/containers/statPath.ts'
 import * as containerExec from '../../core/docker/containerExec.ts'
 import { download } from './download.ts'
 import type { ScriptName } from './fileScripts.ts'
@@ -231,6 +232,29 @@ for (const shell of ['dash', 'busybox sh'])
       },
     )
   })
+
+test('downloads a task’s folder as the owner if it has private files on NFS', { tags: 'root' }, async () => {
+  const { root } = createVolume('sh', 'mkdir -m 700 own; touch own/a; chown -R 33:33 own', {
+    squashesRoot: true,
+  })
+  vi.spyOn(pathStats, 'statPath').mockResolvedValue({ path: root, kind: 'folder', bytes: 0 })
+  const exec = vi.mocked(containerExec.execStream).mockImplementationOnce(async function* () {
+    yield Buffer.from(`/other\n${root}/own\n`)
+    return { code: 0, stderr: '' }
+  })
+  const task = {
+    id: 'task',
+    name: 'web.1',
+    node: 'node1',
+    isRunning: true,
+    engine: stub<FileContainer['engine']>({}),
+  }
+  await Readable.from(download(task, root, signal)).toArray()
+  expect(exec.mock.lastCall?.slice(2)).toMatchObject([
+    expect.arrayContaining(['swarmdeck-files-archive']),
+    { user: '33:33' },
+  ])
+})
 
 test('reports storage that does not respond', async () => {
   const { list } = createVolume('sh', ':')

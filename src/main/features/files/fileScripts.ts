@@ -55,6 +55,8 @@ exit 0`,
   // Takes an optional limit in bytes.
   read: `resolve "$path"; regular "$real"; [ $# = 0 ] || exec head -c "$1" "$real"; exec cat "$real"`,
 
+  nfsMounts: `while read -r _ point type _; do case $type in nfs|nfs4) printf '%s\\n' "$point";; esac; done </proc/self/mounts`,
+
   readable: `enter "$path"; set -- .\n${CHECK_READABLE}`,
 
   archive: `
