@@ -51,11 +51,7 @@ interface Files {
 }
 
 export async function openDestination(name: string, { full, lab }: Options = {}): Promise<LabDestination> {
-  if (isIncremental) {
-    const s3 = await startLabS3(lab)
-    const draft = { ...draftOf(name, s3), incremental: true }
-    return createDestination(draft, bucketFiles(s3), createPlainRestic(s3, PASSPHRASE))
-  }
+  if (isIncremental) return toIncrementalDestination(name, await startLabS3(lab))
   if (full === 's3') {
     const s3 = await startS3Server()
     return createDestination(draftOf(name, s3), bucketFiles(s3))
@@ -63,6 +59,16 @@ export async function openDestination(name: string, { full, lab }: Options = {})
   const path = mkdtempSync(join(tmpdir(), 'swarmdeck-backups-'))
   return createDestination({ name, place: { kind: 'folder', path } }, folderFiles(path))
 }
+
+export const toIncrementalDestination = (
+  name: string,
+  s3: S3Server & { readonly restic: string },
+): LabDestination =>
+  createDestination(
+    { ...draftOf(name, s3), incremental: true },
+    bucketFiles(s3),
+    createPlainRestic(s3, PASSPHRASE),
+  )
 
 const draftOf = (name: string, { place, secretKey }: S3Server): DestinationDraft => ({
   name,
@@ -96,7 +102,7 @@ function createDestination(draft: DestinationDraft, files: Files, restic?: Plain
       const backups: LabBackup[] = []
       for (const path of (await listFiles(name)).filter((each) => each.endsWith('.json'))) {
         const manifest = backupManifest.parse(JSON.parse((await files.read(path)).toString()))
-        if ((manifest.restic !== undefined) !== isIncremental)
+        if ((manifest.restic !== undefined) !== (restic !== undefined))
           throw new Error(`${path} is not stored in the way that its destination requires.`)
         backups.push({ ...manifest, path })
       }

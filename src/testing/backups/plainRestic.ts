@@ -8,7 +8,10 @@ const execute = promisify(execFile)
 /** Runs restic on a repository without changing it, and resolves to its output. Rejects unless restic exits with 0. */
 export type PlainRestic = (repository: string, ...args: string[]) => Promise<Buffer>
 
-export function createPlainRestic({ place, secretKey, restic }: LabS3, passphrase: string): PlainRestic {
+export function createPlainRestic(
+  { place, secretKey, restic }: Omit<LabS3, 'setReachable'>,
+  passphrase: string,
+): PlainRestic {
   const passwords = new Map<string, Promise<string>>()
   return async (repository, ...args) => {
     const password = passwords.get(repository) ?? derivePassword(passphrase, repository)

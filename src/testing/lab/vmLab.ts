@@ -13,10 +13,14 @@ export const hasVm = folder !== ''
 
 /** The VM itself is the NFS server. This is its address as seen from the nodes. */
 export const nfsServer = '10.77.0.1'
+/** This computer's address on the VM's network. */
+export const outsideAddress = vmAddress.replace(/\d+$/, '1')
 export const nodeAddress = (node: number): string => `10.77.0.${10 + node}`
 
 /** Runs a command in the VM. Throws if the command fails. */
-export const inVm = (...args: string[]): string =>
+export const inVm = (...args: string[]): string => pipeToVm('', ...args)
+
+export const pipeToVm = (input: string | Buffer, ...args: string[]): string =>
   execFileSync(
     'ssh',
     [
@@ -34,7 +38,7 @@ export const inVm = (...args: string[]): string =>
       `root@${vmAddress}`,
       shellLine(args),
     ],
-    { encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'], timeout: 300_000 },
+    { encoding: 'utf8', input, stdio: 'pipe', timeout: 300_000 },
   ).trim()
 
 export const tryInVm = (...args: string[]): string => {
@@ -140,7 +144,7 @@ export async function cleanVm(): Promise<void> {
   resetServers()
 }
 
-const onNode = (node: number, script: string): string =>
+export const onNode = (node: number, script: string): string =>
   inVm('lab.sh', 'exec', `node${node}`, 'sh', '-c', script)
 
 export const VM_TIMEOUT_MS = 480_000
