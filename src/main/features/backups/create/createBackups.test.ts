@@ -408,6 +408,12 @@ describe('files that cannot be read', () => {
     expect(await backUp()).toMatch(result)
   })
 
+  test('are not replaced by the empty folder below an unmounted share', async () => {
+    addShare()
+    onExec(({ script }) => script.endsWith('-type') && { stdout: 'type ext4\n' })
+    expect([await backUp(), stored]).toEqual([expect.stringContaining('was unmounted'), []])
+  })
+
   test('cannot be ruled out on a share without a shell', async () => {
     addShare()
     swarm.addService('api', ['local:/data'])

@@ -1,6 +1,7 @@
 // Fails the backup of data whose share does not respond. On a hard mount, a read would wait until the server returns.
 import { AppError } from '../../../../shared/errors.ts'
 import type { NodeVolume } from '../../../../shared/model/data/volume.ts'
+import { isNetworkFileSystem } from '../../../../shared/storage/classifyMount.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import { execInContainer } from '../../../core/docker/containerExec.ts'
@@ -11,6 +12,7 @@ import {
   SHARE_CHECK_TIMEOUT_MS,
   type NodeShare,
 } from '../../../core/state/health/shareMounts.ts'
+import { runScript, type VolumeShell } from '../../storage/index.ts'
 import type { TransferProgress } from '../transferProgress.ts'
 
 /** Long enough for a NAS to spin up its disks. */
@@ -50,6 +52,16 @@ export async function assertNoShareProblem(
   const broken = current.find(isBroken)
   if (broken !== undefined)
     throw deadShareError(`${volume} on ${on.hostname}`, `${broken.problem} (${broken.address})`)
+}
+
+/** If someone unmounts a volume's share on the node, Docker gives new containers the empty folder below it. */
+export async function assertShareMounted(shell: VolumeShell, signal: AbortSignal): Promise<void> {
+  const text = `awk '$2 == "/volume" { print "type", $3 }' /proc/mounts`
+  const type = /type (\S+)\n$/.exec(await runScript(shell, { name: 'type', text }, signal))?.[1]
+  if (type !== undefined && !isNetworkFileSystem(type))
+    throw new AppError('volume.mountFailed', `The share of ${shell.label} was unmounted outside Docker.`, {
+      hint: 'Restart Docker on the node, then back up again.',
+    })
 }
 
 /**

@@ -1,6 +1,7 @@
 // Checks that a node can read all files of a volume, before a backup stops or pauses anything. The helper container
 // that does so also runs the backup's other scripts.
 import { AppError } from '../../../../shared/errors.ts'
+import { shareOf } from '../../../../shared/storage/shareLocation.ts'
 import { waitAtMost } from '../../../../shared/util/withTimeout.ts'
 import { inspectImage } from '../../../core/docker/api/images.ts'
 import { orNull } from '../../../core/docker/notFound.ts'
@@ -31,6 +32,7 @@ import type { VolumeItem } from './backupPlan.ts'
 import type { BackupContext } from './backUpVolume.ts'
 import {
   assertNoShareProblem,
+  assertShareMounted,
   deadShareError,
   isShareHung,
   SHARE_TIMEOUT_MS,
@@ -124,6 +126,7 @@ async function checkFiles(reader: VolumeReader, signal: AbortSignal): Promise<Vo
       { hint: `Run “docker pull ${HELPER_IMAGE}” on ${on.hostname}, or load the image there.` },
     )
   }
+  if (shareOf(on.driver, on.options) !== null) await assertShareMounted(root, signal)
   // Docker may read all of its own disk, even if user namespaces or SELinux restrict the container.
   const isOnDockerDisk = !isShared && on.hostPath === undefined && Object.keys(on.options).length === 0
   const check = async (): Promise<undefined> => {
