@@ -157,14 +157,14 @@ export const clusterPages: readonly ClusterPage[] = [
   {
     path: 'storage/+new',
     title: 'New volume',
-    manual: 'storage',
+    manual: 'nfs',
     keywords: 'create add share nfs cifs',
     ...form,
   },
   {
     path: 'storage/+shares',
     title: 'Shares',
-    manual: 'storage#nfs-and-cifs-shares',
+    manual: 'nfs',
     keywords: 'nfs cifs smb samba nas',
   },
   {
