@@ -33,6 +33,8 @@ export interface HostPathInfo {
   readonly hasContent?: boolean
   /** Set if /etc/fstab has a file system at or above the path that is not mounted. */
   readonly unmounted?: { readonly point: string; readonly type: string }
+  /** The mount points in /etc/fstab that are inside the folder, and are not mounted. */
+  readonly unmountedInside?: readonly string[]
   /** True if a container still uses the folder that the path's mount hides. Read only on request. */
   readonly isHiddenInUse?: boolean
   /** `owner` is `UID:GID`, and `mode` is octal. */

@@ -113,7 +113,7 @@ export function parseHostPaths(paths: readonly string[], output: string): Readon
   const describeMount = (
     path: string,
     wasAccessed: boolean,
-  ): Pick<HostPathInfo, 'fileSystem' | 'unmounted' | 'isHiddenInUse'> => {
+  ): Pick<HostPathInfo, 'fileSystem' | 'unmounted' | 'unmountedInside' | 'isHiddenInUse'> => {
     const above = mounts.filter(({ point }) => isWithin(path, point))
     const visible = above.at(-1)
     if (visible === undefined) return { fileSystem: null }
@@ -133,8 +133,12 @@ export function parseHostPaths(paths: readonly string[], output: string): Readon
       .filter(({ point }) => point !== visible.point)
       .map((mount) => toFolderId(path, mount))
       .some((id) => bound.has(id) && id !== toFolderId(path, visible))
+    const unmountedInside = expected
+      .filter(({ point, isAuto }) => isAuto && point !== path && isWithin(point, path))
+      .flatMap(({ point }) => (mounts.some((mount) => mount.point === point) ? [] : point))
     return {
       fileSystem: visible.type,
+      ...(unmountedInside.length > 0 && { unmountedInside }),
       ...(entry && { unmounted: { point: entry.point, type: entry.type } }),
       ...(isHiddenInUse && { isHiddenInUse }),
     }

@@ -1,7 +1,7 @@
 // Follows a share through its life, with only the actions and commands that Swarmdeck offers.
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
-import { share as shareSchema } from '../../../shared/model/data/networkShare.ts'
+import { share as shareSchema, type ShareTest } from '../../../shared/model/data/networkShare.ts'
 import { buildExportCommands, DEFAULT_EXPORT_PATH } from '../../../shared/storage/exportCommands.ts'
 import { shareOptions } from '../../../shared/storage/shareOptions.ts'
 import { openDestination } from '../../../testing/backups/labDestination.ts'
@@ -77,10 +77,14 @@ describe.skipIf(!hasVm)('the life of a share', { timeout: 4 * VM_TIMEOUT_MS }, (
   /** Tests the share on every node with the form's defaults, and returns its volume options. */
   async function testShare(server: string, path: string) {
     const share = shareSchema.parse({ kind: 'nfs', server, path })
-    const results = await Array.fromAsync(
-      clientOf(lab).volumes.test({ ...cluster(), share, password: '', image: HELPER_IMAGE }),
-    )
-    expect(results.at(-1)?.lines).toMatchObject(NODES.map(() => ({ outcome: 'ok' })))
+    let last: ShareTest | undefined
+    for await (last of clientOf(lab).volumes.test({
+      ...cluster(),
+      share,
+      password: '',
+      image: HELPER_IMAGE,
+    }));
+    expect(last?.lines).toMatchObject(NODES.map(() => ({ outcome: 'ok' })))
     return shareOptions(share)
   }
 

@@ -1,5 +1,6 @@
 // @module-tag posix
 // Runs whole backups on fake nodes.
+import { once } from 'node:events'
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { zstdDecompressSync } from 'node:zlib'
@@ -470,6 +471,30 @@ describe('files that cannot be read', () => {
     expect(await backUp()).toMatch(result)
     expect(node.created.length === 0).toBe(problem !== null)
   })
+})
+
+test('ends a dump if the database’s share stops responding', async () => {
+  swarm.addService('db', [`data:${PGDATA}`], POSTGRES)
+  node.onExec = ({ script }) => ({ stdout: script === PGDATA ? 'dead\n' : '' })
+  const add: ScopedBackups['add'] = (...[, , , watched]) => once(watched, 'abort').then(fail('cancelled'))
+  expect(await backUp({}, { copies: { ...toolsWith({}).copies, add } })).toMatch(
+    /^failed: The share of db on node1/,
+  )
+})
+
+test.each([
+  [[], /^failed: \/srv\/app\/nas is not mounted on node1/],
+  [['/srv/app/nas'], /^converged/],
+])('needs the mounts inside a host folder, except for %j', async (exclude, result) => {
+  const output =
+    'path 0 41ed 0:0 755|\n1 0 8:1 / / rw - ext4 disk rw\n2 1 8:2 / /srv/app/disk rw - xfs disk rw\n'
+  const fstab = ['/ ext4 auto', '/srv/app/disk xfs auto', '/srv/app/usb vfat noauto', '/srv/app/nas nfs auto']
+  vi.spyOn(hostPaths, 'inspectHostPaths').mockImplementation(async (_, paths) =>
+    hostPaths.parseHostPaths(paths, output + fstab.map((line) => `fstab ${line}\n`).join('')),
+  )
+  node.write('/srv/app', { file: 'text' })
+  swarm.addService('web', ['/srv/app:/data'])
+  expect(await backUp({ exclude })).toMatch(result)
 })
 
 describe('a retry', () => {

@@ -1,46 +1,37 @@
 // Backs up volumes and databases one at a time. If one fails, the rest are still backed up.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Consequence } from '../../../../shared/state/operation.ts'
-import type { Task } from '../../../../shared/model/swarm/task.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
-import type { AcceptedAction, StepTools } from '../../../core/actions/acceptedAction.ts'
+import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
 import { pluralize, formatList } from '../../../core/actions/previewText.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
 import type { StepProgress } from '../../../core/actions/steps.ts'
 import { runBatch, type BatchItem } from '../../../core/actions/runBatch.ts'
-import { execStream } from '../../../core/docker/containerExec.ts'
-import { waitUntil, retryWithProgress } from '../../../core/jobs/waitUntil.ts'
+import { retryWithProgress } from '../../../core/jobs/waitUntil.ts'
 import { findStoppedStacks } from '../../../../shared/model/swarm/stoppedService.ts'
 import { toStackResources } from '../../../../shared/access/stackScope.ts'
 import { assertNotStopped } from '../../preflight/index.ts'
 import { unpauseCommand } from '../../storage/index.ts'
 import { nameOf, type BackupAction, type BackupItem, type BackupPlan } from './backupPlan.ts'
 import { findKnownResult } from './retryPlan.ts'
+import { backUpDatabase } from './backUpDatabase.ts'
 import { backUpVolume, type BackupContext, type VolumeBackup } from './backUpVolume.ts'
-import type { StoredBackup, NewBackup } from '../backupTypes.ts'
 import { createDefinitionSteps, planDefinition } from '../clusterDefinitions/captureDefinition.ts'
-import { dumpDatabase } from '../databases/dumpDatabase.ts'
-import { readServerConfig } from '../databases/readServerConfig.ts'
-import { describeMount, isCache } from '../inventory/findClusterData.ts'
+import { describeMount } from '../inventory/findClusterData.ts'
 import { testAndPruneBackups } from '../maintenance/testAndPruneBackups.ts'
 import { dataIdOf } from '../inventory/backupIdentity.ts'
-import { compressedExec, findCompressor, type NodeCompressor } from '../../../core/transfer/compressOnNode.ts'
+import { findCompressor, type NodeCompressor } from '../../../core/transfer/compressOnNode.ts'
 import { readPlan } from '../inventory/readDataInventory.ts'
-import { withTransferProgress, type TransferProgress } from '../transferProgress.ts'
+import { withTransferProgress } from '../transferProgress.ts'
 import type { BackupTools } from '../backupTools.ts'
-import { withSnapshotWriter } from '../restic/createSnapshot.ts'
-import { snapshotDump } from '../restic/snapshotDump.ts'
 import { isTransientError } from '../../../core/jobs/retryPolicy.ts'
 
 type ReadableItem = Extract<BackupItem, { kind: 'database' | 'volume' }>
 
 const MAX_ATTEMPTS = 3
 const RETRY_DELAY_MS = 5000
-/**
- * After a node was unreachable, Swarm must restart the database's task. A retried backup waits this long for
- * the restart.
- */
+/** After a node was unreachable, a retried backup waits this long for Swarm to restart the database's task. */
 const TASK_RESTART_TIMEOUT_MS = 5 * 60_000
 
 const isOnShare = (item: BackupItem): boolean => item.kind === 'volume' && item.readers[0].class === 'shared'
@@ -255,83 +246,4 @@ async function* backUp(
       log: [`The backup of ${item.data.name} was interrupted: ${errorMessage(error)}`],
     }),
   })
-}
-
-async function backUpDatabase(
-  data: ReadableItem['data'],
-  { action, tools, steps, isIncremental, compressorOf }: BackupContext,
-  progress: TransferProgress,
-  signal: AbortSignal,
-  { timeoutMs, onStart }: { readonly timeoutMs: number; readonly onStart: () => void },
-): Promise<StoredBackup> {
-  const { name, kind, image } = data
-  if (kind === 'volume') throw new AppError('internal', `${name} is not a database.`)
-  const task = await waitUntil({
-    read: () => findRunningTask(steps, name),
-    isDone: (running) => running !== undefined || signal.aborted,
-    onWait: () => progress.setStatus(`Waiting for ${name} to restart`),
-    intervalMs: RETRY_DELAY_MS,
-    timeoutMs,
-    signal,
-    attemptAfterAbort: true,
-  })
-  progress.setStatus(null)
-  if (task === undefined || task.nodeId === null || task.containerId === null)
-    throw new AppError('engine.conflict', `${name} is no longer running, so its database cannot be dumped.`)
-  const { nodes, services } = steps.state()
-  const service = services.get(task.serviceId)
-  const host = await tools.nodeHost(task.nodeId, signal)
-  const config = await readServerConfig(
-    await host.engine(signal),
-    { container: task.containerId, kind },
-    signal,
-  )
-  const scope = config?.onlyDatabase ? { onlyDatabase: config.onlyDatabase } : {}
-  const newBackup: NewBackup = {
-    kind,
-    cluster: tools.connection.name,
-    dataId: dataIdOf(data),
-    name,
-    service: name,
-    node: nodes.get(task.nodeId)?.hostname ?? task.nodeId,
-    image,
-    volume: null,
-    ...scope,
-    ...(config?.options.length ? { configOptions: config.options } : {}),
-    ...(kind === 'redis' && { cache: service !== undefined && isCache(service) }),
-  }
-  const database = { container: task.containerId, kind, name, ...scope }
-  if (isIncremental) {
-    const node = { id: task.nodeId, hostname: newBackup.node, address: '' }
-    const ends = { source: node, target: node, nodeHost: async () => host }
-    const { destination } = action
-    const options = { tools, node, destination, backup: newBackup, setStatus: progress.setStatus }
-    return withSnapshotWriter(options, signal, (writer) => {
-      onStart()
-      const createSnapshot = () => snapshotDump(writer, database, { ends, progress }, signal)
-      return tools.copies.add(
-        destination,
-        newBackup,
-        { repository: writer.repository, createSnapshot },
-        signal,
-      )
-    })
-  }
-  const compressor = await compressorOf(host, signal)
-  const exec: typeof execStream = (...args) => {
-    onStart()
-    return (compressor === null ? execStream : compressedExec(compressor))(...args)
-  }
-  const dump = dumpDatabase(await host.engine(signal), { ...database, exec }, signal)
-  return tools.copies.add(action.destination, newBackup, progress.count(dump), signal)
-}
-
-/** Looks up the service's current task, which may have moved to another node since the backup started. */
-function findRunningTask(steps: StepTools, name: string): Task | undefined {
-  const { services, tasks } = steps.state()
-  const service = [...services.values()].find((each) => each.name === name)
-  return [...tasks.values()].find(
-    ({ serviceId, phase, containerId }) =>
-      serviceId === service?.id && phase === 'running' && containerId !== null,
-  )
 }

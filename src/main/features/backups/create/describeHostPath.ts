@@ -1,4 +1,6 @@
 import type { BackupManifest } from '../../../../shared/storage/backup.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import { isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { findCoverage, toResolvedPath } from '../../../../shared/storage/pathCoverage.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { inspectHostPaths } from '../../../core/hosts/inspectHostPaths.ts'
@@ -6,16 +8,24 @@ import { inspectHostPaths } from '../../../core/hosts/inspectHostPaths.ts'
 /**
  * Returns the manifest's record of a host path, and the folders to hide from its backup. The record has the owner and
  * mode of each hidden folder, so that a restore can create it.
+ * @throws AppError `engine.conflict` if a disk or share inside the folder is not mounted
  */
 export async function describeHostPath(
   host: Host,
-  path: string,
+  { path, hostname }: { readonly path: string; readonly hostname: string },
   omitted: readonly string[],
   signal: AbortSignal,
 ): Promise<{ hostPath: NonNullable<BackupManifest['hostPath']>; hidden: string[] }> {
   const found = await inspectHostPaths(host, [path, ...omitted], signal)
   const root = found.get(path)
   const copy = { path, realPath: root?.realPath ?? path }
+  const unmounted = root?.unmountedInside?.find(
+    (point) => !omitted.some((each) => isWithin(point, found.get(each)?.realPath ?? each)),
+  )
+  if (unmounted !== undefined)
+    throw new AppError('engine.conflict', `${unmounted} is not mounted on ${hostname}.`, {
+      hint: `Mount it, remove it from /etc/fstab, or leave it out of the backup of ${path}.`,
+    })
   const hidden: string[] = []
   const excluded = omitted.flatMap((each) => {
     const { kind = 'unknown', attributes = root?.attributes } = found.get(each) ?? {}

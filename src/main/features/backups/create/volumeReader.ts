@@ -87,7 +87,8 @@ export async function withVolumeReader<T>(
     ...request,
     host,
     hidden: [],
-    ...(on.hostPath !== undefined && (await describeHostPath(host, on.hostPath, item.omitted ?? [], signal))),
+    ...(on.hostPath !== undefined &&
+      (await describeHostPath(host, { ...on, path: on.hostPath }, item.omitted ?? [], signal))),
   }
   const container = createScratchName()
   let opening: Promise<VolumeShell | null> | undefined

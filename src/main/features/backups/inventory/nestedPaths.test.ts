@@ -91,7 +91,12 @@ async function backUp({ disk, services, exclude, hasShell }: ReturnType<typeof c
   const backups = items
     .filter((item) => item.kind === 'volume')
     .map(async ({ data: { name: path }, omitted = [] }) => {
-      const { hidden, hostPath } = await describeHostPath(host, path, omitted, new AbortController().signal)
+      const { hidden, hostPath } = await describeHostPath(
+        host,
+        { path, hostname: 'node1' },
+        omitted,
+        new AbortController().signal,
+      )
       const entries = listEntries(disk, path).filter(
         ({ name }) => !hidden.some((each) => isBelow(name, `/${each}`)),
       )
