@@ -3,7 +3,7 @@ import type { PlanFinding, PlanItem, StackPlan } from '../model/swarm/stack.ts'
 
 /** These findings are only warnings, because the user may be about to push the image or add a node. */
 export const preventsStart = ({ code }: Pick<PlanFinding, 'code'>): boolean =>
-  code === 'plan.imageMissing' || code === 'plan.noNodeFits' || code === 'plan.shareStale'
+  code === 'plan.imageMissing' || code === 'plan.noNodeFits'
 
 export function getFindingTone(finding: Pick<PlanFinding, 'code' | 'severity'>): 'bad' | 'warn' | 'idle' {
   if (finding.severity === 'error' || preventsStart(finding)) return 'bad'

@@ -1,7 +1,7 @@
 // Checks changes to services that mount NFS or CIFS volumes.
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { locationOf, readUnfinishedMoves, toShareMove } from '../../../shared/storage/shareLocation.ts'
-import { recordOf, type Json } from '../../../shared/util/json.ts'
+import { getPath, listOf, recordOf, type Json } from '../../../shared/util/json.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import type { ProposedService } from '../../core/actions/proposal.ts'
 import { listStaleVolumes } from '../../core/state/health/shareFindings.ts'
@@ -61,10 +61,14 @@ export const checkShareLocation: Check = async (services, facts) => {
       'plan.shareMoved',
       volume,
       `The data of ${volume} would be split between ${formatList([...new Set(others), location])}.`,
-      'Docker keeps the existing volume on each node. Change the volume’s location first (volume.relocate), or keep the current one.',
+      'Docker keeps the existing volume on each node. Change the volume’s location first, or keep the current one.',
     )
+    const detail = `${problem.hint} In a script, use the action volume.relocate.`
     const relocate = toShareMove(volume, options)
-    problems.set(volume, asDataLoss({ ...problem, kind: 'volume', relocate }, { service, volumes: [volume] }))
+    problems.set(
+      volume,
+      asDataLoss({ ...problem, kind: 'volume', relocate }, { service, volumes: [volume], detail }),
+    )
   }
   return [...problems.values()]
 }
@@ -77,7 +81,7 @@ export const checkUnfinishedRelocation = forEachService((service) => {
   if (volumes.length === 0) return null
   const message = `${name} could write to two locations, because recreating ${formatList(volumes)} has not finished.`
   return asDataLoss(
-    warning('plan.shareUnfinished', name, message, 'Finish that change first (volume.relocate).'),
+    warning('plan.shareUnfinished', name, message, 'Finish that change first. Overview lists it.'),
     { volumes },
   )
 })
@@ -86,9 +90,12 @@ export const checkStaleMount = forEachService(
   ({ id, name, after, restarts, replacedVolumes = [] }, { state, isUnattended }) => {
     const service = state.services.get(id ?? '')
     if (service === undefined || !restarts || isStoppedSpec(after)) return null
+    // Docker leaks the mount when it fails to populate the volume, which it skips with nocopy.
+    const populated = listOf(getPath(after, 'TaskTemplate', 'ContainerSpec', 'Mounts'))
+      .filter((mount) => getPath(mount, 'VolumeOptions', 'NoCopy') !== true)
+      .map((mount) => getPath(mount, 'Source'))
     const stale = listStaleVolumes(service, state).filter(
-      (volume) =>
-        !replacedVolumes.includes(volume) && mountsOf(after).some(({ Source }) => Source === volume),
+      (volume) => !replacedVolumes.includes(volume) && populated.includes(volume),
     )
     if (stale.length === 0) return null
     const problem = warning(

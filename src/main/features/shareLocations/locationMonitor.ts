@@ -81,8 +81,8 @@ export class LocationMonitor {
       ...known.map(({ volume }) => volume),
     ])
     const services = [...state.services.values()].filter(
-      ({ data, labels }) =>
-        !(RELOCATING_LABEL in labels) &&
+      ({ data, labels, desired }) =>
+        !(desired === 0 && RELOCATING_LABEL in labels) &&
         (data.shares !== undefined || volumeNames(data).some((name) => mounted.has(name))),
     )
     const versions = services.map(({ version }) => version).join()

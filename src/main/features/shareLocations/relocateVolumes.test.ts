@@ -1,7 +1,7 @@
 // Changes the location of shares through the whole app, on the demo swarm. Each test has its own stack.
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
-import { locationOf } from '../../../shared/storage/shareLocation.ts'
+import { RELOCATING_LABEL, locationOf } from '../../../shared/storage/shareLocation.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { connectTestApp, type LabApp } from '../../../testing/lab/labApp.ts'
@@ -21,6 +21,7 @@ import {
   type FakeHandler,
 } from '../../../testing/engine/fakeEngine.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
+import { RUN_ONCE_LABEL, STOPPED_LABEL } from '../../../shared/model/swarm/service.ts'
 
 beforeAll(startFastClock)
 vi.setConfig({ testTimeout: 60_000 })
@@ -108,7 +109,6 @@ async function replaceHost(hostname: string, replace: (host: Host) => Host) {
     return input[1] === node?.id ? replace(host) : host
   })
 }
-const cutOff = (hostname: string) => replaceHost(hostname, () => fakeHost({}))
 /** Gives demo-node2 a Docker Engine that has the volume at the old location. */
 async function fakeNode(handler: FakeHandler) {
   const fake = await fakeEngine(({ path }) => ({
@@ -151,7 +151,7 @@ test('only warns about other options, and about another spelling of the location
 test('compares with the live service if its node does not respond', async () => {
   const services = { web: user(on(2)) }
   await deploy('silent', nfs(), services)
-  await cutOff('demo-node2')
+  vi.spyOn(AllNodeConnections.prototype, 'hostUnlessRefused').mockResolvedValue(fakeHost({}))
   await expectRefusal(await deployOf('silent', nfs('new.test'), services), /split/)
 })
 
@@ -174,7 +174,7 @@ test('reports an accepted split, and refuses only changes that widen it', async 
 
 test('names an unreachable node, and reports it when it returns with the old volume', async () => {
   await deploy('away', nfs())
-  const outage = await cutOff('demo-node3')
+  const outage = await replaceHost('demo-node3', () => fakeHost({}))
   await expectRefusal(relocate('away'), /cannot reach demo-node3/)
   const { detail } = await runToSuccess(demo, { ...relocate('away'), acceptDataLoss: true })
   expect(detail).toContain('demo-node3 cannot be reached')
@@ -265,4 +265,20 @@ test('keeps a CIFS password and its variable, and records it nowhere', async () 
 test('leaves a variable in the file alone, and says so', async () => {
   await deploy('variable', nfs('${NAS}'), both, { NAS: 'old.test' })
   expect((await runToSuccess(demo, relocate('variable'))).detail).toContain('the variable NAS')
+})
+
+test('does not update a job, which would run it again', async () => {
+  await deploy('job', nfs(), {
+    web: user({ restart_policy: { condition: 'none' }, labels: { [RUN_ONCE_LABEL]: 'true' } }),
+  })
+  await expectRunning('job', 0)
+  await runToSuccess(demo, relocate('job'))
+  expect((await readVolume('job_data'))?.services).toMatchObject([{ options: nfs() }])
+  expect((await planSavedFile(demo, 'job')).dataRisks).toBeUndefined()
+})
+
+test('does not finish only part of a change', async () => {
+  const labels = { [STOPPED_LABEL]: '1', [RELOCATING_LABEL]: '[{"name":"part_cache"}]' }
+  await deploy('part', nfs(), { web: user({ replicas: 0, labels }, ['data:/data', 'cache:/cache']) })
+  await expectRefusal(relocate('part'), /also affects part_cache/, 'input.invalid')
 })

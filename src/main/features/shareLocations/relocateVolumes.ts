@@ -4,7 +4,7 @@
 // nothing starts them after a crash, when the nodes may point to different locations. A label on each service
 // records the request, so any installation of Swarmdeck can finish it.
 import { AppError } from '../../../shared/errors.ts'
-import { RELOCATING_LABEL, shareOf } from '../../../shared/storage/shareLocation.ts'
+import { RELOCATING_LABEL, shareOf, withLocation } from '../../../shared/storage/shareLocation.ts'
 import { maskOptionValue } from '../../../shared/storage/volumeOptions.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { getPath, listOf, numberOf, recordOf, withPath } from '../../../shared/util/json.ts'
@@ -212,14 +212,18 @@ class Relocation {
     })
   }
 
-  #moveBackups({ name, options, previous }: PlannedVolume): void {
+  #moveBackups({ name, location, options, previous }: PlannedVolume): void {
     const at = (each: typeof options) => ({
       volume: name,
       hostname: '',
       reference: '',
       share: shareOf('local', each) ?? '',
     })
-    for (const old of previous.values())
+    // An unfinished run may have moved the backups to a location that no node received.
+    const abandoned = this.#plan.stops
+      .flatMap(({ unfinished }) => unfinished)
+      .find((move) => move.name === name && move.location !== location)?.location
+    for (const old of [...previous.values(), ...(abandoned ? [withLocation(options, abandoned)] : [])])
       this.#tools.moveBackupHistory({ services: [], source: at(old), target: at(options) })
   }
 

@@ -1,4 +1,6 @@
 // Moves and remounts real shares while a task has unwritten data on them.
+import { mkdtempSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
@@ -38,10 +40,11 @@ describe.skipIf(!hasVm)('recreating a share’s volume', { timeout: 1_200_000 },
   }, VM_TIMEOUT_MS)
   afterAll(() => lab.close())
 
-  function createService(name: string, node: number, server: string, script: string): void {
-    const mount = `source=files,target=/data,volume-nocopy,volume-opt=type=nfs,volume-opt=device=:/files,"volume-opt=o=addr=${server},nfsvers=4.1,hard"`
+  function createService(name: string, node: number, server: string, script: string, isPrivate = true): void {
+    const mount = `source=files,target=/data,volume-nocopy=${isPrivate},volume-opt=type=nfs,volume-opt=device=:/files,"volume-opt=o=addr=${server},nfsvers=4.1,hard"`
     const flags = `--name ${name} --constraint node.hostname==node${node} --user 33:33 --init --stop-grace-period 1s --no-healthcheck --entrypoint sh`
-    inVm('install', '-d', '-o33', '-g33', '-m700', '/srv/nfs/files')
+    inVm('install', '-d', '-o33', '-g33', isPrivate ? '-m700' : '-m755', '/srv/nfs/files')
+    inVm('touch', '/srv/nfs/files/existing')
     dockerIn(1, 'service', 'create', '-q', ...flags.split(' '), '--mount', mount, image, '-c', script)
   }
   const expectWrites = (folder: string) =>
@@ -80,10 +83,42 @@ describe.skipIf(!hasVm)('recreating a share’s volume', { timeout: 1_200_000 },
     expect(inVm('sort', '-u', '/srv/nfs/files/log').split('\n')).toHaveLength(2)
   })
 
+  it('moves an external CIFS volume, and restores an older backup to the new folder', async () => {
+    inVm('sh', '-ec', 'cd /srv/team; umask 0; mkdir old new; echo saved >old/file; echo copied >new/file')
+    const options = {
+      type: 'cifs',
+      device: `//${nfsServer}/team/old`,
+      o: 'username=clerk,password=open sesame',
+    }
+    await runToSuccess(lab, { kind: 'volume.create', name: 'files', nodes: ['node2'], options })
+    const flags =
+      '--name user --constraint node.hostname==node2 --stop-grace-period 1s --mount source=files,target=/data'
+    dockerIn(1, 'service', 'create', '-q', ...flags.split(' '), image)
+    const place = { kind: 'folder', path: mkdtempSync(join(lab.app.home, 'backups-')) } as const
+    await clientOf(lab).backups.saveDestination({ name: 'disk', place, isNew: true })
+    await runToSuccess(lab, {
+      kind: 'backup.create',
+      sources: [{ kind: 'volume', volume: 'files', node: 'node2' }],
+      destination: 'disk',
+    })
+    inVm('sh', '-c', 'echo untouched >/srv/team/old/file')
+
+    await runToSuccess(lab, relocate(`//${nfsServer}/team/new`))
+    const manifest = readdirSync(join(place.path, 'lab/files')).find((each) => each.endsWith('.json'))
+    await runToSuccess(lab, {
+      kind: 'backup.restore',
+      destination: 'disk',
+      copy: `lab/files/${manifest}`,
+      name: 'files',
+      into: { kind: 'inPlace' },
+    })
+    expect(inVm('cat', '/srv/team/old/file', '/srv/team/new/file')).toBe('untouched\nsaved')
+  })
+
   it('recovers from a stale handle, also after a restart', async () => {
     const replaceFolder = () =>
       inVm('sh', '-ec', 'cd /srv/nfs; cp -a files copy; mv files old; mv copy files; rm -r old')
-    createService('writer', 2, nfsServer, WRITER)
+    createService('writer', 2, nfsServer, WRITER, false)
     replaceFolder()
     await runToSuccess(lab, await findRemedy('Remount'))
     await expectWrites('files')

@@ -58,6 +58,7 @@ export interface PlannedVolume {
   /** Includes the password. */
   readonly options: Options
   readonly labels: Options
+  readonly hasMixedOptions: boolean
   /** The options of each other location that a node or a service has now. Empty for a remount. */
   readonly previous: ReadonlyMap<string, Options>
   /** The reachable nodes that have the volume or may need it. */
@@ -284,7 +285,8 @@ function planVolume(
   const base = withMountOptions(byLocation.get(location) ?? declared[0] ?? existing[0], move, location)
   byLocation.delete(location)
   const options = locationOf(base) === location ? base : withLocation(base, requested)
-  return { name, location, options, labels, previous: byLocation, nodes }
+  const hasMixedOptions = new Set(existing.map((each) => withLocation(each, location)['o'])).size > 1
+  return { name, location, options, labels, hasMixedOptions, previous: byLocation, nodes }
 }
 
 function withMountOptions(

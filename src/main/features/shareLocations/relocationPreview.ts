@@ -8,6 +8,7 @@ import {
   type RelocateAction,
   type RelocationPlan,
 } from './relocationPlan.ts'
+import { maskOptionValue } from '../../../shared/storage/volumeOptions.ts'
 
 export const describeUnreachable = ({ unreachable }: RelocationPlan): string =>
   `${formatHostnames(unreachable)} cannot be reached and may keep the old volume`
@@ -26,10 +27,17 @@ export async function previewRelocation(
   )
   const body: PreviewBody = {
     title: `${isRemount ? 'Remount' : 'Change the location of'} ${formatList(names, 2)}?`,
-    intro:
+    intro: [
       stops.length === 0
         ? 'No service needs to stop.'
         : `${formatUsers(stops)} will stop, and then start again.`,
+      previous.length > 0 && `Files will not be copied from ${formatList(previous)}.`,
+      !action.stackFile &&
+        plan.stacks.length > 0 &&
+        `Afterward, deploy ${formatList(plan.stacks)} with the new location.`,
+    ]
+      .filter(Boolean)
+      .join(' '),
     consequences: [
       isDead === true &&
         previous.length > 0 &&
@@ -42,7 +50,15 @@ export async function previewRelocation(
           `${describeUnreachable(plan)}.`,
           'Overview will report a node that returns with it.',
         ),
-      previous.length > 0 && consequence('busy', `Files will not be copied from ${formatList(previous)}.`),
+      ...volumes.map(
+        ({ name, options, hasMixedOptions }) =>
+          hasMixedOptions &&
+          consequence(
+            'warn',
+            `The mount options of ${name} differ between nodes.`,
+            `All nodes will use ${maskOptionValue(options['o'] ?? '')}.`,
+          ),
+      ),
       consequence('ok', 'The location will be tested first. No file on a share will be changed.'),
       ...volumes.map(({ name, nodes }) =>
         consequence('idle', `${name} will be recreated on ${formatHostnames(nodes)}.`),
@@ -56,6 +72,7 @@ export async function previewRelocation(
     typedName: null,
     note: 'Docker deletes the logs of the stopped tasks, and each service’s previous version.',
   }
+  if (!action.stackFile) return body
   const previews = plan.stacks.map((stack) =>
     context.tools.stackFile.previewRotation(context, plan.fileChange, stack, body, () => [
       `Change the location in the file of ${stack} too.`,

@@ -39,7 +39,7 @@ export async function assertServerUp(run: RunScript, { location, options }: Plan
 /** Throws AppError `data.atRisk` unless the new location has files, or the old one has none. */
 export async function checkContent(
   run: RunScript,
-  { name, location, options, previous }: Omit<PlannedVolume, 'nodes' | 'labels'>,
+  { name, location, options, previous }: Pick<PlannedVolume, 'name' | 'location' | 'options' | 'previous'>,
   allowEmpty: boolean,
 ): Promise<{ readonly needsNoCopy: boolean }> {
   const { hasFiles, isEmpty, isPrivate } = await readContent(run, options)

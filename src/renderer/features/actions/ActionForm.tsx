@@ -260,7 +260,6 @@ const CHANGES_STACK_FILE = new Set<ActionInput['kind']>([
   'backup.restore',
   'volume.migrate',
   'volume.mount',
-  'volume.relocate',
 ])
 
 /** Sets `stackFile` on the actions that can also update the service's stack file. */

@@ -25,7 +25,7 @@ export const STALE_HANDLE = /stale (?:nfs )?file handle/i
 
 /** Docker keeps the stale mount if a new task is prepared before the old one has stopped, as in a restart. */
 export const STALE_REMEDY =
-  'Remount the volume, which stops all of its services and then starts them. Do not restart a service: Docker would then keep the stale mount until Docker itself is restarted.'
+  'Remount the volume, which stops all of its services and then starts them. Do not restart a service: Docker may then keep the stale mount, and would have to be restarted too.'
 
 /** The first match wins. */
 const causes: readonly Cause[] = [

@@ -53,7 +53,9 @@ describe('a stale file handle', () => {
   const data = { written: ['files'], localVolumes: ['files'], hostPaths: [] }
 
   it('in a task’s error gets a remount instead of a rollback', () => {
-    const task = failed('stat /var/lib/docker/volumes/files/_data: stale file handle')
+    const task = failed(
+      'failed to populate volume: error evaluating symlinks from mount source "/var/lib/docker/volumes/files/_data": lstat /var/lib/docker/volumes/files/_data: stale file handle',
+    )
     const paused = { ...update, state: 'paused' } as const
     expect(
       findProblem({ running: 0, data, canRollBack: true, update: paused }, [task])?.action?.action,

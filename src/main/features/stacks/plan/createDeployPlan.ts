@@ -238,7 +238,10 @@ export async function createDeployPlan(
       : findMovedTags(rollbackTarget, requests.services, services.digests)),
     ...volumes.findings,
     ...findOlderObjects(services.items, live, stack),
-    ...findDrift(liveRevisions),
+    // If the files already have the manual changes, the deploy reverts nothing.
+    ...findDrift(liveRevisions).filter(
+      ({ item }) => !desiredServices.some(({ name, changes }) => name === item && !changes),
+    ),
     ...scaled.findings,
     ...options.findings,
     ...findBindMounts(desiredServices),

@@ -75,6 +75,8 @@ export function PlanFindings({ title, findings, onShow, files, stack = '' }: Pla
                 action={{
                   kind: 'volume.relocate',
                   volumes: findings.flatMap(({ relocate }) => relocate ?? []),
+                  // The deploy saves the file. A new revision would conflict with the draft.
+                  stackFile: false,
                 }}
                 size="xs"
               >
