@@ -70,7 +70,7 @@ export async function backUpDatabase(
     image,
     volume: null,
     ...scope,
-    ...(config?.options.length ? { configOptions: config.options } : {}),
+    ...(config !== null && { configOptions: config.options }),
     ...(kind === 'redis' && { cache: service !== undefined && isCache(service) }),
   }
   const database = { container: task.containerId, kind, name, ...scope }

@@ -6,7 +6,7 @@ import { NFS_OPTIONS } from '../../../../testing/backups/servicesAndVolumesFixtu
 import { manager } from '../../../../testing/services/swarmFixtures.ts'
 import { fastForward } from '../../../../testing/fastForward.ts'
 import { runToEnd } from '../../../core/actions/steps.ts'
-import { findMountProblem, verifyServicesStep, verifyVolume } from './verifyRestore.ts'
+import { findMountProblem, verifyRunningServer, verifyServicesStep, verifyVolume } from './verifyRestore.ts'
 
 const volume = (Name: string, Destination: string) => ({ Type: 'volume', Name, Destination })
 const use = { volume: 'data', folder: '/var/lib/postgresql/data' }
@@ -118,3 +118,23 @@ describe('the check of the services fails', { tags: 'posix' }, () => {
     await expect(fastForward(() => runToEnd(step.run(swarm.steps, signal)))).rejects.toThrow(message)
   })
 })
+
+it.each([
+  [0, undefined, '', 'is stopped'],
+  [0, [], '', 'allowed'],
+  [1, undefined, '', 'allowed'],
+  [1, [], '--datadir=/other', 'cannot run on'],
+])(
+  'the restore of a configured MariaDB with %i replicas, saved options %j and setting “%s”: %s',
+  async (replicas, configOptions, stdout, result) => {
+    const swarm = new FakeDataSwarm()
+    swarm.node1.onExec = () => ({ stdout })
+    const { model } = swarm.addService('db', ['data:/var/lib/mysql', 'config:/etc/mysql/conf.d'], {
+      image: 'mariadb:11',
+      mode: { kind: 'replicated', replicas },
+    })
+    const backup = backupAt('2026-01-01T00:00:00.000Z', { kind: 'mysql', service: 'db', configOptions })
+    const plan = { backup, node: manager('node1'), volume: 'data', share: null, users: [model], uses: [] }
+    expect(await verifyRunningServer(plan, swarm.context()).then(() => 'allowed', String)).toContain(result)
+  },
+)

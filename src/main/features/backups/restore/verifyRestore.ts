@@ -78,11 +78,22 @@ export async function verifyVolume(
 
 /** Before the restore of a dump, checks that the running server would read the restored files. */
 export async function verifyRunningServer(
-  plan: RestorePlan,
+  plan: RestoredData,
   context: { tools: ActionTools; signal: AbortSignal },
 ): Promise<void> {
   const service = plan.users.find(({ name }) => name === plan.backup.service)
   if (plan.backup.kind === 'volume' || service === undefined) return
+  const { kind, configOptions } = plan.backup
+  // These images would start empty next to the restored files, and no later step checks a stopped service.
+  const mayStartEmpty = (kind === 'mysql' || kind === 'mongodb') && service.database?.hasCustomConfig === true
+  if (mayStartEmpty && configOptions === undefined && !shouldRun(service))
+    throw new AppError(
+      'engine.conflict',
+      `${service.name} is stopped, and this backup does not record which data folder its configuration file sets.`,
+      {
+        hint: `Start ${service.name}, then restore again.`,
+      },
+    )
   // A server that does not respond does not block the restore. The check runs again afterward.
   const error = await readRunningDatabase(service, context, (engine, database, signal) =>
     verifyConfig(engine, database, { service, plan }, signal).catch((cause: unknown) => cause),
