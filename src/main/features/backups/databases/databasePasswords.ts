@@ -83,7 +83,11 @@ export async function acceptsPassword(
 
 /** `check USER VARIABLE…` tries the password in the variables. The first command fails until the server is ready. */
 const LOGIN_CHECKS: Readonly<Record<DatabaseKind, readonly string[]>> = {
-  postgres: ['pg_isready -q || exit', 'check "$(first POSTGRES_USER || echo postgres)" POSTGRES_PASSWORD'],
+  postgres: [
+    // Without -U, pg_isready fails if the container's user has no name.
+    'user=$(first POSTGRES_USER || echo postgres); pg_isready -q -U "$user" -d template1 || exit',
+    'check "$user" POSTGRES_PASSWORD',
+  ],
   mysql: [
     '"$(command -v mariadb-admin || command -v mysqladmin)" ping >/dev/null || exit',
     '[ -n "$MARIADB_RANDOM_ROOT_PASSWORD$MYSQL_RANDOM_ROOT_PASSWORD" ] || check root MARIADB_ROOT_PASSWORD MYSQL_ROOT_PASSWORD',
