@@ -90,7 +90,8 @@ it('finds the file systems in fstab that should be mounted', { tags: 'linux' }, 
       stdout: String(execFileSync('sh', ['-c', script.replace('/etc/fstab', 'fstab')], { cwd: folder })),
     }),
   })
-  const paths = ['my nas/a/b', 'disk', 'disk2', 'usb', 'old', 'cache'].map((name) => join(folder, name))
+  symlinkSync(join(folder, 'disk/a/b'), join(folder, 'link'))
+  const paths = ['my nas/a/b', 'link', 'disk2', 'usb', 'old', 'cache'].map((name) => join(folder, name))
   const found = await inspectHostPaths(host, paths, never)
   expect([...found.values()].flatMap(({ unmounted }) => unmounted ?? [])).toEqual([
     { point: `${folder}/my nas`, type: 'nfs' },

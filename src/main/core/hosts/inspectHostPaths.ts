@@ -12,7 +12,7 @@ const PATH_TIMEOUT_SECONDS = 5
 const TIMEOUT_MS = 20_000
 
 /** Prints one line for each path. Accessing `PATH/.` triggers an automount. */
-const INSPECT_PATH = `[ -d "$2/." ]; found=$(stat -L -c '%f %u:%g %a' -- "$2" 2>&1); echo "path $1 \${found##*: }|$(readlink -f -- "$2")"`
+const INSPECT_PATH = `[ -d "$2/." ]; found=$(stat -L -c '%f %u:%g %a' -- "$2" 2>&1); echo "path $1 \${found##*: }|$(readlink -f -- "$2" || readlink -m -- "$2")"`
 /** A new file system is empty, although it has a lost+found folder. */
 const INSPECT_CONTENT = `${INSPECT_PATH}; [ -d "$2" ] || exit; [ -r "$2" ] || echo "content $1 Permission denied"; ls -A -- "$2/" | grep -qvx lost+found && echo "content $1 found"`
 

@@ -56,6 +56,7 @@ it('updates backup rules and the stack file after a migration to a CIFS share an
     service: 'm_app',
     name: 'extra',
     target: '/extra',
+    noCopy: true,
     acceptDataLoss: true,
   })
 

@@ -72,3 +72,13 @@ it('falls back to a local volume if the chosen share was deleted', () => {
   const adapted = adapt('namedVolumes', { 'volumes.db.driver': { way: 'share:gone' } })
   expect(dataOf(adapted).volumes.db).toEqual({ driver: 'local' })
 })
+
+it('adds nocopy if a project folder becomes an NFS volume', () => {
+  const text = 'services:\n  web:\n    image: web\n    volumes: [./data:/data]\n'
+  const files = [{ path: 'a.yml', text, encoding: 'utf8' as const }]
+  const source = { files, compose: ['a.yml'], env: {}, profiles: [] }
+  const adapted = adaptStack(source, 'shop', { 'services.web.volumes.0': { way: 'share:id of Site' } }, {}, [
+    site,
+  ])
+  expect(stackOf(adapted).services).toMatchObject([{ volumes: [{ volume: { nocopy: true } }] }])
+})

@@ -55,7 +55,8 @@ export function findMissingMount(
   const last =
     backups.find(({ node }) => node === hostname) ??
     backups.find(({ service }) => services.some(({ name }) => name === service))
-  if (isShare || isLabeled || last?.isShare !== true) return null
+  // A path that did not respond may be a link to a dead share.
+  if (isShare || info.kind === 'unknown' || isLabeled || last?.isShare !== true) return null
   return {
     message: `${path} was on a network share, and is now on ${hostname}’s own disk.`,
     hint: `Mount the share on ${hostname}, then restart the services that use it. If the data now belongs on that disk, add the service label ${LOCAL_LABEL}=true.`,
