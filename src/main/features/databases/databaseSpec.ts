@@ -121,13 +121,13 @@ export const withDatabase = (spec: RawSpec, record: DatabaseRecord): RawSpec => 
  */
 export function withData(
   spec: RawSpec,
-  { record, image, volume, node }: Omit<NewDatabase, 'name'>,
+  { record, image, volume, node, noCopy }: Omit<NewDatabase, 'name'> & { readonly noCopy?: true },
   nodes: readonly SwarmNode[],
 ): RawSpec {
   const { folder, env } = layoutOf(record.engine, image)
   const currentVolume = volumeOf(spec, record.engine)
   const Mounts = [
-    { Type: 'volume', Source: volume, Target: folder },
+    { Type: 'volume', Source: volume, Target: folder, ...(noCopy && { VolumeOptions: { NoCopy: true } }) },
     ...mountsOf(spec).filter(({ Source }) => Source !== currentVolume),
   ]
   const next = withEnv(withContainer(withDatabase(spec, record), { Mounts }), {

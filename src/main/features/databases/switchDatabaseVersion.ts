@@ -76,8 +76,11 @@ export const switchVersion = defineAction<'database.switch'>({
     const apply = ({ Spec: spec }: RawService) => {
       const mounted = volumeOf(spec, record.engine)
       if (mounted !== current.volume) throw staleValueError(`${name}’s volume`, current.volume, mounted)
+      // The volume has its files already, and may be on a share that squashes root.
       return preparedImage.applyTo(
-        withData(spec, { record: { ...record, others }, image, volume, node }, [...state.nodes.values()]),
+        withData(spec, { record: { ...record, others }, image, volume, node, noCopy: true }, [
+          ...state.nodes.values(),
+        ]),
       )
     }
     const { warnings } = await updateServiceSpec(

@@ -182,6 +182,9 @@ describe('a switch to another version', () => {
   it('uses that volume’s image and node, and remembers the current volume', async () => {
     await switchTo('db-15')
     expect([current(), others()]).toEqual([['db-15', 'postgres:15', 'node2'], ['db-16']])
+    expect(swarm.spec('db').TaskTemplate.ContainerSpec).toMatchObject({
+      Mounts: [{ VolumeOptions: { NoCopy: true } }],
+    })
   })
 
   it.each<[string, () => unknown, string, string?]>([

@@ -15,11 +15,17 @@ import type { FileContainer } from './runFileScript.ts'
 
 const containerRecord = z.object({ Mounts: list(z.object({ Type: text, Destination: text })) })
 
+interface Options {
+  readonly container: FileContainer
+  readonly folder: string
+  /** True if a script has shown that root can read the folder's NFS mounts. */
+  readonly isReadable: boolean
+}
+
 /** Yields Docker's archive of a folder unchanged, and throws at its end if it is incomplete. */
 export async function* checkArchive(
   archive: AsyncIterable<Uint8Array>,
-  container: FileContainer,
-  folder: string,
+  { container, folder, isReadable }: Options,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
   const incompleteError = (path: string) =>
@@ -36,7 +42,7 @@ export async function* checkArchive(
   tar.on('entry', (header, entry, next) => {
     lastPath = posix.resolve(posix.dirname(folder), header.name)
     emptyPrivateFolders.delete(posix.dirname(lastPath))
-    if (header.type === 'directory' && (header.mode & 0o1) === 0) emptyPrivateFolders.set(lastPath, header)
+    if (header.type === 'directory' && (header.mode & 0o5) !== 0o5) emptyPrivateFolders.set(lastPath, header)
     entry
       .on('end', next)
       .on('error', () => {})
@@ -71,7 +77,9 @@ export async function* checkArchive(
     const key = JSON.stringify([mounts, uid, gid, mode])
     if (mounts.length === 0 || checked.has(key)) continue
     checked.add(key)
-    if (await wasSkipped(container, path, signal)) throw incompleteError(path)
+    // The probe proves nothing about a folder that others may enter but not list.
+    if ((mode & 0o1) === 0 ? await wasSkipped(container, path, signal) : !isReadable)
+      throw incompleteError(path)
   }
 }
 

@@ -9,6 +9,7 @@ import { download } from './download.ts'
 test.each([
   ['a private folder is empty', { mode: 0o700, status: 404, cutBytes: 0 }, 'complete'],
   ['root cannot enter a folder', { mode: 0o700, status: 500, cutBytes: 0 }, 'incomplete'],
+  ['root may be unable to list a folder', { mode: 0o711, status: 404, cutBytes: 0 }, 'incomplete'],
   ['it has no entries', { mode: 0o755, status: 404, cutBytes: 2560 }, 'incomplete'],
   ['root cannot open a file', { mode: 0o755, status: 404, cutBytes: 1536 }, 'incomplete'],
 ])(

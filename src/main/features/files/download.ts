@@ -44,21 +44,27 @@ export async function* download(
     yield* toPieces(limitSize(readFile(container, stat, signal), container, path))
     return
   }
-  if (await needsOwner(container, stat.path, signal)) {
+  const isPrivate = await needsOwner(container, stat.path, signal)
+  if (isPrivate === true) {
     yield* downloadWithShell(container, path, name, signal)
     return
   }
   const archive = await readArchive(container, stat.path, signal)
   try {
     yield { kind: 'begin', name: `${name}.tar`, bytes: null }
-    yield* toPieces(checkArchive(limitSize(archive, container, path), container, stat.path, signal))
+    const options = { container, folder: stat.path, isReadable: isPrivate === false }
+    yield* toPieces(checkArchive(limitSize(archive, container, path), options, signal))
   } finally {
     archive.destroy()
   }
 }
 
-/** Whether a task's folder has files on NFS that root cannot read. Without a shell, `checkArchive` finds out later. */
-async function needsOwner(container: FileContainer, folder: string, signal: AbortSignal): Promise<boolean> {
+/** Whether a task's folder has files on NFS that root cannot read. Null without a shell. */
+async function needsOwner(
+  container: FileContainer,
+  folder: string,
+  signal: AbortSignal,
+): Promise<boolean | null> {
   try {
     const { output } = await runFileScript(container, { script: 'nfsMounts', path: folder }, signal)
     for (const mount of output.toString().replaceAll('\\040', ' ').match(/^\/.*/gm) ?? []) {
@@ -68,7 +74,8 @@ async function needsOwner(container: FileContainer, folder: string, signal: Abor
         return true
     }
   } catch (error) {
-    if (!isNoShell(error)) throw error
+    if (isNoShell(error)) return null
+    throw error
   }
   return false
 }
