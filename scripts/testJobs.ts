@@ -85,7 +85,7 @@ export const packageJob = (run: TestRun): TestJob => ({
 })
 
 /** Takes three worker slots, because the VM uses a whole core at a high priority. */
-export const vmJob: TestJob = { name: 'vm', estimatedSeconds: 2400, slots: 3, run: () => runScript('testVm') }
+export const vmJob: TestJob = { name: 'vm', estimatedSeconds: 4800, slots: 3, run: () => runScript('testVm') }
 
 async function runScript(script: string, env: LabEnvironment = {}): Promise<Outcome> {
   const { code, output, stdout } = await runProgram(process.execPath, ['scripts/run.mjs', script], {

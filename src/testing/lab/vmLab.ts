@@ -53,6 +53,10 @@ export const tryInVm = (...args: string[]): string => {
 export const dockerIn = (node: number, ...args: string[]): string =>
   inVm('lab.sh', 'exec', `node${node}`, 'docker', ...args)
 
+/** Engine 20.10 lists none of a node's volumes while one of them hangs. */
+export const canVolumeListHang = (): boolean =>
+  dockerIn(1, 'version', '-f', '{{.Server.Version}}').startsWith('20.')
+
 const keyOf = (line: string): string => line.split(' ').slice(0, 2).join(' ').trim()
 
 /** Connects to the VM's swarm, with the VM as a jump host. */

@@ -9,6 +9,7 @@ import { eventually } from '../../../testing/lab/eventually.ts'
 import type { LabApp } from '../../../testing/lab/labApp.ts'
 import {
   addExport,
+  canVolumeListHang,
   dockerIn,
   hasVm,
   image,
@@ -101,14 +102,18 @@ describe.skipIf(!hasVm)('the health of shares in use', { timeout: 1_200_000 }, (
     inVm('iptables', '-I', 'INPUT', '-p', 'tcp', '--dport', '2049', '-j', 'DROP')
     await expectAlert('shareHung', 'Share not responding')
     expect((await metric('share_up')).sort((a, b) => a - b)).toEqual([0, 1])
-    // Retry until Docker's volume listing hangs. The listing still works until the NFS client's attribute
-    // cache expires.
+    // The listing hangs only after the NFS client's attribute cache expires.
     await eventually(async () => {
       const reading = await readVolumes()
       expect(reading?.volumes.find(({ name }) => name === 'small')?.shareProblem).toContain('2049')
       expect(reading?.nodes.map(({ error }) => error)).toMatchObject([
         null,
-        { code: 'volume.mountFailed', details: { servers: [nfsServer], shares: [`${nfsServer}:${path}`] } },
+        canVolumeListHang()
+          ? {
+              code: 'volume.mountFailed',
+              details: { servers: [nfsServer], shares: [`${nfsServer}:${path}`] },
+            }
+          : null,
         null,
       ])
     })

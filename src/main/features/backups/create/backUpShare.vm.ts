@@ -13,6 +13,7 @@ import { startS3Server } from '../../../../testing/backups/s3Fixture.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import { formatOperation, type LabApp } from '../../../../testing/lab/labApp.ts'
 import {
+  canVolumeListHang,
   cleanVm,
   dockerIn,
   hasVm,
@@ -97,8 +98,7 @@ describe.skipIf(!hasVm)('the backup of a share', { timeout: 2 * VM_TIMEOUT_MS },
       `mkdir -p /mnt/dead; mount -i -t nfs -o addr=${nfsServer},nfsvers=4 ${nfsServer}:/site /mnt/dead`,
     )
     onTestFinished(() => void onNode(2, 'umount -l /mnt/dead'))
-    // Engine 20.10 lists none of a node's volumes while one of them hangs.
-    const shares = dockerIn(2, 'version', '-f', '{{.Server.Version}}').startsWith('20.') ? [] : ['share']
+    const shares = canVolumeListHang() ? [] : ['share']
     await startService('type=bind,src=/mnt/dead,dst=/nas', 'src=local,dst=/www', ...shares.map(() => SHARE))
     inVm(...'iptables -I INPUT -p tcp --dport 2049 -j DROP'.split(' '))
 
