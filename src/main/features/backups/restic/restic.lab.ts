@@ -169,11 +169,13 @@ describe.skipIf(!hasLab || !canStartLabS3)('incremental backups, on the lab', ()
   it('fails if a file cannot be read, and discards the snapshot that restic saves anyway', async () => {
     const snapshots = await objects(/\/snapshots\//)
     onNode('touch /srv/files/confidential && mount --bind /proc/1/mem /srv/files/confidential')
-    const report = await fail(backUp).finally(() =>
-      onNode('umount /srv/files/confidential; rm /srv/files/confidential'),
-    )
+    const operation = await lab
+      .runToEnd(backUp, 400_000)
+      .finally(() => onNode('umount /srv/files/confidential; rm /srv/files/confidential'))
+    const report = formatOperation(operation)
     expect(report).toContain('Some files could not be read on node2')
-    expect(report).toContain('Affected: confidential')
+    expect(report).not.toContain('confidential')
+    expect(operation.error?.hint).toContain('Affected: confidential.')
     expect(await objects(/\/snapshots\//)).toEqual(snapshots)
   }, 900_000)
 
