@@ -101,7 +101,9 @@ export class FaultySwarm {
     this.connections.add(connection)
     createServer({ keepAliveTimeout: 0 }, (request, response) =>
       this.#respond(this.#nodes[isWorker ? 'worker' : 'manager'], request, response),
-    ).emit('connection', connection.server)
+    )
+      .on('upgrade', (...args) => this.#engine.emit('upgrade', ...args))
+      .emit('connection', connection.server)
     return connection.client
   }
 
