@@ -64,3 +64,14 @@ test.each([
     ),
   ).toBe(result)
 })
+
+test('the cleanup continues if Docker is already removing a helper', async () => {
+  const node = new FakeNode()
+  for (const name of ['removing', 'other']) node.addContainer(name, { Labels: crashed })
+  node.intercept = ({ line }) => {
+    if (line === 'DELETE /containers/removing')
+      throw new DockerApiError(409, 'removal of container removing is already in progress')
+  }
+  await cleanUpScratch(node.engine, signal)
+  expect([...node.containers.keys()]).toEqual(['removing'])
+})

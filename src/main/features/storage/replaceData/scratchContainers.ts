@@ -85,7 +85,8 @@ export async function cleanUpScratch(engine: Engine, signal: AbortSignal): Promi
     if (State === 'running' && uninterruptibleLabel in Labels) continue
     for (const id of (Labels[pausedLabel] ?? '').split(' ').filter(Boolean))
       await unpauseContainer(engine, id, signal)
-    await removeContainer(engine, Id, signal)
+    // Another cleanup may be removing it, or its share may be dead. Neither must fail the caller.
+    await removeScratch({ engine: async () => engine }, Id)
   }
 }
 
