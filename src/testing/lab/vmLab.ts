@@ -53,9 +53,8 @@ export const tryInVm = (...args: string[]): string => {
 export const dockerIn = (node: number, ...args: string[]): string =>
   inVm('lab.sh', 'exec', `node${node}`, 'docker', ...args)
 
-/** Engine 20.10 lists none of a node's volumes while one of them hangs. */
-export const canVolumeListHang = (): boolean =>
-  dockerIn(1, 'version', '-f', '{{.Server.Version}}').startsWith('20.')
+/** Engine 20.10 lists none of a node's volumes while one of them hangs, but it releases a stale mount. */
+export const isEngine20 = (): boolean => dockerIn(1, 'version', '-f', '{{.Server.Version}}').startsWith('20.')
 
 const keyOf = (line: string): string => line.split(' ').slice(0, 2).join(' ').trim()
 

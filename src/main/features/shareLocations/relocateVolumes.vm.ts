@@ -10,6 +10,7 @@ import {
   hasVm,
   image,
   inVm,
+  isEngine20,
   nfsServer,
   tryInVm,
   vmApp,
@@ -126,13 +127,17 @@ describe.skipIf(!hasVm)('recreating a share’s volume', { timeout: 1_200_000 },
     replaceFolder()
     await findRemedy('Remount')
     dockerIn(1, 'service', 'update', '-d', '--force', 'writer')
-    const failed = await lab.runToEnd(await findRemedy('Remount', true))
-    expect(failed.error?.hint, formatOperation(failed)).toContain('restart docker” on node2')
-    inVm('lab.sh', 'exec', 'node2', 'sh', '-c', 'service docker restart')
-    await eventually(async () =>
-      expect((await lab.preview(await findRemedy('Finish'))).dataRisks).toBeUndefined(),
-    )
-    await runToSuccess(lab, await findRemedy('Finish'))
+    const remount = await findRemedy('Remount', true)
+    if (isEngine20()) await runToSuccess(lab, remount)
+    else {
+      const failed = await lab.runToEnd(remount)
+      expect(failed.error?.hint, formatOperation(failed)).toContain('restart docker” on node2')
+      inVm('lab.sh', 'exec', 'node2', 'sh', '-c', 'service docker restart')
+      await eventually(async () =>
+        expect((await lab.preview(await findRemedy('Finish'))).dataRisks).toBeUndefined(),
+      )
+      await runToSuccess(lab, await findRemedy('Finish'))
+    }
     await expectWrites('files')
   })
 })

@@ -9,7 +9,7 @@ import { eventually } from '../../../testing/lab/eventually.ts'
 import type { LabApp } from '../../../testing/lab/labApp.ts'
 import {
   addExport,
-  canVolumeListHang,
+  isEngine20,
   dockerIn,
   hasVm,
   image,
@@ -108,7 +108,7 @@ describe.skipIf(!hasVm)('the health of shares in use', { timeout: 1_200_000 }, (
       expect(reading?.volumes.find(({ name }) => name === 'small')?.shareProblem).toContain('2049')
       expect(reading?.nodes.map(({ error }) => error)).toMatchObject([
         null,
-        canVolumeListHang()
+        isEngine20()
           ? {
               code: 'volume.mountFailed',
               details: { servers: [nfsServer], shares: [`${nfsServer}:${path}`] },

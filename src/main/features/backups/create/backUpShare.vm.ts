@@ -13,7 +13,7 @@ import { startS3Server } from '../../../../testing/backups/s3Fixture.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import { formatOperation, type LabApp } from '../../../../testing/lab/labApp.ts'
 import {
-  canVolumeListHang,
+  isEngine20,
   cleanVm,
   dockerIn,
   hasVm,
@@ -98,7 +98,7 @@ describe.skipIf(!hasVm)('the backup of a share', { timeout: 2 * VM_TIMEOUT_MS },
       `mkdir -p /mnt/dead; mount -i -t nfs -o addr=${nfsServer},nfsvers=4 ${nfsServer}:/site /mnt/dead`,
     )
     onTestFinished(() => void onNode(2, 'umount -l /mnt/dead'))
-    const shares = canVolumeListHang() ? [] : ['share']
+    const shares = isEngine20() ? [] : ['share']
     await startService('type=bind,src=/mnt/dead,dst=/nas', 'src=local,dst=/www', ...shares.map(() => SHARE))
     inVm(...'iptables -I INPUT -p tcp --dport 2049 -j DROP'.split(' '))
 
