@@ -1,11 +1,9 @@
 // Explains why a backup could not read a volume's files.
 import { AppError } from '../../../shared/errors.ts'
 import { formatList } from '../../core/actions/previewText.ts'
-import { describeFileFailure } from '../storage/index.ts'
+import { describeFileFailure, isDenied } from '../storage/index.ts'
 
 const MAX_NAMED_FILES = 5
-
-export const isDenied = (line: string): boolean => /permission denied|operation not permitted/i.test(line)
 
 export const fileChangedError = (volume: string): AppError =>
   new AppError(
@@ -31,7 +29,7 @@ export function unreadableError(location: string, lines: readonly string[]): App
     }),
   )
   const hasFileChanged = /no such file or directory|stale/i.test(output)
-  const advice = isDenied(output)
+  const advice = isDenied({ output })
     ? 'Let one user read all files. For NFS, you can export the share with no_root_squash and without all_squash instead.'
     : hasFileChanged
       ? 'If the files change often, pause their services during the backup.'

@@ -14,6 +14,7 @@ import { compressedExec, type NodeCompressor } from '../../../core/transfer/comp
 import {
   cleanUpScratch,
   createScratchName,
+  isDenied,
   isScratch,
   listVolumeContainers,
   openVolumeShell,
@@ -23,7 +24,7 @@ import {
   type VolumeShell,
 } from '../../storage/index.ts'
 import type { DataInstance } from '../inventory/hostPathData.ts'
-import { isDenied, unreadableError } from '../readErrors.ts'
+import { unreadableError } from '../readErrors.ts'
 import { RESTIC_IMAGE } from '../restic/resticContainer.ts'
 import { COPIES_FOLDER, REQUIRED_PROGRAMS, restoreCopyOwners } from '../sqlite/sqliteFiles.ts'
 import type { TransferProgress } from '../transferProgress.ts'
@@ -131,7 +132,9 @@ async function checkFiles(reader: VolumeReader, signal: AbortSignal): Promise<Vo
   // Docker may read all of its own disk, even if user namespaces or SELinux restrict the container.
   const isOnDockerDisk = !isShared && on.hostPath === undefined && Object.keys(on.options).length === 0
   const check = async (): Promise<undefined> => {
-    const errors = (await scanFiles(root, signal)).errors.filter((line) => !isOnDockerDisk || !isDenied(line))
+    const errors = (await scanFiles(root, signal)).errors.filter(
+      (output) => !isOnDockerDisk || !isDenied({ output }),
+    )
     if (errors.length > 0) throw unreadableError(`in ${root.label}`, errors)
   }
   progress.setStatus(`Checking the files of ${item.volume.name}`)
