@@ -126,7 +126,10 @@ export class NodeRelocation {
     if (this.#isTestPostponed) await this.#testMounts(signal)
   }
 
-  /** A cancel does not interrupt the replacement, because a missing external volume would become an empty local one. */
+  /**
+   * Ignores a cancellation between removing a volume and creating it. If an external volume were missing, Docker
+   * would create an empty local volume for the next task.
+   */
   async recreate(manager: GetManager, signal: AbortSignal): Promise<void> {
     const { id, hostname } = this.node
     const engine = await (await this.#tools.nodeHost(id, signal)).engine(signal)

@@ -50,7 +50,7 @@ export async function scanFiles(shell: VolumeShell, signal: AbortSignal) {
   const output = await runScript(shell, { name: 'scan', text: SCAN_SCRIPT }, signal)
   return {
     errors: listErrors(Buffer.from(output, 'latin1').toString()),
-    // BusyBox tar truncates larger IDs.
+    // Skip user and group IDs of more than seven digits, which BusyBox tar may truncate in the archive.
     deniedOwners: output.match(/(?<=^owner )\d{1,7}:\d{1,7}$/gm) ?? [],
   }
 }
