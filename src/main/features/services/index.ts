@@ -23,7 +23,11 @@ export {
   toNewService,
   toSpecChange,
 } from './proposals.ts'
-export { isPreviousTaskConstraint, previousTaskConstraint, splitUpdatePin } from './previousSpec.ts'
+export {
+  isPreviousTaskConstraint,
+  previousTaskConstraint,
+  splitUpdatePin,
+} from '../../../shared/swarm/temporaryPin.ts'
 export { checkFloatingDatabase, checkMajorVersion, checkManagedVersion } from './databaseVersionGuard.ts'
 export { digestsOf, findDrift, diffFields, type FieldDigests } from './fieldDiff.ts'
 export {

@@ -3,30 +3,15 @@
 import { getPath, recordOf, stableStringify } from '../../../shared/util/json.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'
 import { STACK_IMAGE_LABEL } from '../../../shared/util/dockerLabels.ts'
+import { findPreviousTaskId, splitUpdatePin } from '../../../shared/swarm/temporaryPin.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { inspectTask } from '../../core/docker/api/services.ts'
 import { orNull } from '../../core/docker/notFound.ts'
 import { imageOf, rawSpec, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { canonicalizeSpec } from './canonicalizeSpec.ts'
 
-/** No node has this label, so the constraint is always met. */
-const PREFIX = 'node.labels.swarmdeck.previous-task!='
-
-export const previousTaskConstraint = (taskId = 'none'): string => PREFIX + taskId
-export const isPreviousTaskConstraint = (constraint: string): boolean => constraint.startsWith(PREFIX)
-
-/** Separates a service's own constraints from the temporary ones, which start with the previous task's ID. */
-export function splitUpdatePin(constraints: readonly string[]): [own: string[], pin: string[]] {
-  const start = constraints.findIndex(isPreviousTaskConstraint)
-  const pin =
-    start === -1
-      ? []
-      : constraints.slice(start).filter((each, index) => index === 0 || each.startsWith('node.id'))
-  return [constraints.filter((each, index) => index < start || !pin.includes(each)), pin]
-}
-
 const findTaskId = (spec: RawSpec): string | undefined =>
-  spec.TaskTemplate.Placement?.Constraints?.find(isPreviousTaskConstraint)?.slice(PREFIX.length)
+  findPreviousTaskId(spec.TaskTemplate.Placement?.Constraints ?? [])
 
 export function withoutUpdatePin(spec: RawSpec): RawSpec {
   const { TaskTemplate: template } = spec

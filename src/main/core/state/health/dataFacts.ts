@@ -49,10 +49,16 @@ export interface DataFacts {
   readonly pathBackups?: ReadonlyMap<string, readonly PathBackup[]>
   /** By node ID, then by path. Has only paths whose file system is known. */
   readonly hostPaths: ReadonlyMap<string, ReadonlyMap<string, HostPathInfo>>
+  /** Maps the former node ID of each server that rejoined with its data to its current node ID. */
+  readonly rejoined?: ReadonlyMap<string, string>
   /** Oldest first. */
   readonly moves: readonly DataMove[]
 }
 export const noDataFacts: DataFacts = { hostPaths: new Map(), moves: [] }
+
+/** The node that now has the data that was stored on the node `id`. */
+export const currentNodeId = (id: string, facts: DataFacts | undefined): string =>
+  facts?.rejoined?.get(id) ?? id
 
 export interface DataContext {
   readonly nodes: ReadonlyMap<string, SwarmNode>

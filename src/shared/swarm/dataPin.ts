@@ -1,0 +1,31 @@
+// Decides whether a service needs a pin: a constraint that keeps it on the node with its data.
+import type { SwarmNode } from '../model/swarm/node.ts'
+import { writtenLocalData, type Service } from '../model/swarm/service.ts'
+import { compileConstraint } from './constraintMatch.ts'
+import { splitUpdatePin } from './temporaryPin.ts'
+
+/** The constraints without those that Swarmdeck adds for the duration of a change. */
+export const ownConstraints = (constraints: readonly string[]): string[] => splitUpdatePin(constraints)[0]
+
+/**
+ * Whether the constraints tie a service to one server, also after more nodes join. A role is therefore no pin,
+ * but a label that only one server has is.
+ */
+export function isPinned(constraints: readonly string[], nodes: ReadonlyMap<string, SwarmNode>): boolean {
+  const own = ownConstraints(constraints)
+  if (own.some((each) => /^\s*node\.(?:hostname|id)\s*==/i.test(each))) return true
+  if (!own.some((each) => /^\s*(?:node|engine)\.labels\.[^=!]+==/i.test(each))) return false
+  const tests = own.map(compileConstraint)
+  const matching = [...nodes.values()].filter((node) => tests.every((meets) => meets(node)))
+  return new Set(matching.map(({ hostname }) => hostname)).size <= 1
+}
+
+/** Whether Swarm could restart the service's only replica on a node without its data. */
+export const needsPin = (
+  { mode, data, constraints }: Pick<Service, 'mode' | 'data' | 'constraints'>,
+  nodes: ReadonlyMap<string, SwarmNode>,
+): boolean =>
+  mode.kind === 'replicated' &&
+  mode.replicas === 1 &&
+  writtenLocalData(data).length > 0 &&
+  !isPinned(constraints, nodes)
