@@ -114,6 +114,11 @@ export const stacksContract = {
        */
       renewCredentials: z.boolean().optional(),
       /**
+       * Set by the window. The deploy then pins new services to a storage node and creates their missing host
+       * folders. Otherwise, it does only what the files say.
+       */
+      prepareStorage: z.boolean().optional(),
+      /**
        * Set if nobody reviews the plan, as in a pipeline. If another deploy goes first, this deploy then continues
        * with a new plan instead of failing.
        */

@@ -74,6 +74,8 @@ export interface PlanOptions {
   readonly rollbackTarget?: StoredRevision
   readonly isUnattended?: boolean
   readonly renewCredentials?: boolean | undefined
+  /** See the contract of `stacks.plan`. */
+  readonly prepareStorage?: boolean | undefined
   /** Additional warnings and errors to include in the plan, such as warnings from the Compose loader. */
   readonly findings: readonly PlanFinding[]
 }

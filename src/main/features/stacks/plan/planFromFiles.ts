@@ -54,6 +54,8 @@ export interface PlanRequest {
   /** True for automatic deploys, which skip unchanged services. */
   readonly isUnattended?: boolean
   readonly renewCredentials?: boolean | undefined
+  /** See the contract of `stacks.plan`. */
+  readonly prepareStorage?: boolean | undefined
 }
 
 export interface PlanContext {

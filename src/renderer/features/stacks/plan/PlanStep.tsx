@@ -322,7 +322,10 @@ function usePlan(connectionId: string, stack: string, planned: PlanInput, choice
     ],
     queryFn: ({ signal }) =>
       'source' in planned
-        ? client.stacks.plan({ connectionId, stack, source: planned.source, prune, resolveImage }, { signal })
+        ? client.stacks.plan(
+            { connectionId, stack, source: planned.source, prune, resolveImage, prepareStorage: true },
+            { signal },
+          )
         : client.stacks.planRevision(
             { connectionId, stack, revision: planned.revision, prune, resolveImage },
             { signal },
