@@ -15,6 +15,7 @@ const input = {
   data: { from: 'version', name: 'copied' },
   labels: { 'com.docker.stack.namespace': 'target' },
   changes: [],
+  pins: [{ service: 'web' }, { service: 'db' }],
   revision: 'r',
   from: { url: '/repo' },
   source: { url: '/repo' },
@@ -49,10 +50,12 @@ it('limits these actions to resources, sources or tokens for all clusters', () =
     service.edit: service web
     service.exec: service web
     service.image: service web
+    service.pin: service web, service db
     service.remove: service web
     service.restart: service web
     service.rollback: service web
     service.scale: service web
+    service.unpin: service web, service db
     stack.deploy: stack shop
     stack.deployNewest: stack shop, repository /repo
     stack.remove: stack shop, volume files

@@ -93,6 +93,8 @@ const descriptions = [
   storage.migrateVolume,
   storage.relocateVolumes,
   storage.moveService,
+  storage.pinServices,
+  storage.unpinServices,
   storage.mountVolume,
   storage.unmountVolume,
   backups.backUpData,

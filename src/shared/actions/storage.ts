@@ -219,6 +219,42 @@ export const moveService = describeAction(
   },
 )
 
+export const MAX_PINS = 200
+/** `node` is a node's ID. */
+const pins = z
+  .array(z.object({ service, node: node.max(256) }))
+  .min(1)
+  .max(MAX_PINS)
+type Pins = { readonly pins: z.infer<typeof pins> }
+
+const describePins = (verb: string) => ({
+  resources: (action: Pins) => toStackResources('service', ...action.pins.map((each) => each.service)),
+  verb: () => verb,
+  labels: (action: Pins) => {
+    const names = action.pins.map((each) => each.service).join(', ')
+    if (action.pins.length === 1) return onService(names, `${verb}ning ${names}`, verb.toLowerCase())
+    const subject = `${action.pins.length} services`
+    return labelsFor('cluster')(subject, `${verb}ning ${subject}`, `${verb.toLowerCase()} ${names}`)
+  },
+  commands: () => [],
+})
+
+/** Pins each service to the node that it runs on, or returns it to the node on which it left its data. */
+export const pinServices = describeAction(
+  z.object({
+    kind: z.literal('service.pin'),
+    pins,
+    /** Skips a service that has left its data, instead of choosing a copy for it. */
+    inPlace: z.boolean().optional(),
+  }),
+  describePins('Pin'),
+)
+
+export const unpinServices = describeAction(
+  z.object({ kind: z.literal('service.unpin'), pins, acceptDataLoss }),
+  describePins('Unpin'),
+)
+
 /**
  * Mounts a volume in a service. If no driver options are given, each node uses its existing volume of that
  * name, or creates a local volume.

@@ -46,6 +46,14 @@ export const copyEstimate = z.object({
 })
 export type CopyEstimate = z.infer<typeof copyEstimate>
 
+const advice = z.object({
+  text: z.string(),
+  /** Lines for the user to copy into a stack file. */
+  yaml: z.string().optional(),
+  offer: z.object({ label: z.string(), action }).optional(),
+})
+export type Advice = z.infer<typeof advice>
+
 export const actionPreview = z.object({
   /** The display name of the action's target. The action itself may contain only an ID. */
   subject: z.string().optional(),
@@ -83,6 +91,7 @@ export const actionPreview = z.object({
     .optional(),
   /** For `service.move`, if there is data to copy. */
   copy: copyEstimate.optional(),
+  advice: z.array(advice).optional(),
   ...risks.shape,
   asOf: z.iso.datetime(),
 })
@@ -137,9 +146,6 @@ export const operationStep = z.object({
   result: commandResult.optional(),
 })
 export type OperationStep = z.infer<typeof operationStep>
-
-const advice = z.object({ text: z.string(), offer: z.object({ label: z.string(), action }).optional() })
-export type Advice = z.infer<typeof advice>
 
 /**
  * A running or finished action, as shown in the operations tray. The main process stores operations, so they

@@ -7,13 +7,15 @@ import { splitUpdatePin } from './temporaryPin.ts'
 /** The constraints without those that Swarmdeck adds for the duration of a change. */
 export const ownConstraints = (constraints: readonly string[]): string[] => splitUpdatePin(constraints)[0]
 
+export const namesNode = (constraint: string): boolean => /^\s*node\.(?:hostname|id)\s*==/i.test(constraint)
+
 /**
  * Whether the constraints tie a service to one server, also after more nodes join. A role is therefore no pin,
  * but a label that only one server has is.
  */
 export function isPinned(constraints: readonly string[], nodes: ReadonlyMap<string, SwarmNode>): boolean {
   const own = ownConstraints(constraints)
-  if (own.some((each) => /^\s*node\.(?:hostname|id)\s*==/i.test(each))) return true
+  if (own.some(namesNode)) return true
   if (!own.some((each) => /^\s*(?:node|engine)\.labels\.[^=!]+==/i.test(each))) return false
   const tests = own.map(compileConstraint)
   const matching = [...nodes.values()].filter((node) => tests.every((meets) => meets(node)))

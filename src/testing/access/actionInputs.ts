@@ -121,6 +121,8 @@ export async function getActionInputs(marked: MarkedApp, target: Target): Promis
     'volume.remove': { volumes: [{ node, name: volume }] },
     'volume.migrate': { ...onShare, volume, stackFile: true },
     'volume.relocate': { volumes: [{ name: volume, location: '//127.0.0.1/moved' }], stackFile: true },
+    'service.pin': { pins: [{ service, node }] },
+    'service.unpin': { pins: [{ service, node }] },
     'service.move': { service, node, stackFile: true },
     'volume.mount': { ...onShare, service, target: '/new', stackFile: true },
     'volume.unmount': { service, target: '/a', stackFile: true },

@@ -133,6 +133,20 @@ export interface StackFileTools {
     request: StackFileRequest,
     change: (spec: RawSpec) => RawSpec,
   ): Promise<(specs: SpecPair) => Promise<StackFileResult>>
+  previewConstraints(
+    context: ActionContext,
+    changes: readonly SpecPair[],
+    body: PreviewBody,
+  ): Promise<PreviewBody>
+  /**
+   * Call after the services have changed. The advice lists the edits that the user must make.
+   * @param verb describes the change in the stack's history, such as `Pinned`
+   */
+  saveConstraints(
+    context: ActionContext,
+    changes: readonly SpecPair[],
+    verb: string,
+  ): Promise<Pick<AcceptedAction, 'warnings' | 'advice'>>
   previewRotation(
     context: ActionContext,
     rotation: StackFileRotation | StackFileRelocation,

@@ -145,7 +145,7 @@ export function createActionGuard({ actions, store, journal }: ActionGuardDeps):
         await accepted.verify?.(steps, signal)
         for (const id of writes.pinned) await runToEnd(returnToNode(id, pins, steps, signal))
       },
-      advice: () => describeLostRollbacks(results, writes.pinned),
+      advice: () => [...(accepted.advice?.() ?? []), ...describeLostRollbacks(results, writes.pinned)],
       onEnd: (finalState, detail) => {
         for (const id of writes.pinned) pins.releaseLater(id)
         hasEnded = true

@@ -4,6 +4,8 @@ import { migrateVolume } from './migrateVolume.ts'
 import { previewMigration } from './migrationPreview.ts'
 import { previewMount, previewUnmount } from './mountPreview.ts'
 import { mountVolume, unmountVolume } from './mountVolume.ts'
+import { previewPins } from './pinServices/pinPreview.ts'
+import { pinServices } from './pinServices/pinServices.ts'
 import { previewRemove, removeVolumes } from './removeVolumes.ts'
 
 const create = defineAction<'volume.create'>({
@@ -24,7 +26,11 @@ const mount = defineAction<'volume.mount'>({ preview: previewMount, run: mountVo
 
 const unmount = defineAction<'volume.unmount'>({ preview: previewUnmount, run: unmountVolume })
 
+const pin = { preview: previewPins, run: pinServices }
+
 export const storageActions = {
+  'service.pin': pin,
+  'service.unpin': pin,
   'volume.create': create,
   'volume.remove': remove,
   'volume.migrate': migrate,

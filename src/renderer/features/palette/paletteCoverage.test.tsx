@@ -169,6 +169,9 @@ const kindsOutsidePalette: readonly ActionKind[] = [
   'swarm.unlock',
   // A notice on the Cluster page offers this while a restored manager has an old address.
   'swarm.renewAddress',
+  // A suggestion or a problem offers a pin, and its undo removes it.
+  'service.pin',
+  'service.unpin',
   // Only the undo of `swarm.addMachines`.
   'swarm.removeMachines',
 ]

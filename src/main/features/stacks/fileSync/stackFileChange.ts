@@ -420,7 +420,7 @@ function applyListDiff(
   next: readonly unknown[],
   matches: typeof isSame,
 ): void {
-  const added = next.filter((item) => !previous.some((each) => isSame(each, item)))
+  const added = next.filter((item) => ![...previous, ...items].some((each) => isSame(each, item)))
   for (const removed of previous.filter((item) => !next.some((each) => isSame(each, item)))) {
     const index = items.findIndex((item) => matches(item, removed))
     if (index !== -1) items.splice(index, 1, ...added.splice(0, 1))

@@ -23,6 +23,7 @@ import {
   type FileChange,
   type PreparedChange,
 } from './stackFileChange.ts'
+import { previewConstraints, saveConstraints } from './stackFileConstraints.ts'
 import { prepareFileRollback } from './stackFileRollback.ts'
 import { prepareFileRotation, saveFileRotation } from './stackFileRotation.ts'
 import type { StackActionTools } from '../stackActionTools.ts'
@@ -161,6 +162,8 @@ export function stackFileTools(stacks: StackTools): StackFileTools {
   return {
     preview: (context, ...rest) => preview(withStacks(context), ...rest),
     prepareWrite: (context, ...rest) => prepareSave(withStacks(context), ...rest),
+    previewConstraints: (context, ...rest) => previewConstraints(withStacks(context), ...rest),
+    saveConstraints: (context, ...rest) => saveConstraints(withStacks(context), ...rest),
     previewRotation: async (context, rotation, stack, body, describeStaleFile) => {
       const file = await catchFileUnchanged(() => prepareFileRotation(withStacks(context), rotation, stack))
       if (file === null) return body

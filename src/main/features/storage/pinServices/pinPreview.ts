@@ -1,0 +1,68 @@
+import { shellLine } from '../../../../shared/text/shellQuote.ts'
+import type { ActionContext, PreviewBody } from '../../../core/actions/defineAction.ts'
+import { consequence, formatList, pluralize } from '../../../core/actions/previewText.ts'
+import { nodeNames, toSpecChange } from '../../services/index.ts'
+import { constraintsOf } from '../temporaryConstraints.ts'
+import { planPins, type PinAction, type PlannedPin } from './pinPlan.ts'
+
+export const checkPins = (pins: readonly PlannedPin[], context: ActionContext) =>
+  context.tools.preflight({ services: pins.map(({ raw, specs }) => toSpecChange(raw, specs[1])) }, context)
+
+/** Empty if the service needs no change. */
+export function toCommands({ name, raw, specs }: PlannedPin): string[] {
+  const [from, to] = [constraintsOf(raw.Spec), constraintsOf(specs[1])]
+  const flags = [
+    ...from.flatMap((each) => (to.includes(each) ? [] : ['--constraint-rm', each])),
+    ...to.flatMap((each) => (from.includes(each) ? [] : ['--constraint-add', each])),
+  ]
+  return flags.length === 0 ? [] : [shellLine(['docker', 'service', 'update', ...flags, name])]
+}
+
+const listNames = (pins: readonly PlannedPin[]): string =>
+  formatList(
+    pins.map(({ name }) => name),
+    20,
+  )
+
+export async function previewPins(action: PinAction, context: ActionContext): Promise<PreviewBody> {
+  const { pins, failures, nodes } = await planPins(action, context)
+  await checkPins(pins, context)
+  const isUnpin = action.kind === 'service.unpin'
+  const moving = pins.filter(({ moves }) => moves)
+  const subject = pins.length === 1 ? listNames(pins) : pluralize(pins.length, 'service')
+  const byNode = Map.groupBy(pins, ({ node }) => node.hostname)
+  const place = byNode.size === 1 ? [...byNode.keys()].join() : 'their nodes'
+  const verb = isUnpin ? 'Unpin' : moving.length > 0 ? 'Return' : 'Pin'
+  const placements = [...byNode].map(([hostname, group]) => {
+    const others = nodeNames(
+      group.flatMap(({ otherCopies }) => otherCopies),
+      nodes,
+    )
+    return others === ''
+      ? `${listNames(group)} will run only on ${hostname}.`
+      : `${listNames(group)} will use the data on ${hostname}. The copy on ${others} stays where it is.`
+  })
+  const restarts = moving.length > 0 ? `${listNames(moving)} will restart.` : 'No tasks will restart.'
+  return context.tools.stackFile.previewConstraints(
+    context,
+    pins.map(({ specs }) => specs),
+    {
+      subject,
+      title: isUnpin ? `Unpin ${subject}?` : `${verb} ${subject} to ${place}?`,
+      intro: [...(isUnpin ? [] : placements), restarts].join(' '),
+      consequences: [
+        ...failures.map(({ error }) =>
+          consequence('warn', `${error.message} It will be skipped.`, error.hint),
+        ),
+        ...(isUnpin
+          ? []
+          : [consequence('idle', 'If its node is down, a pinned service waits for the node.')]),
+      ],
+      commands: pins.flatMap(toCommands),
+      confirm: `${verb} ${subject}`,
+      destructive: false,
+      typedName: null,
+      note: 'This change replaces the previous version that Docker keeps for a rollback.',
+    },
+  )
+}
