@@ -3,7 +3,7 @@ import type { PlanFinding, PlanItem, StackPlan } from '../model/swarm/stack.ts'
 
 /** These findings are only warnings, because the user may be about to push the image or add a node. */
 export const preventsStart = ({ code }: Pick<PlanFinding, 'code'>): boolean =>
-  code === 'plan.imageMissing' || code === 'plan.noNodeFits'
+  code === 'plan.imageMissing' || code === 'plan.noNodeFits' || code === 'plan.hostPathMissing'
 
 export function getFindingTone(finding: Pick<PlanFinding, 'code' | 'severity'>): 'bad' | 'warn' | 'idle' {
   if (finding.severity === 'error' || preventsStart(finding)) return 'bad'
@@ -20,7 +20,11 @@ const count = (number: number, noun: string): string => `${number} ${noun}${numb
 const sumOfTasks = (items: readonly PlanItem[]): number => items.reduce((sum, item) => sum + item.tasks, 0)
 
 /** For example, `3 services will change, 14 tasks will restart; 1 service will be removed.` */
-export function summarizePlan({ items, findings }: Pick<StackPlan, 'items' | 'findings'>): string {
+export function summarizePlan({
+  items,
+  findings,
+  folders,
+}: Pick<StackPlan, 'items' | 'findings' | 'folders'>): string {
   const errors = findings.filter(({ severity }) => severity === 'error').length
   if (errors > 0) return `${count(errors, 'error')} to fix first.`
   const failing = new Set(findings.filter(preventsStart).map(({ item }) => item))
@@ -46,6 +50,7 @@ export function summarizePlan({ items, findings }: Pick<StackPlan, 'items' | 'fi
     ...describe(['remove'], 'be removed', 'stop'),
     ...describe(['update', 'replace'], 'change', 'start'),
     ...describe(['create'], 'be created', 'start'),
+    ...(changed.length === 0 && folders ? [`${count(folders.length, 'folder')} will be created`] : []),
     ...(services.length === 0 && changed.length > 0
       ? [`${count(changed.length, 'object')} will change, but no service`]
       : []),

@@ -76,6 +76,7 @@ export function toolsWith(overrides: Partial<AllTools>): AllTools {
     stacks,
     stackFile: stackFileTools(stacks),
     findVolumes: unexpected('a volume lookup'),
+    createMountFolder: async () => {},
     checkNewMount: async () => ({ noCopy: false, warnings: [] }),
     setup: unexpected('a setup'),
     logins: unexpected('registry credentials'),

@@ -12,6 +12,7 @@ import type { ActionContext, PreviewBody } from './defineAction.ts'
 import type { GuardedDeploy, SiteGuard } from './siteCheckAfterDeploy.ts'
 import type { HostAccess } from './hostAccess.ts'
 import type { PreflightPass, Proposal } from './proposal.ts'
+import type { NewHostFolder } from './newHostFolder.ts'
 
 /**
  * Dependencies available to every action. Features provide some of them through `Feature.tools`, so that
@@ -60,6 +61,8 @@ export interface ActionTools {
   ): Promise<VolumesByNode>
   /** Tests an NFS volume before a service mounts it. This starts containers, so do not call it in a preview. */
   checkNewMount(mount: NewMount, signal: AbortSignal): Promise<MountCheck>
+  /** Creates a folder from `planHostFolders`. Does nothing if the path exists. */
+  createMountFolder(folder: NewHostFolder, signal: AbortSignal): Promise<void>
   readonly imageUses: ImageUses
   /**
    * Returns a registry that runs inside Swarmdeck. Nodes pull images from it through the connections that

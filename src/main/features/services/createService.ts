@@ -15,9 +15,11 @@ import { resolveImage, type ResolvedImage } from '../../core/images/resolveImage
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
-import { defineAction } from '../../core/actions/defineAction.ts'
+import { defineAction, type ActionContext } from '../../core/actions/defineAction.ts'
+import type { ProposedService } from '../../core/actions/proposal.ts'
 import { loadSpecNames } from './referenceResolver.ts'
 import { toNewService } from './proposals.ts'
+import { prepareHostFolders, previewHostFolders } from './prepareHostFolders.ts'
 import { checkNewMounts } from './checkNewMounts.ts'
 
 export type CreateAction = ActionOf<'service.create'>
@@ -309,19 +311,31 @@ function checkNetworks(draft: ServiceDraft, { networks }: PreviewState): Consequ
     )
 }
 
+async function propose(draft: ServiceDraft, { engine, signal }: ActionContext): Promise<ProposedService> {
+  const { settings = [] } = draft
+  const names = await loadSpecNames(engine, settings, signal)
+  const base = draftToSpec(draft, { image: toFamiliarImage(draft.image), platforms: null }, draft.networks)
+  return toNewService(
+    draft.name,
+    settings.reduce((each, setting) => withSetting(each, setting, names), base),
+  )
+}
+
 export const create = defineAction<'service.create'>({
   preview: async ({ draft }, context) => {
-    const { engine, tools, signal } = context
-    const { settings = [] } = draft
-    const names = await loadSpecNames(engine, settings, signal)
-    const base = draftToSpec(draft, { image: toFamiliarImage(draft.image), platforms: null }, draft.networks)
-    const spec = settings.reduce((each, setting) => withSetting(each, setting, names), base)
-    await tools.preflight({ services: [toNewService(draft.name, spec)] }, context)
-    return createPreview(draft, await tools.clusterState(signal))
+    const { tools, signal } = context
+    const service = await propose(draft, context)
+    const [folders] = await Promise.all([
+      previewHostFolders(service, context),
+      tools.preflight({ services: [service] }, context),
+    ])
+    const preview = createPreview(draft, await tools.clusterState(signal))
+    return { ...preview, consequences: [...preview.consequences, ...folders] }
   },
   run: async (action, context) => {
     const { engine, tools, signal } = context
     const { mounts, warnings } = await checkNewMounts(action.draft.mounts, { mounts: [] }, context)
+    warnings.push(...(await prepareHostFolders(await propose(action.draft, context), context)))
     const accepted = await createService(
       engine,
       { ...action, draft: { ...action.draft, mounts } },

@@ -32,6 +32,8 @@ import { liveTasks, formatTaskLocation, type ServiceContext } from './servicePre
 import { summarizeSpec } from './specSummary.ts'
 import { restartStuckUpdate } from './stuckUpdate.ts'
 import { loadSpecNames } from './referenceResolver.ts'
+import { prepareHostFolders, previewHostFolders } from './prepareHostFolders.ts'
+import { toSpecChange } from './proposals.ts'
 import { checkNewMounts } from './checkNewMounts.ts'
 
 type EditAction = ActionOf<'service.edit'>
@@ -191,21 +193,32 @@ export function editPreview(action: EditAction, context: ServiceContext, names: 
 const withoutPace = ([tasks, ...others]: readonly Consequence[]): Consequence[] =>
   tasks === undefined ? [] : [tasks.detail === '' ? tasks : consequence(tasks.tone, tasks.detail), ...others]
 
+const affectsHostPaths = ({ changes }: EditAction): boolean =>
+  changes.some(({ field }) => field === 'mounts' || field === 'constraints')
+
 export const edit = defineAction<'service.edit'>({
   preview: async (action, context) => {
     const names = await loadSpecNames(context.engine, action.changes, context.signal)
-    return previewServiceAndStackFile(
+    const preview = await previewServiceAndStackFile(
       context,
       action,
       (spec) => applyEdits(spec, action.changes, names),
       (context) => editPreview(action, context, names),
     )
+    if (!affectsHostPaths(action)) return preview
+    const raw = await readService(context.engine, action.service, context.signal)
+    const folders = await previewHostFolders(
+      toSpecChange(raw, applyEdits(raw.Spec, action.changes, names)),
+      context,
+    )
+    return { ...preview, consequences: [...preview.consequences, ...folders] }
   },
   run: async (action, context) => {
     const { engine, tools, signal } = context
     const { withRegistryAuth, deleteLogsOn } = action
     // Fail early if the service does not exist, before contacting a registry.
-    const { ID, Spec } = await readService(engine, action.service, signal)
+    const raw = await readService(engine, action.service, signal)
+    const { ID, Spec } = raw
     const mayMove = action.changes.some(({ field }) => field === 'constraints')
     const current = { mounts: readMounts(Spec), service: mayMove ? undefined : ID }
     const warnings: string[] = []
@@ -226,6 +239,10 @@ export const edit = defineAction<'service.edit'>({
       image:
         image === null ? null : await prepareImage(engine, { image, withRegistryAuth }, tools.logins, signal),
       beforeUpdate: async (id) => {
+        if (affectsHostPaths(action))
+          warnings.push(
+            ...(await prepareHostFolders(toSpecChange(raw, applyEdits(Spec, changes, names)), context)),
+          )
         if (deleteLogsOn !== undefined)
           await deleteLogs(await tools.nodeHost(deleteLogsOn, signal), id, signal)
       },

@@ -3,6 +3,7 @@ import type { Core } from '../../core/core.ts'
 import { servicesHandlers } from './handlers.ts'
 import { serviceActions } from './actions.ts'
 
+export { planHostFolders } from './planHostFolders.ts'
 export { canonicalizeSpec, restartsTasks, type NetworkNames } from './canonicalizeSpec.ts'
 export { updateServiceSpec, staleValueError, type SpecChange } from './updateServiceSpec.ts'
 export { createService, draftToSpec } from './createService.ts'

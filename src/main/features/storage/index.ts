@@ -3,6 +3,7 @@ import type { ActionTools, GetTools } from '../../core/actions/actionTools.ts'
 import type { Core } from '../../core/core.ts'
 import { inspectHostPaths } from '../../core/hosts/inspectHostPaths.ts'
 import { checkNewMount } from './checkNewMount.ts'
+import { createMountFolder } from './createMountFolder.ts'
 import { volumesHandlers } from './handlers.ts'
 import { checkShareMounts } from '../../core/state/health/shareMounts.ts'
 import { createShareProfileStore } from './shareProfiles.ts'
@@ -165,9 +166,13 @@ export function createStorageFeature(
   return {
     profiles,
     actions: storageActions,
-    tools: (connection: ActionTools['connection']): Pick<ActionTools, 'sharePassword' | 'checkNewMount'> => ({
+    tools: (
+      connection: ActionTools['connection'],
+      caller: ActionTools['caller'],
+    ): Pick<ActionTools, 'sharePassword' | 'checkNewMount' | 'createMountFolder'> => ({
       sharePassword: (profileId) => profiles.password(profileId),
       checkNewMount: (mount, signal) => checkNewMount(mount, tools(connection), signal),
+      createMountFolder: (folder, signal) => createMountFolder(folder, tools(connection, caller), signal),
     }),
     handlers: { volumes: volumesHandlers({ clusters, tools, profiles, audit: store.audit }) },
   }

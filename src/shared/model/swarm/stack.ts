@@ -380,6 +380,8 @@ export const stackPlan = z.object({
   stack: z.string(),
   /** In the order in which they are applied. */
   items: z.array(planItem),
+  /** The host folders that the deploy creates first. `node` is a hostname. */
+  folders: z.array(z.object({ path: z.string(), node: z.string() })).optional(),
   findings: z.array(planFinding),
   /** True if an error in `findings` prevents the deploy. */
   blocked: z.boolean(),

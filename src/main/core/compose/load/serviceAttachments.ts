@@ -182,7 +182,7 @@ function resolveBindSource(
     path,
     tree.span,
     `${source} is a relative path, and its contents will not be copied to the nodes.`,
-    'For a file, use a config. For a folder, use an NFS or CIFS volume. You can also use a path that exists on every node.',
+    'For a file, use a config. For a folder, use a volume or an absolute path on the node.',
   )
   return { ...mount, source: files.absolute(expanded) }
 }

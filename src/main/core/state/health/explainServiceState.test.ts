@@ -12,6 +12,17 @@ const failed = (error: string, overrides: object = {}) =>
 const plain = (error: string, overrides: object = {}): string | undefined =>
   explainServiceState(sampleService({ running: 0 }), [failed(error, overrides)], nodes, now)?.plain
 
+it('does not advise creating a host folder that the service had on another node', () => {
+  const rejected = failed('bind source path does not exist: /srv/a', { nodeId: 'node2', containerId: null })
+  const earlier = sampleTask({ state: 'shutdown', desiredState: 'shutdown', containerId: 'c1' })
+  const [fresh, moved] = [[rejected], [rejected, earlier]].map(
+    (tasks) => explainServiceState(sampleService({ running: 0 }), tasks, nodes, now)?.remedy,
+  )
+  expect(fresh).toContain('create it on one node, and pin the service there')
+  expect(moved).toContain('has run on alpha')
+  expect(moved).not.toMatch(/create/i)
+})
+
 describe('scheduler errors', () => {
   const service = sampleService({
     constraints: ['node.labels.disk==ssd'],

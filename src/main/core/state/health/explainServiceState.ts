@@ -11,6 +11,7 @@ import {
   isUnhealthy,
   lacksAddress,
   mayLackCredentials,
+  missingPathRemedy,
   remedyFor,
 } from './taskFailure.ts'
 import { describeSchedulingError } from './schedulingError.ts'
@@ -118,15 +119,19 @@ function causeOf(service: Service, tasks: readonly Task[], nodes: Nodes): Reason
     return { plain: describeSchedulingError(stuck.error, service), engine: stuck.error, lacks: 'node' }
   }
   const [newest] = findUnresolvedFailures(tasks, service.restart)
-  return newest === undefined ? null : describeFailure(newest, service, nodes)
+  return newest === undefined ? null : describeFailure(newest, service, tasks, nodes)
 }
 
-function describeFailure(task: Task, { ports }: Service, nodes: Nodes): Reason {
+function describeFailure(task: Task, { ports }: Service, tasks: readonly Task[], nodes: Nodes): Reason {
+  const [previous] = tasks
+    .filter(({ containerId }) => containerId !== null)
+    .sort((a, b) => (a.createdAt < b.createdAt ? 1 : -1))
+  const previousNode = previous?.nodeId === task.nodeId ? undefined : nodes.get(previous?.nodeId ?? '')
   const node = nodes.get(task.nodeId ?? '')?.hostname ?? null
   return {
     plain: describeTaskFailure(task, { node, ports }),
     engine: evidenceOf(task),
-    remedy: remedyFor(task),
+    remedy: missingPathRemedy(task, previousNode?.hostname) ?? remedyFor(task),
     ...findStaleVolume(task),
     ...(lacksAddress(task) && { lacks: 'address' }),
     ...(mayLackCredentials(task) && { lacks: 'credentials' }),
@@ -150,7 +155,7 @@ function describeAbandoned(service: Service, tasks: readonly Task[], nodes: Node
   const cause: Reason =
     task.phase === 'ended'
       ? { plain: 'Its task was shut down', engine: null }
-      : describeFailure(task, service, nodes)
+      : describeFailure(task, service, tasks, nodes)
   const isOutOfAttempts = task.state !== 'complete' || restart === 'any'
   const [outcome, setting] = isOutOfAttempts
     ? [

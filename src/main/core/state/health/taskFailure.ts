@@ -158,6 +158,22 @@ function describeExit(task: Task, error: string, onNode: string): string {
   return task.state === 'rejected' ? `The task was rejected${onNode}` : `The task failed${onNode}`
 }
 
+/**
+ * Docker's history may no longer have the last working task, so creating the folder is never the only advice.
+ * @param previousNode another node on which the service has run
+ */
+export function missingPathRemedy(
+  { error, slot }: Pick<Task, 'error' | 'slot'>,
+  previousNode: string | undefined,
+): string | undefined {
+  if (!/bind source path does not exist/i.test(error ?? '')) return undefined
+  if (slot === null)
+    return 'If the path held data, mount its disk or restore a backup. Otherwise, add the path to that node, or exclude the node with a constraint.'
+  return previousNode === undefined
+    ? 'If the path held data, mount its disk, pin the service to the node that has it, or restore a backup. If the path is new, create it on one node, and pin the service there.'
+    : `The service has run on ${previousNode}, so its data may be there. Pin it to that node, or restore a backup.`
+}
+
 /** What to do about a failure, in one or two sentences. Undefined if the error does not reveal a fix. */
 export function remedyFor(task: Pick<Task, 'error' | 'phase' | 'image'>): string | undefined {
   const error = task.error ?? ''
@@ -175,9 +191,6 @@ export function remedyFor(task: Pick<Task, 'error' | 'phase' | 'image'>): string
     )
   if (/port is already allocated|address already in use|failed to bind host port/i.test(error)) {
     return 'Publish a different port, or stop the process that uses this port.'
-  }
-  if (/bind source path does not exist/i.test(error)) {
-    return 'Create the folder on every node that may run the service, or use a volume.'
   }
   if (isPoolOverlapError(error)) {
     return 'Remove the local network on that node (see docker network ls), or recreate one of the two networks with another subnet.'

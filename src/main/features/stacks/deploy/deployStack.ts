@@ -70,7 +70,7 @@ async function refreshPlan(
 }
 
 const listChanges = ({ plan }: PendingPlan): string =>
-  JSON.stringify(plan.items.map(({ kind, name, verb, fields }) => [kind, name, verb, fields]))
+  JSON.stringify([plan.folders, plan.items.map(({ kind, name, verb, fields }) => [kind, name, verb, fields])])
 
 /** Call this only within `deployInTurn`. */
 export async function startDeploy(
@@ -115,7 +115,9 @@ export async function startDeploy(
         ),
     },
     warnings: [
-      ...plan.findings.flatMap(({ severity, message }) => (severity === 'warning' ? [message] : [])),
+      ...plan.findings.flatMap(({ severity, code, message, hint }) =>
+        severity !== 'warning' ? [] : code.startsWith('plan.hostPath') ? `${message} ${hint}` : message,
+      ),
       ...historyWarnings,
     ],
     undo,

@@ -74,6 +74,7 @@ async function deploy(
   handlePost: (request: FakeRequest) => FakeResponse | Promise<FakeResponse>,
   replicas = 0,
   listedNetworks: PendingPlan['listedNetworks'] = [],
+  folders: PendingPlan['folders'] = [],
 ): Promise<{
   readonly last: StepStatus
   readonly error: unknown
@@ -100,9 +101,13 @@ async function deploy(
   let error: unknown = null
   try {
     const nodeHost = async () => expect.fail('unexpected node request')
-    const logins = { logins: async () => 'known here', nodeHost }
+    const logins = {
+      logins: async () => 'known here',
+      nodeHost,
+      createMountFolder: () => Promise.reject(new Error('read-only disk')),
+    }
     for await (const each of runDeploySteps(
-      { ...pendingPlan(services), listedNetworks },
+      { ...pendingPlan(services), listedNetworks, folders },
       ids,
       logins,
       tools,
@@ -117,6 +122,19 @@ async function deploy(
   if (last === undefined) throw new Error('the deploy reported no progress')
   return { last, error, fake, logins: recordedLogins }
 }
+
+it('changes no service if a host folder cannot be created', async () => {
+  const folder = { path: '/srv/web', node: { id: 'n1', hostname: 'node1' }, owner: null, shareNodeIds: [] }
+  const { error, fake } = await deploy(
+    [wanted('web', null)],
+    () => ({ body: { ID: 'id-web' } }),
+    0,
+    [],
+    [folder],
+  )
+  expect(String(error)).toContain('Nothing was applied')
+  expect(fake.requests).toEqual([])
+})
 
 it('moves a port to another service only after its owner has released it', async () => {
   // Like SwarmKit, accept the update and release the port a moment later.
@@ -274,7 +292,11 @@ it('reports a failed job while another service is stuck, and fails the deploy wi
   })
   open.push(fake)
   const tools = { engine: async () => fake.engine, state: () => emptyClusterState({ state: 'idle' }) }
-  const deps = { logins: async () => null, nodeHost: async () => expect.fail('unexpected node request') }
+  const deps = {
+    logins: async () => null,
+    createMountFolder: async () => {},
+    nodeHost: async () => expect.fail('unexpected node request'),
+  }
   const plan = pendingPlan([wanted('job', null), wanted('web', null)])
   let last: StepStatus | undefined
   for await (last of runDeploySteps(

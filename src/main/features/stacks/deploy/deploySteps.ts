@@ -1,4 +1,4 @@
-// Deploys a stack in phases: networks, then secrets and configs, then services. Services that are no longer
+// Deploys a stack in phases: host folders, networks, secrets and configs, services. Services that are no longer
 // in the Compose file are normally removed last. The steps within a phase run in parallel.
 import { AppError } from '../../../../shared/errors.ts'
 import type { StepStatus, StepTools } from '../../../core/actions/acceptedAction.ts'
@@ -46,13 +46,14 @@ export function runDeploySteps(
   {
     logins,
     nodeHost,
+    createMountFolder,
     caller,
-  }: Pick<ActionTools, 'logins' | 'nodeHost'> & Partial<Pick<ActionTools, 'caller'>>,
+  }: Pick<ActionTools, 'logins' | 'nodeHost' | 'createMountFolder'> & Partial<Pick<ActionTools, 'caller'>>,
   tools: StepTools,
   signal: AbortSignal,
   callbacks: Partial<Pick<DeployRecorder, 'onObject' | 'onCredentialsChange'>> = {},
 ): AsyncGenerator<StepStatus> {
-  const { plan, networks, removed, fills = [] } = pendingPlan
+  const { plan, networks, removed, folders = [], fills = [] } = pendingPlan
   const services = pendingPlan.services.filter(({ changes }) => changes)
   const portOwners = findPortOwners(services)
   const ids = { secrets: { ...existingIds.secrets }, configs: { ...existingIds.configs } }
@@ -90,6 +91,11 @@ export function runDeploySteps(
       return verb === 'check' ? 'Value unchanged' : ''
     })
   }
+  const createFolderStep = (folder: (typeof folders)[number]): Step =>
+    requests.step(`Create folder ${folder.path} on ${folder.node.hostname}`, async (_, requestSignal) => {
+      await createMountFolder(folder, requestSignal)
+      return ''
+    })
   const fillVolumeStep = ({ node, ...fill }: NonNullable<PendingPlan['fills']>[number]): Step =>
     requests.step(`Copy files into ${fill.volume.name} on ${node.hostname}`, async (_, requestSignal) => {
       await createVolumeWithFiles(
@@ -186,6 +192,7 @@ export function runDeploySteps(
 
   const isRemovedFirst = ({ name }: LiveService): boolean => pendingPlan.removedFirst.has(name)
   const steps = inPhases([
+    ...folders.map((folder) => [createFolderStep(folder)]),
     removed.filter(isRemovedFirst).map(removeServiceStep),
     networks.map(createNetworkStep),
     pendingPlan.objects.filter(({ verb }) => verb !== 'leave').map(applyObjectStep),
@@ -336,7 +343,7 @@ const readNetworkNames = async (engine: Engine, signal: AbortSignal): Promise<Ne
 
 function describeSuccess({ plan }: PendingPlan, services: number): string {
   const changed = plan.items.filter(({ verb }) => verb !== 'leave').length
-  if (changed === 0) return 'No changes'
+  if (changed === 0 && plan.folders === undefined) return 'No changes'
   if (services === 0) return 'The stack is up to date'
   const serviceCount = plan.items.filter(({ kind, verb }) => kind === 'service' && verb !== 'remove').length
   return serviceCount === 1

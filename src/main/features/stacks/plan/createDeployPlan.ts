@@ -18,10 +18,10 @@ import type { ImageUse } from '../../../core/store/imageUsageStore.ts'
 import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
 import { findComposeKey } from '../fileSync/findDeclaration.ts'
 import { findPortsInUse } from './findPortsInUse.ts'
+import { findRetriedServices } from './findRetriedServices.ts'
 import { checkSharePasswords } from './findMountProblems.ts'
 import {
   findCronjobLabels,
-  findBindMounts,
   findDrift,
   findNameConflicts,
   findOrphanedServices,
@@ -29,7 +29,7 @@ import {
   findLongNames,
   findSharedNames,
 } from './planChecks.ts'
-import { getAssignedPorts, findPortConflicts, publishedPorts } from '../../services/index.ts'
+import { getAssignedPorts, findPortConflicts, planHostFolders, publishedPorts } from '../../services/index.ts'
 import type { PendingPlan } from './pendingPlans.ts'
 import { findMovedTags, findRevisionImages, withImages } from '../revisions/revisionImages.ts'
 import { getPath, textOf } from '../../../../shared/util/json.ts'
@@ -58,6 +58,7 @@ export interface PlanOptions {
   /** The original stack files, including any files that the deploy copies into volumes. */
   readonly files: StackSource['files']
   readonly file: ComposeFile
+  readonly createFolders?: boolean
   readonly prune: boolean
   readonly resolveImage: StackPlan['resolveImage']
   /**
@@ -74,8 +75,6 @@ export interface PlanOptions {
   readonly rollbackTarget?: StoredRevision
   readonly isUnattended?: boolean
   readonly renewCredentials?: boolean | undefined
-  /** See the contract of `stacks.plan`. */
-  readonly prepareStorage?: boolean | undefined
   /** Additional warnings and errors to include in the plan, such as warnings from the Compose loader. */
   readonly findings: readonly PlanFinding[]
 }
@@ -192,25 +191,31 @@ export async function createDeployPlan(
       message.includes(each.name),
     ),
   )
-  const { problems, existingProblems } = await runPreflight(
-    proposeDeploy(desiredServices, services.items, removed),
-    {
-      ...deps,
-      signal,
-      // The deploy applies the stricter checks for rules.
-      isUnattended: false,
-      readVolumes: async () => inspection.volumes,
-      lookUpImage: async () => null,
-      newNetworks: networks.desired.map(toAddressPool),
-      otherPorts: [
-        ...remaining.flatMap(({ name, spec }) => publishedPorts(name, spec)),
-        ...remaining.flatMap(({ name, spec, endpointPorts }) => getAssignedPorts(name, spec, endpointPorts)),
-        ...desiredServices.flatMap(({ name, spec, live: existing }) =>
-          getAssignedPorts(name, spec, existing?.endpointPorts),
-        ),
-      ],
-    },
-  )
+  const proposal = proposeDeploy(desiredServices, services.items, removed)
+  const { folders, findings: folderFindings } = await planHostFolders(proposal.services ?? [], {
+    ...deps,
+    signal,
+    // A relative path names a folder on this computer. An empty folder on the node would hide that mistake.
+    mayCreate:
+      options.createFolders === true && !options.findings.some(({ code }) => code === 'compose.relativeBind'),
+    retried: findRetriedServices(history),
+  })
+  const { problems, existingProblems } = await runPreflight(proposal, {
+    ...deps,
+    signal,
+    // The deploy applies the stricter checks for rules.
+    isUnattended: false,
+    readVolumes: async () => inspection.volumes,
+    lookUpImage: async () => null,
+    newNetworks: networks.desired.map(toAddressPool),
+    otherPorts: [
+      ...remaining.flatMap(({ name, spec }) => publishedPorts(name, spec)),
+      ...remaining.flatMap(({ name, spec, endpointPorts }) => getAssignedPorts(name, spec, endpointPorts)),
+      ...desiredServices.flatMap(({ name, spec, live: existing }) =>
+        getAssignedPorts(name, spec, existing?.endpointPorts),
+      ),
+    ],
+  })
   const { dataRisks, outageRisks } = listRisks(problems)
   const findings: PlanFinding[] = [
     ...findMissingExternals(requests, live),
@@ -246,7 +251,7 @@ export async function createDeployPlan(
     ),
     ...scaled.findings,
     ...options.findings,
-    ...findBindMounts(desiredServices),
+    ...folderFindings,
     ...findOrphanedServices(
       orphans.map(({ name }) => name),
       prune,
@@ -266,6 +271,9 @@ export async function createDeployPlan(
       connectionId,
       stack,
       items,
+      ...(folders.length > 0 && {
+        folders: folders.map(({ path, node }) => ({ path, node: node.hostname })),
+      }),
       findings: sortWorstFirst(findings),
       blocked: findings.some(({ severity }) => severity === 'error'),
       // Do not offer to change the running service, because this deploy would overwrite that change.
@@ -291,6 +299,7 @@ export async function createDeployPlan(
     listedNetworks: requests.networks.filter((each) => !networks.desired.includes(each)),
     objects: [...secrets.desired, ...configs.desired],
     services: desiredServices,
+    folders,
     fills: volumes.fills,
     removed,
     removedFirst: new Set(portConflictServices.map(({ name }) => name)),

@@ -10,6 +10,9 @@ import { findLabel, readLabels } from '../composeLabels.ts'
 const SETTINGS: Readonly<Record<string, readonly string[]>> = {
   'plan.imageMissing': ['image'],
   'plan.databaseMount': ['volumes', 'image'],
+  'plan.bindMount': ['volumes'],
+  'plan.hostPathMissing': ['volumes'],
+  'plan.hostPathOnSomeNodes': ['volumes'],
   'plan.databasePort': ['ports'],
   'plan.traefikApi': ['ports'],
   'plan.sharedDatabaseFolder': ['deploy.replicas', 'deploy.mode'],

@@ -7,6 +7,7 @@ import type {
   StackRevision,
   StackSource,
 } from '../../../../shared/model/swarm/stack.ts'
+import type { NewHostFolder } from '../../../core/actions/newHostFolder.ts'
 import type { Json, StackRequests } from '../../../core/compose/buildDeployRequests.ts'
 import type { LiveObject, LiveService } from './readLiveSwarm.ts'
 import type { VolumeFill } from './planVolumeFiles.ts'
@@ -57,6 +58,7 @@ export interface PendingPlan {
   readonly listedNetworks: StackRequests['networks']
   readonly objects: readonly DesiredObject[]
   readonly services: readonly DesiredService[]
+  readonly folders?: readonly NewHostFolder[]
   /** Files to copy into new volumes, per node. */
   readonly fills?: readonly VolumeFill[]
   readonly removed: readonly LiveService[]

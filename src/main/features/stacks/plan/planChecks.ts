@@ -1,4 +1,4 @@
-// Checks a deploy plan for problems with names, service modes, bind mounts and drift. The
+// Checks a deploy plan for problems with names, service modes and drift. The
 // preflight has the checks that also apply outside a stack.
 import { findSchedulers, isTrueLabel } from '../../../../shared/state/cronjob.ts'
 import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
@@ -10,7 +10,6 @@ import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { DesiredService } from './pendingPlans.ts'
 import { getPath, listOf, recordOf, textOf, type Json } from '../../../../shared/util/json.ts'
 import type { LiveRevisions } from '../revisions/runningRevisions.ts'
-import { isSystemPath } from '../../../../shared/storage/classifyMount.ts'
 
 const createFinding = (
   severity: PlanFinding['severity'],
@@ -77,24 +76,6 @@ export function findNameConflicts(services: readonly DesiredService[], stack: st
           ),
         ],
   )
-}
-
-export function findBindMounts(services: readonly DesiredService[]): PlanFinding[] {
-  const paths = services
-    .flatMap(({ spec }) => listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts')))
-    .filter((mount) => getPath(mount, 'Type') === 'bind')
-    .map((mount) => textOf(getPath(mount, 'Source')))
-    .filter((path) => !isSystemPath(path))
-  if (paths.length === 0) return []
-  return [
-    createFinding(
-      'note',
-      'plan.bindMount',
-      null,
-      `The stack mounts ${formatList([...new Set(paths)], 5)} from its nodes.`,
-      'A path must exist on every node that can run its service. Swarm does not sync the content.',
-    ),
-  ]
 }
 
 /** Finds network aliases that a service shares with a service of another stack. */

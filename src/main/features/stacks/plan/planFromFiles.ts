@@ -44,6 +44,8 @@ export interface PlanRequest {
   /** See the contract of `stacks.plan`. Requires `connection`. */
   readonly versionObjects?: boolean | undefined
   readonly connection?: Pick<Connection, 'name' | 'readOnly'>
+  /** Whether the deploy may create missing host folders. */
+  readonly createFolders?: boolean
   readonly prune: boolean
   readonly resolveImage: StackPlan['resolveImage']
   /**

@@ -1,6 +1,7 @@
 // Handlers for stack plans and revision history.
 import type { Handlers } from '../../../../shared/contract/index.ts'
 import type { StackRevision, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { mayCreateHostFolders } from '../../../core/actions/newHostFolder.ts'
 import type { Clusters } from '../../../core/state/clusters.ts'
 import { readLiveStack } from '../../../core/compose/export/readLiveStack.ts'
 import { renderForDiff } from '../../../core/compose/export/renderForDiff.ts'
@@ -127,7 +128,12 @@ export function stackPlanHandlers({
           const secretBaseline = request.keepRotatedSecrets
             ? { author: describeAuthor(call.caller) }
             : undefined
-          return planSource(context, { ...request, ...resolved, connection, secretBaseline }, signal)
+          const createFolders = request.prepareStorage === true && mayCreateHostFolders(call.caller)
+          return planSource(
+            context,
+            { ...request, ...resolved, connection, secretBaseline, createFolders },
+            signal,
+          )
         },
         call.signal,
         request.unreviewed,

@@ -5,7 +5,7 @@ import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts
 import { findMissingExternals, findOlderObjects } from './createDeployPlan.ts'
 import { sampleState } from '../../../../testing/state/samples.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
-import { findBindMounts, findModeChanges, findLongNames, findSharedNames } from './planChecks.ts'
+import { findModeChanges, findLongNames, findSharedNames } from './planChecks.ts'
 import { findPortsInUse } from './findPortsInUse.ts'
 import {
   getAssignedPorts,
@@ -450,16 +450,6 @@ describe('a planned service', () => {
     const caller = wanted('web', { Networks: [{ Target: 'common', Aliases: ['web'] }] })
     expect(findSharedNames([wanted('db', template('common')), caller], 'green', live)).toMatchObject([
       { severity: 'warning' },
-    ])
-  })
-
-  it('shares one note about bind mounts with its stack, without system paths', () => {
-    const mounting = (...paths: string[]) =>
-      wanted('web', { ContainerSpec: { Mounts: paths.map((Source) => ({ Type: 'bind', Source })) } })
-    const system = mounting('/etc/localtime', '/var/run/docker.sock')
-    expect(findBindMounts([system])).toEqual([])
-    expect(findBindMounts([system, mounting('/srv/a'), mounting('/srv/a', '/srv/b')])).toMatchObject([
-      { message: 'The stack mounts /srv/a and /srv/b from its nodes.' },
     ])
   })
 })

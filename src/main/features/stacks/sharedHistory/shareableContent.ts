@@ -152,6 +152,7 @@ function withoutValues(document: RevisionDocument, files: StackFile[]): Revision
     plan: plan && {
       ...plan,
       items: plan.items.map((item) => ({ ...item, fields: [], note: '', volume: undefined })),
+      folders: undefined,
       findings: [],
       dataRisks: undefined,
       outageRisks: undefined,

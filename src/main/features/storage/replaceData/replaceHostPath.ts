@@ -266,6 +266,13 @@ export function runHostScript(
   return runScript(job, command, [rootMount(false), ...mounts], signal)
 }
 
+/** Takes a path without links, an owner and a mode. A file server may refuse the last two, and sets its own. */
+export const CREATE_FOLDER = [
+  `${ENTER}; mkdir -p "$1" && enter "$1" || exit 1`,
+  `path=$1 own=0; ${DETECT_ORDINARY}`,
+  'chown "$2" . && chmod "$3" . || [ -z "$ordinary" ]',
+].join('\n')
+
 /** Creates an empty folder if the path does not exist. Refuses system paths, except for log folders. */
 export async function createHostFolder(
   job: ScriptJob,
@@ -280,10 +287,9 @@ export async function createHostFolder(
     (each) => isSystemPath(each) && !isLogFolder(each),
   )
   if (target.kind !== 'missing') return
-  const script = `${ENTER}; mkdir -p "$1" && enter "$1" && chown "$2" . && chmod "$3" .`
   const result = await runScript(
     job,
-    [script, inContainer(target.path), owner, mode],
+    [CREATE_FOLDER, inContainer(target.path), owner, mode],
     [rootMount(false)],
     signal,
   )

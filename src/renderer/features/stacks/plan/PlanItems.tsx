@@ -40,7 +40,7 @@ export function PlanItems({ plan }: { readonly plan: StackPlan }) {
         )
       }
     >
-      {items.length === 0 ? (
+      {items.length === 0 && plan.folders === undefined ? (
         <p className={classes.none}>None.</p>
       ) : (
         <ul className={classes.items}>
@@ -51,6 +51,18 @@ export function PlanItems({ plan }: { readonly plan: StackPlan }) {
               item={item}
               cannotStart={item.kind === 'service' && failing.has(item.name)}
             />
+          ))}
+          {plan.folders?.map(({ path, node }) => (
+            <li key={`${node} ${path}`}>
+              <div className={classes.item} data-verb="create">
+                <PlanChangeIcon verb="create" />
+                <span className={classes.action}>Create folder</span>{' '}
+                <span className={classes.itemName} title={path}>
+                  {path}
+                </span>{' '}
+                <span className={classes.remark}>on {node}</span>
+              </div>
+            </li>
           ))}
         </ul>
       )}
