@@ -26,7 +26,7 @@ import {
   type ReceiveWebhook,
 } from './features/apps/index.ts'
 import { createAutomationFeature, openDemoRules, ruleTransfer } from './features/automation/index.ts'
-import { createBackupsFeature } from './features/backups/index.ts'
+import { createBackupsFeature, getFreeDiskBytes } from './features/backups/index.ts'
 import { createClusterFeature, findStaleAddress } from './features/cluster/index.ts'
 import { createConnectionsFeature } from './features/connections/index.ts'
 import { createDatabasesFeature } from './features/databases/index.ts'
@@ -171,6 +171,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     logins: registries.logins,
     profiles: storage.profiles,
     scaledByLoad: (id) => lateBindings.automation.get().scaledByLoad(id),
+    freeDisk: (id) => getFreeDiskBytes({ nodeMetrics: () => metrics.metrics.latest(id)?.nodes ?? [] }),
   })
   lateBindings.stacks.set(stacks)
   const backups = createBackupsFeature(core, {

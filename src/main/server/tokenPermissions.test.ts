@@ -99,6 +99,7 @@ describe('a viewer', () => {
         "files.warning",
         "files.download",
         "stacks.plan",
+        "stacks.planStorage",
         "stacks.planRevision",
         "stacks.readFolder",
         "templates.files",

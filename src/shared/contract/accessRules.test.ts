@@ -75,7 +75,7 @@ it('gives each method these rules', () => {
       files.list files.read files.warning files.save files.createFolder files.rename files.remove
       files.download files.upload
     operator, own stacks:
-      templates.files drafts.get drafts.save drafts.remove forwards.open
+      stacks.planStorage templates.files drafts.get drafts.save drafts.remove forwards.open
     operator:
       exposure.check exposure.dismiss exposure.restore nodes.testNetwork nodes.setNetworkInterval
       nodes.testLink nodes.answerLink apps.lookUp apps.saveLogin apps.forgetLogin webhooks.secret

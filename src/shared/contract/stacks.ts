@@ -12,6 +12,7 @@ import {
   gitLocation,
   mergeChoices,
   mergeConflict,
+  planFinding,
   planItem,
   resolveImage,
   serviceDrift,
@@ -20,8 +21,12 @@ import {
   stackPlan,
   stackRevision,
   stackSource,
+  storageChoices,
+  storageNode,
   type StackSource,
 } from '../model/swarm/stack.ts'
+import { serviceChange } from '../services/serviceChange.ts'
+import { serviceDraft } from '../services/serviceSpec.ts'
 import { onConnection } from './cluster.ts'
 import { stream, command, query } from './defineMethod.ts'
 import { scopedByField, stackIndependent, filterByStack } from './stackAccessRules.ts'
@@ -51,6 +56,21 @@ const needsVariables = ({ source }: { readonly source: StackSource }) => ({
   sources: toSources('revision', source.variablesOf),
 })
 
+const serviceStorageInput = onConnection.extend({
+  form: z.union([
+    z.object({ draft: serviceDraft }),
+    z.object({ service: z.string().min(1), changes: z.array(serviceChange) }),
+  ]),
+  /** As in `storageChoices`. */
+  node: z.string().nullish(),
+})
+export type ServiceStorageInput = z.infer<typeof serviceStorageInput>
+
+const serviceStorage = storageNode
+  .extend({ constraint: z.string().nullable(), findings: z.array(planFinding) })
+  .nullable()
+export type ServiceStorage = z.infer<typeof serviceStorage>
+
 export const stacksContract = {
   list: query(onConnection, z.array(stackSummary), {
     stacks: { show: (all, { names }) => all.filter(({ name }) => names.has(name)) },
@@ -68,10 +88,6 @@ export const stacksContract = {
       source: stackSource,
       stack: stackName,
       choices: adaptChoices.default({}),
-      /** Names of the nodes that a service can be placed on, best first. */
-      nodes: z.array(z.string()).default([]),
-      /** The subset of `nodes` that are managers. */
-      managers: z.array(z.string()).default([]),
     }),
     z.object({
       adaptations: z.array(adaptation),
@@ -118,6 +134,7 @@ export const stacksContract = {
        * folders. Otherwise, it does only what the files say.
        */
       prepareStorage: z.boolean().optional(),
+      storageNodes: storageChoices.optional(),
       /**
        * Set if nobody reviews the plan, as in a pipeline. If another deploy goes first, this deploy then continues
        * with a new plan instead of failing.
@@ -134,6 +151,11 @@ export const stacksContract = {
       stacks: { about: (input) => [...toStackResources('stack', input.stack), ...variablesIn(input)] },
     },
   ),
+  /** Chooses a storage node for the service form, as `plan` does for a stack. Null if the service needs none. */
+  planStorage: query(serviceStorageInput, serviceStorage, {
+    role: 'operator',
+    stacks: { about: ({ form }) => ('draft' in form ? null : toStackResources('service', form.service)) },
+  }),
   /**
    * Plans a redeploy of a revision with its saved variables, whose values are never sent to the UI. By
    * default, the plan uses the revision's `resolveImage` setting and removes services that later revisions

@@ -181,6 +181,7 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
         },
       ],
       plan: [...withVariables, { ...target, source: readsHostFolder }],
+      planStorage: [{ connectionId, form: { service: 'shop_web', changes: [] } }],
       planRevision: [{ ...target, revision }],
       compare: async () => [
         { ...target, left: revision, right: first(await admin.stacks.revisions(target)).id },

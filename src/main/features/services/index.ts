@@ -45,6 +45,7 @@ export {
   publishedPorts,
   type PublishedPort,
 } from './portConflicts.ts'
+export { loadSpecNames } from './referenceResolver.ts'
 export { prepareImage } from './changeImage.ts'
 export { causesDowntime, formatPace, describeRollingUpdate } from './describeRollingUpdate.ts'
 export { restartStuckUpdate } from './stuckUpdate.ts'

@@ -39,13 +39,16 @@ describe.skipIf(!hasLab)('an adapted file, on the lab', () => {
       file('data/deep/seed.txt', 'seed'),
     ]
     const original = { files, compose: ['compose.yml'], env: {}, profiles: [] }
-    const swarmNodes = { nodes: ['node2', 'node3', 'node1'], managers: ['node1'] }
-    const { source } = await stacks.adapt(
-      { source: original, stack, choices: {}, ...swarmNodes },
-      lab.context,
-    )
+    const { source } = await stacks.adapt({ source: original, stack, choices: {} }, lab.context)
     const { connectionId } = lab
-    const request = { connectionId, stack, source, prune: false, resolveImage: 'always' } as const
+    const request = {
+      connectionId,
+      stack,
+      source,
+      prune: false,
+      resolveImage: 'always',
+      prepareStorage: true,
+    } as const
     const plan = await stacks.plan(request, lab.context)
     expect(plan.findings.filter(({ severity }) => severity !== 'note')).toEqual([])
     const ended = await lab.runToEnd({ kind: 'stack.deploy', stack, plan: plan.id })

@@ -24,7 +24,7 @@ it('uses the last deploy’s variables in a build, with placeholders for secrets
     variablesOf: 'r3',
   }
   const adapted = await handlers.adapt(
-    { source, stack: 'shop', choices: {}, nodes: [], managers: [] },
+    { source, stack: 'shop', choices: {} },
     { signal: new AbortController().signal, caller: { via: 'desktop', user: 'ada' } },
   )
   expect(adapted.adaptations.find(({ key }) => key === 'build')?.build).toMatchObject({

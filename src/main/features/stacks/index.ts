@@ -55,6 +55,7 @@ interface StacksFeatureDeps {
   readonly logins: ActionTools['logins']
   readonly profiles: ShareProfiles
   readonly scaledByLoad: StackTools['scaledByLoad']
+  readonly freeDisk: StackTools['freeDisk']
 }
 
 const READ_TIMEOUT_MS = 30_000
@@ -62,7 +63,7 @@ const MAINTENANCE_INTERVAL_MS = 10 * 60_000
 
 export function createStacksFeature(
   { deps, store, clusters, nodeConnections, work }: Core,
-  { logins, profiles, scaledByLoad }: StacksFeatureDeps,
+  { logins, profiles, scaledByLoad, freeDisk }: StacksFeatureDeps,
 ) {
   const git: GitDeps = {
     env: deps.env,
@@ -81,6 +82,7 @@ export function createStacksFeature(
     history: sharedHistory,
     images: imageUses(store.database),
     scaledByLoad,
+    freeDisk,
     lastLocation: createPinStore(store.database).location,
     git,
     nodeHost: (id, nodeId, signal) => nodeConnections.hostUnlessRefused(id, nodeId, signal),

@@ -1,6 +1,7 @@
 // Selects the node that stores a stack's volumes, and shows each node's free disk space.
-import { Select } from '@mantine/core'
+import { Select, type SelectProps } from '@mantine/core'
 import type { TemplateEntry } from '../../../shared/model/apps/template.ts'
+import type { StorageNode } from '../../../shared/model/swarm/stack.ts'
 import { useCluster } from '../../api/clusterHooks.ts'
 import { formatBytes } from '../../ui/format.ts'
 import { findDataNodes } from './findDataNodes.ts'
@@ -21,6 +22,9 @@ export function useNodeChoices(placement: TemplateEntry['place']): readonly Node
     free: freeDisk.get(id) ?? null,
   }))
 }
+
+const formatChoice = ({ hostname, free }: NodeChoice): string =>
+  free === null ? hostname : `${hostname}, ${formatBytes(free)} free`
 
 interface DataNodeFieldProps {
   readonly label: string
@@ -59,10 +63,7 @@ export function StorageNodeSelect({
       }
       data={choices.map((each) => ({
         value: each.hostname,
-        label:
-          each.free === null
-            ? each.hostname
-            : `${each.hostname}, ${formatBytes(each.free)} free${isFull(each) ? ' (not enough)' : ''}`,
+        label: `${formatChoice(each)}${isFull(each) ? ' (not enough)' : ''}`,
         disabled: anyNodeHasSpace && isFull(each),
       }))}
       value={value}
@@ -70,6 +71,38 @@ export function StorageNodeSelect({
       error={error}
       allowDeselect={false}
       searchable={choices.length > 8}
+    />
+  )
+}
+
+interface PlannedNodeSelectProps extends Pick<SelectProps, 'label' | 'aria-label' | 'description'> {
+  readonly storage: StorageNode
+  /** The user's choice, until `storage` reflects it. */
+  readonly pending: string | null | undefined
+  readonly onChange: (node: string | null) => void
+}
+
+const NO_PIN = 'none'
+
+/** Changes or turns off a storage node that the main process has chosen. */
+export function PlannedNodeSelect({
+  storage,
+  pending = storage.node,
+  onChange,
+  ...props
+}: PlannedNodeSelectProps) {
+  return (
+    <Select
+      {...props}
+      inputWrapperOrder={['label', 'input', 'description']}
+      data={[
+        ...storage.nodes.map((each) => ({ value: each.id, label: formatChoice(each) })),
+        { value: NO_PIN, label: 'Any node (not pinned)' },
+      ]}
+      value={pending ?? NO_PIN}
+      onChange={(value) => onChange(value === NO_PIN ? null : value)}
+      allowDeselect={false}
+      searchable={storage.nodes.length > 8}
     />
   )
 }

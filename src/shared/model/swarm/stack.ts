@@ -373,6 +373,21 @@ export const planFinding = z.object({
 })
 export type PlanFinding = z.infer<typeof planFinding>
 
+/** The node to which a deploy pins services that share local data. */
+export const storageNode = z.object({
+  services: z.array(z.string()),
+  /** A node ID, or null if the user turned the pin off. */
+  node: z.string().nullable(),
+  description: z.string(),
+  /** The nodes to choose from, best first. `free` is the disk space in bytes. */
+  nodes: z.array(z.object({ id: z.string(), hostname: z.string(), free: z.number().nullable() })),
+})
+export type StorageNode = z.infer<typeof storageNode>
+
+/** Node IDs by service name. Null turns the pin off. A node that is not on offer is ignored. */
+export const storageChoices = z.record(z.string(), z.string().nullable())
+export type StorageChoices = z.infer<typeof storageChoices>
+
 export const stackPlan = z.object({
   /** Pass this ID to `stack.deploy`. The main process keeps the plan in memory for an hour. */
   id: z.string(),
@@ -383,6 +398,8 @@ export const stackPlan = z.object({
   /** The host folders that the deploy creates first. `node` is a hostname. */
   folders: z.array(z.object({ path: z.string(), node: z.string() })).optional(),
   findings: z.array(planFinding),
+  /** Only plans from the window choose storage nodes. */
+  storage: z.array(storageNode).optional(),
   /** True if an error in `findings` prevents the deploy. */
   blocked: z.boolean(),
   ...risks.shape,

@@ -14,7 +14,6 @@ import { rebaseIncluded } from './relativePaths.ts'
 import { getMergeTag, adaptResets, findResetServices } from './resetTags.ts'
 import { createRuleContext, type RuleContext, type AdaptContext } from './ruleContext.ts'
 import { recordBuildContext } from './service/build.ts'
-import { pinToData } from './service/dataPlacement.ts'
 import { dropUnsupportedKeys } from './service/unsupportedKeys.ts'
 import { adaptMounts } from './service/mounts.ts'
 import { adaptNetworking, recordSharedNetwork } from './service/networking.ts'
@@ -47,8 +46,6 @@ export interface AdaptResult {
  * @param env variables to interpolate in image names and build arguments. Pass this if `source.env` is
  * incomplete.
  * @param shares saved network shares that the user can choose as storage for volumes
- * @param nodes the nodes that services can be placed on, with the preferred node first
- * @param managers the subset of `nodes` that are managers
  */
 export function adaptStack(
   source: StackSource,
@@ -56,8 +53,6 @@ export function adaptStack(
   choices: AdaptChoices,
   env: StackSource['env'] = source.env,
   shares: readonly ShareProfile[] = [],
-  nodes: readonly string[] = [],
-  managers: readonly string[] = [],
   { keepsDatabasePorts = false } = {},
 ): AdaptResult {
   const files = new Map(source.files.map((file) => [file.path, file]))
@@ -88,10 +83,7 @@ export function adaptStack(
       networkSharers: new Map(),
       buildContexts: new Map(),
       mounted: new Map(),
-      nodes,
-      managers,
       keepsDatabasePorts,
-      localVolumes: new Set(),
       isChanged: false,
     })
   } catch (error) {
@@ -131,7 +123,6 @@ function adaptFiles(stack: AdaptContext): void {
   // If no rule changed anything, the files were already written for Swarm, so skip the optional suggestions
   // below.
   if (!stack.isChanged) return
-  pinToData(remaining)
   for (const definition of remaining) proposeRestartPolicy(definition)
   writeBackServices(definitions, removed)
   for (const { file } of files)

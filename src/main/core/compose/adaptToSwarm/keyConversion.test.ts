@@ -224,9 +224,6 @@ describe('files, secrets and configs', () => {
     expect(proxy.volumes).toEqual(['/etc/localtime:/etc/localtime:ro', 'logs:/var/log/nginx', 'data:/data'])
     expect(sidecar.configs).toEqual(proxy.configs)
     expect(sidecar.volumes).toEqual(expect.arrayContaining(['logs:/var/log/nginx:ro']))
-    expect(adapted.problems).toContainEqual(
-      expect.objectContaining({ code: 'adapt.bindOnEveryNode', severity: 'note' }),
-    )
 
     const shared = dataOf(
       adapt(corpus('mounts'), { 'services.proxy.volumes.2': { way: 'nfs', text: 'nas.lab:/web' } }),

@@ -85,18 +85,10 @@ export interface AdaptContext {
    */
   readonly mounted: Map<string, { readonly way: string | null; readonly volume: string | null }>
   /**
-   * The hostnames of the nodes that a service can be placed on, best first. Empty if the nodes are unknown.
-   */
-  readonly nodes: readonly string[]
-  /** The subset of `nodes` that are managers. */
-  readonly managers: readonly string[]
-  /**
    * If true, database ports stay published. Set this if the user cannot review the adaptations, as with
    * templates. The deploy plan still warns about the ports.
    */
   readonly keepsDatabasePorts: boolean
-  /** The adapted stack's volumes that are stored on a node's disk instead of a network share. */
-  readonly localVolumes: Set<string>
   isChanged: boolean
 }
 

@@ -1,6 +1,5 @@
 // Covers Compose settings whose behavior would silently change in Swarm.
 import { describe, expect, it } from 'vitest'
-import { adaptStack } from './adaptStack.ts'
 import {
   adapt,
   dataOf,
@@ -8,77 +7,6 @@ import {
   stackOf,
   titles,
 } from '../../../../testing/compose/swarmAdaptationFixture.ts'
-
-describe('placement of services with local volumes', () => {
-  const constraints = (text: string, choices = {}): unknown => {
-    const nodeLists = [['node2', 'node3', 'node1'], ['node1']] as const
-    const adapted = adaptStack(sourceOf({ 'compose.yml': text }), 'shop', choices, {}, [], ...nodeLists)
-    return stackOf(adapted).services.map(({ deploy }) => deploy?.placement?.constraints)
-  }
-
-  it('spreads single-replica services across the workers', () => {
-    const text = `services:
-  vault: {image: web, volumes: ["vault:/data"], restart: always}
-  photos: {image: web, volumes: ["library:/data"]}
-  cache: {image: web, volumes: ["cache:/data"], deploy: {replicas: 2}}
-volumes: {vault: , library: {driver: local}, cache: }
-`
-    expect(constraints(text)).toEqual([['node.hostname == node2'], ['node.hostname == node3'], undefined])
-  })
-
-  it('chooses a manager if one of the services that share a volume must run on a manager', () => {
-    const text = `services:
-  proxy: {image: web, volumes: ["certs:/certs", "/var/run/docker.sock:/tmp/docker.sock:ro"]}
-  companion: {image: web, volumes: ["certs:/certs"]}
-volumes: {certs: }
-`
-    expect(constraints(text)).toEqual([
-      ['node.role == manager', 'node.hostname == node1'],
-      ['node.hostname == node1'],
-    ])
-  })
-
-  it('places all services that share a volume on the chosen node', () => {
-    const text =
-      'services: {a: {image: web, volumes: ["d:/d"]}, b: {image: web, volumes: ["d:/d"]}}\nvolumes: {d: }\n'
-    const choices = { 'services.b.deploy.placement.data': { way: 'node3' } }
-    expect(constraints(text, choices)).toEqual([['node.hostname == node3'], ['node.hostname == node3']])
-  })
-
-  const file = (db: string, more = ''): string =>
-    `services:\n  db:\n    image: postgres:17\n    volumes: ["${db}:/var/lib/postgresql/data"]\n${more}volumes: {data: }\n`
-  const adaptForNodes = (text: string, nodes = ['node2', 'node1'], choices = {}) =>
-    adaptStack(sourceOf({ 'compose.yml': text }), 'shop', choices, {}, [], nodes)
-  const constraintsOf = (adapted: ReturnType<typeof adaptForNodes>, service = 'db'): unknown =>
-    dataOf(adapted).services[service].deploy?.placement?.constraints
-
-  it.each(['data', './pg'])('pin a database (%s) to a node that the user can choose', (source) => {
-    const pinned = adaptForNodes(file(source))
-    expect(constraintsOf(pinned)).toEqual(['node.hostname == node2'])
-    expect(titles(adaptForNodes(pinned.source.files[0]?.text ?? ''))).toEqual([])
-    const choices = { 'services.db.deploy.placement.data': { way: 'node1' } }
-    expect(constraintsOf(adaptForNodes(file(source), undefined, choices))).toEqual(['node.hostname == node1'])
-  })
-
-  it('asks for a node name if no nodes are known, unless the volume moves to a share', () => {
-    expect(titles(adaptForNodes(file('data'), []))).toContain(
-      'db: The service must always run on the node that stores its data',
-    )
-    expect(constraintsOf(adaptForNodes(file('data'), []))).toBeUndefined()
-    const share = { 'volumes.data.driver': { way: 'nfs', text: 'nas:/data' } }
-    expect(constraintsOf(adaptForNodes(file('data'), undefined, share))).toBeUndefined()
-  })
-
-  it('places two services that share a volume on the same node and explains why', () => {
-    const more = '  web: {image: web, volumes: ["data:/d"]}\n  log: {image: log, volumes: ["data:/d:ro"]}\n'
-    const shared = adaptForNodes(file('other', more))
-    expect(constraintsOf(shared, 'web')).toEqual(constraintsOf(shared, 'log'))
-    const { reason } = shared.adaptations.find(({ id }) => id === 'services.web.deploy.placement.data') ?? {}
-    expect(reason).toBe(
-      'The service shares the volume data with log. If these services ran on different nodes, they would not see the same files.',
-    )
-  })
-})
 
 it('warns if another service refers to a removed static address', () => {
   const { problems } = adapt(

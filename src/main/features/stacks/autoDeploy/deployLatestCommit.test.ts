@@ -42,7 +42,7 @@ async function deployFirst(files: Record<string, string>, edit = (source: StackS
 async function deployBranch(resolveImage: 'always' | 'never', edit = (source: StackSource) => source) {
   const location = { url: repository.url, ref: '', path: 'shop' }
   const source = edit(await app.handlers.stacks.readGit(location, app.context))
-  const request = { connectionId, stack, source, prune: false, resolveImage } as const
+  const request = { connectionId, stack, source, prune: false, resolveImage, prepareStorage: true } as const
   const { id: plan } = await app.handlers.stacks.plan(request, app.context)
   expect(await run({ kind: 'stack.deploy', stack, plan })).toMatchObject({ state: 'converged' })
 }
@@ -237,4 +237,13 @@ it('does not bring back a stack that was removed', async () => {
 it('rejects a new repository URL that contains credentials', () => {
   const from = { url: 'https://mia:token@127.0.0.1/shop.git' }
   expect(action.safeParse({ kind: 'stack.deployNewest', stack, from }).success).toBe(false)
+})
+
+it('keeps the storage node when a commit changes the service', async () => {
+  const file = 'services:\n  main:\n    image: nginx:1.26\n    volumes: [data:/data]\nvolumes:\n  data:\n'
+  await deployFirst({ 'shop/compose.yml': file })
+  const changed = file.replace('1.26', '1.27\n    deploy:\n      labels: { tier: front }')
+  repository.commit('Update', { 'shop/compose.yml': changed })
+  expect(await runRule()).toMatchObject({ state: 'converged' })
+  for (const text of ['nginx:1.27', 'tier', 'node.hostname==']) expect(await liveFile()).toContain(text)
 })

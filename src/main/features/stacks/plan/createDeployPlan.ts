@@ -35,7 +35,7 @@ import { findMovedTags, findRevisionImages, withImages } from '../revisions/revi
 import { getPath, textOf } from '../../../../shared/util/json.ts'
 import type { LiveSwarm } from './readLiveSwarm.ts'
 import type { NodeQuery, NodeInspection } from './inspectNodes.ts'
-import { lookUpImages } from './lookUpImages.ts'
+import { lookUpImages, type LookedUpImage } from './lookUpImages.ts'
 import { planNetworks, toAddressPool } from './planNetworks.ts'
 import { planObjects } from './planSecretsAndConfigs.ts'
 import { toDockerService, planOrphanedService, planServices, proposeDeploy } from './planServices.ts'
@@ -45,7 +45,7 @@ import type { StoredRevision } from '../revisions/revisionTable.ts'
 import { secretFilesOf } from '../revisions/stripSecretsFromFiles.ts'
 import { getDeployedDigests, findLiveRevisions } from '../revisions/runningRevisions.ts'
 import { planVolumeFiles } from './planVolumeFiles.ts'
-import { planVolumes } from './planVolumes.ts'
+import { listUnpinnedPaths, planVolumes } from './planVolumes.ts'
 import { findDesiredVolumes } from './desiredVolumes.ts'
 import { findVirtualIpProblems } from './findVirtualIpProblems.ts'
 import { listRisks, runPreflight, toPlanFindings, type PreflightContext } from '../../preflight/index.ts'
@@ -90,6 +90,7 @@ export interface PlanDeps extends Pick<PreflightContext, 'lastLocation' | 'nodeH
   readonly uses: () => readonly ImageUse[]
   /** Queries the nodes for volumes and for ports in use. */
   readonly nodes: (options: NodeQuery) => Promise<NodeInspection>
+  readonly imageCache: Map<string, LookedUpImage>
   readonly scaledByLoad: AutoscaledServices
 }
 
@@ -126,10 +127,11 @@ export async function createDeployPlan(
     )
     .map(({ spec }) => imageIn(spec))
   const [resolvedImages, inspection] = await Promise.all([
-    lookUpImages(engine, imagesToResolve, logins, signal),
+    lookUpImages(engine, imagesToResolve, logins, signal, deps.imageCache),
     deps.nodes({
       volumes: new Set(findDesiredVolumes([...requests.services, ...stackServices]).map(({ name }) => name)),
       ports: new Set(ports.map(({ port }) => port)),
+      paths: listUnpinnedPaths(requests.services, [...state.nodes.values()]),
     }),
   ])
 
@@ -174,6 +176,7 @@ export async function createDeployPlan(
     orphans: prune ? [] : orphans,
     live: stackServices,
     nodeVolumes: inspection.volumes,
+    hostPaths: inspection.hostPaths,
     nodes,
   })
   const volumes = planVolumeFiles(

@@ -1,4 +1,4 @@
-// Queries each node for the stack's volumes and for containers that use the stack's published ports.
+// Queries each node for the stack's volumes, host paths and images, and for containers that use its published ports.
 // Managers do not have this information. Slow nodes are skipped.
 import type { ActionTools, FoundVolume, VolumesByNode } from '../../../core/actions/actionTools.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
@@ -7,11 +7,18 @@ import { listNodeContainers, listNodeVolumes, type EngineContainer } from '../..
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import { optionsWithDriver } from './desiredVolumes.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
+import type { HostPathInfo } from '../../../../shared/storage/classifyMount.ts'
+import { boundFolderOf } from '../../../../shared/storage/hostPaths.ts'
+import { inspectImage } from '../../../core/docker/api/images.ts'
+import type { Host } from '../../../core/hosts/host.ts'
+import { inspectHostPaths } from '../../../core/hosts/inspectHostPaths.ts'
 
 /** Total timeout for inspecting all nodes. */
 const TIMEOUT_MS = 4000
 /** A shorter timeout applies if only ports are checked, because a port conflict is just a warning. */
 const PORTS_ONLY_TIMEOUT_MS = 1000
+/** Longer than the time after which `inspectHostPaths` skips a path that hangs. */
+const PATHS_TIMEOUT_MS = 8000
 const CONCURRENCY = 8
 
 /** A running container that has published a port on its node. */
@@ -27,6 +34,10 @@ export interface NodeInspection {
   readonly volumes: VolumesByNode
   /** The containers that use the requested ports, by node ID. */
   readonly holders: ReadonlyMap<string, readonly PortBinding[]>
+  /** By node ID and path. */
+  readonly hostPaths?: ReadonlyMap<string, ReadonlyMap<string, HostPathInfo>> | undefined
+  /** The requested images that each node has. */
+  readonly images?: ReadonlyMap<string, readonly string[]>
 }
 
 export interface NodeQuery {
@@ -34,6 +45,9 @@ export interface NodeQuery {
   readonly volumes: ReadonlySet<string>
   /** The published ports to look for, such as `80/tcp`. */
   readonly ports: ReadonlySet<string>
+  /** If set, the folders that the volumes bind are inspected too. */
+  readonly paths?: readonly string[]
+  readonly images?: readonly string[]
   /** The nodes to inspect. Defaults to all nodes. */
   readonly nodeIds?: readonly string[] | undefined
 }
@@ -42,35 +56,64 @@ export interface NodeQuery {
 export async function inspectNodes(
   state: ClusterState,
   stack: string,
-  { volumes: names, ports, nodeIds }: NodeQuery,
+  { volumes: names, ports, paths, images: imageNames = [], nodeIds }: NodeQuery,
   nodeHost: ActionTools['nodeHost'],
   signal: AbortSignal,
 ): Promise<NodeInspection> {
   const volumes = new Map<string, readonly FoundVolume[]>()
   const holders = new Map<string, readonly PortBinding[]>()
-  if (names.size === 0 && ports.size === 0) return { volumes, holders }
-  const deadline = withTimeout(signal, names.size === 0 ? PORTS_ONLY_TIMEOUT_MS : TIMEOUT_MS)
+  const hostPaths = new Map<string, ReadonlyMap<string, HostPathInfo>>()
+  const images = new Map<string, readonly string[]>()
+  if (names.size + ports.size === 0 && !paths?.length) return { volumes, holders }
+  const deadline = withTimeout(
+    signal,
+    paths?.length ? PATHS_TIMEOUT_MS : names.size === 0 ? PORTS_ONLY_TIMEOUT_MS : TIMEOUT_MS,
+  )
   const nodes = [...state.nodes.values()].filter(
     (node) => node.state === 'ready' && (nodeIds?.includes(node.id) ?? true),
   )
+  const readPaths = async (id: string, host: Host) => {
+    if (paths === undefined) return
+    const bound = volumes
+      .get(id)
+      ?.flatMap(({ options }) => boundFolderOf(options['driver'] ?? '', options) ?? [])
+    const all = [...new Set([...paths, ...(bound ?? [])])]
+    hostPaths.set(id, await inspectHostPaths(host, all, deadline, { withContent: true }))
+  }
+  const readImages = async (id: string, host: Host) => {
+    const results = await Promise.allSettled(
+      imageNames.map(async (name) =>
+        inspectImage(await host.engine(deadline), name, deadline, { noTimeout: true }),
+      ),
+    )
+    images.set(
+      id,
+      imageNames.filter((_, index) => results[index]?.status === 'fulfilled'),
+    )
+  }
+  const readVolumesAndPorts = async (id: string, host: Host) => {
+    const engine = await host.engine(deadline)
+    const containers = listNodeContainers(engine, deadline)
+    const [nodeContainers, nodeVolumes] = await Promise.all([
+      containers,
+      names.size === 0 ? null : listNodeVolumes(engine, false, deadline, containers),
+    ])
+    holders.set(id, findPortBindings(nodeContainers, ports))
+    if (nodeVolumes === null) return
+    volumes.set(
+      id,
+      nodeVolumes.flatMap(({ name, driver, options, passwordMark, labels }) => {
+        const owner = stackOf(labels)
+        if (owner !== stack && !names.has(name)) return []
+        return [{ name, stack: owner, options: optionsWithDriver(driver, options), passwordMark }]
+      }),
+    )
+  }
   const inspection = forEachConcurrent(nodes, CONCURRENCY, async ({ id }) => {
     try {
-      const engine = await (await nodeHost(id, deadline)).engine(deadline)
-      const containers = listNodeContainers(engine, deadline)
-      const [nodeContainers, nodeVolumes] = await Promise.all([
-        containers,
-        names.size === 0 ? null : listNodeVolumes(engine, false, deadline, containers),
-      ])
-      holders.set(id, findPortBindings(nodeContainers, ports))
-      if (nodeVolumes === null) return
-      volumes.set(
-        id,
-        nodeVolumes.flatMap(({ name, driver, options, passwordMark, labels }) => {
-          const owner = stackOf(labels)
-          if (owner !== stack && !names.has(name)) return []
-          return [{ name, stack: owner, options: optionsWithDriver(driver, options), passwordMark }]
-        }),
-      )
+      const host = await nodeHost(id, deadline)
+      await Promise.allSettled([readVolumesAndPorts(id, host), readImages(id, host)])
+      await readPaths(id, host)
     } catch {
       // Ignore the error. The plan reports this node as not checked, and the Volumes page shows the reason.
     }
@@ -81,7 +124,12 @@ export async function inspectNodes(
     new Promise((resolve) => deadline.addEventListener('abort', resolve, { once: true })),
   ])
   // Return copies of the maps, because a node that responds after the timeout still writes to the originals.
-  return { volumes: new Map(volumes), holders: new Map(holders) }
+  return {
+    volumes: new Map(volumes),
+    holders: new Map(holders),
+    hostPaths: new Map(hostPaths),
+    images: new Map(images),
+  }
 }
 
 const findPortBindings = (

@@ -13,17 +13,26 @@ export interface LookedUpImage extends ResolvedImage {
   readonly login: string | null
 }
 
-/** Returns a result for each image name. If a lookup fails, its result has a `warning`. */
+/**
+ * Returns a result for each image name. If a lookup fails, its result has a `warning`.
+ * @param cache shares the results between the steps of one plan
+ */
 export async function lookUpImages(
   engine: Engine,
   images: readonly string[],
   logins: RegistryAuthProvider,
   signal: AbortSignal,
+  cache = new Map<string, LookedUpImage>(),
 ): Promise<ReadonlyMap<string, LookedUpImage>> {
   const results = new Map<string, LookedUpImage>()
   await forEachConcurrent([...new Set(images)], CONCURRENCY, async (image) => {
     const login = await logins(image)
-    results.set(image, { ...(await lookUpImage(engine, image, login, LOOKUP_TIMEOUT_MS, signal)), login })
+    const result = cache.get(image) ?? {
+      ...(await lookUpImage(engine, image, login, LOOKUP_TIMEOUT_MS, signal)),
+      login,
+    }
+    cache.set(image, result)
+    results.set(image, result)
   })
   return results
 }

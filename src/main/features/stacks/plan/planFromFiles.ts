@@ -6,6 +6,7 @@ import type {
   StackCheck,
   StackPlan,
   StackSource,
+  StorageChoices,
 } from '../../../../shared/model/swarm/stack.ts'
 import { engineName } from '../../../core/compose/convert/conversionContext.ts'
 import { loadInWorker } from '../../../core/compose/loadInWorker.ts'
@@ -30,6 +31,8 @@ import type { Connection } from '../../../../shared/model/connection.ts'
 import { isSecretValue } from './compareSecretValue.ts'
 import { keepRotatedSecrets, listUsedSecrets, type SecretBaseline } from './keepRotatedSecrets.ts'
 import { versionConfigsAndSecrets } from './versionConfigsAndSecrets.ts'
+import { lookUpImages, type LookedUpImage } from './lookUpImages.ts'
+import { pinStack } from '../storageNode/pinStack.ts'
 
 export interface PlanRequest {
   readonly connectionId: string
@@ -58,6 +61,7 @@ export interface PlanRequest {
   readonly renewCredentials?: boolean | undefined
   /** See the contract of `stacks.plan`. */
   readonly prepareStorage?: boolean | undefined
+  readonly storageNodes?: StorageChoices | undefined
 }
 
 export interface PlanContext {
@@ -109,9 +113,40 @@ export async function planSource(
           signal,
         )
       : undefined
-  const edited = versioned?.source ?? kept?.source ?? request.source
-  const { file, problems, check } =
-    edited === request.source ? original : await loadValidFiles({ ...request, source: edited }, signal)
+  const renamed = versioned?.source ?? kept?.source ?? request.source
+  const previousSources = history.map(({ revision, document }) => ({
+    ...document.source,
+    kept: [...document.secretFiles],
+    env: { ...stacks.variables.getKnown(revision.id) },
+  }))
+  const imageCache = new Map<string, LookedUpImage>()
+  const pinned = request.prepareStorage
+    ? await pinStack(
+        {
+          stack,
+          source: renamed,
+          file: original.file,
+          live,
+          lastSource: previousSources[0],
+          choices: request.storageNodes ?? {},
+        },
+        {
+          state,
+          prunedStack: request.prune ? stack : undefined,
+          freeDisk: stacks.freeDisk(request.connectionId),
+          inspect: (query) => stacks.nodes(request.connectionId, stack, query, signal),
+          lookUpImages: (images) =>
+            lookUpImages(engine, request.resolveImage === 'never' ? [] : images, logins, signal, imageCache),
+        },
+      )
+    : undefined
+  const edited = pinned?.source ?? renamed
+  const unpinned =
+    renamed === request.source ? original : await loadValidFiles({ ...request, source: renamed }, signal)
+  // The editor does not show the pins, so line numbers must refer to the files without them.
+  const { problems, check } = unpinned
+  const { file } =
+    edited === renamed ? unpinned : await loadValidFiles({ ...request, source: edited }, signal)
   const names = [...listUsedSecrets(file, stack)].map(([key, name]) => kept?.requested.get(key) ?? name)
   const author = secretBaseline?.author
   // Strip secret values from the source files. They remain only in the plan's Docker requests.
@@ -131,6 +166,7 @@ export async function planSource(
       logins,
       history,
       live,
+      imageCache,
       uses: () => stacks.images.list(state.info?.swarmId ?? ''),
       scaledByLoad: stacks.scaledByLoad(request.connectionId),
       lastLocation: (serviceId) => stacks.lastLocation(request.connectionId, serviceId),
@@ -147,6 +183,7 @@ export async function planSource(
         versioned?.matchingIds.has(id) === true || matchesFingerprint(fingerprints, id, data),
       findings: [
         ...(kept?.findings ?? []),
+        ...(pinned?.findings ?? []),
         ...findHistoryGaps(newest, request.borrowed),
         ...(request.rollbackTarget !== undefined ? [] : findOutdatedFiles(source, history, stacks)),
         ...problems.flatMap((problem) => (problem.severity === 'warning' ? [toFinding(problem)] : [])),
@@ -160,22 +197,19 @@ export async function planSource(
     if (place !== null || item === null) return place
     return kind === 'service'
       ? (services.get(item) ?? null)
-      : findDeclaration(file, source, request.stack, finding)
+      : findDeclaration(file, renamed, request.stack, finding)
   }
-  // The plan also shows the services' current specs, so secrets from earlier deploys must be masked too.
-  const previousSources = history.map(({ revision, document }) => ({
-    ...document.source,
-    env: { ...stacks.variables.getKnown(revision.id) },
-  }))
   const result: PendingPlan = {
     ...pending,
     newestRevision: newest,
     unsetVariables: findUnsetVariables(problems, check),
     plan: {
       ...pending.plan,
+      ...(pinned && { storage: pinned.storage }),
+      // The plan also shows the services' current specs, so secrets from earlier deploys must be masked too.
       items: maskItems(findSecretValues([source, ...previousSources]), pending.plan.items),
       findings: pending.plan.findings
-        .map(createFindingLocator(edited, request.stack))
+        .map(createFindingLocator(renamed, request.stack))
         .map((each) => ({ ...each, place: locate(each) })),
     },
   }

@@ -35,6 +35,7 @@ import type { TemplateLibrary } from '../templates/templateLibrary.ts'
 import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
 import type { SwarmHistory } from '../sharedHistory/sharedHistory.ts'
 import type { PendingPlan } from './pendingPlans.ts'
+import { planServiceStorage } from '../storageNode/planServiceStorage.ts'
 import { WakeableTimer } from '../../../core/jobs/wakeableTimer.ts'
 import { isDeepStrictEqual } from 'node:util'
 
@@ -51,6 +52,7 @@ export type StackPlanHandlers = Pick<
   Handlers['stacks'],
   | 'check'
   | 'plan'
+  | 'planStorage'
   | 'planRevision'
   | 'compare'
   | 'drift'
@@ -138,6 +140,8 @@ export function stackPlanHandlers({
         call.signal,
         request.unreviewed,
       ),
+    planStorage: async (request, { signal }) =>
+      planServiceStorage(await getPlanContext(request.connectionId, signal), request, signal),
     planRevision: (request, call) =>
       planRepeatably(
         async (signal) =>

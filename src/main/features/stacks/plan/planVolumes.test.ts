@@ -128,6 +128,28 @@ describe('a volume declared in the files', () => {
     ])
   })
 
+  it.each([
+    ['a host folder', {}, {}, 'ext4', 1],
+    ['a host folder on NFS', {}, {}, 'nfs4', 0],
+    [
+      'a read-only volume',
+      { Type: 'volume', Source: 'v', VolumeOptions: { Labels: stackLabels }, ReadOnly: true },
+      {},
+      '',
+      0,
+    ],
+    ['a disposable folder', {}, { 'swarmdeck.data.disposable': '/m' }, 'ext4', 0],
+    ['a folder that is marked as shared', {}, { 'swarmdeck.data.shared': '/m' }, 'ext4', 0],
+  ])('warns only about writable local data: %s', (_, mount, Labels, fileSystem, count) => {
+    const Mounts = [{ Type: 'bind', Source: '/srv/a', Target: '/m', ...mount }]
+    const info = { kind: 'folder', realPath: '/srv/a', fileSystem } as const
+    const { findings } = plan({
+      desired: [service({ Labels, TaskTemplate: { ContainerSpec: { Mounts } } })],
+      hostPaths: new Map(nodes.map(({ id }) => [id, new Map([['/srv/a', info]])])),
+    })
+    expect(findings.filter(({ code }) => code === 'plan.dataStays')).toHaveLength(count)
+  })
+
   it('is kept on a node that already has it', () => {
     const desired = [service(spec('shop_data', { Labels: stackLabels }))]
     const { items } = plan({ desired, nodeVolumes: volumeOn('shop_data', local, 'node2') })

@@ -14,8 +14,11 @@ import type { LiveService } from './readLiveSwarm.ts'
 import type { FoundVolume, VolumesByNode } from '../../../core/actions/actionTools.ts'
 import { findDesiredVolumes, type DesiredVolume } from './desiredVolumes.ts'
 import { locationOf, toShareMove } from '../../../../shared/storage/shareLocation.ts'
+import { isHostPath } from '../../../../shared/storage/hostPaths.ts'
+import { findCopy, findLocalMounts, type Copy, type DataMount } from '../storageNode/dataMounts.ts'
+import type { NodeInspection } from './inspectNodes.ts'
 
-export interface VolumePlanContext {
+export interface VolumePlanContext extends Pick<NodeInspection, 'hostPaths'> {
   readonly stack: string
   readonly desired: readonly DesiredService[]
   /** The stack's services that are not in the stack files but will not be pruned. */
@@ -62,28 +65,50 @@ export function planVolumes(context: VolumePlanContext): Planned {
   }
 }
 
-/**
- * Warns if a replicated service uses local volumes and can run on several nodes. A task that moves to another
- * node would leave its data behind.
- */
-function findUnpinnedData(service: DesiredService, { nodeVolumes, nodes }: VolumePlanContext): PlanFinding[] {
-  const { name, spec } = service
+type NamedSpec = Pick<DesiredService, 'name' | 'spec'>
+
+function countReplicas(spec: NamedSpec['spec']): number {
   const [mode = 'Replicated'] = Object.keys(recordOf(spec['Mode']))
-  const replicas = mode === 'Replicated' ? Number(getPath(spec, 'Mode', 'Replicated', 'Replicas') ?? 1) : 0
-  const eligible = replicas === 0 ? [] : findEligibleNodes(name, spec, nodes)
-  if (eligible.length < 2) return []
-  const findNodesWithVolume = (volume: string): readonly SwarmNode[] =>
-    eligible.filter(({ id }) => nodeVolumes.get(id)?.some((each) => each.name === volume) === true)
-  const local = findDesiredVolumes([service]).filter(({ name: volume, asked }) => {
-    const [firstNode] = findNodesWithVolume(volume)
-    const options =
-      asked ?? nodeVolumes.get(firstNode?.id ?? '')?.find((each) => each.name === volume)?.options
-    return options !== undefined && volumeKind(options['driver'] ?? 'local', options) === 'local'
+  return mode === 'Replicated' ? Number(getPath(spec, 'Mode', 'Replicated', 'Replicas') ?? 1) : 0
+}
+
+const canMove = ({ name, spec }: NamedSpec, nodes: readonly SwarmNode[]): boolean =>
+  countReplicas(spec) > 0 && findEligibleNodes(name, spec, nodes).length > 1
+
+/** The host paths that `planVolumes` warns about, unless the nodes report that they are shared. */
+export const listUnpinnedPaths = (services: readonly NamedSpec[], nodes: readonly SwarmNode[]): string[] => [
+  ...new Set(
+    services
+      .filter((each) => canMove(each, nodes))
+      .flatMap(({ spec }) => findLocalMounts(spec))
+      .flatMap(({ location, isWritten }) => (isWritten && isHostPath(location) ? location : [])),
+  ),
+]
+
+/** Warns if a replicated service writes local data, which a task would leave behind if it moved to another node. */
+function findUnpinnedData(
+  service: DesiredService,
+  { nodeVolumes, hostPaths, nodes }: VolumePlanContext,
+): PlanFinding[] {
+  if (!canMove(service, nodes)) return []
+  const { name, spec } = service
+  const replicas = countReplicas(spec)
+  const eligible = findEligibleNodes(name, spec, nodes)
+  const found = { volumes: nodeVolumes, hostPaths }
+  const findNode = (mount: DataMount, copy: Copy) =>
+    eligible.find(({ id }) => findCopy(mount, id, found) === copy)
+  // An external volume that is missing, or is a share on only some nodes, has its own warning.
+  const skipped = findDesiredVolumes([service]).filter((volume) => {
+    const copies = findLocations(volume, eligible, nodeVolumes, new Set())
+    return volume.asked === null && (copies.length === 0 || copies.some(isShare))
   })
-  const [first] = local
-  if (first === undefined) return []
-  const volumes = formatList(local.map((each) => each.name))
-  const location = findNodesWithVolume(first.name)[0]?.hostname ?? eligible[0]?.hostname ?? ''
+  const local = findLocalMounts(spec, found)
+    .filter(({ isWritten, source }) => isWritten && !skipped.some((volume) => volume.name === source))
+    // A single file is usually configuration that was mounted without `:ro`.
+    .filter((mount) => !findNode(mount, 'file'))
+  if (local.length === 0) return []
+  const volumes = formatList([...new Set(local.map(({ source }) => source))])
+  const location = (local.flatMap((mount) => findNode(mount, 'data') ?? [])[0] ?? eligible[0])?.hostname
   return [
     {
       severity: 'warning',

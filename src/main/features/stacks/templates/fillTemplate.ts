@@ -12,6 +12,7 @@ import { adaptStack } from '../../../core/compose/adaptToSwarm/adaptStack.ts'
 import { digestOf, type Site, type Template } from './template.ts'
 import { withLogLimits } from './logLimits.ts'
 import { pickReachableAddress, toUrlHost } from '../../../../shared/network/reachableAddress.ts'
+import { pinTemplate } from '../storageNode/pinStack.ts'
 import { orderSiteNodes } from './siteNodes.ts'
 
 export interface TemplateTarget {
@@ -69,10 +70,11 @@ export async function fillTemplate(
     { answers, previousValues, address: toUrlHost(reachable?.address ?? ''), freePort },
     signal,
   )
-  const managers = nodes.filter(({ role }) => role === 'manager').map(({ hostname }) => hostname)
-  const adapted = adaptStack(rendered.source, stack, {}, rendered.source.env, [], [answers.node], managers, {
-    keepsDatabasePorts: true,
-  }).source
+  const adapted = pinTemplate(
+    adaptStack(rendered.source, stack, {}, rendered.source.env, [], { keepsDatabasePorts: true }).source,
+    stack,
+    answers.node,
+  )
   const source = withSites(
     hasCustomLogDriver ? adapted : withLogLimits(adapted),
     stack,

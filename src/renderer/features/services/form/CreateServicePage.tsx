@@ -33,6 +33,7 @@ import { HealthSection, RestartSection, RollbackSection, UpdateSection } from '.
 import { PortsSection } from './PortsSection.tsx'
 import { getExtraSettings } from './serviceEdits.ts'
 import { useSpecReferences } from './useSpecReferences.ts'
+import { useSendWithStorage, useStorageNode } from './useStorageNode.tsx'
 import classes from './ServiceForm.module.css'
 
 export function CreateServicePage() {
@@ -56,7 +57,7 @@ export function CreateServicePage() {
       form.clearErrors()
     },
   )
-  const { draft, missing } = useMemo(() => {
+  const { draft: entered, missing } = useMemo(() => {
     const result = toDraft(form.values)
     const { changes, errors } = getExtraSettings(form.values, names)
     if ('errors' in result || Object.keys(errors).length > 0)
@@ -69,6 +70,14 @@ export function CreateServicePage() {
       }
     return { draft: { ...result.draft, settings: [...changes] }, missing: '' }
   }, [form.values, names])
+  const storage = useStorageNode(
+    useMemo(() => (entered?.mounts.length ? { draft: entered } : null), [entered]),
+  )
+  const pin = storage.constraint
+  const draft = useMemo(
+    () => (entered && pin ? { ...entered, constraints: [...entered.constraints, pin] } : entered),
+    [entered, pin],
+  )
   const [debouncedDraft] = useDebouncedValue(draft, 300)
   const preview = useQuery({
     queryKey: ['preview', connection.id, debouncedDraft],
@@ -107,15 +116,18 @@ export function CreateServicePage() {
       ? null
       : 'The connection to this cluster is down.'
   const isNameTaken = services.some((each) => each.name === form.values.name.trim())
-  const consequences = (draft !== null && preview.data?.consequences) || []
+  const consequences = [...storage.warnings, ...((draft !== null && preview.data?.consequences) || [])]
   /** The number of tasks that will start. */
   const outcome = consequences.find(({ tone }) => tone === 'busy')
   const isFailing = consequences.some(({ tone }) => tone === 'bad')
+  const send = useSendWithStorage(storage, () => {
+    if (draft !== null && disabledReason === null) create.mutate(draft)
+  })
   const submit = form.onSubmit(
     () => {
       if (isNameTaken)
         form.setFieldError('name', `A service named ${form.values.name.trim()} already exists.`)
-      else if (draft !== null && disabledReason === null) create.mutate(draft)
+      else send.request()
     },
     (errors) => focusFirstError(form, errors),
   )
@@ -159,13 +171,17 @@ export function CreateServicePage() {
           <PreviewPanel
             title="Preview"
             detail={draft === null ? `The preview will appear once ${missing}.` : 'Loading…'}
-          />
+          >
+            {storage.field}
+          </PreviewPanel>
         ) : (
           <PreviewPanel
             title={preview.data.title}
             detail={isFailing ? undefined : outcome?.text}
             consequences={consequences.filter((each) => each !== outcome)}
-          />
+          >
+            {storage.field}
+          </PreviewPanel>
         )}
       </div>
       <footer className={classes.footer}>
@@ -191,7 +207,12 @@ export function CreateServicePage() {
             Cancel
           </Button>
           <DisabledReason reason={disabledReason}>
-            <Button type="submit" size="md" loading={create.isPending} {...(isFailing && { color: 'red' })}>
+            <Button
+              type="submit"
+              size="md"
+              loading={create.isPending || send.isWaiting}
+              {...(isFailing && { color: 'red' })}
+            >
               {form.values.name.trim() === '' ? 'Create service' : `Create ${form.values.name.trim()}`}
               {isFailing && !isNameTaken && ' anyway'}
             </Button>

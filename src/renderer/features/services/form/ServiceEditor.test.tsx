@@ -71,3 +71,41 @@ it('restores a draft on top of newer settings, and asks about a setting that bot
   ])
   await waitFor(() => expect(drafts.get(key)).toBeNull())
 })
+
+it.each([
+  ['adds the pin', [], [{ action: { changes: [{ field: 'mounts' }, { to: ['node.id==1'] }] } }]],
+  [
+    'stops for a warning',
+    [{ severity: 'warning', code: '', message: 'Two copies.', hint: '', item: null, place: null }],
+    [],
+  ],
+])('waits for the storage node of a first volume, and %s', async (_, findings, expected) => {
+  const web = service({ name: 'shop_web' })
+  const response = Promise.withResolvers()
+  const view = renderCluster(<ServiceEditor service={web} />, {
+    snapshot: { services: [web] },
+    answers: {
+      ...fakeDrafts().answers,
+      'actions.run': () => new Promise(() => {}),
+      'stacks.planStorage': () => response.promise,
+      'services.inspect': () => ({
+        Spec: { Name: 'shop_web', TaskTemplate: { ContainerSpec: { Image: 'web' } } },
+      }),
+    },
+  })
+  fireEvent.click((await screen.findAllByText('Mounts'))[0]!)
+  fireEvent.click(await screen.findByText('Add mount'))
+  fireEvent.change(screen.getByPlaceholderText('anonymous volume'), { target: { value: 'data' } })
+  fireEvent.change(screen.getByLabelText('Container path'), { target: { value: '/data' } })
+  await userEvent.click(screen.getByText('Update shop_web'))
+  response.resolve({
+    services: [],
+    node: '1',
+    description: '',
+    nodes: [],
+    constraint: 'node.id==1',
+    findings,
+  })
+  await screen.findByText('Storage node')
+  await waitFor(() => expect(view.inputsOf('actions.run')).toMatchObject(expected))
+})

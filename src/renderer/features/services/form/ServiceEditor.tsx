@@ -43,11 +43,13 @@ import { EnvironmentSection, LabelsSection } from './KeyValueSections.tsx'
 import { NetworksSection, PlacementSection, ResourcesSection } from './PlacementSections.tsx'
 import { HealthSection, RestartSection, RollbackSection, UpdateSection } from './PolicySections.tsx'
 import { PortsSection } from './PortsSection.tsx'
+import { withConstraint } from './serviceEdits.ts'
 import { SpecPreview } from './SpecPreview.tsx'
 import { StackFileDiff } from '../../actions/StackFileDiff.tsx'
 import { usePeakUsage } from './usePeakUsage.ts'
 import { useServiceEdit, type ServiceEditDraft } from './useServiceEdit.ts'
 import { useSpecReferences } from './useSpecReferences.ts'
+import { useSendWithStorage, useStorageNode } from './useStorageNode.tsx'
 import classes from './ServiceForm.module.css'
 
 export function ServiceEditor({ service }: { readonly service: Service }) {
@@ -86,7 +88,20 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
   )
   const draftStatus = describeDraftStorage(formDraft.state)
   const peaks = usePeakUsage(service.id)
-  const { form, changes, errors, marks, conflicts } = edit
+  const { form, changes: entered, errors, marks, conflicts } = edit
+  const storage = useStorageNode(
+    useMemo(
+      () =>
+        entered.some(({ field }) => field === 'mounts')
+          ? { service: service.name, changes: [...entered] }
+          : null,
+      [entered, service.name],
+    ),
+  )
+  const changes = useMemo(
+    () => withConstraint(entered, storage.constraint, currentSpec, names),
+    [entered, storage.constraint, currentSpec, names],
+  )
   const { withRegistryAuth } = form.values
   const [query, setQuery] = useState('')
   const isJson = useIsJsonView()
@@ -133,13 +148,11 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
         : consent.isMissing
           ? 'Confirm the risk first'
           : null)
-  const submit = form.onSubmit(
-    () => {
-      if (disabledReason !== null || run.busy || action?.kind !== 'service.edit') return
-      run.run([consent.apply({ ...action, stackFile: currentPreview?.stackFile !== undefined })])
-    },
-    (errors) => focusFirstError(form, errors),
-  )
+  const send = useSendWithStorage(storage, () => {
+    if (disabledReason !== null || run.busy || action?.kind !== 'service.edit') return
+    run.run([consent.apply({ ...action, stackFile: currentPreview?.stackFile !== undefined })])
+  })
+  const submit = form.onSubmit(send.request, (errors) => focusFirstError(form, errors))
   useHotkeys([['mod+Enter', () => submit()]], [])
 
   const invalidPaths = Object.keys(form.errors).join(' ')
@@ -212,12 +225,12 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
         {changes.length === 0 ? (
           <PreviewPanel title="No changes yet" detail="Your changes and their effects will appear here." />
         ) : currentPreview === null ? (
-          <PreviewPanel title="Loading preview…" />
+          <PreviewPanel title="Loading preview…">{storage.field}</PreviewPanel>
         ) : (
           <PreviewPanel
             title={isFailing ? 'Changes' : currentPreview.settings?.headline}
             detail={isFailing ? undefined : currentPreview.settings?.detail}
-            consequences={currentPreview.consequences}
+            consequences={[...storage.warnings, ...currentPreview.consequences]}
             details={
               <>
                 {currentPreview.stackFile && <StackFileDiff {...currentPreview.stackFile} />}
@@ -225,6 +238,7 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
               </>
             }
           >
+            {storage.field}
             <ChangedSettings fields={currentPreview.settings?.changed ?? []} />
           </PreviewPanel>
         )}
@@ -267,7 +281,12 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
             Cancel
           </Button>
           <DisabledReason reason={disabledReason}>
-            <Button type="submit" size="md" loading={run.busy} {...(isFailing && { color: 'red' })}>
+            <Button
+              type="submit"
+              size="md"
+              loading={run.busy || send.isWaiting}
+              {...(isFailing && { color: 'red' })}
+            >
               {`Update ${service.name}${isFailing ? ' anyway' : ''}`}
             </Button>
           </DisabledReason>

@@ -1,6 +1,6 @@
 // Converts the user's form edits to a list of service changes. Also merges in changes that someone else made
 // to the service while the form was open.
-import { textOf, type Json } from '../../../../shared/util/json.ts'
+import { listOf, textOf, type Json } from '../../../../shared/util/json.ts'
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import {
   serviceChange,
@@ -172,4 +172,21 @@ export function formatSettingValue(change: ServiceChange, form: FormValues): str
 function formatImageVersion(image: string, other: string): string {
   const [previous, next] = [imageParts(image), imageParts(other)]
   return previous.registry === next.registry && previous.name === next.name ? previous.tag || 'latest' : image
+}
+
+/** Adds a constraint to the edited constraints, or to the current ones if the user has not edited them. */
+export function withConstraint(
+  changes: readonly ServiceChange[],
+  constraint: string | null,
+  spec: Json,
+  names: SpecNames,
+): readonly ServiceChange[] {
+  if (constraint === null) return changes
+  const edited = changes.find(({ field }) => field === 'constraints')
+  const from = edited?.from ?? readSetting(spec, { field: 'constraints' }, names)
+  const to = [...listOf(edited === undefined ? from : edited.to), constraint]
+  return [
+    ...changes.filter((each) => each !== edited),
+    serviceChange.parse({ field: 'constraints', from, to }),
+  ]
 }

@@ -4,7 +4,12 @@ import { Button } from '@mantine/core'
 import { IconCode } from '@tabler/icons-react'
 import { useState, type ReactNode } from 'react'
 import { useNavigate, useSearchParams } from 'react-router'
-import { stackName, type ComposeLocation, type StackSource } from '../../../../shared/model/swarm/stack.ts'
+import {
+  stackName,
+  type ComposeLocation,
+  type StackSource,
+  type StorageChoices,
+} from '../../../../shared/model/swarm/stack.ts'
 import { address } from '../../../api/pageUrls.ts'
 import { useClusterSelect, useOperations } from '../../../api/clusterHooks.ts'
 import { DetailHeader } from '../../../ui/page/DetailHeader.tsx'
@@ -28,6 +33,7 @@ export function StackEditorSteps({ blockedReason, onDeploy, ...props }: StackEdi
   const navigate = useNavigate()
   const operations = useOperations()
   const [jump, setJump] = useState<JumpTarget | null>(null)
+  const [storageNodes, setStorageNodes] = useState<StorageChoices>({})
   const name = stack ?? draft.name.trim()
   const step = search.get('step')
   const operationId = search.get('operation')
@@ -80,9 +86,12 @@ export function StackEditorSteps({ blockedReason, onDeploy, ...props }: StackEdi
           blockedReason={blockedReason}
           onShow={showLocation}
           onSource={updateSource}
+          storageNodes={storageNodes}
+          onStorageNodes={setStorageNodes}
           onCancel={() => goTo({})}
           onAccepted={(accepted) => {
             onDeploy(accepted.id)
+            setStorageNodes({})
             const query = new URLSearchParams({ step: 'deploy', operation: accepted.id })
             void navigate(`${address.editStack(connectionId, name)}?${query.toString()}`, { replace: true })
           }}

@@ -3,9 +3,8 @@
 import { Button, Select, Switch, TextInput } from '@mantine/core'
 import { useDebouncedValue } from '@mantine/hooks'
 import { keepPreviousData, useQuery } from '@tanstack/react-query'
-import { useMemo, useState } from 'react'
+import { useState } from 'react'
 import { Link } from 'react-router'
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type {
   Adaptation,
   AdaptChoices,
@@ -50,12 +49,9 @@ export function SwarmAdaptationPanel({ stack, source, onApply, onShow, onClose }
   const client = useClient()
   const [choices, setChoices] = useState<AdaptChoices>({})
   const [debouncedChoices] = useDebouncedValue(choices, 250)
-  const clusterNodes = useClusterSelect((state) => state.nodes)
-  const dataNodes = useMemo(() => getDataNodes([...clusterNodes.values()]), [clusterNodes])
   const query = useQuery({
-    queryKey: ['adapt', sourceKey(source), stack, debouncedChoices, dataNodes],
-    queryFn: ({ signal }) =>
-      client.stacks.adapt({ source, stack, choices: debouncedChoices, ...dataNodes }, { signal }),
+    queryKey: ['adapt', sourceKey(source), stack, debouncedChoices],
+    queryFn: ({ signal }) => client.stacks.adapt({ source, stack, choices: debouncedChoices }, { signal }),
     gcTime: 0,
     staleTime: Infinity,
     retry: false,
@@ -110,18 +106,6 @@ export function SwarmAdaptationPanel({ stack, source, onApply, onShow, onClose }
       </footer>
     </aside>
   )
-}
-
-/**
- * Returns the nodes that can store volume data. Workers come first, because a full disk on a manager can stop
- * the cluster. Managers are included for services that must run on a manager.
- */
-function getDataNodes(all: readonly SwarmNode[]): { nodes: string[]; managers: string[] } {
-  const nodes = all
-    .filter(({ state, availability }) => state === 'ready' && availability === 'active')
-    .sort((a, b) => b.role.localeCompare(a.role) || a.hostname.localeCompare(b.hostname))
-  const names = (of: readonly SwarmNode[]): string[] => of.map(({ hostname }) => hostname)
-  return { nodes: names(nodes), managers: names(nodes.filter(({ role }) => role === 'manager')) }
 }
 
 interface AdaptationItemProps {

@@ -10,6 +10,7 @@ import type { Operation } from '../../../../shared/state/operation.ts'
 import {
   type StackPlan,
   type StackSource,
+  type StorageChoices,
   composeProblem,
   type ComposeLocation,
   type PlanFinding,
@@ -35,6 +36,7 @@ import { sourceKey } from '../sourceCacheKey.ts'
 import classes from './Plan.module.css'
 import { PlanFindings } from './PlanFindings.tsx'
 import { PlanItems } from './PlanItems.tsx'
+import { PlanStorage } from './PlanStorage.tsx'
 
 export interface PlanStepProps {
   readonly connectionId: string
@@ -52,6 +54,9 @@ export interface PlanStepProps {
   readonly onShow?: (place: ComposeLocation) => void
   /** Called when a button such as "Rename in file" edits the files. The parent must then update `planned`. */
   readonly onSource?: (source: StackSource) => void
+  /** The parent holds the chosen storage nodes, so that they outlive a visit to the editor. */
+  readonly storageNodes?: StorageChoices
+  readonly onStorageNodes?: (choices: StorageChoices) => void
   readonly onCancel: () => void
   readonly onAccepted: (operation: Operation) => void
   /** Defaults to `Deploy <stack>`. */
@@ -69,7 +74,13 @@ export function PlanStep(props: PlanStepProps) {
   const [choices, setChoices] = useState<PlanOptions>(
     props.choices ?? { prune: false, resolveImage: 'always' },
   )
-  const { plan, isCurrent, error, refetch } = usePlan(connectionId, stack, planned, choices)
+  const { plan, isCurrent, error, refetch } = usePlan(
+    connectionId,
+    stack,
+    planned,
+    choices,
+    props.storageNodes,
+  )
   const autoDeploy = useGitAutoDeploy(connectionId, stack)
   const [shouldAutoDeploy, setShouldAutoDeploy] = useState(false)
   const git = 'source' in planned ? planned.source.git : undefined
@@ -137,6 +148,11 @@ export function PlanStep(props: PlanStepProps) {
               title="Before you deploy"
               findings={findings.filter(({ severity }) => severity !== 'note')}
               {...findingProps}
+            />
+            <PlanStorage
+              plan={plan}
+              pending={isCurrent ? undefined : props.storageNodes}
+              onChange={(changed) => props.onStorageNodes?.({ ...props.storageNodes, ...changed })}
             />
             <PlanItems plan={plan} />
           </>
@@ -297,7 +313,13 @@ interface PlanState {
  */
 type PlanInput = { readonly source: StackSource } | { readonly revision: string }
 
-function usePlan(connectionId: string, stack: string, planned: PlanInput, choices: PlanOptions): PlanState {
+function usePlan(
+  connectionId: string,
+  stack: string,
+  planned: PlanInput,
+  choices: PlanOptions,
+  storageNodes: StorageChoices | undefined,
+): PlanState {
   const client = useClient()
   const { prune, resolveImage } = choices
   // This timestamp is part of the query key, so the plan is recomputed after the user creates or recreates a volume.
@@ -318,12 +340,21 @@ function usePlan(connectionId: string, stack: string, planned: PlanInput, choice
       'source' in planned ? sourceKey(planned.source) : planned.revision,
       prune,
       resolveImage,
+      storageNodes,
       lastVolumeCreation,
     ],
     queryFn: ({ signal }) =>
       'source' in planned
         ? client.stacks.plan(
-            { connectionId, stack, source: planned.source, prune, resolveImage, prepareStorage: true },
+            {
+              connectionId,
+              stack,
+              source: planned.source,
+              prune,
+              resolveImage,
+              prepareStorage: true,
+              storageNodes,
+            },
             { signal },
           )
         : client.stacks.planRevision(

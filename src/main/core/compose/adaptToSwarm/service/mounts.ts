@@ -17,7 +17,7 @@ import {
   plainOf,
   ensureMap,
 } from '../../../../../shared/yaml/yamlNodes.ts'
-import { splitMount, targetOf, resolveMount, type Mount } from './parseMount.ts'
+import { splitMount, targetOf, resolveMount } from './parseMount.ts'
 import { addConstraint } from './placement.ts'
 import { adaptRelativeBind } from './relativeBind.ts'
 
@@ -73,24 +73,8 @@ function adaptMount(context: RuleContext, item: unknown, index: number): readonl
   const isSizeConverted = isMap(item) ? adaptTmpfsSize(context, item, index) : false
   if (isSizeConverted) return [item]
   const mount = resolveMount(context, item)
-  if (mount === null || !isRelative(mount.source)) {
-    if (mount?.source.startsWith('/') === true && !isDockerSocket(mount.source))
-      reportAbsoluteBind(context, mount, item)
-    return [item]
-  }
+  if (mount === null || !isRelative(mount.source)) return [item]
   return adaptRelativeBind(context, item, index, mount)
-}
-
-/** Reports that an absolute bind path must exist on every node that can run the task. */
-function reportAbsoluteBind(context: RuleContext, { source }: Mount, item: unknown): void {
-  context.stack.problems.push({
-    severity: 'note',
-    code: 'adapt.bindOnEveryNode',
-    message: `${context.service ?? ''} mounts ${source}, which must exist on every node that can run the service.`,
-    hint: 'Create the path on those nodes, constrain the service to one node, or use a volume.',
-    path: `${context.path}.volumes`,
-    place: context.file.locate(item),
-  })
 }
 
 /** Converts a size such as `64m` to bytes, as stack files require. Returns true if the size was converted. */

@@ -123,7 +123,7 @@ export function adaptRelativeBind(
       label: mountedFiles.length > 0 ? 'A volume with these files' : 'An empty volume on each node',
     },
     ...shareChoices(context),
-    { id: 'bind', label: 'A folder that you create on the nodes' },
+    { id: 'bind', label: 'A folder on the node' },
   ]
   const defaultOption =
     canUseConfigs && isReadOnly ? 'configs' : isOneFile || /\.[a-z]{1,5}$/.test(path) ? 'bind' : 'local'
@@ -187,7 +187,6 @@ export function adaptRelativeBind(
     return [plainScalar(`${previousConversion.volume}:${target}${suffix}`)]
   const name = uniqueName(context.stack.main, 'volumes', nameFromPath(path))
   if (previousConversion === undefined) context.stack.mounted.set(path, { way: choice.way, volume: name })
-  if (choice.way === 'local') context.stack.localVolumes.add(name)
   const volumeDefinition =
     choice.way === 'local'
       ? mapping({
@@ -225,8 +224,7 @@ function bindHint(option: string | null, objectsLabel: string): string {
     return objectsLabel.includes('secret')
       ? 'Configs and secrets are read-only copies of the current files. Only root and the service’s “user” (if it is a numeric ID) can read a secret. For a different user, set “uid” in the service’s “secrets” section.'
       : 'Configs are read-only copies of the current files.'
-  if (option === 'bind')
-    return 'Enter an absolute path, and create that path on every node that can run the service.'
+  if (option === 'bind') return 'Enter an absolute path. The plan checks whether the path exists.'
   if (option === 'local')
     return 'If you added files from this folder to the stack, they are copied to the volume on the first deploy.'
   return 'Enter the server and path, then copy the service’s files to the share.'

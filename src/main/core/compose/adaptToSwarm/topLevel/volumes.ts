@@ -19,14 +19,7 @@ import {
 export function adaptVolume(context: RuleContext, name: string): void {
   const { node, stack } = context
   const folder = boundFolder(context)
-  if (folder === null && ['driver', 'driver_opts', 'external'].some((key) => hasKey(node, key))) {
-    const isLocal =
-      expandVariables(context, textIn(node, 'driver') ?? '') === 'local' &&
-      !hasKey(node, 'driver_opts') &&
-      !hasKey(node, 'external')
-    if (isLocal) stack.localVolumes.add(name)
-    return
-  }
+  if (folder === null && ['driver', 'driver_opts', 'external'].some((key) => hasKey(node, key))) return
   const toNodePath = (text: string | null): string =>
     pathOnNodes(stack.stack, folder ?? '', (text ?? '').trim())
   const { on, way, text } = context.propose({
@@ -49,18 +42,17 @@ export function adaptVolume(context: RuleContext, name: string): void {
     hint: (choice) => {
       const saved = findSavedShare(context, choice.way)
       if (saved !== null) return passwordHint(saved)
-      if (choice.way === 'bind')
-        return 'Enter an absolute path, and create that folder on every node that can run a service with this volume.'
+      if (choice.way === 'bind') return 'Enter an absolute path. The plan checks whether the folder exists.'
       return choice.way === 'nfs'
         ? 'Enter the server and path, such as nas.example.com:/export/data.'
         : choice.way === 'cifs'
           ? 'Enter the share, such as //nas.example.com/data for guest access. To log in, use //user@nas.example.com/data and set the variable SHARE_PASSWORD.'
-          : 'Constrain the services that use this volume to one node (deploy.placement.constraints). Otherwise, a service that moves to another node loses access to its data.'
+          : 'The plan chooses a storage node for each new service with one replica.'
     },
     ways: [
       { id: 'local', label: 'A volume on each node' },
       ...shareChoices(context),
-      ...(folder === null ? [] : [{ id: 'bind', label: 'A folder that you create on the nodes' }]),
+      ...(folder === null ? [] : [{ id: 'bind', label: 'A folder on the node' }]),
     ],
     way: 'local',
     text: '',
@@ -73,10 +65,8 @@ export function adaptVolume(context: RuleContext, name: string): void {
     return
   }
   for (const key of ['driver', 'driver_opts']) dropKey(node, key)
-  if (way === 'local') {
-    setKey(node, 'driver', plainScalar('local'))
-    stack.localVolumes.add(name)
-  } else for (const pair of shareVolume(context, way, text ?? '').items) node.items.push(pair)
+  if (way === 'local') setKey(node, 'driver', plainScalar('local'))
+  else for (const pair of shareVolume(context, way, text ?? '').items) node.items.push(pair)
 }
 
 /** Returns the relative folder that the volume binds through driver_opts, or null. */

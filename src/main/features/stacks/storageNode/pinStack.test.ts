@@ -1,0 +1,63 @@
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { stackSource } from '../../../../shared/model/swarm/stack.ts'
+import { testApp, type TestApp } from '../../../../testing/appFixture.ts'
+import { startFastClock } from '../../../../testing/fastClock.ts'
+import { testStack } from '../../../../testing/stacks/testStack.ts'
+
+let app: TestApp
+let connectionId: string
+beforeAll(startFastClock)
+beforeAll(async () => {
+  app = await testApp()
+  const draft = { name: 'demo', readOnly: false, endpoint: { kind: 'demo', nodes: 3, services: 1 } } as const
+  connectionId = (await app.handlers.connections.add(draft, app.context)).id
+})
+afterAll(() => app.close())
+
+const file =
+  'volumes: {data: }\nservices:\n  web:\n    image: nginx:1.27 # latest\n    volumes: [data:/data]\n'
+const toSource = (text: string) => stackSource.parse({ files: [{ path: 'c.yml', text }], compose: ['c.yml'] })
+const planInWindow = (stack: string, text = file) =>
+  app.handlers.stacks.plan(
+    {
+      connectionId,
+      stack,
+      source: toSource(text),
+      prune: false,
+      resolveImage: 'always',
+      prepareStorage: true,
+    },
+    app.context,
+  )
+
+it('saves the pin in the file, and keeps it if the original is pasted again', async () => {
+  const stack = testStack(app, connectionId, 'notes')
+  const plan = await planInWindow('notes')
+  expect(plan.findings).toEqual([])
+  await stack.run({ kind: 'stack.deploy', stack: 'notes', plan: plan.id })
+  const saved = await stack.savedText()
+  expect(saved).toBe(
+    `${file}    deploy:\n      placement:\n        constraints:\n          - node.hostname==${plan.storage?.[0]?.nodes[0]?.hostname}\n`,
+  )
+  expect((await planInWindow('notes', saved)).storage).toEqual([])
+  const again = await planInWindow('notes')
+  expect([...again.findings, ...again.items.filter(({ verb }) => verb !== 'leave')]).toEqual([])
+})
+
+it('only warns a script', async () => {
+  const plan = await testStack(app, connectionId, 'script').plan(toSource(file))
+  expect([plan.storage, plan.findings]).toMatchObject([undefined, [{ code: 'plan.dataStays' }]])
+})
+
+it('reports the line numbers of the editor', async () => {
+  const { findings } = await planInWindow(
+    'lines',
+    `${file}  other:\n    image: nginx:1.27\n    user: $UNSET\n`,
+  )
+  expect(findings).toMatchObject([{ place: { line: 8 } }])
+})
+
+it('blocks the deploy if the file cannot take the pin that the plan shows', async () => {
+  const text = `${file}    deploy: {placement: {constraints: &c []}}\n    dns: *c\n`
+  expect(await planInWindow('odd', text)).toMatchObject({ blocked: true })
+})

@@ -1,0 +1,74 @@
+// Writes the storage nodes into a stack's files.
+import { addConstraint } from '../../../../shared/compose/addConstraint.ts'
+import type { StackSource, StorageChoices } from '../../../../shared/model/swarm/stack.ts'
+import type { ComposeFile } from '../../../core/compose/composeFile.ts'
+import type { LiveSwarm } from '../plan/readLiveSwarm.ts'
+import { AppError } from '../../../../shared/errors.ts'
+import { loadStackRequests, toStackRequests } from '../revisions/compareRevisions.ts'
+import { chooseStorageNodes, storageWarning, type StorageDeps } from './chooseStorageNodes.ts'
+import { findStorageGroups } from './storageGroups.ts'
+
+interface PinRequest {
+  readonly stack: string
+  readonly source: StackSource
+  readonly file: ComposeFile
+  readonly live: LiveSwarm
+  /** The files of the stack's last revision. */
+  readonly lastSource: StackSource | undefined
+  readonly choices: StorageChoices
+}
+
+export async function pinStack(
+  { stack, file, live, lastSource, choices, ...request }: PinRequest,
+  deps: StorageDeps,
+) {
+  const { services } = toStackRequests(file, stack)
+  const running = new Map(live.services.map(({ name, spec }) => [name, spec]))
+  const hasNew = services.some(({ name }) => !running.has(name))
+  const removed = hasNew && lastSource ? loadServices(lastSource, stack) : []
+  const { storage, pins, findings } = await chooseStorageNodes(
+    services.map(({ name, spec }) => ({
+      name,
+      spec,
+      before: running.get(name),
+      removed: running.has(name) ? undefined : removed.find((each) => each.name === name)?.spec,
+    })),
+    choices,
+    deps,
+  )
+  let { source } = request
+  for (const { key, name } of services) {
+    const pin = pins.get(name)
+    const edited = pin === undefined ? source : addConstraint(source, key, pin)
+    if (edited !== null) source = edited
+    else
+      findings.push({
+        ...storageWarning(
+          name,
+          `The storage node of ${name} cannot be added to the file automatically.`,
+          `Add ${pin} under deploy.placement.constraints, or choose “Any node (not pinned)”.`,
+        ),
+        severity: 'error',
+      })
+  }
+  return { source, storage, findings }
+}
+
+/** Pins a template's services to the node from its form. The plan handles any service that this misses. */
+export function pinTemplate(source: StackSource, stack: string, hostname: string): StackSource {
+  const services = hostname === '' ? [] : loadServices(source, stack)
+  const groups = findStorageGroups(services, { nodes: new Map(), services: new Map(), tasks: new Map() })
+  return services
+    .filter(({ name }) => groups.some((group) => group.services.some((each) => each.name === name)))
+    .reduce((files, { key }) => addConstraint(files, key, `node.hostname == ${hostname}`) ?? files, source)
+}
+
+/** Returns no services if the files are invalid. */
+function loadServices(source: StackSource, stack: string) {
+  try {
+    return loadStackRequests(source, stack)?.services ?? []
+  } catch (error) {
+    if (error instanceof AppError) return []
+    throw error
+  }
+}

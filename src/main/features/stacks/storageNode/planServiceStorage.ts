@@ -1,0 +1,41 @@
+// Chooses the storage node for the service form.
+import type { ServiceStorage, ServiceStorageInput } from '../../../../shared/contract/stacks.ts'
+import type { ServiceChange } from '../../../../shared/services/serviceChange.ts'
+import { withSetting } from '../../../../shared/services/serviceSettings.ts'
+import { isPinned } from '../../../../shared/swarm/dataPin.ts'
+import { textOf, type Json } from '../../../../shared/util/json.ts'
+import { readService } from '../../../core/state/read/rawService.ts'
+import { draftToSpec, loadSpecNames } from '../../services/index.ts'
+import { lookUpImages } from '../plan/lookUpImages.ts'
+import type { PlanContext } from '../plan/planFromFiles.ts'
+import { chooseStorageNodes } from './chooseStorageNodes.ts'
+import { constraintsOf } from './storageGroups.ts'
+
+export async function planServiceStorage(
+  { engine, state, logins, stacks }: PlanContext,
+  { connectionId, form, node }: ServiceStorageInput,
+  signal: AbortSignal,
+): Promise<ServiceStorage> {
+  const base =
+    'draft' in form
+      ? draftToSpec(form.draft, { image: form.draft.image, platforms: null }, [])
+      : (await readService(engine, form.service, signal)).Spec
+  const before = 'draft' in form ? undefined : base
+  // Unlike a pasted file, the form loses a pin only if the user removes it.
+  if (isPinned(constraintsOf(before), state.nodes)) return null
+  const changes: readonly ServiceChange[] = 'draft' in form ? (form.draft.settings ?? []) : form.changes
+  const names = await loadSpecNames(engine, changes, signal)
+  const spec = changes.reduce((each: Json, change) => withSetting(each, change, names), base)
+  const name = textOf(base['Name'])
+  const { storage, pins, findings } = await chooseStorageNodes(
+    [{ name, spec, before }],
+    node === undefined ? {} : { [name]: node },
+    {
+      state,
+      freeDisk: stacks.freeDisk(connectionId),
+      inspect: (query) => stacks.nodes(connectionId, '', query, signal),
+      lookUpImages: (images) => lookUpImages(engine, images, logins, signal),
+    },
+  )
+  return storage[0] === undefined ? null : { ...storage[0], constraint: pins.get(name) ?? null, findings }
+}
