@@ -92,6 +92,8 @@ export const healthReason = z.object({
   remedy: z.string().nullable(),
   /** A suggested action and its button label. */
   action: z.object({ label: z.string(), action }).nullable(),
+  /** Another way to resolve the problem. */
+  alternative: z.object({ label: z.string(), action }).optional(),
   link: z.object({ kind: z.enum(['node', 'service']), id: z.string(), name: z.string() }).nullable(),
 })
 export type HealthReason = z.infer<typeof healthReason>

@@ -11,6 +11,7 @@ export const problem = alert
     kind: z.enum([...healthReason.shape.kind.options, 'failure', 'alert', 'host']),
     evidence: z.string().nullish(),
     action: healthReason.shape.action.optional(),
+    alternative: healthReason.shape.alternative,
     /** When a failed operation started. */
     startedAt: z.string().optional(),
     mutedUntil: alert.shape.mutedUntil,

@@ -117,6 +117,11 @@ export class ClusterFeed {
     return this.#store.snapshot.exitsOf
   }
 
+  /** Docker's full task history, by service ID. */
+  get tasksOf(): FeedSnapshot['tasksOf'] {
+    return this.#store.snapshot.tasksOf
+  }
+
   /** The time on the manager's clock, in milliseconds. Task and event timestamps use this clock. */
   now(): number {
     return clusterTime(this.state.info, Date.now())

@@ -13,6 +13,10 @@ import type { ClusterState } from './clusterState.ts'
 import { summarizeCluster, stabilizeConnectionState, type LiveSummary } from './health/clusterSummary.ts'
 import { readClusterInfo } from './read/clusterInfo.ts'
 import type { Exits } from './health/restarts.ts'
+import { recordDataHistory, type savedDataHistories } from './recordDataHistory.ts'
+import type { Host } from '../hosts/host.ts'
+import { isLocalVolume } from '../hosts/isLocalVolume.ts'
+import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { SwarmConnection, type OtherManagers } from './swarmConnection.ts'
 
 /** Stores a cluster's history for longer than Docker does. */
@@ -23,12 +27,20 @@ export interface Recorder {
   follow(feed: ClusterFeed, engine: () => Engine): () => void
 }
 
+interface HandleOptions extends Required<Pick<FeedOptions, 'isOneShot'>> {
+  readonly nodeHost: (nodeId: string, signal: AbortSignal) => Promise<Host>
+  readonly histories: ReturnType<typeof savedDataHistories> | null
+}
+
+const VOLUME_TIMEOUT_MS = 20_000
+
 export class ClusterHandle {
   readonly link: SwarmConnection
   readonly feed: ClusterFeed
   #savedNode: string | null = null
   readonly #closing = new AbortController()
   readonly #stopRecording: () => void
+  readonly #stopDataHistory: () => void
   /** True if the swarm has other nodes besides the connected manager, but none of them is ready. */
   #isIsolated = false
   #summaryCache: { readonly state: ClusterState; readonly summary: LiveSummary } | null = null
@@ -48,7 +60,7 @@ export class ClusterHandle {
     /** Whether the connection reached a swarm in an earlier run of Swarmdeck. */
     wasInSwarm: boolean,
     recorder: Recorder | null,
-    feedOptions: Pick<FeedOptions, 'nodeEngine' | 'isOneShot'>,
+    { isOneShot, nodeHost, histories }: HandleOptions,
   ) {
     this.link = new SwarmConnection(connection.endpoint, connection.secrets, {
       open: (endpoint, secrets) =>
@@ -65,11 +77,20 @@ export class ClusterHandle {
       this.#displayedState = stabilizeConnectionState(state, this.#displayedState)
     })
     this.feed = new ClusterFeed(this.link, deps.log, {
-      ...feedOptions,
+      isOneShot,
+      nodeEngine: async (nodeId, signal) => (await nodeHost(nodeId, signal)).engine(signal),
       wasManager: wasInSwarm,
       ...(recorder === null ? {} : { exitsOf: (swarmId) => recorder.exitsOf(swarmId) }),
     })
     this.#stopRecording = recorder?.follow(this.feed, () => this.link.engine()) ?? (() => {})
+    this.#stopDataHistory = recordDataHistory(this.feed, {
+      saved: histories,
+      isLocalVolume: async (nodeId, name) => {
+        const signal = withTimeout(this.#closing.signal, VOLUME_TIMEOUT_MS)
+        return isLocalVolume(await nodeHost(nodeId, signal), name, signal)
+      },
+      log: deps.log,
+    })
     let managers = ''
     this.feed.onChange(() => {
       const { info, nodes } = this.feed.state
@@ -136,6 +157,7 @@ export class ClusterHandle {
   async close(): Promise<void> {
     this.#closing.abort()
     this.#stopRecording()
+    this.#stopDataHistory()
     this.feed.close()
     await this.link.close()
   }

@@ -33,6 +33,7 @@ import type { ClusterState, ServiceBackups } from './clusterState.ts'
 import type { LiveSummary } from './health/clusterSummary.ts'
 import type { DataFacts } from './health/dataFacts.ts'
 import type { ResourcePressure } from './health/resourcePressure.ts'
+import { savedDataHistories } from './recordDataHistory.ts'
 
 export interface Cluster {
   readonly connection: Connection
@@ -75,6 +76,7 @@ const noObservers: ClusterObservers = { recorder: () => null, goneAddress: async
 export class Clusters {
   readonly #list: ConnectionList
   readonly #swarms: Store['swarms']
+  readonly #database: Store['database']
   readonly #transportDeps: TransportDeps
   readonly #managers: () => ManagerFinder | null
   readonly #observers: ClusterObservers
@@ -91,7 +93,7 @@ export class Clusters {
 
   /** @param managers enables failover to other managers. Without it, only the saved manager is ever used. */
   constructor(
-    store: Pick<Store, 'connections' | 'secrets' | 'swarms'>,
+    store: Pick<Store, 'connections' | 'secrets' | 'swarms' | 'database'>,
     transportDeps: TransportDeps,
     managers: () => ManagerFinder | null = () => null,
     observers: ClusterObservers = noObservers,
@@ -102,6 +104,7 @@ export class Clusters {
     this.#saved = store.connections
     this.#disconnected = new Set(store.connections.disconnected())
     this.#swarms = store.swarms
+    this.#database = store.database
     this.#transportDeps = transportDeps
   }
 
@@ -293,6 +296,7 @@ export class Clusters {
     this.#open.delete(id)
     this.#disconnected.delete(id)
     if (open !== undefined) this.#trackClose(open.close())
+    savedDataHistories(this.#database, id).write(null)
     await Promise.all(this.#closing)
     this.#notifyListeners()
   }
@@ -477,11 +481,12 @@ export class Clusters {
       this.#observers.recorder(id),
       {
         isOneShot: this.#observers.isOneShot === true,
-        nodeEngine: async (nodeId, signal) => {
+        nodeHost: async (nodeId, signal) => {
           const host = await this.#managers()?.hostUnlessRefused(id, nodeId, signal)
           if (host === undefined) throw new AppError('connection.notConnected', 'The node is not connected.')
-          return host.engine(signal)
+          return host
         },
+        histories: endpoint.kind === 'demo' ? null : savedDataHistories(this.#database, id),
       },
     )
     open.link.onState(() => this.#notifyListeners())

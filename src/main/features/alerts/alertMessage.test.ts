@@ -84,7 +84,8 @@ function createBrokenCluster() {
       service('blog', 'The update is paused: exits with code 1 right after start', { health: 'paused' }),
       sampleService({
         name: 'notes',
-        withoutData: [stub({ node: 'node3', empty: true, sources: ['notes'], movedTo: undefined })],
+        mode: { kind: 'replicated', replicas: 1 },
+        withoutData: [{ task: 't', node: 'node3', runsOn: 'node1', empty: true, sources: ['notes'] }],
       }),
     ],
   }

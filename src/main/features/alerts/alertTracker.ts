@@ -85,9 +85,9 @@ export class AlertTracker {
       cluster,
       firing: [...open.values()].flatMap((each) => {
         const rule = findRule(rules, each.key)
-        const { isCausedByTasks = false } = checks.get(each.key) ?? {}
+        const { isCausedByTasks = false, pinnedTo } = checks.get(each.key) ?? {}
         return rule?.on && !isMuted(each.alert)
-          ? { ...each, rule, observation: observe(each.key), isCausedByTasks }
+          ? { ...each, rule, observation: observe(each.key), isCausedByTasks, pinnedTo }
           : []
       }),
       resolved: alertStore.listPendingResolved(cluster.id, now).filter(({ key }) => isOver(key)),

@@ -186,3 +186,19 @@ it('ends the alert about a forgotten host at once, without a message', async () 
   expect(await wait(0.2)).toEqual([])
   expect(alertStates()).toEqual([['server is unreachable', true]])
 })
+
+it.each([
+  [2, 'w1', 0],
+  [2, 'w2', 1],
+  [10, 'w1', 1],
+])(
+  '%i minutes after w1 fails, a service that is pinned to %s sends %i messages',
+  async (minutes, node, count) => {
+    const { wait } = await startWithChannel()
+    setNodesDown('w1')
+    expect(await wait(minutes)).toEqual([DOWN])
+    const services = [sampleService({ running: 0, desired: 1, constraints: [`node.id==${node}`] })]
+    setClusters(cluster('a', 'prod', { nodes: nodes(['w1']), services }))
+    expect(await wait(10)).toHaveLength(count)
+  },
+)

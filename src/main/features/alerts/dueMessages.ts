@@ -4,12 +4,12 @@ import { HOUR_MS } from '../../../shared/util/unitSizes.ts'
 import { groupByCluster, SELF, type AlertNotification } from './alertMessage.ts'
 import { QUEUED, type StoredAlert } from './alertStore.ts'
 import { isSameOutage } from './flapping.ts'
-import type { Observation } from './observation.ts'
+import type { FailingCheck, Observation } from './observation.ts'
 import { isUnreachableAlert } from './problemKey.ts'
 
 export type Channel = Omit<AlertChannel, 'usable'>
 
-interface OpenAlert extends StoredAlert {
+interface OpenAlert extends StoredAlert, Pick<FailingCheck, 'pinnedTo'> {
   readonly rule: AlertRule
   readonly observation: Observation
   readonly isCausedByTasks: boolean
@@ -37,6 +37,8 @@ const GROUP_WAIT_MS = 10_000
 const MAX_GROUP_WAIT_MS = 30_000
 /** How long to delay a "resolved" message, so that it can be grouped with other resolutions. */
 const RESOLVED_GROUP_WAIT_MS = 2 * 60_000
+/** A service that starts to wait for a node later than this after the node's alert gets its own message. */
+const NODE_EFFECTS_MS = 5 * 60_000
 
 /**
  * Returns true if sending should wait for more alerts. `times` holds the firing times of the pending alerts.
@@ -113,7 +115,15 @@ const isOutdated = ({ alert, observation }: OpenAlert, now: number): boolean =>
 /** An alert needs no message while the channel has one about the same outage that is at least as severe. */
 function createCoverageCheck(sent: readonly OpenAlert[]): (open: OpenAlert) => boolean {
   const bySubject = Map.groupBy(sent, ({ alert }) => alert.link?.id)
-  return ({ key, alert, isCausedByTasks }) =>
+  const followsOutageOf = (nodeId: string, { since }: Alert): boolean =>
+    (bySubject.get(nodeId) ?? []).some(
+      ({ key, alert }) =>
+        key.endsWith(' nodeDown') &&
+        alert.severity === 'critical' &&
+        Date.parse(since) - Date.parse(alert.since) < NODE_EFFECTS_MS,
+    )
+  return ({ key, alert, isCausedByTasks, pinnedTo }) =>
+    (pinnedTo !== undefined && followsOutageOf(pinnedTo, alert)) ||
     (bySubject.get(alert.link?.id) ?? []).some(
       (other) =>
         other.alert.connectionId === alert.connectionId &&

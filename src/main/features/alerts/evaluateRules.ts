@@ -1,4 +1,6 @@
 // Evaluates the alert rules against a snapshot of a cluster.
+import { findPinnedNode } from '../../../shared/databases/databaseStateLabels.ts'
+import { isTaskProblem } from '../../../shared/services/serviceSeverity.ts'
 import { assertNever } from '../../../shared/errors.ts'
 import type { AlertRule } from '../../../shared/state/alert.ts'
 import type { ClusterHealth, HealthReason } from '../../../shared/state/cluster.ts'
@@ -122,10 +124,15 @@ function observeConnection(rules: readonly AlertRule[], connection: ClusterObser
 
 type Condition<K extends AlertRule['when']['kind']> = Extract<AlertRule['when'], { kind: K }>
 
+function findOnlyNode(serviceId: string, { services, nodes }: ClusterSnapshot['state']): string | undefined {
+  const service = services.get(serviceId)
+  return service?.constraints.length ? findPinnedNode(service, nodes.values())?.id : undefined
+}
+
 const observeFindings = (
   rule: AlertRule,
   { findings: kinds }: Condition<'finding'>,
-  { health }: ClusterSnapshot,
+  { health, state }: ClusterSnapshot,
 ): FailingCheck[] =>
   (health?.reasons ?? [])
     .filter(({ kind }) => kinds.includes(kind) || (kind === 'nodeLeft' && kinds.includes('nodeDown')))
@@ -135,6 +142,7 @@ const observeFindings = (
       finding: kind,
       minDelayMs: kind === 'updatePaused' ? PAUSE_DELAY_MS : 0,
       isCausedByTasks: kind === 'siteDown' && cause === 'service',
+      pinnedTo: isTaskProblem({ kind }) ? findOnlyNode(link?.id ?? '', state) : undefined,
       details: {
         ruleName: rule.name,
         severity,

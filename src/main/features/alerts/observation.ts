@@ -23,6 +23,8 @@ export interface FailingCheck {
   readonly minDelayMs?: number
   /** True for a site that is down because its service is. */
   readonly isCausedByTasks?: boolean
+  /** For a service that lacks replicas, the ID of the only node that can run it. */
+  readonly pinnedTo?: string | undefined
 }
 
 export interface Evaluation {

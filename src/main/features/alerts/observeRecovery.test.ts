@@ -37,6 +37,7 @@ it.each<[string, string, Partial<ClusterState>]>([
   ['replicas web serviceDegraded', 'unknown', web({ running: 0 })],
   ['replicas web serviceDegraded', 'ok', web()],
   ['data web dataLeft', 'removed', web()],
+  ['data web dataLeft', 'ok', web({ data: { written: ['db'], localVolumes: ['db'], hostPaths: [] } })],
   ['memory web outOfMemory', 'ok', web()],
   [
     'memory web outOfMemory',

@@ -1,7 +1,7 @@
 // A finding also disappears if its subject is removed, if a worse finding replaces it, or if its check has not
 // run since Swarmdeck started. This module tells those cases from a recovery.
 import { assertNever } from '../../../shared/errors.ts'
-import { isJob } from '../../../shared/model/swarm/service.ts'
+import { isJob, writtenLocalData } from '../../../shared/model/swarm/service.ts'
 import { serviceSeverity } from '../../../shared/services/serviceSeverity.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { OOM_REPORT_MS, PRESSURE_RULES } from '../metrics/index.ts'
@@ -67,9 +67,13 @@ export function observeRecovery(
       )
     case 'dataNotInVolume':
       return ofService(true)
-    case 'dataLeft':
-      // Any update of the service ends the finding, even if the data is still on the other node.
-      return ofService(isServing && state.partial !== true) === 'unknown' ? 'unknown' : 'removed'
+    case 'dataLeft': {
+      const recovery = ofService(isServing && state.partial !== true)
+      // The finding also ends if the service no longer mounts the data.
+      return recovery === 'ok' && service && writtenLocalData(service.data).length === 0
+        ? 'removed'
+        : recovery
+    }
     case 'mountMissing': {
       const recovery = ofNode(state.hasAllShares === true && state.partial !== true)
       const paths = [...(state.dataFacts?.hostPaths.get(subject) ?? [])]

@@ -1,7 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { HostPathInfo } from '../../../shared/storage/classifyMount.ts'
-import type { DataMove } from '../../core/state/health/dataFacts.ts'
+import { sampleService } from '../../../testing/state/samples.ts'
+import { noDataFacts, type DataMove } from '../../core/state/health/dataFacts.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { assessData, getStorageFingerprint, mayAffectData, type LastLocation } from './assessDataLocation.ts'
 import type { SpecChange } from '../../core/actions/proposal.ts'
@@ -43,6 +44,9 @@ interface Case extends Partial<SpecChange> {
   /** What each node reports about a host path. The default is a folder on ext4, and null is no response. */
   readonly paths?: Readonly<Record<string, Partial<HostPathInfo> | null>>
   readonly moves?: readonly DataMove[]
+  /** The node on which the service has left its data. */
+  readonly left?: string
+  readonly rejoined?: ReadonlyMap<string, string>
   readonly onRead?: () => void
 }
 
@@ -75,6 +79,19 @@ async function assess(given: Case) {
         return info === null ? undefined : { kind: 'folder', fileSystem: 'ext4', realPath, ...info }
       },
       moves: given.moves ?? [],
+      state: {
+        services: byId(
+          given.left
+            ? [
+                sampleService({
+                  id: 's1',
+                  withoutData: [{ task: 't', node: `id-${given.left}`, empty: true }],
+                }),
+              ]
+            : [],
+        ),
+        dataFacts: { ...noDataFacts, rejoined: given.rejoined ?? new Map() },
+      },
     },
     new AbortController().signal,
   )
@@ -90,6 +107,26 @@ const drained = { availability: 'drain' } as const
 const onShare = { before: specOf({ mount: share('nas') }), tasks: [taskOn('node2', { mount: share('nas') })] }
 const readOnly = local('db', { ReadOnly: true })
 const starts = { before: specOf({ replicas: 0 }), after: specOf(), tasks: [] }
+
+it.each([
+  ['node3', 'safe'],
+  ['node2', 'safe'],
+  ['node1', 'refused'],
+])('for a service that left its data on node3, a pin to %s is %s', async (node, expected) => {
+  expect(await verdict({ left: 'node3', after: onNode(node), volumes: { node2: {}, node3: {} } })).toBe(
+    expected,
+  )
+})
+
+it('follows the data of a server that rejoined', async () => {
+  const change = { before: specOf({ constraints: ['node.id==id-old'] }), after: onNode('node3') }
+  for (const history of [[], [taskOn('old')]]) {
+    expect(await verdict({ ...change, tasks: history })).toBe('refused')
+    expect(await verdict({ ...change, tasks: history, rejoined: new Map([['id-old', 'id-node3']]) })).toBe(
+      'safe',
+    )
+  }
+})
 
 describe('a change to a service with data', () => {
   it.each<[string, Case]>([

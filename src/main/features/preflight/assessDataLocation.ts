@@ -5,7 +5,8 @@ import type { DataRisk } from '../../../shared/model/data/dataRisk.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { SpecChange } from '../../core/actions/proposal.ts'
-import type { DataMove } from '../../core/state/health/dataFacts.ts'
+import { currentNodeId, type DataMove } from '../../core/state/health/dataFacts.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { Mounts } from '../../core/state/records/mountsRecord.ts'
 import {
   locateData,
@@ -71,6 +72,7 @@ export interface AssessmentDeps extends NodeReader {
   readonly nodes: ReadonlyMap<string, SwarmNode>
   readonly lastLocation: (serviceId: string) => LastLocation | null
   readonly moves: readonly DataMove[]
+  readonly state: Pick<ClusterState, 'services' | 'dataFacts'>
 }
 
 export interface Assessment {
@@ -127,9 +129,9 @@ async function assess(
       : // Fall back to the saved location if the task history has no working task. Docker keeps only a few
         // tasks, so repeated failures can push out the last one that worked.
         (locateData(tasks) ?? (savedLocation && { nodes: savedLocation.nodes, mounts: [] }))
-  const location =
-    found !== null && found.nodes.length > 0 ? found : (locateOnMissingNode(change, deps) ?? found)
-  if (location === null) return null
+  const last = found !== null && found.nodes.length > 0 ? found : (locateOnMissingNode(change, deps) ?? found)
+  if (last === null) return null
+  const location = selectCopies(change, last, deps)
   const switched = await findSwitchedFolders(change, location, deps)
   change.replacedVolumes = [...(change.replacedVolumes ?? []), ...switched.map(({ used }) => used.Source)]
   // Other nodes may not have the content of the new folders.
@@ -151,6 +153,27 @@ async function assess(
     risks: [...(await findSwapRisks(change, location, deps)), ...(move ? [move] : [])],
     needsPin: move === null && mayMove(),
   }
+}
+
+/**
+ * Returns where the service's data is now. A service that has left its data has several copies, and new
+ * constraints may choose among them.
+ */
+function selectCopies(
+  change: SpecChange,
+  last: DataLocation,
+  { state, nodes }: AssessmentDeps,
+): DataLocation {
+  const current = [...new Set(last.nodes.map((id) => currentNodeId(id, state.dataFacts)))]
+  const left = state.services.get(change.id)?.withoutData.map(({ node }) => node) ?? []
+  if (left.length === 0 || !changesConstraints(change)) return { ...last, nodes: current }
+  const { constraints } = summarizeSpec(change.after)
+  const allowed = [...nodes.values()].filter((node) => meetsConstraints(node, constraints))
+  const chosen = [...new Set(allowed.map(({ id }) => currentNodeId(id, state.dataFacts)))]
+  const isChoice =
+    chosen.length === Math.max(1, Math.min(current.length, replicaCount(change.after) ?? 0)) &&
+    chosen.every((id) => left.includes(id) || current.includes(id))
+  return isChoice ? { ...last, nodes: chosen, isAmbiguous: false } : { ...last, nodes: current }
 }
 
 /** Finds the bind mounts that change to a folder with content, such as that of a new release. */
@@ -191,7 +214,7 @@ function locateOnMissingNode({ before }: SpecChange, { nodes }: AssessmentDeps):
   const missing = summarizeSpec(before).constraints.find(
     (each) => /^node\.(?:hostname|id)\s*==/i.test(each) && ![...nodes.values()].some(compileConstraint(each)),
   )
-  return missing === undefined ? null : { nodes: [missing], mounts: [] }
+  return missing === undefined ? null : { nodes: [missing.replace(/^node\.id\s*==\s*/i, '')], mounts: [] }
 }
 
 async function locateStoppedServiceData(

@@ -14,7 +14,8 @@ let swarm: MemorySwarm
 beforeEach(() => void (swarm = new MemorySwarm()))
 
 const db = { id: 'id-db', name: 'db', replicas: 1 }
-const PIN = 'node.id==id-node1'
+const MARKER = 'node.labels.swarmdeck.previous-task!=none'
+const PIN = [MARKER, 'node.id==id-node1']
 const addDb = (mounts: object[] = [volume('data')]) => swarm.add('db', { mounts })
 const getPins = () => swarm.context().tools.replicaJournal.pins ?? expect.unreachable()
 
@@ -63,7 +64,7 @@ describe('a stopped service', () => {
   ])('keeps its constraint if %s', async (_, whileStopped, message) => {
     addDb()
     expect(await stopAndRestart(whileStopped)).toContain(message)
-    expect([swarm.locate('db'), constraintsOf(swarm.spec('db'))]).toEqual([null, [PIN]])
+    expect([swarm.locate('db'), constraintsOf(swarm.spec('db'))]).toEqual([null, PIN])
   })
 
   it('keeps its own constraints, and cannot be rolled back to 0 replicas', async () => {
@@ -82,7 +83,7 @@ describe('a stopped service', () => {
         if (method === 'POST') throw new DockerApiError(403, 'denied')
       })
     expect(await stopAndRestart(refuseUpdates)).toContain('denied')
-    expect([swarm.replicaJournal.get('db'), constraintsOf(swarm.spec('db'))]).toEqual([1, [PIN]])
+    expect([swarm.replicaJournal.get('db'), constraintsOf(swarm.spec('db'))]).toEqual([1, PIN])
   })
 
   it('fails the operation if it starts on another node', async () => {
@@ -106,8 +107,11 @@ describe('a stopped service', () => {
 })
 
 it.each([
-  [['id-node1'], [PIN]],
-  [['id-node1', 'id-node2'], ['node.id!=id-node3']],
+  [['id-node1'], PIN],
+  [
+    ['id-node1', 'id-node2'],
+    [MARKER, 'node.id!=id-node3'],
+  ],
 ])('the pin for the nodes %j is %j', (nodeIds, constraints) => {
   expect(constraintsOf(addPin(addDb(), nodeIds, swarm.state().nodes, getPins()))).toEqual(constraints)
 })
@@ -154,5 +158,5 @@ it('keeps a service on its node during any update, and during the rollback of th
   const apply = () => withContainer(swarm.spec('db'), { Env: ['A=1'] })
   await updateServiceSpec(writes.guard(swarm.engine), 'db', { apply }, context.signal)
   expect(swarm.events).toEqual(['stop db', 'start db on node1'])
-  expect(swarm.services.get('id-db')?.PreviousSpec?.TaskTemplate.Placement?.Constraints).toContain(PIN)
+  expect(swarm.services.get('id-db')?.PreviousSpec?.TaskTemplate.Placement?.Constraints).toContain(PIN[1])
 })

@@ -10,6 +10,7 @@ import { isNotFound, orNull } from '../../core/docker/notFound.ts'
 import { readService, replicasOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import type { Pin, PinJournal } from '../../core/actions/actionTools.ts'
 import {
+  isPreviousTaskConstraint,
   splitUpdatePin,
   previousTaskConstraint,
   updateServiceSpec,
@@ -31,15 +32,21 @@ export const withConstraints = (spec: RawSpec, constraints: readonly string[]): 
   },
 })
 
+const isUnmarked = (pin: Pin | null): boolean =>
+  pin !== null && pin.constraints.length > 0 && !pin.constraints.some(isPreviousTaskConstraint)
+
 /**
  * Returns a spec that constrains the service to `dataNodes`. The caller must update the service. The
  * constraint is recorded in the journal, where it replaces the service's previous entry.
+ * @param isMarked whether a marker tells every installation that the pin is not a user's decision. A move omits
+ * the marker, because its pin can become permanent. By default, the service's previous entry decides.
  */
 export function addPin(
   { ID: id, Spec: spec }: RawService,
   dataNodes: readonly string[],
   nodes: Nodes,
   journal: PinJournal,
+  { isMarked = !isUnmarked(journal.get(id)) } = {},
 ): RawSpec {
   const previousPin = journal.get(id)
   const userConstraints = constraintsWithoutPin(spec, previousPin)
@@ -50,10 +57,12 @@ export function addPin(
   const excludedNodeIds =
     pinnedNodeIds.length === 0 ? [] : allowedNodeIds.filter((node) => !dataNodes.includes(node))
   // Swarm constraints have no OR operator. To allow several nodes, exclude all the other nodes.
-  const constraints =
+  const restrictions =
     pinnedNodeIds.length === 1 && excludedNodeIds.length > 0
       ? [`node.id==${pinnedNodeIds[0]}`]
       : excludedNodeIds.map((node) => `node.id!=${node}`)
+  const constraints =
+    isMarked && restrictions.length > 0 ? [previousTaskConstraint(), ...restrictions] : restrictions
   journal.add({ id, name: spec.Name, nodes: pinnedNodeIds, constraints })
   const isUnchanged = constraints.length === 0 && userConstraints.length === constraintsOf(spec).length
   return isUnchanged ? spec : withConstraints(spec, [...userConstraints, ...constraints])
@@ -80,7 +89,7 @@ export function createUpdatePin(
   const pinned = addPin({ ...service, Spec: withConstraints(after, common) }, dataNodes, nodes, journal)
   const constraints = [
     previousTaskConstraint(runningTask),
-    ...constraintsOf(pinned).filter((each) => !own(after).includes(each)),
+    ...constraintsOf(pinned).filter((each) => !own(after).includes(each) && !isPreviousTaskConstraint(each)),
   ]
   journal.add({ id: service.ID, name: service.Spec.Name, nodes: dataNodes, constraints })
   return (spec) => withConstraints(spec, [...new Set([...own(spec), ...constraints])])
@@ -91,10 +100,14 @@ export async function pinService(
   engine: Engine,
   id: string,
   dataNodes: readonly string[],
-  { nodes, journal }: { readonly nodes: Nodes; readonly journal: PinJournal },
+  {
+    nodes,
+    journal,
+    ...options
+  }: { readonly nodes: Nodes; readonly journal: PinJournal; readonly isMarked?: boolean },
   signal: AbortSignal,
 ): Promise<void> {
-  const apply = (service: RawService): RawSpec => addPin(service, dataNodes, nodes, journal)
+  const apply = (service: RawService): RawSpec => addPin(service, dataNodes, nodes, journal, options)
   const current = await readService(engine, id, signal)
   // Skip no-op updates, which would overwrite the previous spec that a rollback uses.
   if (apply(current) !== current.Spec) await updateServiceSpec(engine, id, { apply }, signal)

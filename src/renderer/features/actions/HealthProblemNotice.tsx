@@ -17,15 +17,22 @@ export function HealthProblemNotice({ kind, id }: FindingNoticeProps) {
   const all = health === null ? [] : [...health.reasons, ...health.ongoing]
   const finding = all.find((each) => each.kind === kind && (each.link?.id ?? null) === id)
   if (finding === undefined) return null
-  const { text, because, remedy, action, link } = finding
+  const { text, because, remedy, action, alternative, link } = finding
+  const buttons = [action, alternative].flatMap((each) =>
+    each ? (
+      <ActionButton key={each.label} action={each.action}>
+        {each.label}
+      </ActionButton>
+    ) : (
+      []
+    ),
+  )
   return (
     <div className={classes.notice}>
       <AttentionNotice
         tone="warn"
         title={link !== null && text.startsWith(link.name) ? text : capitalize(text)}
-        {...(action === null
-          ? {}
-          : { actions: <ActionButton action={action.action}>{action.label}</ActionButton> })}
+        {...(buttons.length > 0 && { actions: buttons })}
       >
         {because !== null && <p>{capitalize(because)}.</p>}
         {remedy}

@@ -99,7 +99,7 @@ interface LineProps extends Pick<ProblemRow, 'affected'>, Callbacks {
 }
 
 function Line({ line, affected, onDismiss, onAction }: LineProps) {
-  const { text, subject, details, evidence, action, page, findingId, at } = line
+  const { text, subject, details, evidence, action, alternative, page, findingId, at } = line
   const connectionId = useConnectionId()
   const blocked = useRoleBlock()
   return (
@@ -145,6 +145,11 @@ function Line({ line, affected, onDismiss, onAction }: LineProps) {
               {action.label}
             </ActionButton>
           )}
+        </div>
+      )}
+      {alternative && (
+        <div className={classes.line} role="presentation" onClick={onAction}>
+          <ActionButton action={alternative.action} size="xs">{`${alternative.label}…`}</ActionButton>
         </div>
       )}
       {page !== null && (

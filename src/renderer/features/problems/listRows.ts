@@ -20,6 +20,7 @@ export interface ListLine {
   readonly details: readonly string[]
   readonly evidence?: Problem['evidence']
   readonly action: HealthReason['action']
+  readonly alternative?: HealthReason['alternative']
   readonly page: { readonly label: string; readonly to: string } | null
   /** Set for an exposure finding, which the user can dismiss. */
   readonly findingId?: string
@@ -128,7 +129,7 @@ function toLine(
   status: Status,
   connectionId: string,
 ): ListLine {
-  const { kind, text, because, remedy, evidence, action = null, link, host } = problem
+  const { kind, text, because, remedy, evidence, action = null, alternative, link, host } = problem
   // A row stays short if its action or its linked page has the fix. A node's page has none, and a share's action
   // is only part of its fix.
   const isShare = kind === 'shareHung' || kind === 'shareSplit'
@@ -146,7 +147,11 @@ function toLine(
     ],
     evidence: hasFix && kind !== 'failure' && kind !== 'alert' ? null : evidence,
     action: action && { ...action, label: action.label.replace(/…?$/, '…') },
-    page: link?.kind === 'node' && action !== null ? null : getProblemPage(connectionId, problem),
+    alternative,
+    page:
+      action !== null && (link?.kind === 'node' || alternative)
+        ? null
+        : getProblemPage(connectionId, problem),
   }
 }
 

@@ -32,7 +32,7 @@ export function getMissingDataWarning(
 ): string | null {
   const entry = service?.withoutData.find(({ task }) => task === id)
   if (entry === undefined) return null
-  const hostname = nodes.get(entry.node)?.hostname ?? entry.node
+  const hostname = nodes.get(entry.node)?.hostname ?? entry.hostname ?? entry.node
   if (entry.empty && entry.sources?.every(isHostPath))
     return `Started without its data, which is on ${hostname}`
   return `Started with ${entry.empty ? 'an empty volume' : 'old data'}; the current data is on ${hostname}`

@@ -92,18 +92,22 @@ export const updateState = z.enum([
 export type UpdateState = z.infer<typeof updateState>
 
 /**
- * A task that runs without its current data. Either it restarted on a new node because its old node went down,
+ * A task that runs without its current data. Either Swarm started it on another node than an earlier task,
  * or it mounts a copy that a move left behind.
  */
 export const withoutData = z.object({
   /** `task` is the ID of the task. `node` is the ID of the node that has the current data. */
   task: z.string(),
   node: z.string(),
+  /** The hostname of `node`, which may have been removed. */
+  hostname: z.string().optional(),
   /**
    * True if the volumes on the new node were empty. False if they contain outdated data from an earlier task
    * on that node.
    */
   empty: z.boolean(),
+  /** The ID of the task's node. Not set with `movedTo`. */
+  runsOn: z.string().optional(),
   /** The affected volumes and host paths. */
   sources: z.array(z.string()).optional(),
   /** Set if a move left the task's copy behind. Lists where each of `sources` is on `node`. */

@@ -48,6 +48,8 @@ export const task = z.object({
   exitCode: z.number().int().nullable(),
   containerId: z.string().nullable(),
   image: z.string(),
+  /** The task's writable volumes and host paths, and its constraints. Absent if it has no such mounts. */
+  storage: z.object({ sources: z.array(z.string()), constraints: z.array(z.string()) }).optional(),
   /**
    * The number of known unexpected exits of earlier tasks in the same slot. For a global service, exits on
    * the same node are counted instead.

@@ -9,7 +9,15 @@ import { serviceFindings } from './serviceFindings.ts'
 const day = (number: number): string => `2026-03-0${number}T00:00:00.000Z`
 const nodes = ['a', 'b', 'c'].map((name) => sampleNode({ id: `id-${name}`, hostname: name }))
 const taskOn = (node: string, created: number, more: Partial<Task> = {}): Task =>
-  sampleTask({ id: `${node}${created}`, nodeId: `id-${node}`, slot: 1, createdAt: day(created), ...more })
+  sampleTask({
+    id: `${node}${created}`,
+    nodeId: `id-${node}`,
+    slot: 1,
+    createdAt: day(created),
+    containerId: 'container',
+    storage: { sources: ['db', 'files', 'up', '/srv/up'], constraints: [] },
+    ...more,
+  })
 const rescheduled = [taskOn('b', 4), { ...taskOn('a', 2), phase: 'ended' } as const]
 
 const inVolumes = (...names: string[]): ServiceData => ({
@@ -76,7 +84,7 @@ describe('a service that restarted without its data', () => {
   const missing = (...moves: DataMove[]) =>
     evaluate({ data: inVolumes('db', 'files') }, rescheduled, { moves }).service.withoutData[0]?.sources
   const restore = (volume: string, more: Partial<DataMove> = {}) =>
-    move(5, `${volume}@b`, `${volume}@b`, { downNodes: ['id-a'], ...more })
+    move(5, `${volume}@b`, `${volume}@b`, { restoredOn: 'id-b', ...more })
 
   it('is reported until every volume is restored', () => {
     expect(missing()).toEqual(['db', 'files'])
@@ -85,48 +93,11 @@ describe('a service that restarted without its data', () => {
   })
 
   it.each<[string, Partial<DataMove>]>([
-    ['before the node failed', { at: day(3), downNodes: [] }],
+    ['on the old node', { at: day(3), restoredOn: 'id-a' }],
     ['during an earlier failure of the node', { at: day(1) }],
     ['for another service', { services: ['other'] }],
   ])('is still reported after a restore %s', (_, more) => {
     expect(missing(restore('db', more))).toEqual(['db', 'files'])
-  })
-})
-
-describe('a service whose failed node has returned', () => {
-  const findingsOf = (old: Partial<Task> = {}, service: Partial<Service> = {}, next: Partial<Task> = {}) =>
-    evaluate(
-      { data: inVolumes('db'), updatedAt: day(2), ...service },
-      [
-        taskOn('b', 4, { since: day(4), ...next }),
-        taskOn('a', 2, {
-          state: 'failed',
-          desiredState: 'shutdown',
-          containerId: 'c',
-          since: day(5),
-          ...old,
-        }),
-      ],
-      {},
-    ).findings
-
-  it('is still reported, with a way to keep the new data', () => {
-    expect(findingsOf()).toMatchObject([
-      { because: 'its data is on a', remedy: expect.stringContaining('restart the service') },
-    ])
-  })
-
-  it.each<[string, ...Parameters<typeof findingsOf>]>([
-    ['the old task stopped first, on a clock that is ahead', { since: '2026-03-04T00:00:02.000Z' }],
-    ['the old task never ran', { containerId: null }],
-    ['it runs on the same node', { nodeId: 'id-b' }],
-    ['the node was removed', { nodeId: 'id-removed' }],
-    ['the old task is another replica', { slot: 2 }],
-    ['the new task waited for the old one', {}, {}, { state: 'ready' }],
-    ['an update created the new task', {}, { updatedAt: '2026-03-03T23:59:59.000Z' }],
-    ['it was updated afterward', {}, { updatedAt: day(6) }],
-  ])('is not reported if %s', (_, ...changes) => {
-    expect(findingsOf(...changes)).toEqual([])
   })
 })
 

@@ -11,6 +11,7 @@ import { mayStillRun, type Task } from '../../../../shared/model/swarm/task.ts'
 import { classifyMount, type HostPathInfo } from '../../../../shared/storage/classifyMount.ts'
 import { isHostPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'
+import type { DataHistory } from './dataHistory.ts'
 
 interface Copy {
   /** A volume name or a host path. */
@@ -33,7 +34,9 @@ export interface DataMove {
   readonly services: readonly string[]
   readonly source: Copy
   readonly target: Copy
-  /** The IDs of the nodes that were down at that time. */
+  /** For a restore, the ID of its node. */
+  readonly restoredOn?: string | undefined
+  /** Earlier releases recorded the nodes that were down instead. */
   readonly downNodes?: readonly string[] | undefined
 }
 
@@ -51,6 +54,8 @@ export interface DataFacts {
   readonly hostPaths: ReadonlyMap<string, ReadonlyMap<string, HostPathInfo>>
   /** Maps the former node ID of each server that rejoined with its data to its current node ID. */
   readonly rejoined?: ReadonlyMap<string, string>
+  /** By service name. */
+  readonly histories?: ReadonlyMap<string, DataHistory>
   /** Oldest first. */
   readonly moves: readonly DataMove[]
 }
@@ -76,7 +81,7 @@ export function listLocalSources(data: ServiceData): DataSource[] {
 }
 
 /** Returns null if none of the nodes has reported the path. */
-function isLocalPath(
+export function isLocalPath(
   path: string,
   nodeIds: readonly (string | null)[],
   { dataFacts }: DataContext,
@@ -144,17 +149,6 @@ export function findCurrentCopy(
   }, null)
 }
 
-/** @param tasks the service's full task history */
-export function findTasksWithoutData(
-  service: Service,
-  tasks: readonly Task[],
-  context: DataContext,
-): WithoutData[] {
-  if (service.mode.kind !== 'replicated' || localData(service.data).length === 0) return []
-  const onOldCopies = findTasksOnOldCopies(service, tasks, context)
-  return onOldCopies.length > 0 ? onOldCopies : findRescheduledTasks(service, tasks, context)
-}
-
 /** The service's moves and restores after a time on the manager's clock. */
 const movesSince = (
   time: string,
@@ -162,7 +156,13 @@ const movesSince = (
   { dataFacts = noDataFacts, clockAhead = 0 }: DataContext,
 ) => movesOf(dataFacts.moves, name).filter(({ at }) => Date.parse(at) + clockAhead * 1000 > Date.parse(time))
 
-function findTasksOnOldCopies(service: Service, tasks: readonly Task[], context: DataContext): WithoutData[] {
+/** Finds the tasks that mount a copy that a move left behind. */
+export function findTasksOnOldCopies(
+  service: Service,
+  tasks: readonly Task[],
+  context: DataContext,
+): WithoutData[] {
+  if (service.mode.kind !== 'replicated') return []
   // A service that was removed and created again may be meant to start over.
   const moves = movesSince(service.createdAt, service, context)
   if (moves.length === 0) return []
@@ -173,7 +173,14 @@ function findTasksOnOldCopies(service: Service, tasks: readonly Task[], context:
     const stale = listLocalSources(service.data).flatMap((data) => {
       const { source } = data
       const copy = node && findCurrentCopy(moves, service.name, node, data)
-      const dataNode = copy && [...nodes.values()].find((each) => isOn(copy, each))
+      const dataNode =
+        copy &&
+        nodes.get(
+          currentNodeId(
+            [...nodes.values()].find((each) => isOn(copy, each))?.id ?? copy.reference,
+            context.dataFacts,
+          ),
+        )
       if (!copy || !dataNode) return []
       const movedTo = contains(copy, data) ? source : copy.volume
       // Another replica has the current data.
@@ -192,42 +199,14 @@ function findTasksOnOldCopies(service: Service, tasks: readonly Task[], context:
   })
 }
 
-/** Allows for the differences between the nodes' clocks, and for the time that Swarm needs to create a task. */
-const MARGIN_MS = 5000
-const isWellBefore = (one: string, other: string): boolean => Date.parse(one) + MARGIN_MS < Date.parse(other)
-
-/**
- * Whether `task` replaced `old` during an outage that is over. A node reports the end of its tasks when it returns,
- * which is after their replacements have started. An update of the service since then counts as the user's decision.
- */
-const wasReplacedDuringOutage = (old: Task, task: Task, service: Service, { nodes }: DataContext): boolean =>
-  old.containerId !== null &&
-  old.nodeId !== task.nodeId &&
-  nodes.has(old.nodeId ?? '') &&
-  task.phase === 'running' &&
-  isWellBefore(task.since, old.since) &&
-  isWellBefore(service.updatedAt, task.createdAt)
-
-/** Finds tasks that Swarm started on another node, because the node with their data went down. */
-function findRescheduledTasks(service: Service, tasks: readonly Task[], context: DataContext): WithoutData[] {
-  const bySlot = Map.groupBy(tasks, ({ slot }) => slot)
-  const isBefore = (one: Task, task: Task): boolean => one.createdAt < task.createdAt
-  return tasks.filter(isActive).flatMap((task) => {
-    const earlier = (bySlot.get(task.slot) ?? []).filter((each) => isBefore(each, task))
-    const before =
-      earlier.find(mayStillRun) ?? earlier.find((old) => wasReplacedDuringOutage(old, task, service, context))
-    const node = before?.nodeId ?? null
-    if (before === undefined || node === null || task.nodeId === null) return []
-    const restores = movesSince(before.createdAt, service, context).filter(({ downNodes }) =>
-      downNodes?.includes(node),
-    )
-    const sources = listLocalSources(service.data)
-      .filter((data) => !restores.some(({ target }) => contains(target, data)))
-      // If the folder is local on either node, the new task cannot have the data of the old task.
-      .filter(({ path }) => path === null || isLocalPath(path, [node, task.nodeId], context) === true)
-      .map(({ source }) => source)
-    if (sources.length === 0) return []
-    const empty = !tasks.some((each) => each.nodeId === task.nodeId && isBefore(each, task))
-    return [{ task: task.id, node, empty, sources }]
-  })
-}
+/** Whether a backup of the data on `node` was restored on the node `to`, after the service last used that data. */
+export const wasRestored = (
+  service: Service,
+  data: DataSource,
+  { node, usedAt, to }: Readonly<Record<'node' | 'usedAt' | 'to', string>>,
+  context: DataContext,
+): boolean =>
+  movesSince(usedAt, service, context).some(
+    ({ target, restoredOn, downNodes }) =>
+      contains(target, data) && (restoredOn === to || downNodes?.includes(node)),
+  )

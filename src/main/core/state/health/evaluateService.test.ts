@@ -81,19 +81,6 @@ describe('replicas on a node that is down', () => {
     expect(causes([task(1, 'shutdown', 0, 1, { nodeId: 'dead' }), pending(1), running])).toBeUndefined()
   })
 
-  it('leave their local volumes behind, so their replacements are flagged as missing data', () => {
-    const lost = task(1, 'running', 0, 1, { nodeId: 'dead', desiredState: 'shutdown' })
-    const next = task(1, 'running', 100, 101, { nodeId: 'node1' })
-    const data = { written: ['db'], localVolumes: ['db'], hostPaths: [] }
-    const of = (tasks: readonly Task[], overrides: Partial<Service> = { data }) =>
-      evaluate(overrides, tasks, 200).withoutData
-    expect(of([lost, next])).toEqual([{ task: next.id, node: 'dead', empty: true, sources: ['db'] }])
-    const earlier = task(1, 'shutdown', -100, -50, { nodeId: 'node1' })
-    expect(of([earlier, lost, next])).toMatchObject([{ empty: false }])
-    expect(of([lost, next], {})).toEqual([])
-    expect(of([{ ...lost, state: 'shutdown' }, next])).toEqual([])
-  })
-
   it('do not count as surplus for a replicated or global service', () => {
     const lost = task(1, 'running', 0, 1, { nodeId: 'dead', desiredState: 'shutdown' })
     const filled = [lost, task(1, 'running', 50), task(2, 'running', 0)]

@@ -6,7 +6,8 @@ import { isJob, runsToCompletion, type Service } from '../../../../shared/model/
 import { mayStillRun, type Task } from '../../../../shared/model/swarm/task.ts'
 import { findAbandonedTasks } from './abandonedTasks.ts'
 import { findCompletedTasks } from './completedTasks.ts'
-import { findTasksWithoutData, withFileSystems, type DataContext } from './dataFacts.ts'
+import { findTasksOnOldCopies, withFileSystems, type DataContext } from './dataFacts.ts'
+import { findLeftData } from './dataHistory.ts'
 import { explainServiceState } from './explainServiceState.ts'
 import { detectCrashLoop, getCurrentExits, countRestarts, type Exits } from './restarts.ts'
 import { serviceHealthOf } from './serviceHealth.ts'
@@ -31,7 +32,9 @@ export function evaluateService(
   context: EvaluationContext,
 ): Service {
   const service = withFileSystems(reported, tasks, context)
-  if (isStopped(service)) return { ...service, running: 0, desired: 0, health: 'stopped' }
+  const onOldCopies = findTasksOnOldCopies(service, tasks, context)
+  const withoutData = onOldCopies.length > 0 ? onOldCopies : findLeftData(service, tasks, context)
+  if (isStopped(service)) return { ...service, running: 0, desired: 0, health: 'stopped', withoutData }
   const { now, exits, nodes } = context
   const counted = isJob(service) ? countJob(service, tasks, now) : countReplicas(service, tasks, context)
   const slots = getCurrentExits(exits, service)
@@ -50,7 +53,7 @@ export function evaluateService(
       ? { ...evaluated, update: { state: 'completed' } }
       : evaluated,
   )
-  const withHealth = { ...evaluated, health, withoutData: findTasksWithoutData(service, tasks, context) }
+  const withHealth = { ...evaluated, health, withoutData }
   const reason = explainServiceState(withHealth, tasks, nodes, now) ?? checkNoEligibleNode(withHealth, nodes)
   if (reason === null) return { ...withHealth, reason }
   const unavailableNodes = findUnavailableNodes(withHealth, tasks, nodes)

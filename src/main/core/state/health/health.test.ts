@@ -123,8 +123,8 @@ describe('the health of a cluster', () => {
       { kind: 'nodeDown' },
       {
         kind: 'dataLeft',
-        text: 'db started on another node with an empty volume',
-        because: 'its data is on node3',
+        text: 'db started on another node without its data',
+        because: 'its data is on node3, which is down',
       },
     ])
   })

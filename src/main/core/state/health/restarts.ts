@@ -183,6 +183,18 @@ const hasFailedOnItsOwn = (task: Task): boolean =>
   (!STOP_EXIT_CODES.has(task.exitCode ?? 0) &&
     Date.parse(task.since) - Date.parse(task.createdAt) < LOOP_WINDOW_MS)
 
+const START_WINDOW_MS = 30_000
+
+/**
+ * Whether the task never became healthy, or its program gave up right after the start, as with a wrong setting.
+ * A failed task keeps the message of its last successful step.
+ */
+export const hasFailedAtStart = ({ state, message, exitCode, since, startedAt, createdAt }: Task): boolean =>
+  state === 'failed' &&
+  (message === 'starting' ||
+    (!STOP_EXIT_CODES.has(exitCode ?? 0) &&
+      Date.parse(since) - Date.parse(startedAt ?? createdAt) < START_WINDOW_MS))
+
 /** A Docker restart stops all tasks on the node, so a surviving task rules out a restart. */
 function otherTasksSurvived({ nodeId, at }: Exit, currentTasks: Iterable<Task>): boolean {
   for (const task of currentTasks)

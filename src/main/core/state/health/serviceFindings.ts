@@ -1,11 +1,11 @@
 // Reports services and jobs that are not running as requested, or whose data is at risk.
 import { hasKnownLayout } from '../../../../shared/databases/databaseStorage.ts'
-import { isJob, localData, type Service } from '../../../../shared/model/swarm/service.ts'
+import { isJob, type Service } from '../../../../shared/model/swarm/service.ts'
 import { isTaskProblem, serviceSeverity } from '../../../../shared/services/serviceSeverity.ts'
-import { isHostPath } from '../../../../shared/storage/hostPaths.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { findStoppedStacks, isCoveredByStop } from '../../../../shared/model/swarm/stoppedService.ts'
+import { checkDataLocation } from './dataFindings.ts'
 import { diagnoseService } from './diagnoseService.ts'
 import { finding, type Finding } from './finding.ts'
 
@@ -33,46 +33,6 @@ const listFindings = memoize((services: ClusterState['services'], nodes: Cluster
       : [...checkServiceOrJob(service), ...checkDataLocation(service, nodes), ...checkDatabaseMount(service)],
   )
 })
-
-/** Reports a service that runs without its current data. */
-function checkDataLocation(
-  { id, name, data, withoutData }: Service,
-  nodes: ClusterState['nodes'],
-): Finding[] {
-  const [first] = withoutData
-  if (first === undefined) return []
-  const hostnames = [
-    ...new Set(withoutData.map(({ node }) => nodes.get(node)?.hostname ?? node.slice(0, 12))),
-  ].join(', ')
-  const { sources = localData(data), movedTo } = first
-  const common = { kind: 'dataLeft', link: { kind: 'service', id, name } } as const
-  if (movedTo !== undefined) {
-    const current = movedTo.join(', ')
-    const isRenamed = current !== sources.join(', ')
-    return [
-      finding({
-        ...common,
-        severity: 'critical',
-        text: `${name} is running on old data that a move left behind`,
-        because: `its current data is in ${current} on ${hostnames}`,
-        remedy: `Constrain the service to ${hostnames}${isRenamed ? ` and mount ${current}` : ''}, in its stack file too. Anything written to the old copy stays there.`,
-      }),
-    ]
-  }
-  const what = sources.every(isHostPath)
-    ? `without its data in ${sources.join(', ')}`
-    : `with ${withoutData.some(({ empty }) => empty) ? 'an empty volume' : 'old data'}`
-  const isOutageOver = withoutData.every(({ node }) => nodes.get(node)?.state === 'ready')
-  return [
-    finding({
-      ...common,
-      severity: 'degraded',
-      text: `${name} started on another node ${what}`,
-      because: `its data is on ${hostnames}`,
-      remedy: `Move the service back to ${hostnames}, or restore ${sources.join(', ')} from a backup. Any data written since the service moved stays on the new node.${isOutageOver ? ' To continue with that data instead, restart the service.' : ''}`,
-    }),
-  ]
-}
 
 /**
  * Reports a database that writes its data outside the service's volume. This happens if the volume is mounted

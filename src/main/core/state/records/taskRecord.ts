@@ -2,6 +2,7 @@
 import { z } from 'zod'
 import type { ServiceMode } from '../../../../shared/model/swarm/service.ts'
 import { taskState, type Task } from '../../../../shared/model/swarm/task.ts'
+import { cleanSource } from '../../../../shared/storage/hostPaths.ts'
 import { withoutMountPasswords } from '../health/mountFailure.ts'
 import { taskPhaseOf } from '../taskPhase.ts'
 import { oneOf, parseRecord, text, version } from '../../docker/fieldSchemas.ts'
@@ -19,7 +20,13 @@ const taskRecord = z.object({
   DesiredState: state,
   Spec: z
     .object({
-      ContainerSpec: z.object({ Image: text }).nullish(),
+      ContainerSpec: z
+        .object({
+          Image: text,
+          Mounts: z.array(z.object({ Source: text, ReadOnly: z.boolean().nullish() })).nullish(),
+        })
+        .nullish(),
+      Placement: z.object({ Constraints: z.array(z.string()).nullish() }).nullish(),
       PluginSpec: z.object({ Remote: text }).nullish(),
     })
     .nullish(),
@@ -67,6 +74,9 @@ export function normalizeTask(raw: unknown, names: TaskNames): Task | null {
   const serviceName = service?.name ?? record.ServiceID.slice(0, 12)
   const suffix = slot ?? (nodeId === null ? null : (names.nodeName(nodeId) ?? nodeId.slice(0, 12)))
   const error = status?.Err ?? ''
+  const sources = (record.Spec?.ContainerSpec?.Mounts ?? []).flatMap(({ Source, ReadOnly }) =>
+    Source === '' || ReadOnly === true ? [] : shared(cleanSource(Source)),
+  )
   return {
     id: record.ID,
     version: record.Version,
@@ -92,5 +102,8 @@ export function normalizeTask(raw: unknown, names: TaskNames): Task | null {
     startedAt: currentState === 'running' ? (status?.Timestamp ?? null) : null,
     since: status?.Timestamp === undefined || status.Timestamp === '' ? record.CreatedAt : status.Timestamp,
     createdAt: record.CreatedAt,
+    ...(sources.length > 0 && {
+      storage: { sources, constraints: record.Spec?.Placement?.Constraints ?? [] },
+    }),
   }
 }

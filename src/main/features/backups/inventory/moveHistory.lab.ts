@@ -1,6 +1,5 @@
 // Tests on a real swarm that health knows where a service's current data is after a move, a node failure and a
 // restore.
-import { setTimeout as pause } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { type LabDestination, openDestination } from '../../../../testing/backups/labDestination.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
@@ -9,7 +8,6 @@ import { hasLab, labScript, tryOn } from '../../../../testing/lab/labMachines.ts
 import { clientOf, runToSuccess } from '../../../../testing/storage/volumeMigrationFixture.ts'
 
 const TIMEOUT_MS = 120_000
-const OUTAGE_MS = 6000
 
 describe.skipIf(!hasLab)('a service without its current data', { timeout: 600_000 }, () => {
   let lab: LabApp
@@ -61,29 +59,65 @@ describe.skipIf(!hasLab)('a service without its current data', { timeout: 600_00
     docker('service rm moved')
   })
 
-  it('is still reported after its node returns, also by an installation that missed the outage', async () => {
+  it('is reported until it is pinned, also by an installation that missed the outage', async () => {
     await create('app', 'type=volume,source=app')
     docker('service update --constraint-rm node.hostname==node2 --constraint-add node.role==worker app')
     labScript('kill', 'node2')
     await waitUntilRunning('app', 'node3')
-    await pause(OUTAGE_MS)
     labScript('start', 'node2')
     await eventually(
       async () => expect(docker('service ps app')).toMatch(/node2 +Shutdown +(Failed|Shutdown)/),
       TIMEOUT_MS,
     )
-    const text = 'app started on another node with an empty volume'
+    const text = 'app started on node3 without its data'
     const other = await labApp([1])
     onTestFinished(async () => void (await other.close()))
-    await eventually(async () => {
-      const { reasons } = await clientOf(other).cluster.health({ connectionId: other.connectionId })
-      expect(reasons.map((each) => each.text)).toContain(text)
-    })
-    await expectFindings(text)
+    const findOnOther = async () =>
+      (await clientOf(other).cluster.health({ connectionId: other.connectionId })).reasons.find(
+        ({ kind }) => kind === 'dataLeft',
+      )
+    await eventually(async () => expect(await findOnOther()).toMatchObject({ text }))
+
+    docker('swarm update --task-history-limit 1')
+    onTestFinished(() => void docker('swarm update --task-history-limit 5'))
     await runToSuccess(lab, { kind: 'service.restart', service: 'app' })
+    await eventually(async () => expect(docker('service ps app')).not.toContain('node2'))
+    const sources = [{ kind: 'volume', volume: 'app', node: 'node3' } as const]
+    tryOn(3, 'touch', '/var/lib/docker/volumes/app/_data/row')
+    await runToSuccess(lab, { kind: 'backup.create', sources, destination: 'disk', meanwhile: 'stop' })
     await waitUntilRunning('app', 'node3')
+    await expectFindings(text)
+
+    await runToSuccess(other, (await findOnOther())?.alternative?.action ?? expect.fail())
     await expectFindings()
     docker('service rm app')
+  })
+
+  it('is not reported for failed starts, disposable data or an external volume that is not local', async () => {
+    for (const node of [2, 3])
+      dockerOn(node, ...'volume create -o type=tmpfs -o device=tmpfs external'.split(' '))
+    const images = {
+      crash: 'crash',
+      sick: 'sick',
+      cache: 'web',
+      external: 'web',
+      control: 'web',
+    }
+    for (const [name, image] of Object.entries(images))
+      docker(
+        `service create -d --name ${name} --stop-grace-period 100ms --restart-condition none --constraint node.hostname==node2 ` +
+          `--mount source=${name},target=/${name} -l swarmdeck.data.disposable=/cache registry.lab:5000/${image}:1.0`,
+      )
+    for (const [name, image] of Object.entries(images)) {
+      const state = image === 'web' ? /Running +Running/ : /Failed/
+      await eventually(async () => expect(docker(`service ps ${name}`)).toMatch(state), TIMEOUT_MS)
+      docker(
+        `service update -d --image registry.lab:5000/web:2.0 --constraint-rm node.hostname==node2 --constraint-add node.hostname!=node2 --constraint-add node.role==worker ${name}`,
+      )
+      await waitUntilRunning(name, 'node3')
+    }
+    await expectFindings('control started on node3 without its data')
+    docker(`service rm ${Object.keys(images).join(' ')}`)
   })
 
   it('is reported after its node fails, until its data is restored', async () => {
@@ -100,8 +134,8 @@ describe.skipIf(!hasLab)('a service without its current data', { timeout: 600_00
         `service update -d --constraint-rm node.hostname==node2 --constraint-add node.role==worker ${name}`,
       )
     labScript('kill', 'node2')
-    const folder = 'folder started on another node without its data in /srv/up'
-    const empty = (name: string) => `${name} started on another node with an empty volume`
+    const folder = 'folder started on node3 without its data'
+    const empty = (name: string) => `${name} started on node3 without its data`
     await expectFindings(folder, empty('rebuilt'), empty('restored'))
     await waitUntilRunning('restored', 'node3')
 

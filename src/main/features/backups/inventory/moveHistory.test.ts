@@ -6,14 +6,14 @@ import { createMoveHistory } from './moveHistory.ts'
 
 const node = manager('node1')
 const namesake = manager('node1', { id: 'old', state: 'down' })
-const moveTo = (reference: string, downNodes: string[]) => {
+const moveTo = (reference: string) => {
   const target = { volume: 'copy', reference }
-  return { services: ['web'], source: target, target, downNodes }
+  return { services: ['web'], source: target, target, restoredOn: node.id }
 }
 
 test.each([
-  ['as a move that leaves no old copy', ['web'], [node], [moveTo('node1', [])]],
-  ['by node ID if the hostname is ambiguous', ['web'], [node, namesake], [moveTo(node.id, ['old'])]],
+  ['as a move that leaves no old copy', ['web'], [node], [moveTo('node1')]],
+  ['by node ID if the hostname is ambiguous', ['web'], [node, namesake], [moveTo(node.id)]],
   ['only if a service uses the data', [], [node], []],
 ])('records a restore %s', (_, users, nodes, moves) => {
   const clusters = {

@@ -23,11 +23,13 @@ export function createMoveHistory(
       clusters.setDataFacts(id, { moves: loaded.bySwarm.get(swarmId) ?? [] })
   }
   const nodesOf = (connectionId: string) => [...(clusters.snapshot(connectionId)?.nodes.values() ?? [])]
-  const recordMove = (connectionId: string, relocation: VolumeRelocation): void => {
+  const recordMove = (
+    connectionId: string,
+    relocation: VolumeRelocation & Pick<RecordedMove, 'restoredOn'>,
+  ): void => {
     const { swarmId } = clusters.connection(connectionId)
     if (swarmId === undefined) return
-    const downNodes = nodesOf(connectionId).flatMap(({ id, state }) => (state === 'ready' ? [] : id))
-    store.addMove({ ...relocation, swarmId, at: new Date().toISOString(), downNodes })
+    store.addMove({ ...relocation, swarmId, at: new Date().toISOString() })
     loaded = null
     publish()
   }
@@ -38,7 +40,12 @@ export function createMoveHistory(
       if (users.length === 0) return
       const isUnique = nodesOf(connectionId).filter(({ hostname }) => hostname === node.hostname).length === 1
       const target = { volume, hostname: node.hostname, reference: isUnique ? node.hostname : node.id }
-      recordMove(connectionId, { services: users.map(({ name }) => name), source: target, target })
+      recordMove(connectionId, {
+        services: users.map(({ name }) => name),
+        source: target,
+        target,
+        restoredOn: node.id,
+      })
     },
     stop: clusters.onChange(publish),
   }

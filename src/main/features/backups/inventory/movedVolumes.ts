@@ -18,7 +18,9 @@ export const recordedMove = z.object({
   services: z.array(z.string()),
   source: location,
   target: location,
-  /** The IDs of the nodes that were down. Their copies of the data are out of date from then on. */
+  /** For a restore, the ID of its node. */
+  restoredOn: z.string().optional(),
+  /** Earlier releases recorded the nodes that were down instead. */
   downNodes: z.array(z.string()).optional(),
 })
 export type RecordedMove = z.infer<typeof recordedMove>

@@ -244,7 +244,7 @@ function assertMovable({ ID, Spec, UpdateStatus }: RawService, state: ClusterSta
   if (dataNodes.length > 0)
     throw conflictError(
       `${name} is running without its data, which is on ${nodeNames(dataNodes, state.nodes)}.`,
-      'First move the service back to the node that has its data, or restore a backup.',
+      'First pin the service to the node whose data it should use. Overview offers both choices.',
     )
 }
 

@@ -167,7 +167,13 @@ async function* prepare(
   for (const { id } of move.record.services)
     if (journal)
       yield* requestOrThrow(tools, signal, (engine, each) =>
-        pinService(engine, id, [plan.nodes.source.id], { nodes: tools.state().nodes, journal }, each),
+        pinService(
+          engine,
+          id,
+          [plan.nodes.source.id],
+          { nodes: tools.state().nodes, journal, isMarked: false },
+          each,
+        ),
       )
   const deadline = withTimeout(signal, PULL_ALLOWANCE_MS)
   yield { detail: 'Getting the images' }

@@ -130,7 +130,9 @@ export async function* switchService(
     if (replicasOf(raw.Spec) !== 0)
       throw new AppError('engine.conflict', `Someone else started ${name} during the move.`)
     const Spec = specForSide(raw.Spec, service, record, side)
-    return pins && side === 'source' ? addPin({ ...raw, Spec }, nodes, tools.state().nodes, pins) : Spec
+    return pins && side === 'source'
+      ? addPin({ ...raw, Spec }, nodes, tools.state().nodes, pins, { isMarked: false })
+      : Spec
   }
   yield* requestOrThrow(tools, signal, (engine, each) => updateServiceSpec(engine, id, { apply }, each))
   // The constraint for the target node is permanent. Clear the list of temporary constraints, so that the
