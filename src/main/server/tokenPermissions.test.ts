@@ -116,6 +116,7 @@ describe('a viewer', () => {
         "swarm.joinToken",
         "swarm.unlockKey",
         "swarm.readBackup",
+        "volumes.confirmLocal",
         "volumes.exports",
         "volumes.test",
         "setup.get",

@@ -111,6 +111,17 @@ export const singlePointsQuery = (client: Client, connectionId: string, services
     refetchInterval: services > 300 ? 20_000 : 4_000,
   })
 
+export const localDataQuery = (
+  client: Client,
+  connectionId: string,
+  pins: { service: string; node: string }[],
+) =>
+  queryOptions({
+    queryKey: [...keys.connection(connectionId), 'localData', pins],
+    queryFn: ({ signal }) => client.volumes.confirmLocal({ connectionId, pins }, { signal }),
+    staleTime: 60_000,
+  })
+
 /** @param services the number of services in the swarm. A large swarm is polled less often. */
 export const exposureQuery = (client: Client, connectionId: string, services: number) =>
   queryOptions({

@@ -1,5 +1,6 @@
 // Volumes on all reachable nodes, and the network shares behind them. Volumes are changed through actions.
 import { z } from 'zod'
+import { pinServices } from '../actions/storage.ts'
 import { imageReference } from '../services/serviceSpec.ts'
 import {
   exportList,
@@ -60,6 +61,10 @@ export const volumesContract = {
   }),
   /** The shares that are mounted on each node, as of the last background check. Does not contact the nodes. */
   mounted: query(onConnection, z.array(mountedShare)),
+  /** Asks the nodes which of these services have data that is not on a share, and returns their names. */
+  confirmLocal: query(onConnection.extend({ pins: pinServices.schema.shape.pins }), z.array(z.string()), {
+    role: 'operator',
+  }),
   /**
    * Lists the server's NFS exports by running `showmount -e` on one node after another, until the server
    * replies.

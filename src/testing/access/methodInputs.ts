@@ -411,6 +411,7 @@ export function getMethodInputs(app: MarkedApp, target: Target, client: Client):
       read: [target],
       failures: [target],
       mounted: [target],
+      confirmLocal: [{ connectionId, pins: [{ service: 'shop_web', node: 'none' }] }],
       needsNoCopy: [{ ...target, options: { type: 'nfs', device: ':/data', o: 'addr=127.0.0.1' } }],
       exports: [{ connectionId, server: 'nas' }],
       image: [target],

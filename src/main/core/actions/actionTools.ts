@@ -1,6 +1,7 @@
 import type { AppError } from '../../../shared/errors.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import type { NodeMetrics } from '../../../shared/model/metrics.ts'
+import type { Advice } from '../../../shared/state/operation.ts'
 import type { ClusterState } from '../state/clusterState.ts'
 import type { Host } from '../hosts/host.ts'
 import type { RegistryAuthConfig, RegistryAuthProvider } from '../images/credentials.ts'
@@ -149,7 +150,7 @@ export interface StackFileTools {
     context: ActionContext,
     changes: readonly SpecPair[],
     verb: string,
-  ): Promise<Pick<AcceptedAction, 'warnings' | 'advice'>>
+  ): Promise<{ readonly warnings: string[]; readonly advice: Advice[] }>
   previewRotation(
     context: ActionContext,
     rotation: StackFileRotation | StackFileRelocation,

@@ -129,7 +129,7 @@ it('says that Docker cannot roll an update back, until the offered constraint is
   const { advice, log } = await update('nginx:1.29')
   expect(JSON.stringify(log)).toContain('docker service rollback')
   const pin = advice?.[0]?.offer?.action ?? expect.unreachable()
-  expect(JSON.stringify(await demo.preview(pin))).toContain('will keep this change')
+  expect(JSON.stringify(await demo.preview(pin))).toContain('new revision of notes')
   await runToSuccess(demo, pin)
   expect((await update('nginx:1.30')).advice).toBeUndefined()
 }, 120_000)

@@ -4,7 +4,6 @@ import { isDeepStrictEqual } from 'node:util'
 import { withPath, type Json } from '../../../shared/util/json.ts'
 import type { Advice } from '../../../shared/state/operation.ts'
 import type { PreflightResult } from '../preflight/index.ts'
-import { constraintFor, splitUpdatePin, summarizeSpec } from '../services/index.ts'
 
 /** A restart changes no setting, so it leaves nothing to roll back. */
 const settingsOf = (spec: Json): Json => withPath(spec, ['TaskTemplate', 'ForceUpdate'], 0)
@@ -23,14 +22,11 @@ export function describeLostRollbacks(
       advice.set(id, { text })
       const node = location.nodes.length === 1 ? nodes.get(location.nodes[0] ?? '') : undefined
       if (node === undefined) continue
-      const constraint = constraintFor(node, nodes)
-      const [from] = splitUpdatePin(summarizeSpec(after).constraints)
-      const changes = [{ field: 'constraints' as const, from, to: [...from, constraint] }]
       advice.set(id, {
-        text: `${text} Once you no longer need the previous version, add the constraint ${constraint} to avoid this.`,
+        text: `${text} Once you no longer need the previous version, pin the service to avoid this.`,
         offer: {
           label: `Pin ${name} to ${node.hostname}`,
-          action: { kind: 'service.edit', service: name, changes, withRegistryAuth: false, stackFile: true },
+          action: { kind: 'service.pin', pins: [{ service: name, node: node.id }], inPlace: true },
         },
       })
     }

@@ -5,6 +5,7 @@ import { checkAddresses } from './checkAddresses.ts'
 import { checkDatabaseFolder, checkDatabaseMount, checkDatabaseVersion } from './checkDatabases.ts'
 import { checkDataLocation, checkUnmountedData } from './checkData.ts'
 import { checkImage } from './checkImage.ts'
+import { checkRolledBackPin } from './checkPin.ts'
 import { checkPlacement, checkStartFirst, checkStartInterval } from './checkPlacement.ts'
 import { checkExposure, checkPortConflicts, checkRoutingMesh } from './checkPorts.ts'
 import { checkRoutes } from './checkRoutes.ts'
@@ -18,6 +19,7 @@ export const CHECKS: readonly Check[] = [
   checkDatabaseMount,
   checkDataLocation,
   checkUnmountedData,
+  checkRolledBackPin,
   checkShareLocation,
   checkUnfinishedRelocation,
   checkStaleMount,

@@ -169,12 +169,9 @@ it('counts a task that is still starting as a running database', async () => {
   expect(await findRefused(proposal)).toBe('everyone')
 })
 
-it.each([
-  [true, 'everyone'],
-  [false, 'nobody'],
-])('removing a constraint, if another node has an old copy (%s), refuses %s', async (hasCopy, expected) => {
-  if (hasCopy) swarm.node2.addVolume('data')
-  expect(await findRefused(propose({ ...files, ...pinned }, { constraints: [] }))).toBe(expected)
+it('allows removing a constraint if another node has a copy that no recorded move left', async () => {
+  swarm.node2.addVolume('data')
+  expect(await findRefused(propose({ ...files, ...pinned }, { constraints: [] }))).toBe('nobody')
 })
 
 describe('a node change', () => {

@@ -1,10 +1,10 @@
-import type { DataRisk } from '../../../shared/model/data/dataRisk.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { classifyMount } from '../../../shared/storage/classifyMount.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import type { SpecChange } from '../../core/actions/proposal.ts'
 import { findCurrentCopy, type DataMove } from '../../core/state/health/dataFacts.ts'
 import { nodeNames, summarizeSpec, type DataLocation } from '../services/index.ts'
+import type { LocationRisk } from './dataRisk.ts'
 import type { LocalData, NodeReader } from './inspectLocalData.ts'
 
 interface StaleCopyDeps extends NodeReader {
@@ -22,7 +22,7 @@ export async function findStaleCopyRisk(
   location: DataLocation,
   data: readonly LocalData[],
   { nodes, moves, readVolumes }: StaleCopyDeps,
-): Promise<DataRisk | null> {
+): Promise<LocationRisk | null> {
   if (data.length === 0 || location.nodes.length === 0) return null
   const [currentConstraints, nextConstraints] = [
     summarizeSpec(before).constraints,
@@ -44,8 +44,7 @@ export async function findStaleCopyRisk(
       return volumes.includes(source) && classifyMount(facts) === 'local'
     })
   // A host folder often exists on every node, so only a recorded move shows that it holds old data.
-  const wasLeft = (node: SwarmNode) =>
-    data.some((each) => each.path !== null && findCurrentCopy(moves, name, node, each) !== null)
+  const wasLeft = (node: SwarmNode) => data.some((each) => findCurrentCopy(moves, name, node, each) !== null)
   const stale = newlyEligible.filter((node) => hasVolume(node) || wasLeft(node)).map(({ id }) => id)
   if (stale.length === 0) return null
   return {
@@ -53,5 +52,7 @@ export async function findStaleCopyRisk(
     volumes: data.map(({ source }) => source),
     text: `${name} could later move to ${nodeNames(stale, nodes)} and use the old data there.`,
     detail: `The service’s current data is on ${nodeNames(location.nodes, nodes)}. Keep the constraint ${currentConstraints.join(', ')}.`,
+    // A pipeline's file lacks a pin that was added in Swarmdeck, and its deploy must still succeed.
+    ...(!newlyEligible.some(wasLeft) && { isUncertain: true }),
   }
 }

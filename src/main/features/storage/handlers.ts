@@ -2,18 +2,20 @@
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Share, ShareTest } from '../../../shared/model/data/networkShare.ts'
+import type { Core } from '../../core/core.ts'
 import { findHelperImage } from '../../core/images/helperImage.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { listNfsExports } from './nfsExports.ts'
 import { failedMountsOf } from './groupVolumes.ts'
+import { confirmLocalData } from './pinServices/confirmLocalData.ts'
 import { readVolumes } from './readVolumes.ts'
 import { readServiceMounts } from './serviceMounts.ts'
 import type { ShareProfiles } from './shareProfiles.ts'
 import { testShare } from './shareTest/testShare.ts'
 
-interface VolumeHandlerDeps {
+interface VolumeHandlerDeps extends Pick<Core, 'nodeConnections'> {
   readonly clusters: Clusters
   readonly tools: (connection: ActionTools['connection']) => ActionTools
   readonly profiles: ShareProfiles
@@ -62,6 +64,13 @@ export function volumesHandlers(deps: VolumeHandlerDeps): Handlers['volumes'] {
       return failedMountsOf(stack, await readServiceMounts(engine, signal), state)
     },
     mounted: async ({ connectionId }) => [...(clusters.snapshot(connectionId)?.shares ?? [])],
+    confirmLocal: async ({ connectionId, pins }, { signal }) =>
+      confirmLocalData(
+        pins,
+        await clusters.get(connectionId).feed.synced(signal),
+        (nodeId, each) => deps.nodeConnections.hostUnlessRefused(connectionId, nodeId, each),
+        signal,
+      ),
     exports: async ({ connectionId, server }, { signal }) => {
       const { state, tools } = await getContext(connectionId, signal)
       return listNfsExports(tools, state, server, signal)

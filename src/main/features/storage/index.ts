@@ -174,6 +174,8 @@ export function createStorageFeature(
       checkNewMount: (mount, signal) => checkNewMount(mount, tools(connection), signal),
       createMountFolder: (folder, signal) => createMountFolder(folder, tools(connection, caller), signal),
     }),
-    handlers: { volumes: volumesHandlers({ clusters, tools, profiles, audit: store.audit }) },
+    handlers: {
+      volumes: volumesHandlers({ clusters, nodeConnections, tools, profiles, audit: store.audit }),
+    },
   }
 }

@@ -16,6 +16,7 @@ import type { TriggerValues } from '../ruleTriggers/useTrigger.ts'
 import { ScheduleOptions, TriggerMenuItems, TriggerPicker } from '../ruleTriggers/TriggerFields.tsx'
 import { provisionalTitle, targetOf, mergePreviews } from './actionLabels.ts'
 import { RiskNotice, omitRiskError, useRiskConsent } from './RiskNotice.tsx'
+import { AdviceText } from './AdviceText.tsx'
 import { AutoUpdateRiskNotice } from './AutoUpdateRiskNotice.tsx'
 import { useDialogBlock } from './useDisabledReason.ts'
 import { StackFileDiff } from './StackFileDiff.tsx'
@@ -240,6 +241,9 @@ export function ActionForm(props: ActionFormProps) {
       }
     >
       {!isFieldsFirst && content}
+      {preview?.advice?.map((advice) => (
+        <AdviceText key={advice.text} {...advice} />
+      ))}
       {isLater && !isEditing && <TriggerPicker trigger={trigger} scaleTarget={scaleTarget} />}
       {isLater && ruleSaver.placement.field}
       {isLater && <AutoUpdateRiskNotice connectionId={connectionId} risks={preview?.unattended ?? []} />}

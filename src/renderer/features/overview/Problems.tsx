@@ -12,8 +12,9 @@ import { singlePointsQuery } from '../../api/queries.ts'
 import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
 import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import { useNowSelector } from '../../ui/useNow.ts'
+import { usePinSuggestion } from '../dataPins/usePinSuggestion.ts'
 import { useExposure } from '../exposureReview/useExposure.ts'
-import { buildUncountedGroups, toListRow } from '../problems/listRows.ts'
+import { buildUncountedGroups, PIN_SUGGESTION_ID, toListRow } from '../problems/listRows.ts'
 import { MuteMenu } from '../problems/MuteMenu.tsx'
 import { ProblemList } from '../problems/ProblemList.tsx'
 import { useProblems } from '../problems/useProblems.ts'
@@ -34,6 +35,7 @@ export function Problems({ state, events }: ProblemsProps) {
   const { review, change } = useExposure(enabled)
   const points = useQuery({ ...singlePointsQuery(useClient(), connectionId, services.length), enabled })
   const exposure = review.data?.findings
+  const unpinned = usePinSuggestion()
   const now = useNowSelector((at) => at - (at % MINUTE_MS))
   const current = useMemo(() => rows.map((row) => toListRow(row, connectionId)), [rows, connectionId])
   const groups = useMemo(
@@ -44,13 +46,27 @@ export function Problems({ state, events }: ProblemsProps) {
         rows: [...rows, ...muted],
         exposure: exposure ?? [],
         singlePoints: points.data ?? [],
+        unpinned,
         events: events ?? [],
         now,
       }),
-    [connectionId, health, nodesById, servicesById, rows, muted, exposure, points.data, events, now],
+    [
+      connectionId,
+      health,
+      nodesById,
+      servicesById,
+      rows,
+      muted,
+      exposure,
+      points.data,
+      unpinned,
+      events,
+      now,
+    ],
   )
   const [isOpen, setOpen] = useState(false)
-  const dismiss = (finding: string) => change.mutate({ verb: 'dismiss', finding })
+  const dismiss = (finding: string) =>
+    finding === PIN_SUGGESTION_ID ? unpinned?.dismiss() : change.mutate({ verb: 'dismiss', finding })
   const pointsError = points.data === undefined ? points.error : null
   const hasMore = groups.length > 0 || pointsError !== null
   if (error !== null) return <ErrorNotice error={error} title="Could not load the problems." />

@@ -12,6 +12,7 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { useRoleBlock } from '../actions/useDisabledReason.ts'
+import { PinButton } from '../dataPins/PinButton.tsx'
 import { GiveAccessButton } from './GiveAccessButton.tsx'
 import type { ListLine, ListRow } from './listRows.ts'
 import { MuteMenu } from './MuteMenu.tsx'
@@ -163,6 +164,7 @@ function Line({ line, affected, onDismiss, onAction }: LineProps) {
           {page.label}
         </Button>
       )}
+      {line.pins && <PinButton pins={line.pins} />}
       {findingId !== undefined && (
         <DisabledReason reason={blocked}>
           <Button

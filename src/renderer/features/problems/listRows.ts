@@ -1,4 +1,5 @@
 // Prepares problems for display, and builds the rows that are listed below them but not counted.
+import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { HealthReason, SwarmEvent } from '../../../shared/state/cluster.ts'
 import type { ExposureFinding } from '../../../shared/state/exposure.ts'
 import type { SinglePoint } from '../../../shared/state/nodeFailure.ts'
@@ -22,7 +23,9 @@ export interface ListLine {
   readonly action: HealthReason['action']
   readonly alternative?: HealthReason['alternative']
   readonly page: { readonly label: string; readonly to: string } | null
-  /** Set for an exposure finding, which the user can dismiss. */
+  /** Shows a button that pins these services. */
+  readonly pins?: ActionOf<'service.pin'>['pins']
+  /** Set if the user can dismiss the line. */
   readonly findingId?: string
   /** Set for a past failure. */
   readonly at?: string
@@ -45,6 +48,7 @@ interface UncountedSources {
   /** Newest first. */
   readonly events: readonly SwarmEvent[]
   readonly singlePoints: readonly SinglePoint[]
+  readonly unpinned?: (Required<Pick<ListLine, 'pins' | 'details'>> & { readonly title: string }) | null
   /** The problems, including muted ones. */
   readonly rows: readonly ProblemRow[]
   readonly now: number
@@ -82,6 +86,7 @@ export function buildUncountedGroups({
   rows,
   exposure,
   singlePoints,
+  unpinned,
   events,
   now,
 }: UncountedSources) {
@@ -91,7 +96,7 @@ export function buildUncountedGroups({
       ...affected.map(({ id }) => id),
     ]),
   )
-  const suggestions = buildSuggestions(connectionId, cluster.health, exposure, singlePoints).filter(
+  const suggestions = buildSuggestions(connectionId, cluster.health, exposure, singlePoints, unpinned).filter(
     ({ subject }) => subject?.kind !== 'service' || !listed.has(subject.id),
   )
   const ongoing = (cluster.health?.ongoing ?? [])
@@ -204,17 +209,34 @@ function buildSuggestions(
   health: Cluster['health'],
   exposure: readonly ExposureFinding[],
   singlePoints: readonly SinglePoint[],
+  unpinned: UncountedSources['unpinned'],
 ): ListLine[] {
+  const toPin = new Set(unpinned?.pins.map(({ service }) => service))
   return [
+    ...(unpinned ? [fromUnpinned(unpinned)] : []),
     ...exposure
       .filter((each) => isOpen(each) && isExposureHint(each))
       .map((each) => fromExposure(each, 'idle')),
     ...(health?.ongoing ?? []).filter(isAdvice).map((reason) => toLine(reason, 'idle', connectionId)),
     ...singlePoints
-      .filter((each) => !isPinnedToData(each))
+      .filter((each) => !isPinnedToData(each) && !toPin.has(each.service?.name ?? ''))
       .map((each) => fromSinglePoint(each, connectionId)),
   ]
 }
+
+export const PIN_SUGGESTION_ID = 'unpinned'
+
+const fromUnpinned = ({ title, details, pins }: NonNullable<UncountedSources['unpinned']>): ListLine => ({
+  id: PIN_SUGGESTION_ID,
+  status: 'idle',
+  text: title,
+  subject: null,
+  details,
+  action: null,
+  page: null,
+  pins,
+  findingId: PIN_SUGGESTION_ID,
+})
 
 function fromSinglePoint(
   { service, nodes: [node], text, effect, causes }: SinglePoint,

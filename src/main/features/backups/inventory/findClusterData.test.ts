@@ -6,7 +6,8 @@ import {
   service,
   volume,
 } from '../../../../testing/backups/servicesAndVolumesFixture.ts'
-import { findData, findUnsupported, isCache } from './findClusterData.ts'
+import { isCache } from '../../../../shared/databases/isCache.ts'
+import { findData, findUnsupported } from './findClusterData.ts'
 import { createScratchName } from '../../storage/replaceData/scratchContainers.ts'
 
 const postgres = { image: 'postgres:16.4@sha256:1' }

@@ -9,7 +9,7 @@ import { backupLabel } from '../databases/databaseImages.ts'
 import { shareOf } from '../../../../shared/storage/shareLocation.ts'
 import { isScratch } from '../../storage/index.ts'
 import { mayRunOn, type DataInstance, type DataVolume } from './hostPathData.ts'
-import { isMarked, isSystemPath } from '../../../../shared/storage/classifyMount.ts'
+import { isSystemPath } from '../../../../shared/storage/classifyMount.ts'
 import { cleanPath } from '../../../../shared/storage/hostPaths.ts'
 
 export interface DataSnapshot {
@@ -31,11 +31,6 @@ export interface OtherMount {
 export type SwarmObjects = Pick<ClusterState, 'services' | 'tasks' | 'nodes'>
 
 export const isExcluded = ({ labels }: Pick<Service, 'labels'>): boolean => labels[backupLabel] === 'false'
-
-export const isCache = ({ database, labels }: Service): boolean =>
-  database?.kind === 'redis' &&
-  // A mount that misses the data folder shows that the data was meant to last.
-  ((database.mount ?? database.hiddenMount) === null || isMarked(labels, 'disposable', database.mountAt))
 
 /** Returns databases, then volumes, each sorted by name. */
 export function findData(state: SwarmObjects, volumes: readonly DataVolume[]): ClusterData[] {

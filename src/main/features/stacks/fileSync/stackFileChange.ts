@@ -76,7 +76,7 @@ export interface PreparedChange extends SourceChange, SavedStack {
 
 type Stacks = StackActionTools['stacks']
 
-const imageLabel = 'deploy.labels.com.docker.stack.image'
+export const imageLabel = 'deploy.labels.com.docker.stack.image'
 
 /** Applies a service change to a copy of the last deploy's files. If that is not possible, returns an error. */
 export const prepareStackFileChange = (

@@ -1,13 +1,17 @@
 // Saves the changed constraints of many services, with one revision for each stack.
 import { stringify } from 'yaml'
+import { addConstraint } from '../../../../shared/compose/addConstraint.ts'
 import type { Advice } from '../../../../shared/state/operation.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { stableStringify } from '../../../../shared/util/json.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { namesNode } from '../../../../shared/swarm/dataPin.ts'
 import type { SpecPair } from '../../../core/actions/actionTools.ts'
 import type { ActionContext, PreviewBody } from '../../../core/actions/defineAction.ts'
 import { consequence, formatList } from '../../../core/actions/previewText.ts'
 import { stripStackPrefix } from '../../../core/compose/export/stackFileKeys.ts'
+import { summarizeSpec } from '../../services/index.ts'
+import { loadStackRequests } from '../revisions/compareRevisions.ts'
 import type { StackActionTools } from '../stackActionTools.ts'
 import {
   applyChangeToFile,
@@ -17,12 +21,15 @@ import {
   findChangedFields,
   getNewestRevision,
   getSavedSource,
+  imageLabel,
   readSavedStack,
   saveRevision,
   stackOfSpec,
   type FileChange,
   type PreparedChange,
+  type SavedStack,
 } from './stackFileChange.ts'
+import { digestServices } from './stackFileRollback.ts'
 
 type Context = ActionContext<StackActionTools>
 
@@ -31,25 +38,57 @@ const withFile = (source: StackSource, { path, after: text }: FileChange): Stack
   files: source.files.map((file) => (file.path === path ? { ...file, text } : file)),
 })
 
+function editService(source: StackSource, { stack, live }: SavedStack, specs: SpecPair): FileChange {
+  try {
+    return applyChangeToFile(source, live, specs)
+  } catch (error) {
+    // `addConstraint` cannot replace a pin, but it can edit a service that others inherit from.
+    const [from = [], to = []] = specs.map(({ TaskTemplate }) => TaskTemplate.Placement?.Constraints ?? [])
+    const { Name: name } = specs[0]
+    const written = loadStackRequests(source, stack)?.services.find((each) => each.name === name)
+    const pin = to.find(namesNode)
+    if (!written || !pin || [...from, ...summarizeSpec(written.spec).constraints].some(namesNode)) throw error
+    const edited = addConstraint(source, stripStackPrefix(stack, name) ?? name, pin)
+    const file = edited?.files.find((each) => !source.files.includes(each))
+    if (file === undefined) throw error
+    return {
+      path: file.path,
+      now: source.files.find(({ path }) => path === file.path)?.text ?? '',
+      after: file.text,
+    }
+  }
+}
+
 /** The result's `from` has all edits, which may be in several files. */
-async function editFiles(context: Context, stack: string, changes: readonly SpecPair[]) {
-  const saved = await readSavedStack(context, stack)
+function editFiles(context: Context, saved: SavedStack, changes: readonly SpecPair[]) {
   const newest = getNewestRevision(context.tools.stacks, saved)
   assertDeployed(newest, saved)
   let source = getSavedSource(newest, context.tools.stacks)
   const document = { ...newest.document, digests: { ...newest.document.digests }, updated: changes.length }
   let prepared: PreparedChange | null = null
   for (const [before, after] of changes) {
-    const change = applyChangeToFile(source, saved.live, [before, after])
+    const change = editService(source, saved, [before, after])
     if (change.now === change.after) continue
     source = withFile(source, change)
     document.source = withFile(document.source, change)
     const next = digestSpec(after, saved.live)
     const fields = findChangedFields(digestSpec(before, saved.live), next)
     document.digests[after.Name] = copyDigests(fields, next, document.digests[after.Name])
-    prepared = { ...saved, ...change, from: { ...newest, document } }
+    prepared = { ...saved, ...change, env: source.env, from: { ...newest, document } }
   }
   return prepared
+}
+
+/** Whether the last deploy came from the command line, REST or the Docker CLI. */
+function isDeployedElsewhere({ tools }: Context, saved: SavedStack): boolean {
+  const history = tools.stacks.revisions.list(saved.swarmId, saved.stack)
+  const deploy = history.find(({ document }) => document.plan !== null)
+  if (deploy?.revision.via === 'rest' && deploy.revision.git === undefined) return true
+  // `docker stack deploy` leaves no revision, but it sets this label and `docker service update` does not.
+  const recorded = history[0]?.document.digests ?? {}
+  return Object.entries(digestServices(saved)).some(
+    ([name, digests]) => name in recorded && recorded[name]?.[imageLabel] !== digests[imageLabel],
+  )
 }
 
 function describeManualEdit(stack: string, changes: readonly SpecPair[], reason: string): Advice {
@@ -58,7 +97,7 @@ function describeManualEdit(stack: string, changes: readonly SpecPair[], reason:
     return [stripStackPrefix(stack, Name) ?? Name, { deploy: { placement: { constraints } } }] as const
   })
   return {
-    text: `${reason} Put this in the stack’s file, or its next deploy will revert the change:`,
+    text: `${reason} Add these lines to the file of ${stack}, or its next deploy will remove the pin:`,
     yaml: stringify({ services: Object.fromEntries(services) }),
   }
 }
@@ -73,16 +112,23 @@ async function forEachStack(
   const advice: Advice[] = []
   for (const [stack, changes] of Map.groupBy(changed, ([before]) => stackOfSpec(before))) {
     if (stack === null) continue
+    let reason: string | null = null
     try {
-      const file = await editFiles(context, stack, changes)
+      const saved = await readSavedStack(context, stack)
+      const file = editFiles(context, saved, changes)
+      // If the saved file already has the constraints, a deploy of another file has removed them.
+      if (file === null || isDeployedElsewhere(context, saved))
+        reason = 'The last deploy came from a pipeline or a command line.'
       if (file !== null)
         await apply(
           file,
           changes.map(([{ Name }]) => Name),
         )
     } catch (error) {
-      advice.push(describeManualEdit(stack, changes, errorMessage(error)))
+      reason = errorMessage(error)
     }
+    const addsPin = changes.some(([, after]) => after.TaskTemplate.Placement?.Constraints?.some(namesNode))
+    if (reason !== null && addsPin) advice.push(describeManualEdit(stack, changes, reason))
   }
   return advice
 }
@@ -107,5 +153,5 @@ export async function saveConstraints(context: Context, changes: readonly SpecPa
     saved.onEnd('converged', `${verb} ${formatList(services)}`)
     warnings.push(...saved.warnings)
   })
-  return { warnings, advice: () => advice }
+  return { warnings, advice }
 }

@@ -274,3 +274,10 @@ describe('drift', () => {
     expect(JSON.stringify(deployed)).not.toMatch(/hush|calm/)
   })
 })
+
+it('restarts a service if its placement and its registry credentials change together', () => {
+  const placed = withPath(sent, ['TaskTemplate', 'Placement', 'Constraints'], ['node.hostname==node2'])
+  const restarts = (renews: boolean) =>
+    planService('shop_web', placed, live(inspected), undefined, context, renews).item.restarts
+  expect([restarts(false), restarts(true)]).toEqual([false, true])
+})

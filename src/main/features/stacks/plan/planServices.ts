@@ -237,7 +237,11 @@ export function planService(
     return { item: { ...base, verb: 'update', restarts: false, tasks: count, note }, digests, changes }
   }
   const running = context.tasks.get(live.id) ?? countTasks(before, context)
-  const restarts = restartsTasks(before, after)
+  // Swarm keeps a task if either its placement or its registry credentials change, but not if both do.
+  const [from, to] = [before, after].map((spec) =>
+    stableStringify(getPath(spec, 'TaskTemplate', 'Placement') ?? {}),
+  )
+  const restarts = restartsTasks(before, after) || (renewsCredentials && from !== to)
   const addedTasks = Math.max(0, count - running)
   return {
     item: {

@@ -3,13 +3,16 @@ import type { ActionOf } from '../../../../shared/actions/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { isUpdateInProgress, localData, type Service } from '../../../../shared/model/swarm/service.ts'
-import { isWithin } from '../../../../shared/storage/hostPaths.ts'
+import { isHostPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { meetsConstraints } from '../../../../shared/swarm/constraintMatch.ts'
 import { namesNode, ownConstraints } from '../../../../shared/swarm/dataPin.ts'
 import { findPlacementFailure } from '../../../../shared/swarm/placement.ts'
+import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { SpecPair } from '../../../core/actions/actionTools.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
+import { formatList } from '../../../core/actions/previewText.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
+import { inspectHostPaths } from '../../../core/hosts/inspectHostPaths.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { readService, type RawService } from '../../../core/state/read/rawService.ts'
@@ -38,6 +41,7 @@ export interface PinFailure {
 }
 
 export const MAX_PARALLEL_REQUESTS = 4
+export const NODE_TIMEOUT_MS = 10_000
 
 /** Throws if no service can be pinned, or if services that share data would be separated. */
 export async function planPins(action: PinAction, context: ActionContext) {
@@ -70,7 +74,7 @@ function addCompanions(pins: readonly PinRequest[], state: ClusterState, { tools
     const service = strays.find((each) => each.name === name)
     for (const other of strays) {
       if (service === undefined || requests.has(other.name) || !leftSameData(service, other)) continue
-      if (other.withoutData.some((left) => [left.node, state.tasks.get(left.task)?.nodeId].includes(node)))
+      if (other.withoutData.some((left) => [left.node, left.runsOn].includes(node)))
         requests.set(other.name, { service: other.name, node })
     }
   }
@@ -105,7 +109,8 @@ async function planPin(
   const runningTasks = tasks.flatMap(({ id, shouldRun, state }) =>
     shouldRun && state === 'running' ? id : [],
   )
-  const left = services.get(raw.ID)?.withoutData ?? []
+  const service = services.get(raw.ID)
+  const left = service?.withoutData ?? []
   await assertIdle(raw, left.length > 0 ? runningTasks : null, context)
 
   const temporary = tools.replicaJournal.pins?.get(raw.ID) ?? null
@@ -124,7 +129,9 @@ async function planPin(
     }
   }
 
-  const current = locateData(tasks)?.nodes ?? []
+  // The task history of a stopped service is incomplete.
+  const lastNodes = runningTasks.length > 0 ? [] : [...new Set(left.flatMap(({ runsOn }) => runsOn ?? []))]
+  const current = lastNodes.length > 0 ? lastNodes : (locateData(tasks)?.nodes ?? [])
   if (!raw.Spec.Mode.Replicated || current.length > 1)
     throw conflictError(`${name} does not run on a single node.`, 'Edit its constraints instead.')
   const dataNodes = left.map((each) => each.node)
@@ -140,13 +147,12 @@ async function planPin(
       'Pin it to the node that it runs on, or move it with its data.',
     )
   // After a reinstall, the hostname would also describe the server that had the data.
-  const isNameReused = left.some(
-    (each) => each.node !== node.id && 'hostname' in each && each.hostname === node.hostname,
-  )
+  const isNameReused = left.some((each) => each.node !== node.id && each.hostname === node.hostname)
   const constraint = isNameReused ? `node.id==${node.id}` : constraintFor(node, nodes)
   const kept = own.filter((each) => !namesNode(each) || each.replaceAll(' ', '') === constraint)
   const specs = toSpecs(kept.some(namesNode) ? kept : [...kept, constraint])
   if (moves || runningTasks.length === 0) assertCanRun(node, specs[1])
+  if (moves && service) await assertHasData(node, service, context)
   return { ...common, specs, moves, otherCopies: [...current, ...dataNodes].filter((id) => id !== node.id) }
 }
 
@@ -182,4 +188,30 @@ function assertCanRun(node: SwarmNode, spec: RawService['Spec']): void {
         ? `Activate ${node.hostname} first.`
         : 'Change the service’s placement settings or the node’s labels first.'
   throw conflictError(`${spec.Name} could not start: ${failure.why}.`, remedy)
+}
+
+/** A node that Swarmdeck cannot inspect is accepted, because a return deletes nothing. */
+async function assertHasData(
+  node: SwarmNode,
+  service: Service,
+  { tools, signal }: ActionContext,
+): Promise<void> {
+  const sources = listLeftData(service).flatMap((each) => (each.node === node.id ? each.source : []))
+  const { paths = [], names = [] } = Object.groupBy(sources, (each) => (isHostPath(each) ? 'paths' : 'names'))
+  const volumes = (await tools.findVolumes(names, [node.id], signal)).get(node.id)
+  const host =
+    paths.length === 0
+      ? null
+      : await tools.nodeHost(node.id, withTimeout(signal, NODE_TIMEOUT_MS)).catch(() => null)
+  const folders = host && (await inspectHostPaths(host, paths, signal))
+  const missing = [
+    ...names.filter((name) => volumes?.every((each) => each.name !== name)),
+    ...paths.filter((path) => folders?.get(path)?.kind === 'missing'),
+  ].filter((source) => !source.includes('{{'))
+  // Docker creates a missing volume, so the service can still use its other data. A missing folder stops it.
+  if (missing.length === sources.length || missing.some(isHostPath))
+    throw conflictError(
+      `${node.hostname} no longer has ${formatList(missing)}.`,
+      `Restore a backup, or let ${service.name} stay on its current node.`,
+    )
 }

@@ -1,7 +1,7 @@
 import { shellLine } from '../../../../shared/text/shellQuote.ts'
 import type { ActionContext, PreviewBody } from '../../../core/actions/defineAction.ts'
 import { consequence, formatList, pluralize } from '../../../core/actions/previewText.ts'
-import { nodeNames, toSpecChange } from '../../services/index.ts'
+import { nodeNames, replicaCount, toSpecChange } from '../../services/index.ts'
 import { constraintsOf } from '../temporaryConstraints.ts'
 import { planPins, type PinAction, type PlannedPin } from './pinPlan.ts'
 
@@ -42,7 +42,8 @@ export async function previewPins(action: PinAction, context: ActionContext): Pr
       ? `${listNames(group)} will run only on ${hostname}.`
       : `${listNames(group)} will use the data on ${hostname}. The copy on ${others} stays where it is.`
   })
-  const restarts = moving.length > 0 ? `${listNames(moving)} will restart.` : 'No tasks will restart.'
+  const restarting = moving.filter(({ raw }) => replicaCount(raw.Spec) !== 0)
+  const restarts = restarting.length > 0 ? `${listNames(restarting)} will restart.` : 'No tasks will restart.'
   return context.tools.stackFile.previewConstraints(
     context,
     pins.map(({ specs }) => specs),

@@ -4,7 +4,7 @@ import { namesNode } from '../../../../shared/swarm/dataPin.ts'
 import { stableStringify } from '../../../../shared/util/json.ts'
 import type { AcceptedAction, StepTools } from '../../../core/actions/acceptedAction.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
-import { pluralize } from '../../../core/actions/previewText.ts'
+import { formatList, pluralize } from '../../../core/actions/previewText.ts'
 import { runBatch, type BatchItem } from '../../../core/actions/runBatch.ts'
 import { retryRequest, watch } from '../../../core/actions/steps.ts'
 import { createBatchReader, watchServiceUpdate } from '../../../core/actions/watchServiceUpdate.ts'
@@ -34,16 +34,20 @@ export async function pinServices(action: PinAction, context: ActionContext): Pr
     verb,
   )
   const read = createBatchReader()
+  const restarted: string[] = []
   const items: BatchItem[] = [
     ...failures.map(({ name, error }) => ({ title: name, run: () => Promise.reject(error) })),
     ...applied.map((pin): BatchItem => ({
       title: pin.name,
-      run: (signal, tools) => verify(pin, read, tools, signal),
+      async *run(signal, tools) {
+        if (yield* verify(pin, read, tools, signal)) restarted.push(pin.name)
+        return { state: 'done', detail: `On ${pin.node.hostname}` }
+      },
     })),
   ]
   const summarize = (done: number, all: number): string =>
     done === all
-      ? `${verb} ${pluralize(all, 'service')}`
+      ? `${verb} ${pluralize(all, 'service')}${restarted.length > 0 ? `; ${formatList(restarted)} restarted` : ''}`
       : `Changed the constraints of ${applied.length} of ${pluralize(all, 'service')}`
   const [only] = items.length === 1 ? applied : []
   // Removing the constraint would neither move a task back nor restore an earlier pin.
@@ -55,7 +59,12 @@ export async function pinServices(action: PinAction, context: ActionContext): Pr
       ? { kind: 'service', id: only.raw.ID, name: only.name }
       : { kind: 'cluster', id: null, name: pluralize(items.length, 'service') },
     follow: { kind: 'steps', run: (tools, signal) => runBatch(items, summarize, tools, signal) },
-    ...files,
+    // A failed operation shows no advice.
+    warnings: [
+      ...files.warnings,
+      ...(failures.length > 0 ? files.advice.map(({ text, yaml }) => `${text}\n${yaml}`) : []),
+    ],
+    advice: () => files.advice,
     undo:
       action.kind === 'service.unpin'
         ? { kind: 'service.pin', pins: action.pins, inPlace: true }
@@ -77,14 +86,15 @@ async function updateConstraints(pin: PlannedPin, { engine, tools, signal }: Act
   tools.replicaJournal.pins?.remove(raw.ID)
 }
 
+/** Returns true if Swarm replaced a task. */
 async function* verify(
   pin: PlannedPin,
   read: ReturnType<typeof createBatchReader>,
   tools: StepTools,
   signal: AbortSignal,
 ) {
-  const { name, raw, node, runningTasks } = pin
-  if (toCommands(pin).length === 0) return { state: 'done', detail: 'No change was needed' } as const
+  const { name, raw, runningTasks } = pin
+  if (toCommands(pin).length === 0) return false
   const poller = watchServiceUpdate(raw.ID, false, { read, replacedVersion: raw.Version.Index })
   const status = yield* watch(tools, signal, poller)
   if (status?.state !== 'converged')
@@ -94,6 +104,5 @@ async function* verify(
   const tasks = yield* retryRequest(tools, signal, (engine, each) =>
     readMountedTasks(engine, { service: [raw.ID], 'desired-state': ['running'] }, each),
   )
-  const hasRestarted = tasks?.value.some(({ id }) => !runningTasks.includes(id)) === true
-  return { state: 'done', detail: `${hasRestarted ? 'Restarted' : 'Stays'} on ${node.hostname}` } as const
+  return tasks?.value.some(({ id }) => !runningTasks.includes(id)) === true
 }

@@ -15,6 +15,7 @@ import { formatList } from '../../../ui/format.ts'
 import { LoadingRows } from '../../../ui/page/LoadingRows.tsx'
 import { StatusLabel } from '../../../ui/status/StatusLabel.tsx'
 import { useActionDialog } from '../../actions/useActionDialog.tsx'
+import { PinOffer } from '../../dataPins/PinOffer.tsx'
 import { ConnectMissingNodesButton } from '../../nodeConnections/ConnectNodesButton.tsx'
 import { GoneAddressWarning } from './JoinAddressWarnings.tsx'
 import { JoinCommand } from './JoinCommand.tsx'
@@ -51,6 +52,7 @@ export function JoinInstructions({ role, allowedAddress, onBack, onClose, childr
   return (
     <div className={dialog.form}>
       {children}
+      <PinOffer />
       {error !== null && (
         <ErrorNotice error={error} title="The join token could not be read." onRetry={retry} />
       )}
