@@ -1,4 +1,6 @@
 // Converts the Docker CLI's flags for ports, mounts, networks, secrets and configs.
+import { isCacheTarget } from '../storage/classifyMount.ts'
+import { looksLikeFile } from '../storage/looksLikeFile.ts'
 import { type FlagConverter, isTrue, type ServiceBuilder, splitPair, toNumber } from './serviceBuilder.ts'
 
 /** Matches a colon, except in `${PORT:-80}` and `[::1]`. */
@@ -66,14 +68,27 @@ const toComposePath = (path: string): string =>
 const declareVolume = (service: ServiceBuilder, name: string, settings: object = {}): string =>
   service.declare('volumes', name, { name: service.isService ? name : undefined, ...settings })
 
+/** Swarm discards an anonymous volume at each restart. But replicas on one node would share a named volume. */
+const needsName = (target: string, { hasOneReplica }: ServiceBuilder): boolean =>
+  hasOneReplica && target.startsWith('/') && !isCacheTarget(target)
+
 export const convertVolume: FlagConverter = (value, service) => {
   if (WINDOWS_PATH.test(value)) return WINDOWS_PATH_REASON
   const [source = '', ...rest] = value.split(COLON)
   const isNamed = rest.length > 0 && !/^[.~]|[/\\]|^\$\{[^}]*\}$/.test(source)
-  return service.add(
-    'volumes',
-    [isNamed ? declareVolume(service, source) : toComposePath(source), ...rest].join(':'),
-  )
+  const add = (...parts: string[]) => service.add('volumes', [...parts, ...rest].join(':'))
+  if (isNamed) return add(declareVolume(service, source))
+  const path = toComposePath(source)
+  const [target, options = ''] = rest
+  if (target === undefined)
+    return needsName(path, service) ? add(service.declareVolumeFor(path), path) : add(path)
+  // A file, a read-only folder or the whole working directory is useless without its content.
+  const isDataFolder =
+    /^[.~]+\/.*\w/.test(path) && !/\bro\b/.test(options) && ![path, target].some(looksLikeFile)
+  if (!isDataFolder) return add(path)
+  const volume = service.declareVolumeFor(path)
+  add(volume)
+  return `Swarm has no relative paths, so this is now the empty volume ${volume}. To use a folder on a node, enter its absolute path.`
 }
 
 export const convertMount: FlagConverter = (value, service) => {
@@ -91,7 +106,8 @@ export const convertMount: FlagConverter = (value, service) => {
     if (source !== undefined)
       return type === 'volume' ? declareVolume(service, source, settings) : toComposePath(source)
     // Compose has no settings for an anonymous volume.
-    return settings && service.declare('volumes', `volume${target?.replace(/\W+/g, '-')}`, settings)
+    const isNamed = settings !== undefined || (type === 'volume' && needsName(target ?? '', service))
+    return isNamed ? service.declareVolumeFor(target ?? '', settings) : undefined
   }
   service.add('volumes', {
     type,

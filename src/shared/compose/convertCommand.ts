@@ -5,6 +5,7 @@ import { flagConverters } from './commandFlags.ts'
 import { type DockerCommand, isDockerCommand, parseDockerCommand } from './parseDockerCommand.ts'
 import { parseShellScript } from './parseShellScript.ts'
 import { ServiceBuilder, toKey } from './serviceBuilder.ts'
+import { createVolumeNamer } from './volumeNames.ts'
 
 export interface SkippedFlag {
   readonly flag: string
@@ -42,6 +43,7 @@ export function convertCommand(text: string): ConvertedCommand | { readonly erro
 function convertScript(commands: readonly (readonly string[])[]): ConvertedCommand {
   // Docker reads YAML 1.1, in which an unquoted `yes` or `22:22` is not a string.
   const document = new Document({}, { compat: 'yaml-1.1' })
+  const nameVolume = createVolumeNamer(commands.flatMap((words) => parseDockerCommand(words)?.flags ?? []))
   const names: string[] = []
   const skipped = commands.flatMap((words) => {
     const command = parseDockerCommand(words)
@@ -50,7 +52,7 @@ function convertScript(commands: readonly (readonly string[])[]): ConvertedComma
     let name = suggested
     for (let count = 2; names.includes(name); count++) name = `${suggested}${count}`
     names.push(name)
-    return addService(new ServiceBuilder(document, name, command.isService), command)
+    return addService(new ServiceBuilder(document, name, command, nameVolume), command)
   })
   if (skipped.length > 0) {
     const lines = skipped.map(({ flag, reason }) => `   ${`${flag}: ${reason}`.replace(/[\s\u0085]+/g, ' ')}`)

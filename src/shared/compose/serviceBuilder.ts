@@ -1,19 +1,27 @@
 // Writes one service of a new Compose file. Paths are relative to the service, and use dots as separators.
 import { type Document, isScalar, isSeq } from 'yaml'
+import type { DockerCommand } from './parseDockerCommand.ts'
 
 /** Returns a reason if the flag, or a part of it, was not converted. */
 export type FlagConverter = (value: string, service: ServiceBuilder) => string | void
 
+/** Returns an unused volume name. The same path and owner get the same name again. */
+export type NameVolume = (path: string, owner: string) => string
+
 export class ServiceBuilder {
   readonly #document: Document
   readonly #name: string
+  readonly #nameVolume: NameVolume
   /** True for `docker service create`, and false for `docker run`. */
   readonly isService: boolean
+  readonly hasOneReplica: boolean
 
-  constructor(document: Document, name: string, isService: boolean) {
+  constructor(document: Document, name: string, { isService, flags }: DockerCommand, nameVolume: NameVolume) {
     this.#document = document
     this.#name = name
     this.isService = isService
+    this.#nameVolume = nameVolume
+    this.hasOneReplica = !flags.some((flag) => flag.name === 'replicas' && flag.value !== '1')
   }
 
   #resolve(path: string | readonly string[]): string[] {
@@ -33,8 +41,7 @@ export class ServiceBuilder {
 
   /** Declares a top-level object and returns its key. Compose does not substitute variables in keys. */
   declare(section: string, name: string, definition: object): string {
-    // In `d:/data`, Compose would take the key for a Windows drive.
-    const key = section === 'volumes' && name.length === 1 ? `${name}-data` : toKey(name)
+    const key = section === 'volumes' ? toVolumeKey(name) : toKey(name)
     if (!this.#document.hasIn([section, key]))
       this.#document.setIn(
         [section, key],
@@ -42,9 +49,17 @@ export class ServiceBuilder {
       )
     return key
   }
+
+  /** Declares a volume for a path in this service's container, or for a relative folder, which services share. */
+  declareVolumeFor(path: string, definition: object = {}): string {
+    return this.declare('volumes', this.#nameVolume(path, path.startsWith('/') ? this.#name : ''), definition)
+  }
 }
 
 export const toKey = (name: string): string => name.match(/[a-z\d][\w.-]*/gi)?.join('-') ?? 'app'
+
+/** In `d:/data`, Compose would take the key for a Windows drive. */
+export const toVolumeKey = (name: string): string => (name.length === 1 ? `${name}-data` : toKey(name))
 
 /** Text that is not a number stays as it is, so that the editor shows the problem or substitutes the variable. */
 export const toNumber = (text: string | undefined) => (/^-?\d*\.?\d+$/.test(text ?? '') ? Number(text) : text)

@@ -71,6 +71,10 @@ export const isSystemPath = (path: string): boolean =>
 /** A folder that a service keeps its logs in. It is a system path, but a restore may create it empty. */
 export const isLogFolder = (path: string): boolean => path.startsWith('/var/log/')
 
+/** Whether a path in a container usually has caches, logs or temporary files. Use it only for anonymous volumes. */
+export const isCacheTarget = (target: string): boolean =>
+  /^(?:\/var)?\/run(?:\/|$)|[/._-](?:caches?|te?mp|logs?|node_modules|venv)(?:\/|$)/i.test(target)
+
 /** Whether the service's label `swarmdeck.data.shared` or `swarmdeck.data.disposable` lists the mount's target. */
 export function isMarked(
   labels: Readonly<Record<string, unknown>>,

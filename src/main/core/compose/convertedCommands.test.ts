@@ -35,9 +35,32 @@ test.each([
 ])('reads %j', (command) => {
   const { compose, flags } = convert(command)
   expect(parse(compose)).toEqual({
-    services: { nginx: { image: 'nginx', ports: ['80:80'], volumes: ['./a:/a'] } },
+    services: { nginx: { image: 'nginx', ports: ['80:80'], volumes: ['a-data:/a'] } },
+    volumes: { 'a-data': {} },
   })
-  expect(flags).toEqual([])
+  expect(flags).toEqual([expect.stringContaining('a:/a')])
+})
+
+test('names anonymous volumes without collisions, and keeps a relative folder shared', () => {
+  const { compose } = convert(`docker run -v /data -v ~/.files:/a one
+docker run --mount dst=/data -v $HOME/.files/:/b -v data:/c two`)
+  expect(parse(compose)).toMatchObject({
+    services: {
+      one: { volumes: ['data2:/data', 'files:/a'] },
+      two: { volumes: [{ source: 'data3' }, 'files:/b', 'data:/c'] },
+    },
+  })
+})
+
+test.each([
+  'run -v /app/node_modules',
+  'run -v ./html:/www:ro',
+  'run -v ./app.conf:/conf',
+  'run -v $PWD:/app',
+  'run --tmpfs /data',
+  'service create --mount dst=/data --replicas 2',
+])('adds no volume for docker %s', (command) => {
+  expect(parse(convert(`docker ${command} app`).compose)).not.toHaveProperty('volumes')
 })
 
 test.each([

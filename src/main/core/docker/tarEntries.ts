@@ -5,6 +5,7 @@ import { extract } from 'tar-stream'
 
 export interface TarEntry {
   readonly path: string
+  readonly size: number
   /** Seconds since the epoch. */
   readonly modifiedAt: number
   /** The file's contents. Null if the caller did not request the file or it exceeds `MAX_TEXT_BYTES`. */
@@ -26,6 +27,6 @@ export async function* tarEntries(
     const { name: path, mtime, size } = entry.header
     const text = pathsToRead.has(path) && size <= MAX_TEXT_BYTES ? await textOf(entry) : null
     entry.resume()
-    yield { path, modifiedAt: Math.floor((mtime?.getTime() ?? 0) / 1000), text }
+    yield { path, size, modifiedAt: Math.floor((mtime?.getTime() ?? 0) / 1000), text }
   }
 }

@@ -47,7 +47,11 @@ export function createActionGuard({ actions, store, journal }: ActionGuardDeps):
     const results: PreflightResult[] = []
     const preflight = async (proposal: Proposal): Promise<PreflightPass> => {
       const lookUpImage = (image: string) => previewLookup.lookUp(image, context)
-      const result = await runPreflight(proposal, { ...(await contextOf(context)), lookUpImage })
+      const result = await runPreflight(proposal, {
+        ...(await contextOf(context)),
+        lookUpImage,
+        isPreview: true,
+      })
       for (const { harm } of result.problems) if (harm?.kind === 'dataLoss' && harm.error) throw harm.error
       if (result.problems.some(({ harm }) => harm?.kind === 'outage' && harm.code === 'image.unresolved'))
         for (const { lookup } of result.services) previewLookup.expireSoon(lookup)

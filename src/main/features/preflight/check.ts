@@ -18,6 +18,8 @@ export interface PreflightContext
   readonly signal: AbortSignal
   /** True if a rule makes the change. Nobody reads its warnings, so some of them become refusals. */
   readonly isUnattended: boolean
+  /** True if the user reads the warnings before the change. Otherwise, a mere warning needs no request to a node. */
+  readonly isPreview?: boolean
   /** Returns null if the registry must not be asked. */
   readonly lookUpImage: (image: string) => Promise<ResolvedImage | null>
   /** The ports of the other services. Defaults to the ports in `state`. */

@@ -2,6 +2,7 @@
 // `refusals.test.ts` and `hazards.test.ts`. CONTRIBUTING.md has the recipe.
 import type { Check } from './check.ts'
 import { checkAddresses } from './checkAddresses.ts'
+import { checkAnonymousVolumes } from './checkAnonymousVolumes.ts'
 import { checkDatabaseFolder, checkDatabaseMount, checkDatabaseVersion } from './checkDatabases.ts'
 import { checkDataLocation, checkUnmountedData } from './checkData.ts'
 import { checkImage } from './checkImage.ts'
@@ -17,6 +18,7 @@ export const CHECKS: readonly Check[] = [
   checkDatabaseVersion,
   checkDatabaseFolder,
   checkDatabaseMount,
+  checkAnonymousVolumes,
   checkDataLocation,
   checkUnmountedData,
   checkRolledBackPin,

@@ -36,7 +36,12 @@ export async function runPreflight(proposal: Proposal, context: PreflightContext
   const unchanged = (found.length === 0 ? [] : services)
     .filter(isSpecChange)
     .map(({ id, name, before }) => ({ id, name, before, after: before, restarts: false, lookup: null }))
-  const baseline = await runChecks(unchanged, { ...facts, nodes: context.state.nodes, assessments: [] })
+  const baseline = await runChecks(unchanged, {
+    ...facts,
+    nodes: context.state.nodes,
+    assessments: [],
+    isPreview: false,
+  })
   const known = new Set(baseline.map(keyOf))
   return {
     services,
@@ -79,7 +84,7 @@ async function withLookup(service: ProposedService, context: PreflightContext): 
 const keyOf = ({ code, item, message }: Problem): string => `${code} ${item} ${message}`
 
 async function runChecks(services: readonly ProposedService[], facts: Facts): Promise<Problem[]> {
-  if (services.length === 0) return []
+  if (services.length === 0 && facts.nodes === facts.state.nodes) return []
   return (await Promise.all(CHECKS.map(async (check) => check(services, facts)))).flat()
 }
 

@@ -166,7 +166,12 @@ export function missingPathRemedy(
   { error, slot }: Pick<Task, 'error' | 'slot'>,
   previousNode: string | undefined,
 ): string | undefined {
-  if (!/bind source path does not exist/i.test(error ?? '')) return undefined
+  if (
+    !/bind source path does not exist|local volume: mount \/[^/].*flags: 0x[15]00.*no such file/i.test(
+      error ?? '',
+    )
+  )
+    return undefined
   if (slot === null)
     return 'If the path held data, mount its disk or restore a backup. Otherwise, add the path to that node, or exclude the node with a constraint.'
   return previousNode === undefined

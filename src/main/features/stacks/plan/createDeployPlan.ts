@@ -208,6 +208,7 @@ export async function createDeployPlan(
     signal,
     // The deploy applies the stricter checks for rules.
     isUnattended: false,
+    isPreview: options.isUnattended !== true,
     readVolumes: async () => inspection.volumes,
     lookUpImage: async () => null,
     newNetworks: networks.desired.map(toAddressPool),

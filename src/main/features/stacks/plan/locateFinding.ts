@@ -10,6 +10,7 @@ import { findLabel, readLabels } from '../composeLabels.ts'
 const SETTINGS: Readonly<Record<string, readonly string[]>> = {
   'plan.imageMissing': ['image'],
   'plan.databaseMount': ['volumes', 'image'],
+  'plan.anonymousVolume': ['volumes', 'image'],
   'plan.bindMount': ['volumes'],
   'plan.hostPathMissing': ['volumes'],
   'plan.hostPathOnSomeNodes': ['volumes'],

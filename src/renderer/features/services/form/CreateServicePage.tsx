@@ -117,8 +117,8 @@ export function CreateServicePage() {
       : 'The connection to this cluster is down.'
   const isNameTaken = services.some((each) => each.name === form.values.name.trim())
   const consequences = [...storage.warnings, ...((draft !== null && preview.data?.consequences) || [])]
-  /** The number of tasks that will start. */
-  const outcome = consequences.find(({ tone }) => tone === 'busy')
+  /** The number of tasks that will start, and the folders that will be created. */
+  const outcomes = consequences.filter(({ tone }) => tone === 'busy')
   const isFailing = consequences.some(({ tone }) => tone === 'bad')
   const send = useSendWithStorage(storage, () => {
     if (draft !== null && disabledReason === null) create.mutate(draft)
@@ -177,8 +177,10 @@ export function CreateServicePage() {
         ) : (
           <PreviewPanel
             title={preview.data.title}
-            detail={isFailing ? undefined : outcome?.text}
-            consequences={consequences.filter((each) => each !== outcome)}
+            detail={
+              isFailing || outcomes.length === 0 ? undefined : outcomes.map(({ text }) => text).join(' ')
+            }
+            consequences={consequences.filter((each) => !outcomes.includes(each))}
           >
             {storage.field}
           </PreviewPanel>
