@@ -88,7 +88,7 @@ export const convertVolume: FlagConverter = (value, service) => {
   if (!isDataFolder) return add(path)
   const volume = service.declareVolumeFor(path)
   add(volume)
-  return `Swarm has no relative paths, so this is now the empty volume ${volume}. To use a folder on a node, enter its absolute path.`
+  return `Swarm has no relative paths, so an empty volume named “${volume}” replaces this folder. To use a folder on a node, enter its absolute path.`
 }
 
 export const convertMount: FlagConverter = (value, service) => {

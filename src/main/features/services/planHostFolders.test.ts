@@ -3,7 +3,10 @@ import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { sampleNode } from '../../../testing/shared/samples.ts'
 import { sampleService, sampleState } from '../../../testing/state/samples.ts'
 import { hostWithDisk, type FakeDisk } from '../../../testing/storage/hostPathFixture.ts'
+import { stub } from '../../../testing/stub.ts'
 import { planHostFolders } from './planHostFolders.ts'
+import { previewHostFolders } from './prepareHostFolders.ts'
+import { toNewService } from './proposals.ts'
 
 interface Scenario {
   readonly path?: string
@@ -132,4 +135,12 @@ it.each<[string, Scenario]>([
   ['a system path on an unreachable node', { path: '/etc/localtime', node1: null }],
 ])('reports nothing for %s', async (_, scenario) => {
   expect(await plan(scenario)).toEqual({ folders: [], findings: [] })
+})
+
+it('inspects no path for a viewer', async () => {
+  const Mounts = [{ Type: 'bind', Source: '/srv/notes', Target: '/data' }]
+  const service = toNewService('web', { TaskTemplate: { ContainerSpec: { Mounts } } })
+  expect(
+    await previewHostFolders(service, stub({ tools: { caller: { access: { role: 'viewer' } } } })),
+  ).toEqual([])
 })

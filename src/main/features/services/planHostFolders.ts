@@ -55,6 +55,8 @@ interface HostMount {
 /** Returns undefined if the node cannot be reached. */
 type ReadPath = (node: SwarmNode, path: string, timeoutMs?: number) => Promise<HostPathInfo | undefined>
 
+/** A template, a Windows path, or Docker's socket. */
+const UNCHECKED_PATH = /\{\{|^[a-z]:|^\\\\|\/run\/docker\.sock$/i
 const MAX_INSPECTED_NODES = 20
 const CONNECT_TIMEOUT_MS = 8000
 /** Applies to a node on which no folder would be created, so that an unreachable worker does not delay each plan. */
@@ -88,7 +90,7 @@ function listUnprovenMounts(service: ProposedService, state: ClusterState): Host
   const live = state.services.get(id ?? '')
   return mountsOf(after).flatMap((mount) => {
     const path = hostPathOf(toMountFacts(mount))
-    if (path === null || /\{\{|\/run\/docker\.sock$/.test(path)) return []
+    if (path === null || UNCHECKED_PATH.test(path)) return []
     const isProven =
       before !== null &&
       live !== undefined &&

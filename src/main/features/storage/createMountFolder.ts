@@ -53,7 +53,13 @@ export async function createMountFolder(
       attributes,
       signal,
     ).catch(explain)
-  else if (result.code !== 0) throw failure(result.stderr.trim() || 'Its path has changed.')
+  else if (result.code !== 0)
+    throw failure(
+      `${result.stderr.trim().split(': ').at(-1) || 'Its path has changed'}.`,
+      shareNodeIds.length > 0
+        ? 'Create the folder on the file server, then try again.'
+        : 'Check the path and its disk, or mount another folder.',
+    )
   if ((await inspect())?.kind === 'missing') throw failure('Docker does not share the node’s file system.')
 
   // An NFS client remembers that the folder was missing until it lists the parent again.

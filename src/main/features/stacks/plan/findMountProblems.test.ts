@@ -1,7 +1,8 @@
 // These tests start the whole app and plan deploys against the demo cluster.
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { StackPlan } from '../../../../shared/model/swarm/stack.ts'
 import { testApp, type TestApp } from '../../../../testing/appFixture.ts'
+import * as hostFolders from '../../services/planHostFolders.ts'
 
 let app: TestApp
 let connectionId: string
@@ -25,6 +26,32 @@ function plan(text: string, env: Record<string, string> = {}): Promise<StackPlan
   )
 }
 const codesOf = ({ findings }: StackPlan): string[] => findings.map(({ code }) => code)
+
+it.each([
+  ['browser', true, '/srv/a', true],
+  ['browser', true, './a', false],
+  ['browser', false, '/srv/a', false],
+  ['rest', true, '/srv/a', false],
+] as const)(
+  'a plan via %s with prepareStorage %s may create %s: %s',
+  async (via, prepareStorage, path, mayCreate) => {
+    const spy = vi.spyOn(hostFolders, 'planHostFolders')
+    onTestFinished(() => spy.mockRestore())
+    const files = [
+      {
+        path: 'stack.yml',
+        text: `services: { web: { image: web, volumes: ['${path}:/a'] } }`,
+        encoding: 'utf8' as const,
+      },
+    ]
+    const source = { files, compose: ['stack.yml'], env: { PWD: '/home/ada' }, profiles: [] }
+    await app.handlers.stacks.plan(
+      { connectionId, stack: 'test', source, prune: false, resolveImage: 'never', prepareStorage },
+      { ...app.context, caller: { via, user: 'ada' } },
+    )
+    expect(spy.mock.lastCall?.[1].mayCreate).toBe(mayCreate)
+  },
+)
 
 describe('a database volume', () => {
   const file = (target: string): string =>
