@@ -35,7 +35,7 @@ export interface PlannedPin {
   readonly runningTasks: readonly string[]
 }
 
-export interface PinFailure {
+interface PinFailure {
   readonly name: string
   readonly error: AppError
 }

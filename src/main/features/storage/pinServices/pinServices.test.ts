@@ -120,6 +120,12 @@ it('returns a service whose paused update has no task left to replace', async ()
   expect(await pin('node2')).toMatch(/^converged/)
 })
 
+it('does not resume a paused update that still has an old task', async () => {
+  addStray().UpdateStatus = { State: 'paused' }
+  swarm.onRequest = ({ query }) => JSON.stringify(query).includes('_up-to-date') && swarm.tasks.pop()
+  expect(await pin('node1')).toContain('would resume it')
+})
+
 it('leaves a service to the backup that stopped it', async () => {
   addStray()
   const replicaJournal = { ...context().tools.replicaJournal, findOriginal: () => 1 }
