@@ -171,7 +171,10 @@ export async function createApp(deps: AppDeps): Promise<App> {
     logins: registries.logins,
     profiles: storage.profiles,
     scaledByLoad: (id) => lateBindings.automation.get().scaledByLoad(id),
-    freeDisk: (id) => getFreeDiskBytes({ nodeMetrics: () => metrics.metrics.latest(id)?.nodes ?? [] }),
+    freeDisk: async (id, signal) => {
+      const nodes = await metrics.metrics.latestOfNodes(id, signal)
+      return getFreeDiskBytes({ nodeMetrics: () => nodes })
+    },
   })
   lateBindings.stacks.set(stacks)
   const backups = createBackupsFeature(core, {

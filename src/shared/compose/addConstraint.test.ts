@@ -32,6 +32,7 @@ it.each([
     'a shared list',
     'services:\n  a: {deploy: {placement: {constraints: &c [x==y]}}}\n  b: {deploy: {placement: {constraints: *c}}}\n',
   ],
+  ['an alias in braces', `x-d: &d ${deploy}\nservices: {a: {deploy: *d}, b: {deploy: *d}}\n`],
   ['an empty key', 'services:\n  a:\n    deploy:\n  b: {}\n'],
   ['JSON', '{"services": {"a": {"image": "x"}, "b": {}}}'],
 ])('changes no other service or setting with %s', (_, text) => {

@@ -72,7 +72,7 @@ function setConstraints(text: string, service: string, constraints: readonly str
   const depth = path.findIndex((_, index) => mapIn(root, ...path.slice(0, index + 1)) === null)
   const [parents, key = ''] = [path.slice(0, depth), path[depth]]
   const own = valueOf(mapIn(root, ...parents), key)
-  if (isAlias(own) && depth < path.length - 1) {
+  if (isAlias(own) && depth < path.length - 1 && mapIn(root, ...parents)?.flow !== true) {
     editor.setAt(root, parents, key, [`<<: *${own.source}`])
     return setConstraints(editor.text(), service, constraints)
   }

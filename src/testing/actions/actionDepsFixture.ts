@@ -66,7 +66,7 @@ export function toolsWith(overrides: Partial<AllTools>): AllTools {
     images: { list: () => [] },
     nodes: unexpected('the nodes'),
     nodeHost: unexpected('a node connection'),
-    freeDisk: () => new Map(),
+    freeDisk: async () => new Map(),
     scaledByLoad: () => new Set<string>(),
     lastLocation: () => null,
     git: { env: {} },

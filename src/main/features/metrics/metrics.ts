@@ -111,6 +111,18 @@ export class Metrics {
     throw new AppError('timeout', `No node reported metrics within ${READ_TIMEOUT_MS / 1000} s.`)
   }
 
+  /** Like `latest`, but waits briefly if a node has not been measured yet. */
+  async latestOfNodes(connectionId: string, signal: AbortSignal): Promise<MetricsSnapshot['nodes']> {
+    let latest = this.latest(connectionId)
+    const isComplete = (): boolean =>
+      latest !== null &&
+      latest.nodes.length + latest.missing.length >= (this.#deps.currentState(connectionId)?.nodes.size ?? 0)
+    if (!isComplete())
+      for await (latest of this.watch(connectionId, withTimeout(signal, READ_TIMEOUT_MS)))
+        if (isComplete()) break
+    return latest?.nodes ?? []
+  }
+
   /** Sorts the most recently viewed cluster first. */
   readonly byLastViewed = (one: string, other: string): number =>
     (this.#viewedAt.get(other) ?? 0) - (this.#viewedAt.get(one) ?? 0)

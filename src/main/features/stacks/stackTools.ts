@@ -23,7 +23,7 @@ export interface StackTools {
   readonly scaledByLoad: (connectionId: string) => AutoscaledServices
   readonly lastLocation: (connectionId: string, serviceId: string) => LastLocation | null
   /** Free bytes by node ID. */
-  readonly freeDisk: (connectionId: string) => ReadonlyMap<string, number>
+  readonly freeDisk: (connectionId: string, signal: AbortSignal) => Promise<ReadonlyMap<string, number>>
   readonly git: GitDeps
   readonly nodeHost: (connectionId: string, nodeId: string, signal: AbortSignal) => Promise<Host>
   /** Queries the nodes for a stack's volumes and ports. Never throws. */

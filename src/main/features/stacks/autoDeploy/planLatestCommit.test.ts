@@ -87,7 +87,7 @@ it('a renamed config keeps its name until its content changes', async () => {
       nodes: async () => ({ volumes: new Map(), holders: new Map() }),
       lastLocation: () => null,
       nodeHost: () => expect.fail(),
-      freeDisk: () => new Map(),
+      freeDisk: async () => new Map(),
       scaledByLoad: () => new Set<string>(),
       git: { env: { PATH: process.env['PATH'], HOME: '/nonexistent' } },
     },

@@ -133,7 +133,7 @@ export async function planSource(
         {
           state,
           prunedStack: request.prune ? stack : undefined,
-          freeDisk: stacks.freeDisk(request.connectionId),
+          readFreeDisk: () => stacks.freeDisk(request.connectionId, signal),
           inspect: (query) => stacks.nodes(request.connectionId, stack, query, signal),
           lookUpImages: (images) =>
             lookUpImages(engine, request.resolveImage === 'never' ? [] : images, logins, signal, imageCache),

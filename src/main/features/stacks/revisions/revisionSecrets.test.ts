@@ -65,7 +65,7 @@ async function setUpStack(live: Live = {}) {
     nodes: async () => ({ volumes: new Map(), holders: new Map() }),
     lastLocation: () => null,
     nodeHost: () => expect.fail(),
-    freeDisk: () => new Map(),
+    freeDisk: async () => new Map(),
     scaledByLoad: () => new Set<string>(),
     git: { env: {} },
   }

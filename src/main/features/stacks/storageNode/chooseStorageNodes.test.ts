@@ -64,7 +64,7 @@ function choose({ services = { a }, volume = {}, path = {}, choices = {}, ...sce
   expect(planned).not.toEqual([])
   return chooseStorageNodes(planned, choices, {
     state: { nodes: byId(nodes), services: byId(live), tasks: byId(tasks) },
-    freeDisk: new Map([['n3', 1e11]]),
+    readFreeDisk: async () => new Map([['n3', 1e11]]),
     lookUpImages: async () =>
       new Map([
         ['arm:1', { image: 'arm:1', warning: null, platforms: [{ OS: 'linux', Architecture: 'arm64' }] }],

@@ -21,7 +21,7 @@ import {
 
 export interface StorageDeps {
   readonly state: StorageState
-  readonly freeDisk: NodeFacts['freeDisk']
+  readonly readFreeDisk: () => Promise<NodeFacts['freeDisk']>
   /** A stack whose other services the deploy removes, which frees their ports and resources. */
   readonly prunedStack?: string | undefined
   readonly inspect: (query: NodeQuery) => Promise<NodeInspection>
@@ -40,11 +40,11 @@ export async function chooseStorageNodes(
   choices: StorageChoices,
   deps: StorageDeps,
 ): Promise<StoragePlan> {
-  const { state, freeDisk } = deps
+  const { state } = deps
   const result: StoragePlan = { storage: [], pins: new Map(), findings: [] }
   const open = findStorageGroups(planned, state).flatMap(({ services }) => services)
   if (open.length === 0) return result
-  const facts = await readFacts(open, deps)
+  const [facts, freeDisk] = await Promise.all([readFacts(open, deps), deps.readFreeDisk()])
   const others = [...state.services].filter(([, { name, stack }]) =>
     planned.some((each) => each.name === name)
       ? !open.some((each) => each.name === name)
@@ -122,6 +122,8 @@ function describeChoice(group: StorageGroup, chosen: RankedNode | undefined, all
   const { id } = chosen.node
   if (group.keptOn.includes(id)) return 'Keeps the current pin, which the file lacks.'
   if (group.usedOn.includes(id)) return 'Another service uses the same data on this node.'
+  if (group.lastOn.includes(id) && chosen.isUnchecked)
+    return 'The last deploy used this node, but it could not be checked.'
   const unchecked = all.filter((each) => each.isUnchecked && each !== chosen)
   const text = chosen.hasData ? 'This node already has the data.' : `Stores ${data}.`
   return unchecked.length === 0 ? text : `${text} Could not check ${listNodes(unchecked)} for existing data.`

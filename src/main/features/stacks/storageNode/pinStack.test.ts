@@ -34,6 +34,7 @@ it('saves the pin in the file, and keeps it if the original is pasted again', as
   const stack = testStack(app, connectionId, 'notes')
   const plan = await planInWindow('notes')
   expect(plan.findings).toEqual([])
+  expect(plan.storage?.[0]?.nodes[0]?.free).toBeGreaterThan(0)
   await stack.run({ kind: 'stack.deploy', stack: 'notes', plan: plan.id })
   const saved = await stack.savedText()
   expect(saved).toBe(

@@ -32,7 +32,7 @@ export async function planServiceStorage(
     node === undefined ? {} : { [name]: node },
     {
       state,
-      freeDisk: stacks.freeDisk(connectionId),
+      readFreeDisk: () => stacks.freeDisk(connectionId, signal),
       inspect: (query) => stacks.nodes(connectionId, '', query, signal),
       lookUpImages: (images) => lookUpImages(engine, images, logins, signal),
     },

@@ -10,11 +10,13 @@ import { useConnectionId } from '../../../api/clusterHooks.ts'
 import { errorData } from '../../../api/keepStreamOpen.ts'
 import { keys } from '../../../api/queries.ts'
 import { ErrorNotice } from '../../../ui/notice/ErrorNotice.tsx'
+import { useDisabledReason } from '../../actions/useDisabledReason.ts'
 import { PlannedNodeSelect } from '../../storage/StorageNodeSelect.tsx'
 import classes from './ServiceForm.module.css'
 
-/** @param form must keep its identity between renders. Null if no mount could need a node. */
-export function useStorageNode(form: ServiceStorageInput['form'] | null) {
+/** @param input must keep its identity between renders. Null if no mount could need a node. */
+export function useStorageNode(input: ServiceStorageInput['form'] | null) {
+  const form = useDisabledReason() === null ? input : null
   const client = useClient()
   const connectionId = useConnectionId()
   const [node, setNode] = useState<string | null>()
