@@ -36,7 +36,8 @@ it.each([
   ['an empty key', 'services:\n  a:\n    deploy:\n  b: {}\n'],
   ['JSON', '{"services": {"a": {"image": "x"}, "b": {}}}'],
 ])('changes no other service or setting with %s', (_, text) => {
-  const [before, after] = [text, add(text)?.[0] ?? ''].map((each) => parse(each, { merge: true }).services)
+  const before = parse(text, { merge: true }).services
+  const after = parse(add(text)?.[0] ?? '', { merge: true }).services
   const old = before.a.deploy?.placement.constraints ?? []
   expect(after.a.deploy).toEqual({ ...before.a.deploy, placement: { constraints: [...old, 'node.id==1'] } })
   expect(after.b.deploy?.placement.constraints ?? []).toEqual(old)

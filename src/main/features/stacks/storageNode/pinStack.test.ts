@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { stackSource } from '../../../../shared/model/swarm/stack.ts'
+import { serviceChange } from '../../../../shared/services/serviceChange.ts'
 import { testApp, type TestApp } from '../../../../testing/appFixture.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 import { testStack } from '../../../../testing/stacks/testStack.ts'
@@ -61,4 +62,28 @@ it('reports the line numbers of the editor', async () => {
 it('blocks the deploy if the file cannot take the pin that the plan shows', async () => {
   const text = `${file}    deploy: {placement: {constraints: &c []}}\n    dns: *c\n`
   expect(await planInWindow('odd', text)).toMatchObject({ blocked: true })
+})
+
+it('pins a service that gets its first volume in the form, and lets the user remove the pin', async () => {
+  const stack = testStack(app, connectionId, 'form')
+  await stack.deploy(toSource('services: {web: {image: "nginx:1.27"}}'))
+  const service = 'form_web'
+  const choose = (change: unknown) =>
+    app.handlers.stacks.planStorage(
+      { connectionId, form: { service, changes: [serviceChange.parse(change)] } },
+      app.context,
+    )
+  const mounts = serviceChange.parse({
+    field: 'mounts',
+    to: [{ type: 'volume', source: 'pages', target: '/data' }],
+  })
+  const pin = (await choose(mounts))?.constraint ?? ''
+  await stack.run({
+    kind: 'service.edit',
+    service,
+    changes: [mounts, { field: 'constraints', to: [pin] }],
+    stackFile: true,
+  })
+  expect(await stack.savedText()).toContain('node.hostname==')
+  expect(await choose({ field: 'constraints', to: [] })).toBeNull()
 })

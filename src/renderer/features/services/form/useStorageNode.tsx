@@ -14,6 +14,19 @@ import { useDisabledReason } from '../../actions/useDisabledReason.ts'
 import { PlannedNodeSelect } from '../../storage/StorageNodeSelect.tsx'
 import classes from './ServiceForm.module.css'
 
+const PLACEMENT_FIELD =
+  /^(?:name|image|mode|replicas|mounts|constraints|ports|labels|maxPerNode|reservations|update|logging)\b/
+
+/** Omits the fields that do not affect placement, because each request contacts every node and the registry. */
+function toQueryKey(form: ServiceStorageInput['form']) {
+  const [fields, changes = []] =
+    'draft' in form ? [form.draft, form.draft.settings] : [{ name: form.service }, form.changes]
+  return [
+    Object.entries(fields).filter(([field]) => PLACEMENT_FIELD.test(field)),
+    changes.filter(({ field }) => PLACEMENT_FIELD.test(field)),
+  ]
+}
+
 /** @param input must keep its identity between renders. Null if no mount could need a node. */
 export function useStorageNode(input: ServiceStorageInput['form'] | null) {
   const form = useDisabledReason() === null ? input : null
@@ -22,7 +35,7 @@ export function useStorageNode(input: ServiceStorageInput['form'] | null) {
   const [node, setNode] = useState<string | null>()
   const [debounced] = useDebouncedValue(form, 300)
   const query = useQuery({
-    queryKey: [...keys.connection(connectionId), 'storageNode', debounced, node],
+    queryKey: [...keys.connection(connectionId), 'storageNode', debounced && toQueryKey(debounced), node],
     queryFn: ({ signal }) =>
       debounced && client.stacks.planStorage({ connectionId, form: debounced, node }, { signal }),
     placeholderData: keepPreviousData,
