@@ -47,6 +47,7 @@ export const healthReason = z.object({
     'addressGone',
     'nodeDown',
     'nodeLeft',
+    'nodeLabels',
     'nodeDraining',
     'nodePaused',
     'serviceDown',

@@ -20,6 +20,7 @@ import {
 } from '../swarm/placement.ts'
 import { formatPreciseBytes } from '../text/units.ts'
 import { comparePlatforms } from '../swarm/platforms.ts'
+import { constraintFor } from '../swarm/nodeIdentity.ts'
 
 export interface PlacementRow {
   readonly node: SwarmNode
@@ -87,7 +88,8 @@ export function explainPlacement(
   const sorted = candidates.toSorted(
     (a, b) => distance(a) - distance(b) || byName(a.node.hostname, b.node.hostname),
   )
-  const specific = explainStuckTask(service, sorted) ?? explainPlatform(service, sorted)
+  const specific =
+    explainRejoin(service, nodes) ?? explainStuckTask(service, sorted) ?? explainPlatform(service, sorted)
   return {
     cause: specific?.cause ?? null,
     rules: filterColumns(all).map(({ label }) => label),
@@ -115,6 +117,90 @@ export const rollbackRemedy = (service: string): PlacementRemedy => ({
 /** Suggests a rollback if the last update has not finished. */
 export const suggestRollback = ({ name, canRollBack, update }: Service): PlacementRemedy[] =>
   canRollBack && (update.state === 'updating' || update.state === 'paused') ? [rollbackRemedy(name)] : []
+
+/** Finds the node whose old entry met the service's constraints. */
+function findFormerMatch({ constraints, reason }: Service, nodes: readonly SwarmNode[]) {
+  if (nodes.some((node) => node.state !== 'down' && meetsConstraints(node, constraints))) return undefined
+  return nodes
+    .flatMap((node) => (node.formerEntries ?? []).map((old) => ({ node, old })))
+    .filter(
+      ({ node }) =>
+        reason?.dataNodes?.some((id) => id === node.id || node.formerEntries?.some((old) => old.id === id)) ??
+        true,
+    )
+    .find(({ node, old }) =>
+      meetsConstraints({ ...node, id: old.id, labels: { ...old.labels, ...node.labels } }, constraints),
+    )
+}
+
+/** Explains constraints that only the old entry of a server meets. */
+function explainRejoin(service: Service, nodes: readonly SwarmNode[]): Explanation | null {
+  const match = findFormerMatch(service, nodes)
+  if (match?.node.state !== 'ready') return null
+  const { name, constraints, data } = service
+  const { node, old } = match
+  const { id, hostname, labels } = node
+  if (old.hasData !== true && writtenLocalData(data).length > 0 && !service.reason?.dataNodes?.includes(id)) {
+    if (old.hasData === false)
+      return { cause: `${hostname} rejoined without its data`, remedies: [recoveryRemedy(old.id, hostname)] }
+    const check: PlacementRemedy = {
+      title: `Give Swarmdeck access to ${hostname}`,
+      detail: 'If the server was reinstalled, the service would start without its data.',
+      button: { label: `Open ${hostname}`, does: { open: 'node', name: id } },
+    }
+    return {
+      cause: `${hostname} rejoined, but its data has not been checked`,
+      remedies: [check, recoveryRemedy(old.id, hostname)],
+    }
+  }
+  const unmet = constraints.filter((each) => !meetsConstraints(node, [each]))
+  const missing = Object.entries(old.labels).filter(([key]) => unmet.some((each) => labelKeyOf(each) === key))
+  if (missing.length > 0)
+    return {
+      cause: `${hostname} rejoined without its labels`,
+      remedies: [
+        {
+          title: `Label ${hostname} with ${missing.map((each) => each.join('=')).join(', ')}`,
+          detail: 'Docker does not copy labels to the new entry of a server.',
+          button: {
+            label: 'Add label…',
+            does: {
+              kind: 'node.labels',
+              node: id,
+              labels: { ...labels, ...Object.fromEntries(missing) },
+              from: labels,
+            },
+          },
+        },
+      ],
+    }
+  const pin = constraintFor(node, new Map(nodes.map((each) => [each.id, each])))
+  const to = [...new Set(constraints.map((each) => (unmet.includes(each) ? pin : each)))]
+  return {
+    cause: `${hostname} rejoined with a new node ID`,
+    remedies: [
+      {
+        title: `Pin the service to ${hostname} again`,
+        detail: `Replaces the old node ID with “${pin}”.`,
+        button: {
+          label: 'Change constraint…',
+          does: {
+            kind: 'service.edit',
+            service: name,
+            changes: [{ field: 'constraints', from: [...constraints], to }],
+          },
+        },
+      },
+    ],
+  }
+}
+
+const recoveryRemedy = (node: string, hostname: string): PlacementRemedy => ({
+  title: `Recover the services and data that were on ${hostname}`,
+  detail:
+    'If the data is permanently lost, restore the newest backups on a node and move the services there.',
+  button: { label: 'Restore everything…', does: { kind: 'cluster.rebuild', scope: { kind: 'node', node } } },
+})
 
 /** Explains a task that waits for the service's own old task, or for capacity that has since become free. */
 function explainStuckTask(service: Service, candidates: readonly Candidate[]): Explanation | null {
@@ -253,22 +339,24 @@ function suggestRemedies(
   const startsEmpty = hasData
     ? ` On another node, the service will start without the data in ${volumes.join(', ')}.`
     : ''
-  const allowed = candidates.filter(({ node }) => meetsConstraints(node, service.constraints))
-  const pinnedNode = findPinnedNodeReference(service)
+  const oldIds = new Set(candidates.flatMap(({ node }) => node.formerEntries ?? []).map(({ id }) => id))
+  const allowed = candidates.filter(
+    ({ node }) => !oldIds.has(node.id) && meetsConstraints(node, service.constraints),
+  )
+  const pinnedNode =
+    findPinnedNodeReference(service) ??
+    service.reason?.dataNodes?.find((id) => !candidates.some(({ node }) => node.id === id))
   const isNodeLost =
     allowed.length === 0 ? pinnedNode !== undefined : allowed.every(({ node }) => node.state === 'down')
   if (mode.kind === 'replicated' && nodeBoundSources(service.data).length > 0 && isNodeLost) {
     const lostNode = allowed[0]?.node.id ?? pinnedNode
     if (allowed.length <= 1 && lostNode !== undefined)
-      remedies.push({
-        title: `Recover the services and data that were on ${allowed[0]?.node.hostname ?? lostNode}`,
-        detail:
-          'If the node is permanently lost, restore its newest backups on another node and move its services there.',
-        button: {
-          label: 'Restore everything…',
-          does: { kind: 'cluster.rebuild', scope: { kind: 'node', node: lostNode } },
-        },
-      })
+      remedies.push(
+        recoveryRemedy(
+          lostNode,
+          allowed[0]?.node.hostname ?? findPinnedNodeReference(service) ?? 'the removed node',
+        ),
+      )
     if (hasData)
       remedies.push({
         title: 'Restore the service’s data on another node',
@@ -294,14 +382,17 @@ function suggestRemedies(
       },
     })
   }
-  const unlabeled = candidates.find((each) => missingLabel(each) !== null)
+  const dataNodes = service.reason?.dataNodes ?? []
+  const unlabeled = candidates.find(
+    (each) => missingLabel(each) !== null && (dataNodes.length === 0 || dataNodes.includes(each.node.id)),
+  )
   const key = unlabeled === undefined ? null : missingLabel(unlabeled)
   if (unlabeled !== undefined && key !== null) {
     const requested = onlyFailedRule(unlabeled)?.constraint?.split('==')[1]?.trim() ?? ''
     const { node } = unlabeled
     remedies.push({
       title: `Label ${node.hostname} with ${key}=${requested}`,
-      detail: `Add the label only if it accurately describes this node. Other services may use the same label in their placement constraints.${startsEmpty}`,
+      detail: `Add the label only if it accurately describes this node. Other services may use the same label in their placement constraints.${dataNodes.length === 0 ? startsEmpty : ''}`,
       button: {
         label: 'Add label…',
         does: {
@@ -313,7 +404,7 @@ function suggestRemedies(
       },
     })
   }
-  const down = first('down')?.node
+  const down = allowed.find((each) => onlyFailedRule(each)?.obstacle === 'down')?.node
   if (down !== undefined) {
     remedies.push({
       title: `Start ${down.hostname} again`,

@@ -183,6 +183,8 @@ export const backupManifest = z.object({
    * can be restored, so the backup stays usable.
    */
   inconsistent: z.boolean().optional(),
+  /** True if the service had left its data behind, so that this is a backup of an empty or old copy. */
+  withoutData: z.boolean().optional(),
   /** The last test or restore of this backup. */
   tested: restoreTest.optional(),
   /**

@@ -18,6 +18,7 @@ export const backupSummary = backupManifest
     earlierTest: true,
     empty: true,
     inconsistent: true,
+    withoutData: true,
   })
   .extend({
     destination: z.string(),

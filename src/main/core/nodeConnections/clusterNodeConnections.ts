@@ -482,6 +482,7 @@ export class ClusterNodeConnections {
   }
 
   #applySnapshot(snapshot: NodesSnapshot): Array<Promise<void>> {
+    const before = snapshot.nodes === this.#lastNodes ? [] : this.#knownNodes.all()
     const removed = this.#knownNodes.update(snapshot.nodes)
     for (const { id, engineLabels } of snapshot.nodes.values())
       if (engineLabels['swarmdeck.demo'] === 'true') this.#simulatedNodeIds.add(id)
@@ -489,6 +490,7 @@ export class ClusterNodeConnections {
     if (connected !== null && this.#knownNodes.find(connected)?.way === null)
       this.#knownNodes.recordWorkingRoute(connected, 'connection')
     if (removed === null) return []
+    const saving = this.#customRoutes.copyToNewEntries(before)
     const closing = removed.flatMap((nodeId) => {
       this.#customRoutes.forgetSecrets(nodeId)
       const node = this.#nodes.get(nodeId)
@@ -496,7 +498,7 @@ export class ClusterNodeConnections {
       return node ? [node.drop()] : []
     })
     this.#notify()
-    return closing
+    return [...saving, ...closing]
   }
 
   /** Retests unreachable nodes when the swarm reports them as ready again. */

@@ -11,6 +11,7 @@ import {
   createThreeNodes,
   type ThreeNodes,
 } from '../../../testing/docker/threeNodesFixture.ts'
+import { sampleNode } from '../../../testing/state/samples.ts'
 
 let fixture: ThreeNodes
 beforeEach(async () => {
@@ -27,6 +28,14 @@ describe('a custom route', () => {
     await fixture.restart()
     expect((await fixture.links.host(id, 'n3', never)).address).toBe('root@nat')
     expect(fixture.opened.at(-1)?.secrets.hops).toEqual(['own secret'])
+  })
+  it('is copied to the new entry of a server that rejoins', async () => {
+    await fixture.links.set(id, 'n3', customEndpoint, never)
+    const rejoined = sampleNode({ ...createClusterState('n1', 'n2', 'n3').nodes.get('n3'), id: 'n4' })
+    const state = createClusterState('n1', 'n2')
+    fixture.snapshot = { ...state, nodes: new Map([...state.nodes, ['n4', rejoined]]) }
+    await fixture.notifyChange()
+    expect(await fixture.testNode('n4')).toMatchObject({ own: { host: 'nat' } })
   })
   it('is rejected and not saved if it reaches a different node', async () => {
     fixture.machines.set('root@nat', { nodeId: 'n2' })

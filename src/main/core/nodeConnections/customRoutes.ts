@@ -37,6 +37,20 @@ export class CustomRoutes {
     await this.#secrets.saveAll(owner, secrets)
   }
 
+  /** A server that rejoins gets a new node ID, but needs the same login. Connecting verifies the ID. */
+  copyToNewEntries(before: readonly NodeConnectionRow[]): Array<Promise<void>> {
+    // Docker lists a new node before it knows its hostname.
+    const known = new Set(before.flatMap(({ nodeId, hostname }) => (hostname === '' ? [] : nodeId)))
+    return this.#knownNodes.all().flatMap((row) => {
+      if (row.own !== null || known.has(row.nodeId)) return []
+      const old = before.find(
+        ({ own, hostname, address }) => own !== null && hostname === row.hostname && address === row.address,
+      )
+      const route = old && this.get(old)
+      return route ? [this.save(row, route)] : []
+    })
+  }
+
   forget(row: NodeConnectionRow): void {
     this.#knownNodes.put({ ...row, own: null, way: row.way === 'own' ? null : row.way })
     this.forgetSecrets(row.nodeId)

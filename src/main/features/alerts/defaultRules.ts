@@ -11,6 +11,7 @@ interface FindingsWithoutAlert {
   nodeLeft: 'A rule for nodeDown also fires for it.'
   diskFull: '“Disk filling” fires earlier.'
   nodeDraining: 'It is intentional.'
+  nodeLabels: 'It is a suggestion. A service that needs a label has its own alert.'
   nodePaused: 'It is intentional.'
   serviceUpdating: 'It is intentional, and becomes updatePaused if it stalls.'
   rolledBack: 'The previous version keeps running, and “Deploy failed” reports the cause.'

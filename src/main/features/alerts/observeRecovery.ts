@@ -107,6 +107,7 @@ export function observeRecovery(
     case 'addressGone':
     case 'hostAccess':
     case 'nodeDraining':
+    case 'nodeLabels':
     case 'nodePaused':
     case 'rolledBack':
     case 'serviceUpdating':

@@ -31,6 +31,13 @@ import { Destinations } from './storage/destinations.ts'
 import { createBackupStore } from './backupStore.ts'
 import { createScopedBackups } from './scopedBackups.ts'
 import { chunksToStream } from './chunksToStream.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
+import { sampleNode, sampleService, sampleState } from '../../../testing/state/samples.ts'
+import { stub } from '../../../testing/stub.ts'
+import { retentionPolicy } from '../../../shared/storage/backup.ts'
+import { chooseBackup } from './restore/chooseBackup.ts'
+import { checkStoredBackups } from './inventory/dataChecks.ts'
+import { getBackupStatuses } from './inventory/backupStatus.ts'
 
 const { signal } = new AbortController()
 const volume: NewBackup = {
@@ -48,12 +55,14 @@ const unexpected = (): never => {
 }
 
 let folder: string
+let cluster: ClusterState | null
 let now: Date
 let store: BackupStore
 let openStore: () => BackupStore
 let backups: ScopedBackups
 let destinations: Destinations
 beforeEach(async () => {
+  cluster = null
   folder = mkdtempSync(join(tmpdir(), 'copies-'))
   now = new Date('2026-12-23T03:00:00.000Z')
   const database = openMemoryDatabase()
@@ -80,6 +89,7 @@ const backupsFor = (swarmId: string, caller: Partial<Caller> = {}, name = volume
       store,
       definitions: { listOfSwarm: async () => [] },
       swarm: () => ({ swarmId, name }),
+      state: () => cluster,
       pruneRepository: unexpected,
       log: () => {},
       now: () => now,
@@ -496,4 +506,105 @@ test('records in the manifest that the data was inconsistent, which is known onl
   }
   const data = { zstd: zstd(), bytes: () => 1024, isInconsistent: () => hasRead }
   expect(await backups.add('nas', volume, data, signal)).toMatchObject({ inconsistent: true })
+})
+
+const dump: NewBackup = { ...volume, kind: 'mysql', name: 'shop_web', volume: null }
+
+/** @param runsOn the hostname on which the service runs without the data that it had on node4 */
+function placeService(runsOn: string | null, constraints: string[] = []): void {
+  const sources = ['shop_uploads', '/srv/shop/files']
+  const left = { task: 't', node: 'removed', hostname: 'node4', runsOn: 'new', empty: true, sources }
+  const service = sampleService({
+    name: 'shop_web',
+    constraints,
+    data: { written: sources, localVolumes: ['shop_uploads'], hostPaths: ['/srv/shop/files'] },
+    database: stub({ dumpedVolume: 'shop_uploads' }),
+    withoutData: runsOn === null ? [] : [left],
+  })
+  cluster = sampleState({
+    nodes: [sampleNode({ id: 'new', hostname: runsOn ?? 'node1' })],
+    services: [service],
+  })
+}
+
+/** Returns the paths of the new backups, newest first. */
+async function runRule(
+  days: number,
+  backup: NewBackup,
+  { bytes = 50_000, keep = retentionPolicy.parse({}) } = {},
+) {
+  const scheduled = backupsFor('swarm1', { ruleId: 'daily' })
+  const paths: string[] = []
+  for (let day = 0; day < days; day += 1) {
+    nextDay()
+    const added = await scheduled.add('nas', backup, chunksToStream('a'.repeat(bytes)), signal)
+    await scheduled.prune(added, keep, signal)
+    paths.unshift(added.path)
+  }
+  return paths
+}
+const listPaths = async () => (await backups.list('nas', signal)).map(({ path }) => path)
+const listAlerts = () => checkStoredBackups(store.listCached(), cluster).filter((check) => 'text' in check)
+
+test.each([
+  ['a dump on another node', dump, 'node1'],
+  ['a volume on another node', volume, 'node1'],
+  ['a volume on a reinstalled server', volume, 'node4'],
+  ['a host folder on a reinstalled server', { ...volume, name: '/srv/shop' }, 'node4'],
+])('the empty copy of %s never replaces the good backups, even at the same size', async (_, data, node) => {
+  const good = await runRule(7, data)
+  placeService(node)
+  const empty = await runRule(10, { ...data, node })
+  expect(await listPaths()).toEqual([...empty.slice(0, 7), ...good])
+  const all = store.listCached()
+  expect(chooseBackup(stub(all[0]), all, { isInUse: () => false }).backup.path).toBe(good[0])
+
+  placeService(null)
+  await runRule(1, { ...data, node })
+  expect(await listPaths()).toEqual(expect.arrayContaining(good.slice(0, 6)))
+})
+
+test('good backups outlast their days while the service is without its data, and the last one outlasts the decision', async () => {
+  const keep = { copies: 1, days: 2 }
+  const good = await runRule(2, dump, { keep })
+  placeService('node4')
+  await runRule(3, dump, { keep })
+  expect(await listPaths()).toEqual(expect.arrayContaining(good))
+  placeService(null)
+  await runRule(1, dump, { keep })
+  expect(await listPaths()).toContain(good[0])
+  await runRule(3, dump, { keep })
+  expect(await listPaths()).toHaveLength(2)
+})
+
+test('the data that a service left is not listed as unused, and a rule for its node keeps its history', async () => {
+  const good = await runRule(7, volume)
+  placeService('node1')
+  await runRule(2, volume)
+  expect(await listPaths()).toEqual(expect.arrayContaining(good))
+  const swarm = { swarmId: 'swarm1', name: '' }
+  expect(
+    getBackupStatuses(swarm, [], { data: [], nodes: [] }, store.listCached(), [], cluster),
+  ).toMatchObject([{ state: 'outOfDate' }])
+})
+
+test.each([dump, volume])(
+  'a $kind without its data raises no second alert, also after it stays',
+  async (data) => {
+    const [good] = await runRule(1, data)
+    placeService('node1')
+    await runRule(1, { ...data, node: 'node1' }, { bytes: 1000 })
+    expect(listAlerts()).toEqual([])
+    placeService(null, ['node.hostname==node1'])
+    await runRule(9, { ...data, node: 'node1' }, { bytes: 1000 })
+    expect(listAlerts()).toEqual([])
+    expect(await listPaths()).toContain(good)
+  },
+)
+
+test('a size drop across nodes raises an alert if health did not see the move', async () => {
+  placeService(null)
+  await runRule(1, volume)
+  await runRule(1, { ...volume, node: 'node1' }, { bytes: 1000 })
+  expect(listAlerts()).toHaveLength(1)
 })

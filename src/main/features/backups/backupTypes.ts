@@ -59,6 +59,7 @@ export type IdentifiedBackup = NewBackup & {
   readonly swarmId: string
   readonly dataId: string
   readonly ruleId?: string
+  readonly withoutData?: boolean
 }
 
 export interface Deletion {

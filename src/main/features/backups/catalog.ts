@@ -84,6 +84,7 @@ export function openCatalog(
         store: backupStore,
         definitions,
         swarm: () => clusters.connection(common.connection.id),
+        state: () => clusters.snapshot(common.connection.id),
         pruneRepository: (repository, node, signal) => pruneRepository(repository, node, common, signal),
         log: deps.log,
       },

@@ -87,7 +87,14 @@ export function backupsHandlers(deps: BackupHandlerDeps): Omit<Handlers['backups
     const others = clusters.all().filter(({ id }) => id !== connectionId)
     return {
       nodes: [...snapshot.nodes],
-      data: getBackupStatuses(swarm, others, snapshot, visible, deps.rules(connectionId)),
+      data: getBackupStatuses(
+        swarm,
+        others,
+        snapshot,
+        visible,
+        deps.rules(connectionId),
+        clusters.snapshot(connectionId),
+      ),
       unsupported: [...snapshot.unsupported],
       destinations: listDestinationStates(caller),
       ended: isComplete,

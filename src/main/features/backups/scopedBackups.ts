@@ -17,12 +17,15 @@ import { belongsTo, dataIdOfBackup, type Swarm } from './inventory/backupIdentit
 import type { DefinitionStore } from './clusterDefinitions/definitionStore.ts'
 import { toFailedTest, folderOf, isEmptySummary } from './manifests.ts'
 import { findExpiredBackups } from './maintenance/retention.ts'
+import { matchLeftData } from './inventory/leftData.ts'
+import type { SwarmObjects } from './inventory/findClusterData.ts'
 
 interface Deps {
   readonly store: BackupStore
   readonly definitions: Pick<DefinitionStore, 'listOfSwarm'>
   /** Read on each use, because the swarm ID is unknown until the cluster is connected. */
   readonly swarm: () => Swarm
+  readonly state?: () => SwarmObjects | null
   readonly pruneRepository: Pruner['prune']
   readonly log: Log
   readonly now?: () => Date
@@ -31,7 +34,7 @@ interface Deps {
 const RECORD_TIMEOUT_MS = 30_000
 
 export function createScopedBackups(
-  { store, definitions, swarm, pruneRepository, log, now = () => new Date() }: Deps,
+  { store, definitions, swarm, state = () => null, pruneRepository, log, now = () => new Date() }: Deps,
   { access, ruleId }: Caller,
 ): ScopedBackups {
   const isRestricted = (access?.clusters ?? null) !== null
@@ -63,6 +66,14 @@ export function createScopedBackups(
     filterBySwarm(backups).filter(
       (each) => each.destination === backup.destination && dataIdOfBackup(each) === dataIdOfBackup(backup),
     )
+  const isWithoutData = (backup: NewBackup): boolean => matchLeftData(backup, state())?.isSubstitute === true
+  const findExpired = (series: readonly StoredBackup[], keep: RetentionPolicy): StoredBackup[] => {
+    // A rule that names the old node keeps backing up the data that the service left there.
+    const left = series[0] && matchLeftData(series[0], state())
+    return findExpiredBackups(series, ruleId, keep, now()).filter(
+      ({ createdAt }) => left?.isSubstitute !== false || (left.since !== undefined && createdAt > left.since),
+    )
+  }
   const getEffectiveRetention = (keep: RetentionPolicy | undefined): RetentionPolicy | undefined =>
     keep ?? (ruleId === undefined ? undefined : retentionPolicy.parse({}))
   const withoutReferenced = async (
@@ -100,7 +111,13 @@ export function createScopedBackups(
           each.ruleId === ruleId,
       ),
     seriesOf: (backup) => selectSeries(store.listCached(), backup),
-    add: async (destination, backup, data, signal) => store.add(destination, identify(backup), data, signal),
+    add: async (destination, backup, data, signal) =>
+      store.add(
+        destination,
+        { ...identify(backup), ...(isWithoutData(backup) && { withoutData: true }) },
+        data,
+        signal,
+      ),
     chooseRepository: async (destination, backup, signal) =>
       store.chooseRepository(destination, identify(backup), signal),
     isIncremental: (destination) => store.isIncremental(destination),
@@ -127,8 +144,14 @@ export function createScopedBackups(
         // Assume that the next backup is healthy and as large as the newest backup. That is the worst case,
         // because retention then deletes the most backups.
         const { tested: _, fileProblem: __, empty: ___, ...newest } = series[0]
-        const next = { ...newest, dataId, ruleId, createdAt: now().toISOString() }
-        return findExpiredBackups([next, ...series], ruleId, keep, now())
+        const next = {
+          ...newest,
+          dataId,
+          ruleId,
+          createdAt: now().toISOString(),
+          withoutData: isWithoutData(newest),
+        }
+        return findExpired([next, ...series], keep)
       })
       return withoutReferenced(expired, signal, expiredDefinitions)
     },
@@ -141,7 +164,7 @@ export function createScopedBackups(
       const series = selectSeries(await store.listFolders(added.destination, folders, signal), added)
       // Never delete the backup that was just added, even if a concurrent run created a newer one.
       const expired = await withoutReferenced(
-        findExpiredBackups(series, ruleId, keep, now()).filter(({ path }) => path !== added.path),
+        findExpired(series, keep).filter(({ path }) => path !== added.path),
         signal,
       )
       const paths = expired.map(({ path }) => path)

@@ -15,6 +15,7 @@ import { formatList } from '../../core/actions/previewText.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { chooseBackup, type BackupChoice, type StoredBackup } from '../backups/index.ts'
 import { isNode, needsManager } from './nodeMapping.ts'
+import { replaces } from '../../../shared/swarm/nodeIdentity.ts'
 
 export interface LostData {
   /** A volume name or a host path. */
@@ -36,7 +37,7 @@ export interface LostNodeImpact {
   readonly skipped: ReadonlyArray<{ readonly name: string; readonly reason: string }>
 }
 
-type Swarm = Pick<ClusterState, 'nodes' | 'services'>
+type Swarm = Pick<ClusterState, 'nodes' | 'services' | 'dataFacts'>
 type BackupFinder = (source: string, service: Service) => StoredBackup[]
 
 /**
@@ -64,7 +65,11 @@ export function findLostData(
       constraints.filter((each) => !isRemoved || /^\s*node\.(?:id|hostname)\b/i.test(each)),
     )
   const hadData = (service: Service, sources = nodeBoundSources(service.data)): boolean =>
-    sources.some((source) => findBackups(source, service)[0]?.node === lost.hostname)
+    sources.some(
+      (source) =>
+        findBackups(source, service).find(({ withoutData }) => !withoutData)?.node === lost.hostname,
+    )
+  const isReplaced = ready.some((node) => replaces(node, lost))
   const isAffected = (service: Service): boolean => {
     const { mode, constraints, withoutData, data, running, desired } = service
     if (isStranded(service))
@@ -74,11 +79,11 @@ export function findLostData(
         meetsConstraints(lost, constraints)
       )
     if (mode.kind !== 'replicated' || mode.replicas > 1) return false
+    if (withoutData.some(({ node }) => node === lost.id)) return true
+    if (running < desired) return hadData(service)
+    // Backups name only the hostname, so they may be from the node that has replaced the lost one.
     // A service that runs elsewhere has found its read-only paths there.
-    return (
-      withoutData.some(({ node }) => node === lost.id) ||
-      hadData(service, running < desired ? undefined : localData(data))
-    )
+    return !isReplaced && hadData(service, localData(data))
   }
   const all = [...state.services.values()]
   const { services = [], others = [] } = Object.groupBy(all.filter(wasAllowed), (each) =>
@@ -156,11 +161,19 @@ function createBackupFinder(backups: readonly StoredBackup[], { services }: Swar
 }
 
 /** If the node has already been removed from the swarm, returns a placeholder node with the state `down`. */
-function findLostNode(reference: string, { nodes, services }: Swarm, findBackups: BackupFinder): SwarmNode {
+function findLostNode(reference: string, state: Swarm, findBackups: BackupFinder): SwarmNode {
+  const { nodes, services, dataFacts } = state
   const matches = [...nodes.values()].filter((node) => isNode(node, reference))
-  const lost = matches.find(({ state }) => state !== 'ready')
-  if (lost !== undefined) return lost
+  const former = dataFacts?.formerNodes?.find((node) => isNode(node, reference))
   const [template] = nodes.values()
+  const rejoinedId = dataFacts?.rejoined?.get(former?.id ?? '')
+  if (rejoinedId !== undefined) return findLostNode(rejoinedId, state, findBackups)
+  const lost = nodes.get(former?.id ?? '') ?? matches.find(({ state }) => state !== 'ready')
+  if (lost !== undefined) return lost
+  if (former !== undefined && template !== undefined) {
+    const { id, hostname, labels } = former
+    return { ...template, id, hostname, role: 'worker', state: 'down', labels, engineLabels: {} }
+  }
   if (matches.length === 0 && template !== undefined) {
     const pinned = [...services.values()].filter(({ constraints }) =>
       constraints.some((each) => each.replaceAll(' ', '') === `node.id==${reference}`),

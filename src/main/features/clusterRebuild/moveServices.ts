@@ -10,6 +10,7 @@ import { canonicalizeSpec, updateServiceSpec } from '../services/index.ts'
 import { constraintsWithoutPin, scaledTo, withConstraints } from '../storage/index.ts'
 import type { RebuildTools } from './rebuildTools.ts'
 import type { VolumeRestore } from './restoreVolumes.ts'
+import { nodeReference } from '../../../shared/swarm/nodeIdentity.ts'
 
 export interface VolumeReplacement extends VolumeRestore {
   readonly from: string
@@ -70,11 +71,10 @@ export const moveStep = (
       // If the restore is interrupted before then, the next attempt must still find the backup under the lost
       // node.
       if (!users.every((name) => moved.has(name))) continue
-      const isUnique = [...nodes.values()].filter(({ hostname }) => hostname === node.hostname).length === 1
       const isOldInUse = [...services.values()].some(
         ({ name, data }) => !specs.has(name) && data.localVolumes.includes(from),
       )
-      const reference = isUnique ? node.hostname : node.id
+      const reference = nodeReference(node, nodes)
       const move = {
         from,
         to: volume,
@@ -92,6 +92,7 @@ export const moveStep = (
           reference: /@([^@]+)$/.exec(backup.dataId ?? '')?.[1] ?? backup.node,
         },
         target: { volume, hostname: node.hostname, reference },
+        restoredOn: node.id,
       })
     }
     return { state: 'done', detail: [...warnings, ...hostWarnings].join(' ') }

@@ -262,7 +262,7 @@ function describeMoves(plan: MovePlan, tools: RebuildTools): Omit<RebuildPlan, '
       consequence(
         'warn',
         'Changes made after the backups will not be restored.',
-        `If ${hostname} comes back, those changes will still be there.`,
+        node.hostname === hostname ? '' : `If ${hostname} comes back, those changes will still be there.`,
       ),
       ...describeList(
         'warn',

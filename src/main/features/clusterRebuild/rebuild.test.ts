@@ -539,7 +539,7 @@ describe('the restore of the lost node1', () => {
     expect(followMove).toHaveBeenCalledWith(
       expect.objectContaining({ nodes: [expect.objectContaining({ id: 'id-node2' })] }),
     )
-    expect(moveHistory).toHaveBeenCalledOnce()
+    expect(moveHistory).toHaveBeenCalledExactlyOnceWith(expect.objectContaining({ restoredOn: 'id-node2' }))
   })
 
   it.each<[string, ServiceOptions, () => unknown]>([

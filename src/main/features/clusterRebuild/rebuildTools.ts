@@ -14,7 +14,7 @@ export interface RebuildTools extends AppTools, BackupTools {
   /** Returns the backups that were found when each backup destination was last listed, newest first. */
   cachedBackups(): readonly StoredBackup[]
   /** Transfers the backup history of a volume to the volume that replaces it. */
-  moveHistory(relocation: VolumeRelocation): void
+  moveHistory(relocation: VolumeRelocation & { readonly restoredOn: string }): void
   readonly rules: Pick<RuleTransfer, 'find' | 'import'>
   /** Saves the backup's registry and Git credentials. Credentials that are already saved are kept. */
   adoptCredentials(saved: Pick<ClusterDefinition, 'registries' | 'gitServers'>): Promise<void>

@@ -23,6 +23,7 @@ import {
 import { backupLabel, databaseStorage } from '../backups/index.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { serverConfigs } from './serverConfigs.ts'
+import { constraintFor } from '../../../shared/swarm/nodeIdentity.ts'
 
 /**
  * PostgreSQL's parallel queries need more than the default 64 MiB of /dev/shm. Swarm services do not support
@@ -37,10 +38,8 @@ export const layoutOf = (engine: DatabaseEngine, image: string) =>
  * Pins the database to the node that stores its volume. Even a single-node swarm needs this, because more
  * nodes may join later.
  */
-const nodeConstraint = ({ id, hostname }: SwarmNode, nodes: readonly SwarmNode[]): string =>
-  nodes.filter((each) => each.hostname === hostname).length === 1 && /^[\w.-]+$/.test(hostname)
-    ? `node.hostname==${hostname}`
-    : `node.id==${id}`
+const nodeConstraint = (node: SwarmNode, nodes: readonly SwarmNode[]): string =>
+  constraintFor(node, new Map(nodes.map((each) => [each.id, each])))
 
 export interface NewDatabase extends Pick<StoredData, 'image' | 'volume'> {
   readonly name: string

@@ -11,6 +11,7 @@ import { simulateDemotion } from './quorum.ts'
 import { describeHandover, describeQuorumAfterDemotion } from './quorumEffects.ts'
 import { isDifferentNode, type NodeReachability } from './reachability.ts'
 import { planRemoval, type RemoveAction, type RemovePlan, type RemoveContext } from './nodeRemovalPlan.ts'
+import { findRejoinedNode } from '../../../shared/swarm/nodeIdentity.ts'
 
 /** Throws the errors of `planRemoval` if the node cannot be removed. */
 export function* nodeRemovalPreview(
@@ -50,7 +51,9 @@ export function* nodeRemovalPreview(
       consequence(
         'idle',
         'The node and its labels will be deleted from the swarm.',
-        'The server can rejoin as a new node.',
+        findRejoinedNode(node.id, nodes.values())
+          ? 'You can still copy the labels to the new entry afterward.'
+          : 'The server can rejoin as a new node.',
       ),
     ],
     commands: removeCommands(getNodeReference(node, nodes.values()), plan, address, action.force),

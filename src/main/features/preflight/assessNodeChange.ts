@@ -46,13 +46,17 @@ export async function assessNodeChange(
   const services = specs.map((each) => ({ ...toSpecChange(each), mayMove: true }))
   const withData = new Set(managesData ? [] : affected.filter(hasLocalData).map(({ id }) => id))
   const changes = services.filter(({ id }) => withData.has(id))
-  const assessments = (await assessData(changes, createAssessmentDeps(changes, nodes, context), signal)).map(
-    (each) => {
-      // Ignore risks that exist even without this change.
-      const existingRisk = findNodeMoveRisk(each.change, each.location, each.data, others)
-      return { ...each, risks: each.risks.filter(({ text }) => text !== existingRisk?.text) }
-    },
-  )
+  // Removing a node deletes its tasks, which showed where the data was.
+  const lastLocation = (id: string) => {
+    const dataNodes = state.services.get(id)?.reason?.dataNodes
+    return dataNodes === undefined ? context.lastLocation(id) : { nodes: dataNodes }
+  }
+  const deps = { ...createAssessmentDeps(changes, nodes, context), lastLocation }
+  const assessments = (await assessData(changes, deps, signal)).map((each) => {
+    // Ignore risks that exist even without this change.
+    const existingRisk = findNodeMoveRisk(each.change, each.location, each.data, others)
+    return { ...each, risks: each.risks.filter(({ text }) => text !== existingRisk?.text) }
+  })
   return { services, nodes, assessments }
 }
 

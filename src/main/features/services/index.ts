@@ -4,18 +4,12 @@ import { servicesHandlers } from './handlers.ts'
 import { serviceActions } from './actions.ts'
 
 export { planHostFolders } from './planHostFolders.ts'
+export { constraintFor } from '../../../shared/swarm/nodeIdentity.ts'
 export { canonicalizeSpec, restartsTasks, type NetworkNames } from './canonicalizeSpec.ts'
 export { updateServiceSpec, staleValueError, type SpecChange } from './updateServiceSpec.ts'
 export { createService, draftToSpec } from './createService.ts'
 export { locateData, readMountedTasks, type DataLocation, type MountedTask } from './dataLocation.ts'
-export {
-  constraintFor,
-  dataLeftBehindError,
-  maxTasksPerNode,
-  mountsOf,
-  nodeNames,
-  replicaCount,
-} from './serviceData.ts'
+export { dataLeftBehindError, maxTasksPerNode, mountsOf, nodeNames, replicaCount } from './serviceData.ts'
 export {
   proposeRestart,
   proposeRestarts,

@@ -6,6 +6,7 @@ import { getPath, type Json } from '../../../shared/util/json.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { mountsRecord, type Mounts } from '../../core/state/records/mountsRecord.ts'
 import { summarizeSpec } from './specSummary.ts'
+import { constraintFor } from '../../../shared/swarm/nodeIdentity.ts'
 
 type Nodes = ReadonlyMap<string, SwarmNode>
 
@@ -19,11 +20,6 @@ export const replicaCount = (spec: Json): number | null =>
 export function maxTasksPerNode(spec: Json): number {
   const hasHostPort = readPorts(spec).some(({ mode, published }) => mode === 'host' && Boolean(published))
   return hasHostPort ? 1 : summarizeSpec(spec).needs.maxPerNode || Infinity
-}
-
-export function constraintFor({ id, hostname }: SwarmNode, nodes: Nodes): string {
-  const isUnique = [...nodes.values()].every((node) => node.id === id || node.hostname !== hostname)
-  return isUnique ? `node.hostname==${hostname}` : `node.id==${id}`
 }
 
 export const nodeNames = (ids: readonly string[], nodes: Nodes): string =>

@@ -8,6 +8,7 @@ import { volumesHandlers } from './handlers.ts'
 import { checkShareMounts } from '../../core/state/health/shareMounts.ts'
 import { createShareProfileStore } from './shareProfiles.ts'
 import { ShareHealthMonitor } from './shareHealthMonitor.ts'
+import { createRejoinMonitor } from './rejoin/rejoinMonitor.ts'
 import { storageActions } from './actions.ts'
 
 export {
@@ -141,6 +142,13 @@ export function createStorageFeature(
   { tools }: StorageFeatureDeps,
 ) {
   const profiles = createShareProfileStore(store.database, store.secrets)
+  const rejoins = createRejoinMonitor({
+    clusters,
+    nodeConnections,
+    database: store.database,
+    signal: work.signal,
+    log: deps.log,
+  })
   const watch = new ShareHealthMonitor({
     clusters: () =>
       new Map(
@@ -158,6 +166,7 @@ export function createStorageFeature(
     publish: (id, shares, hostPaths, hasAllShares) => {
       clusters.setShares(id, shares, hasAllShares)
       clusters.setDataFacts(id, { hostPaths })
+      void rejoins.checkRound(id)
     },
     log: deps.log,
   })
@@ -165,6 +174,7 @@ export function createStorageFeature(
   if (deps.worksInBackground === true) void watch.run(work.signal, deps.shareCheckIntervalMs)
   return {
     profiles,
+    close: rejoins.stop,
     actions: storageActions,
     tools: (
       connection: ActionTools['connection'],

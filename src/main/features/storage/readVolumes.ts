@@ -31,7 +31,7 @@ export async function* readVolumes(
 ): AsyncGenerator<VolumeInventory> {
   const mounts = providedMounts ?? (await readServiceMounts(engine, signal))
   const query = {
-    nodes: [...state.nodes.values()],
+    nodes: [...state.nodes.values()].filter(({ id }) => state.dataFacts?.rejoined?.has(id) !== true),
     tools,
     subject: 'the volumes',
     timeoutMs: sized ? SIZED_TIMEOUT_MS : TIMEOUT_MS,

@@ -15,6 +15,7 @@ import { readService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { updateServiceSpec } from '../services/index.ts'
 import { readServiceMounts } from './serviceMounts.ts'
 import type { VolumeSpec } from './volumeApi.ts'
+import { nodeReference } from '../../../shared/swarm/nodeIdentity.ts'
 
 export interface VolumeMove {
   readonly from: string
@@ -115,10 +116,11 @@ async function updateBackupRules(
       (node) =>
         nodeIds?.includes(node.id) ?? (constraints !== undefined && meetsConstraints(node, constraints)),
     )
-    .map(({ id, hostname }) => {
-      const isUnique = all.every((other) => other.id === id || other.hostname !== hostname)
-      return { id, hostname, reference: isUnique ? hostname : id }
-    })
+    .map((node) => ({
+      id: node.id,
+      hostname: node.hostname,
+      reference: nodeReference(node, tools.state().nodes),
+    }))
   const isOldInUse = async (): Promise<boolean> => {
     const signal = AbortSignal.timeout(USAGE_TIMEOUT_MS)
     const engine = await tools.engine(signal)

@@ -11,6 +11,7 @@ import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { checkReachability } from '../nodes/index.ts'
 import { listVolumeContainers, inspectVolume, type VolumeContainer } from './volumeApi.ts'
+import { resolveNode } from '../../../shared/swarm/nodeIdentity.ts'
 
 export interface VolumeInstance {
   readonly node: SwarmNode
@@ -31,7 +32,7 @@ export function resolveNodes(state: ClusterState, references: readonly string[])
   const all = [...state.nodes.values()]
   if (references.includes(allNodes)) return all.filter((node) => node.state === 'ready')
   return references.map((reference) => {
-    const node = all.find(({ id }) => id === reference) ?? all.find(({ hostname }) => hostname === reference)
+    const node = resolveNode(reference, state.nodes)
     if (node !== undefined) return node
     throw new AppError('engine.notFound', `There is no node ${reference} in this swarm.`)
   })

@@ -113,7 +113,7 @@ export function RestoreDialog({ connectionId, data, control }: RestoreDialogProp
   const { isBindMount } = defaults
   const lastFullBackup =
     backup.undersized === true ? copies.find((each) => each.protected === true) : undefined
-  const newest = copies.find(isUsable)
+  const newest = copies.find((each) => isUsable(each) && each.withoutData !== true)
   return (
     <DraftActionForm
       connectionId={connectionId}
@@ -157,6 +157,9 @@ export function RestoreDialog({ connectionId, data, control }: RestoreDialogProp
           <span className={typography.faint}>
             {formatDataKind(data)}, stored in {backup.destination}.
           </span>
+          {backup.withoutData === true && (
+            <StatusLabel status="warn">Made while the service ran without its data</StatusLabel>
+          )}
           {backup.undersized === true && (
             <StatusLabel status="warn">
               {lastFullBackup === undefined

@@ -37,14 +37,15 @@ export function getBackupStatus(backup: BackupSummary): LabeledStatus | null {
   if (backup.tested?.inferred === true) return { status: 'bad', word: 'Damaged' }
   if (backup.tested?.passed === false) return { status: 'bad', word: 'Test failed' }
   if (backup.inconsistent === true) return { status: 'bad', word: 'May be corrupt' }
+  if (backup.withoutData === true) return { status: 'warn', word: 'Without its data' }
   if (backup.empty === true) return { status: 'warn', word: 'Empty' }
   if (backup.undersized === true) return { status: 'warn', word: 'Unusually small' }
   if (backup.protected === true) return { status: 'ok', word: 'Last full-size backup' }
   return backup.tested === undefined ? null : { status: 'ok', word: 'Tested' }
 }
 
-export const findLastGoodBackup = ({ copies }: DataWithBackups): BackupSummary | undefined =>
-  copies.find((backup) => isSound(backup) && backup.undersized !== true)
+export const findLastGoodBackup = ({ copies }: Pick<DataWithBackups, 'copies'>): BackupSummary | undefined =>
+  copies.find((backup) => isSound(backup) && backup.undersized !== true && backup.withoutData !== true)
 
 export const hasSizeWarning = ({ cluster, copies }: DataWithBackups): boolean =>
   cluster === null && copies.some(({ undersized }) => undersized === true)

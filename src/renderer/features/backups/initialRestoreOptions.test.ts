@@ -33,6 +33,7 @@ describe('the restore dialog defaults', () => {
       backup('missing', { fileProblem: 'missing' }),
       backup('failed', { tested: { at, passed: false, detail: '' } }),
       backup('emptied', { undersized: true }),
+      backup('elsewhere', { withoutData: true }),
       backup('torn', { inconsistent: true }),
       backup('untested'),
       backup('tested', { tested: { at, passed: true, detail: '' } }),

@@ -1,10 +1,11 @@
 // Default values for the restore dialog.
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { isHostPath } from '../../../shared/storage/hostPaths.ts'
-import { isSound, isUsable } from '../../../shared/storage/backup.ts'
+import { isUsable } from '../../../shared/storage/backup.ts'
 import type { DataWithBackups, BackupSummary } from '../../../shared/storage/backupOverview.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
+import { findLastGoodBackup } from './backupLabels.ts'
 
 interface RestoreDefaults {
   readonly backup: BackupSummary | undefined
@@ -25,8 +26,7 @@ export function initialRestoreOptions(
   nodes: readonly SwarmNode[],
 ): RestoreDefaults {
   const { copies, state } = data
-  const backup =
-    copies.find((each) => isSound(each) && each.undersized !== true) ?? copies.find(isUsable) ?? copies[0]
+  const backup = findLastGoodBackup(data) ?? copies.find(isUsable) ?? copies[0]
   const originalHostname = data.node ?? backup?.node
   const constraints = dependentServices.flatMap((service) => service.constraints)
   // Criteria for choosing the target node, most important first. Workers rank above managers, because the

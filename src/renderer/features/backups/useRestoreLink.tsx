@@ -16,8 +16,12 @@ export function useRestoreLink(connectionId: string, reading: BackupOverview | n
     const rest = new URLSearchParams(params)
     rest.delete('restore')
     setParams(rest, { replace: true })
-    const restorableData = reading.data.filter(
+    const all = reading.data.filter(
       ({ cluster, services, copies }) => cluster === null && copies.length > 0 && services.includes(service),
+    )
+    const withData = all.filter(({ copies }) => copies.some(({ withoutData }) => !withoutData))
+    const restorableData = all.filter(
+      (each) => withData.includes(each) || !withData.some(({ name }) => name === each.name),
     )
     if (restorableData.length === 1 && restorableData[0] !== undefined)
       openRestore(connectionId, restorableData[0])

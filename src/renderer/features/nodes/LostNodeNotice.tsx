@@ -6,9 +6,13 @@ import { AttentionNotice } from '../../ui/notice/AttentionNotice.tsx'
 import { formatList } from '../../ui/format.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import classes from '../actions/HealthProblemNotice.module.css'
+import { replaces } from '../../../shared/swarm/nodeIdentity.ts'
 
 export function LostNodeNotice({ node }: { readonly node: SwarmNode }) {
-  const affected = useCluster().services.filter((service) => isWaitingForNode(service, node))
+  const { services, nodes } = useCluster()
+  // The finding about the old entry has the remedy.
+  if (nodes.some((each) => replaces(each, node))) return null
+  const affected = services.filter((service) => isWaitingForNode(service, node))
   if (affected.length === 0) return null
   return (
     <div className={classes.notice}>

@@ -96,6 +96,7 @@ function Detail({ node }: { readonly node: SwarmNode }) {
     >
       <InterruptedOperationNotice connectionId={connectionId} node={node} />
       <HealthProblemNotice kind="nodeLeft" id={node.id} />
+      <HealthProblemNotice kind="nodeLabels" id={node.id} />
       {node.state === 'down' && <LostNodeNotice node={node} />}
       <NodeFacts node={node} tasks={liveTasks} />
       {status === 'bad' && node.message !== '' && <p className={classes.message}>{node.message}</p>}

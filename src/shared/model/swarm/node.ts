@@ -13,6 +13,15 @@ const nodeAccess = z.object({
 })
 export type NodeAccess = z.infer<typeof nodeAccess>
 
+/** A down or removed node with the same hostname, whose place a node has taken. */
+const formerEntry = z.object({
+  id: z.string(),
+  labels: z.record(z.string(), z.string()),
+  /** True if the same server rejoined with its data. Absent until Swarmdeck has checked the server. */
+  hasData: z.boolean().optional(),
+})
+export type FormerEntry = z.infer<typeof formerEntry>
+
 export const swarmNode = z.object({
   id: z.string(),
   /**
@@ -27,6 +36,8 @@ export const swarmNode = z.object({
   message: z.string(),
   address: z.string(),
   access: nodeAccess.optional(),
+  /** Newest first. */
+  formerEntries: z.array(formerEntry).optional(),
   manager: z
     .object({
       leader: z.boolean(),

@@ -268,6 +268,8 @@ export const service = z.object({
       needsRestart: z.boolean().optional(),
       /** The IDs of down, drained or paused nodes, if they explain every missing replica. */
       unavailableNodes: z.array(z.string()).optional(),
+      /** If no replica runs, the IDs of the nodes on which the service last wrote local data. */
+      dataNodes: z.array(z.string()).optional(),
     })
     .nullable(),
   createdAt: z.string(),

@@ -21,9 +21,12 @@ export interface FeedSnapshot {
 }
 
 export function withNodes(snapshot: FeedSnapshot, nodes: readonly SwarmNode[]): FeedSnapshot {
+  const former = Map.groupBy(snapshot.state.dataFacts?.formerNodes ?? [], ({ successor }) => successor)
   const completed = nodes.map((node) => {
     const access = snapshot.accessOf?.get(node.id)
-    return access === node.access ? node : { ...node, access }
+    const formerEntries = former.get(node.id)?.map(({ id, labels, hasData }) => ({ id, labels, hasData }))
+    const withAccess = access === node.access ? node : { ...node, access }
+    return formerEntries === node.formerEntries ? withAccess : { ...withAccess, formerEntries }
   })
   return withState(snapshot, { nodes: reuseMapById(snapshot.state.nodes, completed) })
 }
@@ -42,7 +45,8 @@ export function withDataFacts(snapshot: FeedSnapshot, dataFacts: DataFacts, now:
   const affected = [...snapshot.state.services.values()].filter(
     ({ data, declaredData = data }) => localData(declaredData).length > 0,
   )
-  return withServices(withState(snapshot, { dataFacts }), affected, null, now)
+  const next = withNodes(withState(snapshot, { dataFacts }), [...snapshot.state.nodes.values()])
+  return withServices(next, affected, null, now)
 }
 
 /**

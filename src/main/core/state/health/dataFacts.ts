@@ -1,6 +1,6 @@
 // Combines a service's spec and tasks with what Docker does not know about its data: the file systems of its host
 // paths, and the moves and restores that Swarmdeck made.
-import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import type { FormerEntry, SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import {
   localData,
   type Service,
@@ -47,7 +47,16 @@ export interface PathBackup {
   readonly isShare: boolean
 }
 
+export interface FormerNode extends FormerEntry {
+  readonly hostname: string
+  /** The ID of the node that has taken its place. */
+  readonly successor?: string
+  readonly copiedLabels?: readonly string[] | undefined
+}
+
 export interface DataFacts {
+  /** The nodes that are down or were removed, newest first. */
+  readonly formerNodes?: readonly FormerNode[]
   /** The backups of each host path that a backup has seen on a share, newest first. */
   readonly pathBackups?: ReadonlyMap<string, readonly PathBackup[]>
   /** By node ID, then by path. Has only paths whose file system is known. */

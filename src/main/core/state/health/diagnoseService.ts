@@ -58,8 +58,8 @@ function diagnosePlacement(
   if (first === undefined) return {}
   const { label, does } = first.button
   const action = 'open' in does ? undefined : actionSchema.safeParse(does).data
-  // Only the user knows whether a node is lost for good.
-  if (action?.kind === 'cluster.rebuild') return {}
+  // Only the user knows whether a node is lost for good, unless its server has rejoined without the data.
+  if (action?.kind === 'cluster.rebuild' && cause === null) return {}
   return {
     ...(cause !== null && { because: cause }),
     remedy: `${first.title}.`,

@@ -7,7 +7,7 @@ import { mayStillRun, type Task } from '../../../../shared/model/swarm/task.ts'
 import { findAbandonedTasks } from './abandonedTasks.ts'
 import { findCompletedTasks } from './completedTasks.ts'
 import { findTasksOnOldCopies, withFileSystems, type DataContext } from './dataFacts.ts'
-import { findLeftData } from './dataHistory.ts'
+import { continueHistory, findLeftData } from './dataHistory.ts'
 import { explainServiceState } from './explainServiceState.ts'
 import { detectCrashLoop, getCurrentExits, countRestarts, type Exits } from './restarts.ts'
 import { serviceHealthOf } from './serviceHealth.ts'
@@ -56,6 +56,7 @@ export function evaluateService(
   const withHealth = { ...evaluated, health, withoutData }
   const reason = explainServiceState(withHealth, tasks, nodes, now) ?? checkNoEligibleNode(withHealth, nodes)
   if (reason === null) return { ...withHealth, reason }
+  const replicas = withHealth.running > 0 ? [] : (continueHistory(service, tasks, context)?.replicas ?? [])
   const unavailableNodes = findUnavailableNodes(withHealth, tasks, nodes)
   return {
     ...withHealth,
@@ -63,6 +64,7 @@ export function evaluateService(
       ...reason,
       ...(hasJobFailed(withHealth, tasks) && { final: true }),
       ...(unavailableNodes.length > 0 && { unavailableNodes }),
+      ...(replicas.length > 0 && { dataNodes: replicas.map(({ current }) => current.node) }),
     },
   }
 }

@@ -3,17 +3,24 @@ import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { finding, type Finding } from './finding.ts'
 import type { ResourcePressure } from './resourcePressure.ts'
+import { replaces } from '../../../../shared/swarm/nodeIdentity.ts'
+import { isWaitingForNode } from '../../../../shared/swarm/lostNode.ts'
+import { DAY_MS } from '../../../../shared/util/unitSizes.ts'
 
 export function nodeFindings(state: ClusterState): Finding[] {
   const probes = new Map(
     (state.pressures ?? []).flatMap((each) => (each.kind === 'lost' ? [[each.id, each]] : [])),
   )
   const nodes = [...state.nodes.values()]
-  const replaced = findReplacedNodes(nodes)
+  const ready = nodes.filter((node) => node.state === 'ready')
   return [
-    ...nodes.flatMap((node) =>
-      checkNode(node, replaced.has(node.id), probes.get(node.id), state.goneAddress),
-    ),
+    ...nodes.flatMap((node) => {
+      const successor = node.state === 'down' ? ready.find((each) => replaces(each, node)) : undefined
+      return successor
+        ? describeOldEntry(node, successor, state)
+        : checkNode(node, probes.get(node.id), state.goneAddress)
+    }),
+    ...ready.flatMap((node) => checkFormerLabels(node, state)),
     ...checkVersions(nodes),
   ]
 }
@@ -42,31 +49,75 @@ function checkVersions(nodes: readonly SwarmNode[]): Finding[] {
   ]
 }
 
-/**
- * Returns the IDs of down nodes whose server has rejoined the swarm as a new node. Servers are matched by
- * hostname and address.
- */
-function findReplacedNodes(nodes: readonly SwarmNode[]): ReadonlySet<string> {
-  const down = nodes.filter(
-    ({ state, address }) => state === 'down' && address !== '' && address !== '0.0.0.0',
-  )
-  if (down.length === 0) return new Set()
-  const getServerKey = ({ hostname, address }: SwarmNode): string => `${hostname} ${address}`
-  const ready = new Map(
-    nodes.filter(({ state }) => state === 'ready').map((node) => [getServerKey(node), node]),
-  )
-  const isReplaced = (node: SwarmNode): boolean =>
-    (ready.get(getServerKey(node))?.createdAt ?? '') > node.createdAt
-  return new Set(down.filter(isReplaced).map(({ id }) => id))
+const describeOldManager = ({ manager }: SwarmNode): string =>
+  manager === null
+    ? ''
+    : ' Until you remove the old entry from the node list, the swarm counts it as a manager that is down.'
+
+function describeOldEntry(old: SwarmNode, successor: SwarmNode, { services }: ClusterState): Finding {
+  const { id, hostname: name } = old
+  const hasData = successor.formerEntries?.find((each) => each.id === id)?.hasData
+  const common = { severity: 'ongoing', kind: 'nodeLeft', link: { kind: 'node', id, name } } as const
+  if (hasData === true || ![...services.values()].some((service) => isWaitingForNode(service, old)))
+    return finding({
+      ...common,
+      text: `${name} rejoined; remove its old entry`,
+      remedy: `No tasks run on the old node entry.${describeOldManager(old)}`,
+      action: { label: 'Remove old entry', action: { kind: 'node.remove', node: id, force: false } },
+    })
+  if (hasData === undefined)
+    return finding({
+      ...common,
+      text: `${name} rejoined, but its data has not been checked`,
+      remedy: `Make sure that Swarmdeck can log in to ${name} as root or with sudo, and that its disks are mounted.${describeOldManager(old)}`,
+    })
+  return finding({
+    ...common,
+    text: `${name} rejoined without its data`,
+    because: 'the server was reinstalled, or a volume or host folder was deleted',
+    remedy: `Restore its backups, then remove its old entry.${describeOldManager(old)}`,
+    action: {
+      label: 'Restore everything',
+      action: { kind: 'cluster.rebuild', scope: { kind: 'node', node: id }, nodes: {}, secrets: {} },
+    },
+  })
 }
 
-/**
- * @param isReplaced whether the host has rejoined as a new node
- * @param probe the diagnosis of an unreachable node, for example "SSH responds but Docker is not running"
- */
+/** After that, a label is offered only for a service that waits for it. */
+const LABEL_OFFER_MS = 7 * DAY_MS
+
+function checkFormerLabels(node: SwarmNode, { dataFacts, asOf }: ClusterState): Finding[] {
+  const { id, hostname: name, labels, formerEntries, createdAt } = node
+  if (formerEntries === undefined || Date.parse(asOf ?? '') - Date.parse(createdAt) > LABEL_OFFER_MS)
+    return []
+  const missing = (dataFacts?.formerNodes ?? [])
+    .filter(({ successor, hasData }) => successor === id && hasData)
+    .flatMap((old) => Object.entries(old.labels).filter(([key]) => !old.copiedLabels?.includes(key)))
+    .filter(([key]) => !Object.hasOwn(labels, key))
+  if (missing.length === 0) return []
+  return [
+    finding({
+      severity: 'ongoing',
+      kind: 'nodeLabels',
+      text: `${name} rejoined without its labels`,
+      remedy: 'Services whose constraints use these labels cannot run on the node until you copy them.',
+      action: {
+        label: 'Copy labels',
+        action: {
+          kind: 'node.labels',
+          node: id,
+          labels: { ...Object.fromEntries(missing.toReversed()), ...labels },
+          from: labels,
+        },
+      },
+      link: { kind: 'node', id, name },
+    }),
+  ]
+}
+
+/** @param probe the diagnosis of an unreachable node, for example "SSH responds but Docker is not running" */
 function checkNode(
   node: SwarmNode,
-  isReplaced: boolean,
   probe: ResourcePressure | undefined,
   goneAddress: ClusterState['goneAddress'],
 ): Finding[] {
@@ -87,23 +138,15 @@ function checkNode(
         link,
       }),
     )
-  } else if (isReplaced || (node.state === 'down' && probe?.hasLeft === true)) {
-    const managerNote =
-      node.manager === null
-        ? ''
-        : ' Until you remove the old entry from the node list, the swarm counts it as a manager that is down.'
+  } else if (node.state === 'down' && probe?.hasLeft === true) {
     findings.push(
       finding({
-        severity: isReplaced ? 'ongoing' : 'degraded',
+        severity: 'degraded',
         kind: 'nodeLeft',
-        text: isReplaced
-          ? `${name} rejoined; remove its old entry`
-          : `${name} left the swarm; its old entry can be removed`,
-        remedy: isReplaced
-          ? `No tasks run on the old node entry.${managerNote}`
-          : `To bring the node back, add the server to the swarm again.${managerNote}`,
+        text: `${name} left the swarm; its old entry can be removed`,
+        remedy: `To bring the node back, add the server to the swarm again.${describeOldManager(node)}`,
         action: {
-          label: isReplaced ? 'Remove old entry' : `Remove ${name}`,
+          label: `Remove ${name}`,
           action: { kind: 'node.remove', node: node.id, force: false },
         },
         link,

@@ -30,6 +30,8 @@ import { findOmittedPaths } from '../inventory/nestedPaths.ts'
 import { cleanSource, isHostPath } from '../../../../shared/storage/hostPaths.ts'
 import { isStopped } from '../../../../shared/model/swarm/stoppedService.ts'
 import { missingMountError } from '../../../core/state/health/missingMounts.ts'
+import { resolveNode } from '../../../../shared/swarm/nodeIdentity.ts'
+import { matchLeftData } from '../inventory/leftData.ts'
 
 export type BackupAction = ActionOf<'backup.create'>
 
@@ -319,7 +321,8 @@ function planVolume(
   { state, nodes, volumes, all, isQuiesced }: Context,
 ): BackupItem {
   const name = cleanSource(source)
-  const node = nodes.find(({ nodeId, hostname }) => nodeId === reference || hostname === reference)
+  const id = resolveNode(reference, state.nodes)?.id
+  const node = nodes.find(({ nodeId }) => nodeId === id)
   const volume = volumes.find((each) => each.name === name)
   const on = volume?.on.find(({ nodeId }) => nodeId === node?.nodeId) ?? anyReaderOfShare(volume)
   if (volume === undefined || on === undefined) {
@@ -354,6 +357,7 @@ function markAbandoned(
 ): BackupItem {
   if (item.kind !== 'volume' || !item.isUnused) return item
   const { name, node } = item.data
+  if (matchLeftData({ kind: 'volume', name, node: node ?? '' }, state) !== null) return item
   const current = items.flatMap((each) =>
     each.kind === 'missing' || (each.kind === 'volume' && each.isUnused) ? [] : each.data.services,
   )

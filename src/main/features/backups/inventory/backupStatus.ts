@@ -18,7 +18,7 @@ import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import { pluralize } from '../../../core/actions/previewText.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { StoredBackup } from '../backupTypes.ts'
-import type { DataSnapshot } from './findClusterData.ts'
+import type { DataSnapshot, SwarmObjects } from './findClusterData.ts'
 import {
   belongsTo,
   dataIdOf,
@@ -36,6 +36,7 @@ import {
 } from '../maintenance/retention.ts'
 import { findCurrentTest } from '../maintenance/testSchedule.ts'
 import { cleanSource, isHostPath } from '../../../../shared/storage/hostPaths.ts'
+import { matchLeftData } from './leftData.ts'
 
 export interface BackupRule {
   readonly name: string
@@ -66,6 +67,7 @@ export function getBackupStatuses(
   { data, nodes, ended = true }: Pick<DataSnapshot, 'data' | 'nodes'> & { readonly ended?: boolean },
   backups: readonly StoredBackup[],
   rules: readonly BackupRule[],
+  state: SwarmObjects | null = null,
 ): DataWithBackups[] {
   const ownBackups = backups.filter((backup) => belongsTo(backup, swarm))
   const backupsByDataId = Map.groupBy(ownBackups, dataIdOfBackup)
@@ -85,7 +87,10 @@ export function getBackupStatuses(
   // A node is lost if it is unreachable or has left the swarm. The node list is empty until the first scan
   // finishes, so an empty list does not mean that the node has left.
   const isLost = (node: string): boolean =>
-    (unreachable.has(node) && !hungNodes.has(node)) || (hostnames.size > 0 && !hostnames.has(node))
+    (unreachable.has(node) &&
+      !hungNodes.has(node) &&
+      !nodes.some(({ hostname, error }) => hostname === node && error === null)) ||
+    (hostnames.size > 0 && !hostnames.has(node))
   const present = data.map((each): DataWithBackups => {
     const dataId = dataIdOf(each)
     const series = backupsByDataId.get(dataId) ?? []
@@ -104,7 +109,9 @@ export function getBackupStatuses(
       computeStatus({ ...each, excluded }, series, matchingRules, findFileBackup(each, ownBackups))
     const status =
       ownStatus.state === 'backedUp' || ownStatus.isUnscheduled === true
-        ? (getLeftDataStatus(series, backupsByName.get(each.name) ?? [], usedIds) ?? ownStatus)
+        ? (findDropAcrossNodes(series, backupsByName.get(each.name) ?? [], (backup) =>
+            usedIds.has(dataIdOfBackup(backup)),
+          ) ?? ownStatus)
         : ownStatus
     // The node cannot report the type of a path that was deleted.
     const wasFile = series[0]?.hostPath?.isFile === true && { isFile: true }
@@ -121,6 +128,7 @@ export function getBackupStatuses(
       const isUnreachable = isOwn && kind === 'volume' && origin.share === null && unreachable.has(node)
       // A node that has not responded yet may still report this data.
       if (isOwn && !isUnreachable && !ended) return []
+      const left = isOwn ? matchLeftData(newest, state) : null
       const status: Status = isUnreachable
         ? {
             state: 'unreached',
@@ -128,7 +136,12 @@ export function getBackupStatuses(
               ? `${node} cannot list its volumes, because a share is not responding.`
               : `${node} cannot be reached. If the node is lost, restore this volume on another node.`,
           }
-        : { state: 'unused', why: isOwn ? (findBackupProblems(series)[0]?.why ?? null) : null }
+        : left?.isSubstitute === false
+          ? {
+              state: 'outOfDate',
+              why: `${left.service} left this data on ${node}. Return the service to it, or restore this backup.`,
+            }
+          : { state: 'unused', why: isOwn ? (findBackupProblems(series)[0]?.why ?? null) : null }
       return [
         {
           ...origin,
@@ -178,16 +191,16 @@ function getLostDatabaseStatus(
 }
 
 /** Returns a warning if the volume is much smaller than the one that its service left on another node. */
-function getLeftDataStatus(
+export function findDropAcrossNodes(
   backups: readonly StoredBackup[],
   sameName: readonly StoredBackup[],
-  usedIds: ReadonlySet<string>,
-): Status | null {
+  isUsed: (backup: StoredBackup) => boolean,
+): BackupProblem | null {
   const [drop] = groupByDestination(backups).flatMap((series) =>
     findDropsFromOtherNodes(
       series,
       sameName.filter(({ destination }) => destination === series[0]?.destination),
-      (backup) => usedIds.has(dataIdOfBackup(backup)),
+      isUsed,
     ),
   )
   if (drop === undefined) return null
@@ -210,6 +223,8 @@ export interface BackupProblem {
   readonly why: string
   /** True if the data still counts as backed up, because only older backups are affected. */
   readonly isOlder?: boolean
+  /** True if the alert about a service without its data has reported the cause. */
+  readonly isReported?: boolean
 }
 
 /**
@@ -246,9 +261,9 @@ export function findBackupProblems(backups: readonly StoredBackup[]): BackupProb
   const damaged = problems.length === 0 ? backups.filter(isDamaged) : []
   const [drop] = groupByDestination(backups).flatMap(findSizeDrops)
   if (drop !== undefined) {
-    const { full, small } = drop
+    const { full, small, cause } = drop
     const why = `One backup ${describeSmallSize(small)}, down from ${formatPreciseBytes(full.bytes)}. The last full-size backup will be kept until you remove it or click “Size is OK”.`
-    problems.push({ state: 'undersized', why })
+    problems.push({ state: 'undersized', why, ...(cause && { isReported: true }) })
   }
   if (damaged[0] !== undefined)
     problems.push({
@@ -315,6 +330,11 @@ function computeStatus(
   }
   const [problem] = findBackupProblems(backups)
   if (problem !== undefined && problem.isOlder !== true) return { state: problem.state, why: problem.why }
+  if (newest.withoutData === true && !excluded)
+    return {
+      state: 'outOfDate',
+      why: 'The newest backup was made while the service ran without its data. The earlier backups are kept.',
+    }
   const backedUp: Status = { state: 'backedUp', why: problem?.why ?? null }
   if (excluded) return backedUp
   const { createdAt } = fileBackup ?? newest
@@ -363,6 +383,7 @@ function summarize(backups: readonly StoredBackup[]): Pick<DataWithBackups, 'cop
       ...(earlierTest !== undefined && earlierTest.at === lastTest?.at ? { earlierTest } : {}),
       ...(empty === undefined ? {} : { empty }),
       ...(backup.inconsistent === true && { inconsistent: true }),
+      ...(backup.withoutData === true && { withoutData: true }),
       ...(fileProblem === undefined ? {} : { fileProblem }),
       ...(undersized ? { undersized } : {}),
       ...(protectedBackups.has(backup) ? { protected: true } : {}),

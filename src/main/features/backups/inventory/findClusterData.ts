@@ -11,6 +11,7 @@ import { isScratch } from '../../storage/index.ts'
 import { mayRunOn, type DataInstance, type DataVolume } from './hostPathData.ts'
 import { isSystemPath } from '../../../../shared/storage/classifyMount.ts'
 import { cleanPath } from '../../../../shared/storage/hostPaths.ts'
+import { nodeReference } from '../../../../shared/swarm/nodeIdentity.ts'
 
 export interface DataSnapshot {
   /** Unreachable nodes are listed with their error. Their volumes may be missing from `data`. */
@@ -136,8 +137,9 @@ export const findReaders = (volume: DataVolume, on: DataInstance): DataInstance[
 export function describeVolume(volume: DataVolume, on: DataInstance, state: SwarmObjects): ClusterData {
   const { name, stack } = volume
   const users = servicesOf(volume, state)
+  const node = state.nodes.get(on.nodeId)
   return {
-    source: { kind: 'volume', volume: name, node: getNodeReference(on, state.nodes) },
+    source: { kind: 'volume', volume: name, node: node ? nodeReference(node, state.nodes) : on.nodeId },
     kind: 'volume',
     name,
     services: users.map((service) => service.name),
@@ -166,13 +168,6 @@ function isFirstOfShare(volume: NodeVolume, index: number, all: readonly NodeVol
   const share = shareAt(volume)
   return share === null || all.findIndex((each) => shareAt(each) === share) === index
 }
-
-/**
- * Identifies a node by hostname, so that backup rules keep working after the node is rebuilt. Uses the node
- * ID if the hostname is not unique.
- */
-const getNodeReference = ({ nodeId, hostname }: NodeVolume, nodes: SwarmObjects['nodes']): string =>
-  [...nodes.values()].filter((node) => node.hostname === hostname).length === 1 ? hostname : nodeId
 
 const UNSUPPORTED_KINDS: Readonly<Record<string, UnsupportedMount['kind']>> = {
   bind: 'bind',

@@ -5,6 +5,7 @@ import type { VolumeRelocation } from '../../storage/index.ts'
 import type { DestinationStore } from '../storage/destinationStore.ts'
 import type { RecordedMove } from './movedVolumes.ts'
 import type { RestorePlan } from '../restore/restorePlan.ts'
+import { nodeReference } from '../../../../shared/swarm/nodeIdentity.ts'
 
 /** Another process on the same data folder may have recorded a move. */
 const RELOAD_AFTER_MS = 5_000
@@ -22,7 +23,6 @@ export function createMoveHistory(
     for (const { id, swarmId = '' } of clusters.all().filter(usesStore))
       clusters.setDataFacts(id, { moves: loaded.bySwarm.get(swarmId) ?? [] })
   }
-  const nodesOf = (connectionId: string) => [...(clusters.snapshot(connectionId)?.nodes.values() ?? [])]
   const recordMove = (
     connectionId: string,
     relocation: VolumeRelocation & Pick<RecordedMove, 'restoredOn'>,
@@ -38,8 +38,8 @@ export function createMoveHistory(
     /** A restore counts as a move to the same place, which leaves no old copy behind. */
     recordRestore: (connectionId: string, { users, volume, node }: RestorePlan): void => {
       if (users.length === 0) return
-      const isUnique = nodesOf(connectionId).filter(({ hostname }) => hostname === node.hostname).length === 1
-      const target = { volume, hostname: node.hostname, reference: isUnique ? node.hostname : node.id }
+      const reference = nodeReference(node, clusters.snapshot(connectionId)?.nodes ?? new Map())
+      const target = { volume, hostname: node.hostname, reference }
       recordMove(connectionId, {
         services: users.map(({ name }) => name),
         source: target,

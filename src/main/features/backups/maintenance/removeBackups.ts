@@ -37,7 +37,7 @@ async function getRemovalWarnings(
         consequence(
           'bad',
           `You are deleting the last full-size backup of ${name}.`,
-          'A later backup was empty or much smaller.',
+          'A later backup was empty, much smaller, or made without the service’s data.',
         ),
       ),
       ...(foreign.length === 0

@@ -26,6 +26,8 @@ export interface SizeDrop {
   /** The last backup before the size dropped. */
   readonly full: StoredBackup
   readonly small: StoredBackup
+  /** Set if the size dropped because the service left its data, and the user chose to continue without it. */
+  readonly cause?: StoredBackup
 }
 
 /**
@@ -61,19 +63,24 @@ export function findSizeDrops(series: Series): SizeDrop[] {
   const since = acceptedAt(series)
   // Include backups that failed a restore test, because such a backup may still be the only copy of the data.
   const compared = series.filter(
-    ({ createdAt, fileProblem }) => fileProblem === undefined && createdAt >= (since ?? ''),
+    ({ createdAt, fileProblem, withoutData }) =>
+      fileProblem === undefined && !withoutData && createdAt >= (since ?? ''),
   )
   return compared.flatMap((small, index): SizeDrop[] => {
     const full = compared[index + 1]
-    return full !== undefined && isSizeDrop(full, small) ? [{ full, small }] : []
+    if (full === undefined || !isSizeDrop(full, small)) return []
+    const cause = series[series.indexOf(small) + 1]
+    return [{ full, small, ...(cause?.withoutData === true && cause.node === small.node && { cause }) }]
   })
 }
 
 /** Returns the backups that are still much smaller than the last backup before a drop. */
 export function findUndersizedBackups(series: Series): StoredBackup[] {
   const drops = findSizeDrops(series)
-  return series.filter((backup) =>
-    drops.some(({ full, small }) => backup.createdAt >= small.createdAt && isSizeDrop(full, backup)),
+  return series.filter(
+    (backup) =>
+      backup.withoutData === true ||
+      drops.some(({ full, small }) => backup.createdAt >= small.createdAt && isSizeDrop(full, backup)),
   )
 }
 
@@ -98,6 +105,7 @@ export function findDropsFromOtherNodes(
       each.swarmId === newest.swarmId &&
       each.dataId?.startsWith('volume:') === true &&
       each.dataId !== newest.dataId &&
+      !each.withoutData &&
       isUsable(each),
   )
   return [...Map.groupBy(candidates, seriesIdOf).values()].flatMap(([full]) => {
@@ -109,15 +117,23 @@ export function findDropsFromOtherNodes(
 
 /**
  * Protects the last backup before each size drop, because a drop suggests data loss. If that backup is
- * unusable, the closest usable backup before it is protected too.
+ * unusable, the closest usable backup before it is protected too. So is the last good backup before a service left its
+ * data, for as long as a backup without that data exists.
  */
 export const findProtectedBackups = (series: Series): Set<StoredBackup> =>
-  new Set(
-    findSizeDrops(series).flatMap(({ full }) => [
+  new Set([
+    ...findSizeDrops(series).flatMap(({ full }) => [
       full,
       ...series.slice(series.indexOf(full)).filter(isUsable).slice(0, 1),
     ]),
-  )
+    ...series.flatMap((backup) => findLastWithData(backup, series) ?? []),
+  ])
+
+/** If `backup` was made without the service's data, returns the last good backup before it. */
+export const findLastWithData = (backup: StoredBackup, backups: Series): StoredBackup | undefined =>
+  backup.withoutData === true
+    ? backups.find((each) => each.createdAt < backup.createdAt && !each.withoutData && isSound(each))
+    : undefined
 
 /**
  * Returns the expired backups that the rule `ruleId` created. If `ruleId` is undefined, returns the expired
@@ -133,7 +149,7 @@ export function findExpiredBackups(
   // it.
   const protectedBackups = new Set([
     ...findProtectedBackups(series),
-    ...findSizeDrops(series).map(({ small }) => small),
+    ...findSizeDrops(series).flatMap(({ small, cause = small }) => [small, cause]),
   ])
   const lastPassed = series.find((backup) => isUsable(backup) && backup.tested !== undefined)
   if (lastPassed !== undefined && latestTest(series)?.passed === false) protectedBackups.add(lastPassed)
@@ -144,12 +160,18 @@ export function findExpiredBackups(
   const cutoff = now.getTime() - keep.days * DAY_MS
   const expired: StoredBackup[] = []
   let usableCount = 0
+  let withDataCount = 0
   for (const backup of series) {
     if (isLegacy(backup) || backup.ruleId !== ruleId) continue
-    if (usableCount >= keep.copies && Date.parse(backup.createdAt) <= cutoff && !protectedBackups.has(backup))
+    // Backups without the service's data replace only each other.
+    if (series[0]?.withoutData === true && !backup.withoutData) continue
+    const newerCount = backup.withoutData ? usableCount : withDataCount
+    if (newerCount >= keep.copies && Date.parse(backup.createdAt) <= cutoff && !protectedBackups.has(backup))
       expired.push(backup)
     // Backups dated in the future (clock skew) do not count toward the number to keep.
-    if (isSound(backup) && Date.parse(backup.createdAt) <= now.getTime()) usableCount += 1
+    if (!isSound(backup) || Date.parse(backup.createdAt) > now.getTime()) continue
+    usableCount += 1
+    if (!backup.withoutData) withDataCount += 1
   }
   return expired
 }

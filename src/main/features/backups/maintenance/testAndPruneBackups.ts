@@ -35,7 +35,9 @@ export async function* testAndPruneBackups(
       notes.push(`not tested, because ${backup.node} may not have space for a second copy`)
     }
   }
-  if (backup.empty === true) notes.push('the backup is empty')
+  if (backup.withoutData === true)
+    notes.push('the service runs without its data, so its earlier backups are kept')
+  else if (backup.empty === true) notes.push('the backup is empty')
   else if (findSizeDrops(tools.copies.seriesOf(backup)).some(({ small }) => small.path === path))
     notes.push('much smaller than the previous backup')
   try {

@@ -7,7 +7,12 @@ import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import { formatUtcTime } from '../../cluster/index.ts'
 import { dataIdOfBackup, seriesIdOf } from '../inventory/backupIdentity.ts'
 import type { StoredBackup } from '../backupTypes.ts'
-import { findDropsFromOtherNodes, findSizeDrops, isSizeDrop } from '../maintenance/retention.ts'
+import {
+  findDropsFromOtherNodes,
+  findLastWithData,
+  findSizeDrops,
+  isSizeDrop,
+} from '../maintenance/retention.ts'
 
 export interface BackupChoice {
   /** The data ID. The `backups` field of `cluster.rebuild` uses it as a key. */
@@ -53,10 +58,19 @@ export function chooseBackup(
       return isUsable(full) ? full : (series.slice(series.indexOf(full)).find(isUsable) ?? [])
     })
     .filter((full) => full.empty !== true && (full.bytes > expected.bytes || expected.empty === true))
-  const options = [expected, ...new Set(fuller)]
+  const ofService = others.filter(
+    (each) => each.service === expected.service && each.swarmId === expected.swarmId && !isInUse(each),
+  )
+  const withData = findLastWithData(
+    expected,
+    [...series, ...ofService].sort((a, b) => b.createdAt.localeCompare(a.createdAt)),
+  )
+  const options = [...new Set([expected, withData ?? expected, ...fuller])]
   const path = chosen?.[key]
   const backup = options.find((option) =>
-    path === undefined ? !fuller.some((full) => isSizeDrop(full, option)) : option.path === path,
+    path === undefined
+      ? (withData === undefined || option !== expected) && !fuller.some((full) => isSizeDrop(full, option))
+      : option.path === path,
   )
   if (backup === undefined)
     throw new AppError('input.invalid', `The chosen backup of ${expected.name} cannot be used.`, {
@@ -65,7 +79,9 @@ export function chooseBackup(
     })
   const unused = options.filter((option) => option !== backup)
   const risk = {
-    text: `The backups of ${expected.name} dropped in size. The ${backup === expected ? 'later, smaller' : 'earlier, larger'} backup will be restored.`,
+    text: withData
+      ? `${expected.name} was last backed up while its service ran without its data. ${backup === expected ? 'That' : 'An earlier'} backup will be restored.`
+      : `The backups of ${expected.name} dropped in size. The ${backup === expected ? 'later, smaller' : 'earlier, larger'} backup will be restored.`,
     detail: `Restored: ${describeBackup(backup)}. Not restored: ${unused.map(describeBackup).join('; ')}.`,
   }
   return { key, backup, options, risk: unused.length === 0 ? null : risk }

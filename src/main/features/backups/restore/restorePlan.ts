@@ -42,6 +42,7 @@ import type { Proposal } from '../../../core/actions/proposal.ts'
 import { proposeStops, toSpecChange } from '../../services/index.ts'
 import { boundFolderOf, isHostPath } from '../../../../shared/storage/hostPaths.ts'
 import { findHostPathUsers, listHostPathInstances } from './restoreHostPath.ts'
+import { constraintFor, replaces } from '../../../../shared/swarm/nodeIdentity.ts'
 
 export type RestoreAction = ActionOf<'backup.restore'>
 
@@ -473,17 +474,13 @@ export async function proposeRestore(plan: RestorePlan, context: ActionContext):
  * other nodes would still match, adds a constraint that names the node.
  */
 export function pinConstraints(
-  { id, hostname }: SwarmNode,
+  node: SwarmNode,
   constraints: readonly string[],
   { nodes }: Pick<ClusterState, 'nodes'>,
 ): string[] {
-  const all = [...nodes.values()]
-  const node = all.filter((each) => each.id === id)
-  const satisfiedConstraints = constraints.filter((each) =>
-    node.every((candidate) => meetsConstraints(candidate, [each])),
+  const satisfied = constraints.filter((each) => meetsConstraints(nodes.get(node.id) ?? node, [each]))
+  const isOnlyMatch = [...nodes.values()].every(
+    (each) => each.id === node.id || replaces(node, each) || !meetsConstraints(each, satisfied),
   )
-  if (all.every((each) => each.id === id || !meetsConstraints(each, satisfiedConstraints)))
-    return satisfiedConstraints
-  const isUniqueHostname = all.filter((each) => each.hostname === hostname).length === 1
-  return [...satisfiedConstraints, isUniqueHostname ? `node.hostname==${hostname}` : `node.id==${id}`]
+  return isOnlyMatch ? satisfied : [...satisfied, constraintFor(node, nodes)]
 }

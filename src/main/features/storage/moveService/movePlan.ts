@@ -36,6 +36,7 @@ import {
 import type { MovedService, MoveRecord, MoveTools, Side } from './moveJournalEntry.ts'
 import { conflictError, mergePaths, planData, type PlannedPath } from './planData.ts'
 import { assertMounted } from '../../../core/state/health/missingMounts.ts'
+import { nodeReference } from '../../../../shared/swarm/nodeIdentity.ts'
 
 export type MoveAction = ActionOf<'service.move'>
 type Context = ActionContext<MoveTools>
@@ -320,7 +321,6 @@ function describeService(
   return { id, name, replicas: replicasOf(spec) ?? 0, constraints }
 }
 
-function describeNode({ id, hostname }: SwarmNode, { nodes }: ClusterState): MoveRecord['nodes'][Side] {
-  const isUnique = [...nodes.values()].every((other) => other.id === id || other.hostname !== hostname)
-  return { id, hostname, reference: isUnique ? hostname : id }
+function describeNode(node: SwarmNode, { nodes }: ClusterState): MoveRecord['nodes'][Side] {
+  return { id: node.id, hostname: node.hostname, reference: nodeReference(node, nodes) }
 }
