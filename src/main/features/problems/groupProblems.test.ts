@@ -51,6 +51,16 @@ test('a lost node is one row with the services that it affects', () => {
   ])
 })
 
+test('a service that waits for the old entry of a rejoined server keeps its own row', () => {
+  const old = sampleNode({ id: 'old', hostname: 'node3', state: 'down' })
+  const rejoined = sampleNode({
+    hostname: 'node3',
+    formerEntries: [{ id: 'old', labels: {}, hasData: true }],
+  })
+  const nodes = [...healthyNodes, old, rejoined]
+  expect(describeRows([down('db', ['old'])], { nodes })).toEqual(['critical: db serviceDown'])
+})
+
 test('a drain is a problem only if a service cannot run elsewhere', () => {
   expect(describeRows([])).toEqual([])
   expect(describeRows([down('db', ['drained'])])).toEqual(['critical: drained nodeDraining > db'])

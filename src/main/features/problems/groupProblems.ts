@@ -61,6 +61,9 @@ export function groupProblems(
   const unavailable = new Map(
     [...ongoing, ...reasons].filter(({ kind }) => NODE_KINDS.has(kind)).map((each) => [each.link?.id, each]),
   )
+  // Removing an old entry fixes no service, so its row must not hide their remedies.
+  for (const { kind, action, link } of ongoing)
+    if (kind === 'nodeLeft' && action?.action.kind === 'node.remove') unavailable.delete(link?.id)
   const missingReplicas = new Set(reasons.filter(isMissingReplicas).map(getFindingKey))
   const effects: Groups = new Map()
   const rowOfService = new Map<Service, string>()
