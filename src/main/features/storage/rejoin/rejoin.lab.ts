@@ -105,7 +105,7 @@ volumes: { name: {}, label: {}, id: {} }`,
     await run(await findOffer('Change constraint'))
     await expectData()
     await storage.addTo(lab)
-    await backUp()
+    await backUp('shop_name')
 
     await rejoin()
     await run(await findOffer('Add label'))
