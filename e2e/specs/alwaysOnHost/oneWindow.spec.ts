@@ -1,13 +1,10 @@
 // Follows the always-on host from its install to its uninstall. node1 is the manager and stores the backups, node2
 // joins later, and node3, outside the swarm, becomes the host.
-import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
-import { createServer } from 'node:http'
-import { text } from 'node:stream/consumers'
 import { mergeTests } from '@playwright/test'
 import { hasName, test as withBus } from '../../fixtures/bus.ts'
 import { trustHosts } from '../../fixtures/connect.ts'
-import { expect, test as withMachines } from '../../fixtures/machines.ts'
+import { expect, test as withWebhook } from '../../fixtures/webhook.ts'
 import { startNodeRegistry } from '../../lab/nodeRegistry.ts'
 import { AddNodeDialog } from '../../pages/addNodeDialog.ts'
 import { AddressDialog } from '../../pages/addressDialog.ts'
@@ -20,7 +17,6 @@ import { StackScreen } from '../../pages/stackScreen.ts'
 const SLOW = { timeout: 180_000 }
 /** Alert rules are evaluated every 5 seconds. */
 const ALERT_DELAY_MS = 12_000
-const WEBHOOK_PORT = 18_462
 const IMAGE = 'registry.lab:5000/web:1.0'
 const VAULT = '/home/ops/vault'
 const STACK_FILE = `services:
@@ -31,17 +27,7 @@ const STACK_FILE = `services:
 volumes: { pages: {} }
 `
 
-const test = mergeTests(withMachines, withBus).extend<{ webhook: { url: string; messages: string[] } }>({
-  webhook: async ({ machines }, provide) => {
-    const messages: string[] = []
-    const server = createServer((request, response) => {
-      if (request.method === 'GET') response.end()
-      else void text(request).then((body) => messages.push(body) && response.end())
-    })
-    await once(server.listen(WEBHOOK_PORT, `${machines.net}.1`), 'listening')
-    await provide({ url: `http://${machines.net}.1:${WEBHOOK_PORT}/`, messages })
-    server.close().closeAllConnections()
-  },
+const test = mergeTests(withWebhook, withBus).extend({
   hostEnv: async ({}, provide) => {
     const registry = await startNodeRegistry()
     await provide({ npm_config_registry: registry.url })
