@@ -41,6 +41,10 @@ export interface HostPathInfo {
   readonly attributes?: { readonly owner: string; readonly mode: string }
 }
 
+/** Apart from a SQLite database, a single file is usually configuration that was mounted without `:ro`. */
+export const isConfigFile = (info: HostPathInfo | undefined): boolean =>
+  info?.kind === 'file' && !/\.(?:db|sqlite3?)$/i.test(info.realPath)
+
 export const isNetworkFileSystem = (type: string | null | undefined): boolean =>
   /^(?:nfs4?|cifs|smb3|ceph|glusterfs|fuse\.(?:ceph|ceph-fuse|glusterfs))$/.test(type ?? '')
 export const MEMORY_FILE_SYSTEM = /^(?:tmpfs|ramfs|devtmpfs|proc|sysfs)$/

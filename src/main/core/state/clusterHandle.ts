@@ -15,7 +15,7 @@ import { readClusterInfo } from './read/clusterInfo.ts'
 import type { Exits } from './health/restarts.ts'
 import { recordDataHistory, type savedDataHistories } from './recordDataHistory.ts'
 import type { Host } from '../hosts/host.ts'
-import { isLocalVolume } from '../hosts/isLocalVolume.ts'
+import { filterLocalData } from '../hosts/filterLocalData.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { SwarmConnection, type OtherManagers } from './swarmConnection.ts'
 
@@ -87,7 +87,7 @@ export class ClusterHandle {
       saved: histories,
       isLocalVolume: async (nodeId, name) => {
         const signal = withTimeout(this.#closing.signal, VOLUME_TIMEOUT_MS)
-        return isLocalVolume(await nodeHost(nodeId, signal), name, signal)
+        return (await filterLocalData(await nodeHost(nodeId, signal), [name], signal)).length > 0
       },
       log: deps.log,
     })

@@ -153,14 +153,21 @@ describe('a service that left its data', () => {
     expect(poll([killed('a', 4, { exitCode: 1 }), ...moved])).toEqual(['a'])
   })
 
-  it('is reported for a host folder before the nodes are inspected again', () => {
-    const inFolder = { data: { written: ['/srv/up'], localVolumes: [], hostPaths: ['/srv/up'] } }
-    const app = start()
-    app.poll([running('a', 2)], inFolder)
-    const info = { kind: 'folder', realPath: '/srv/up', fileSystem: 'ext4' } as const
-    app.setDataFacts({ hostPaths: new Map([['a', new Map([['/srv/up', info]])]]) })
-    expect(app.restart().poll(moved, inFolder)).toEqual(['a'])
-  })
+  it.each([
+    ['folder', '/srv/up', ['a']],
+    ['file', '/srv/app.db', ['a']],
+    ['file', '/srv/app.conf', []],
+  ] as const)(
+    'remembers whether the %s %s is data until the nodes are inspected again',
+    (kind, realPath, left) => {
+      const inFolder = { data: { written: ['/srv/up'], localVolumes: [], hostPaths: ['/srv/up'] } }
+      const app = start()
+      app.poll([running('a', 2)], inFolder)
+      const info = { kind, realPath, fileSystem: 'ext4' }
+      app.setDataFacts({ hostPaths: new Map([['a', new Map([['/srv/up', info]])]]) })
+      expect(app.restart().poll(moved, inFolder)).toEqual(left)
+    },
+  )
 })
 
 describe('a server with the name of the pinned node', () => {

@@ -99,7 +99,8 @@ export class SnapshotStore {
     const next = withDataFacts(withNodeAccess(snapshot, this.#accessOf), this.#dataFacts, Date.now())
     this.#snapshot = next
     const change = isReset ? toResetChange(next.state) : diffStates(before.state, next.state)
-    if (change === null && before.tasksOf === next.tasksOf) return
+    if (change === null && before.tasksOf === next.tasksOf && before.state.dataFacts === next.state.dataFacts)
+      return
     if (change !== null) for (const watcher of this.#watchers) watcher(change)
     this.notify()
   }

@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import type { Service, WithoutData } from '../../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'
+import { isConfigFile } from '../../../../shared/storage/classifyMount.ts'
 import { meetsConstraints } from '../../../../shared/swarm/constraintMatch.ts'
 import { isPinned, ownConstraints } from '../../../../shared/swarm/dataPin.ts'
 import { currentNodeId, isLocalPath, listLocalSources, wasRestored, type DataContext } from './dataFacts.ts'
@@ -155,10 +156,11 @@ function applyFacts(
   const { node } = replica.current
   const copies = replica.copies.map((copy) => {
     const used = listWrittenSources(service).filter(({ source }) => copy.sources.includes(source))
-    const isLocal = (path: string): boolean | null =>
-      copy.localPaths.includes(path) && isLocalPath(path, [copy.node], context) === null
-        ? true
-        : isLocalPath(path, [copy.node, node], context)
+    const isLocal = (path: string): boolean | null => {
+      const [old, current] = [copy.node, node].map((id) => context.dataFacts?.hostPaths.get(id)?.get(path))
+      if (old === undefined && copy.localPaths.includes(path)) return true
+      return isConfigFile(old ?? current) ? false : isLocalPath(path, [copy.node, node], context)
+    }
     const kept = used.filter(
       (data) =>
         copy.node === node ||

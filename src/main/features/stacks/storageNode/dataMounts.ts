@@ -2,6 +2,7 @@
 import {
   classifyMount,
   hostPathOf,
+  isConfigFile,
   isNetworkFileSystem,
   type MountFacts,
 } from '../../../../shared/storage/classifyMount.ts'
@@ -50,6 +51,7 @@ export function findCopy(mount: DataMount, nodeId: string, { volumes, hostPaths 
   if (info.kind === 'special' || classifyMount(mount, {}, info) !== 'local') return 'notLocal'
   if (isNetworkFileSystem(info.unmounted?.type)) return 'notLocal'
   if (info.unmounted !== undefined) return 'unknown'
+  if (info.kind === 'file' && !isConfigFile(info)) return 'data'
   return info.kind === 'folder' ? (info.hasContent ? 'data' : 'empty') : info.kind
 }
 
