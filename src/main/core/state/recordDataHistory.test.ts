@@ -61,7 +61,7 @@ function start(isLocalVolume = async (_node: string) => true, database = openMem
       return start(isLocalVolume, database)
     },
     /** Publishes a poll's result, and returns the nodes on which the service has left data. */
-    poll(tasks: Task[], given: Partial<Service> | null = {}, nodes = [node('a'), node('b'), node('c')]) {
+    poll: (tasks: Task[], given: Partial<Service> | null = {}, nodes = [node('a'), node('b'), node('c')]) => {
       const data = { written: ['db'], localVolumes: ['db'], hostPaths: [] }
       const service = sampleService({ name: 'app', createdAt: day(1), data, ...replicas(1), ...given })
       const state = { ...store.state, ...sampleState({ nodes, services: [] }) }

@@ -71,7 +71,9 @@ volumes: { name: {}, label: {}, id: {} }`,
     const expectLeft = (...services: string[]) =>
       soon(async () =>
         expect(
-          (await readFindings()).flatMap(({ kind, link }) => (kind === 'dataLeft' ? link?.name : [])).sort(),
+          (await readFindings())
+            .flatMap(({ kind, link }) => (kind === 'dataLeft' && link ? link.name : []))
+            .sort(),
         ).toEqual(services),
       )
     const run = async (action: ActionInput): Promise<string> => {
