@@ -164,7 +164,9 @@ test.each([
     swarm.tasks = isDrained ? [] : [task]
   }
   expect(await run()).toMatchObject({ state: 'converged' })
-  expect(placementAtDrain).toEqual({ Constraints: [`node.id==${worker.ID}`] })
+  expect(placementAtDrain).toEqual({
+    Constraints: ['node.labels.swarmdeck.previous-task!=none', `node.id==${worker.ID}`],
+  })
 })
 
 test('a drained node stays drained', async () => {
