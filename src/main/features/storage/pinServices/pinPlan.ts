@@ -33,6 +33,8 @@ export interface PlannedPin {
   /** The IDs of the nodes with a copy of the data that the service will not use. */
   readonly otherCopies: readonly string[]
   readonly runningTasks: readonly string[]
+  /** Set if the service returns to data that may no longer exist. */
+  readonly warning?: string | undefined
 }
 
 interface PinFailure {
@@ -152,8 +154,9 @@ async function planPin(
   const kept = own.filter((each) => !namesNode(each) || each.replaceAll(' ', '') === constraint)
   const specs = toSpecs(kept.some(namesNode) ? kept : [...kept, constraint])
   if (moves || runningTasks.length === 0) assertCanRun(node, specs[1])
-  if (moves && service) await assertHasData(node, service, context)
-  return { ...common, specs, moves, otherCopies: [...current, ...dataNodes].filter((id) => id !== node.id) }
+  const warning = moves && service ? await checkData(node, service, context) : undefined
+  const otherCopies = [...current, ...dataNodes].filter((id) => id !== node.id)
+  return { ...common, specs, moves, otherCopies, warning }
 }
 
 /**
@@ -190,12 +193,15 @@ function assertCanRun(node: SwarmNode, spec: RawService['Spec']): void {
   throw conflictError(`${spec.Name} could not start: ${failure.why}.`, remedy)
 }
 
-/** A node that Swarmdeck cannot inspect is accepted, because a return deletes nothing. */
-async function assertHasData(
+/**
+ * Throws if the node has lost the data. Returns a warning if only some of the data was found, or if the node cannot
+ * be inspected. A return deletes nothing, so it is still allowed then.
+ */
+async function checkData(
   node: SwarmNode,
   service: Service,
   { tools, signal }: ActionContext,
-): Promise<void> {
+): Promise<string | undefined> {
   const sources = listLeftData(service).flatMap((each) => (each.node === node.id ? each.source : []))
   const { paths = [], names = [] } = Object.groupBy(sources, (each) => (isHostPath(each) ? 'paths' : 'names'))
   const volumes = (await tools.findVolumes(names, [node.id], signal)).get(node.id)
@@ -214,4 +220,13 @@ async function assertHasData(
       `${node.hostname} no longer has ${formatList(missing)}.`,
       `Restore a backup, or let ${service.name} stay on its current node.`,
     )
+  if (missing.length > 0)
+    return `${node.hostname} no longer has ${formatList(missing)}, so ${service.name} gets an empty volume instead.`
+  const unchecked = [
+    ...(volumes === undefined ? names : []),
+    ...paths.filter((path) => (folders?.get(path)?.kind ?? 'unknown') === 'unknown'),
+  ]
+  return unchecked.length === 0
+    ? undefined
+    : `Swarmdeck cannot check whether ${node.hostname} still has ${formatList(unchecked)}.`
 }

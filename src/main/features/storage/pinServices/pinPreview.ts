@@ -55,6 +55,7 @@ export async function previewPins(action: PinAction, context: ActionContext): Pr
         ...failures.map(({ error }) =>
           consequence('warn', `${error.message} It will be skipped.`, error.hint),
         ),
+        ...pins.flatMap(({ warning }) => (warning === undefined ? [] : consequence('warn', warning))),
         ...(isUnpin
           ? []
           : [consequence('idle', 'If its node is down, a pinned service waits for the node.')]),

@@ -99,6 +99,17 @@ it.each<[string, () => unknown]>([
   expect(swarm.events).toEqual([])
 })
 
+it.each<[string, () => unknown]>([
+  ['cannot check whether node2 still has data', () => (swarm.node2.isReachable = false)],
+  ['node2 no longer has logs', () => addStray('worker', { mounts: [...mounts, volume('logs')] })],
+])('warns before and after a return: %s', async (warning, prepare) => {
+  addStray()
+  prepare()
+  const { consequences } = await previewPins(toAction('node2'), context())
+  expect(consequences).toContainEqual(expect.objectContaining({ text: expect.stringContaining(warning) }))
+  expect((await pinServices(toAction('node2'), context())).warnings?.join()).toContain(warning)
+})
+
 it.each(['node1', 'node2'])(
   'does not choose %s for a service that moved after the suggestion',
   async (node) => {

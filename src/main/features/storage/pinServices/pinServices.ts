@@ -61,6 +61,7 @@ export async function pinServices(action: PinAction, context: ActionContext): Pr
     follow: { kind: 'steps', run: (tools, signal) => runBatch(items, summarize, tools, signal) },
     // A failed operation shows no advice.
     warnings: [
+      ...applied.flatMap(({ warning }) => warning ?? []),
       ...files.warnings,
       ...(failures.length > 0 ? files.advice.map(({ text, yaml }) => `${text}\n${yaml}`) : []),
     ],
