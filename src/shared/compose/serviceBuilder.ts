@@ -50,7 +50,7 @@ export class ServiceBuilder {
     return key
   }
 
-  /** Declares a volume for a path in this service's container, or for a relative folder, which services share. */
+  /** Declares a volume named after `path`. Services that mount the same relative folder get the same volume. */
   declareVolumeFor(path: string, definition: object = {}): string {
     return this.declare('volumes', this.#nameVolume(path, path.startsWith('/') ? this.#name : ''), definition)
   }

@@ -77,7 +77,7 @@ export function StorageNodeSelect({
 
 interface PlannedNodeSelectProps extends Pick<SelectProps, 'label' | 'aria-label' | 'description'> {
   readonly storage: StorageNode
-  /** The user's choice, until `storage` reflects it. */
+  /** The node that the user has selected. It is shown while the new plan loads. */
   readonly pending: string | null | undefined
   readonly onChange: (node: string | null) => void
 }

@@ -172,6 +172,7 @@ export async function createDeployPlan(
   const nodes = [...state.nodes.values()]
   const volumePlan = planVolumes({
     stack,
+    findings: options.findings,
     desired: desiredServices,
     orphans: prune ? [] : orphans,
     live: stackServices,

@@ -20,6 +20,8 @@ import type { NodeInspection } from './inspectNodes.ts'
 
 export interface VolumePlanContext extends Pick<NodeInspection, 'hostPaths'> {
   readonly stack: string
+  /** The findings that the plan already has. */
+  readonly findings?: readonly PlanFinding[] | undefined
   readonly desired: readonly DesiredService[]
   /** The stack's services that are not in the stack files but will not be pruned. */
   readonly orphans: readonly LiveService[]
@@ -131,7 +133,7 @@ interface PlannedVolume {
 
 function planVolume(
   volume: DesiredVolume,
-  { desired, nodeVolumes, nodes }: VolumePlanContext,
+  { desired, nodeVolumes, nodes, findings = [] }: VolumePlanContext,
 ): PlannedVolume {
   const { name, asked, services } = volume
   const users = desired.filter((service) => services.includes(service.name))
@@ -153,6 +155,9 @@ function planVolume(
     (uncheckedNodes.length === 0 || !isAlreadyMounted)
   const kind = asked === null ? null : volumeKind(asked['driver'] ?? 'local', asked)
   const share = asked === null ? existing.find(isShare) : undefined
+  const isReported = findings.some(
+    ({ code, item }) => code === 'plan.storageNode' && services.includes(item ?? ''),
+  )
   const fields = isCreated
     ? Object.entries(asked).map(([option, after]) => ({
         name: option === 'driver' ? option : `driver_opts.${option}`,
@@ -173,6 +178,13 @@ function planVolume(
     },
     findings: [
       ...findOptionMismatch(volume, locations),
+      ...(kind === 'local' && !isAlreadyMounted && !isReported
+        ? findUnusedCopies(
+            volume,
+            existing,
+            nodes.filter(({ id }) => eligible.has(id)),
+          )
+        : []),
       ...(share === undefined
         ? []
         : findMissingShare(
@@ -189,6 +201,26 @@ function planVolume(
 }
 
 type VolumeLocation = PlanVolume['nodes'][number]
+
+/** Warns if constraints keep new services away from their volume, as when a removed stack is deployed again. */
+function findUnusedCopies(
+  { name, services }: DesiredVolume,
+  existing: readonly VolumeLocation[],
+  eligible: readonly SwarmNode[],
+): PlanFinding[] {
+  const [from, to] = [existing.map(({ hostname }) => hostname), eligible.map(({ hostname }) => hostname)]
+  if (from.length === 0 || to.length === 0 || to.some((hostname) => from.includes(hostname))) return []
+  return [
+    {
+      severity: 'warning',
+      code: 'plan.storageNode',
+      message: `${formatList(services)} will start on ${formatList(to)} without the existing data in ${name} on ${formatList(from)}.`,
+      hint: `To use that data, choose ${from[0]} as the storage node, or change the constraints.`,
+      item: services[0] ?? null,
+      place: null,
+    },
+  ]
+}
 
 /** Returns the volume's state on each node that has the volume or can run a service that mounts it. */
 function findLocations(

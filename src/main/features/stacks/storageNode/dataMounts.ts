@@ -36,7 +36,7 @@ export function findLocalMounts(spec: Json, found: NodeData = { volumes: new Map
 
 export type Copy = 'data' | 'empty' | 'file' | 'notLocal' | 'missing' | 'unknown'
 
-/** What a node has at the mount's source. An existing volume counts as data. */
+/** Classifies the mount's volume or host path on one node. A volume counts as data even if it is empty. */
 export function findCopy(mount: DataMount, nodeId: string, { volumes, hostPaths }: NodeData): Copy {
   const path = hostPathOf(mount)
   if (path === null) {
