@@ -1,7 +1,7 @@
 // Starts a dedicated lab for one test. The lab is removed when the test finishes or its process exits.
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 
@@ -56,7 +56,7 @@ export interface FreshLab {
   }
   /** Runs a command on a host as root; rejects with its stderr. */
   exec(node: string, ...command: string[]): Promise<string>
-  /** Runs a lab.sh command, such as kill, start, cut, heal, add, uplink or reset. */
+  /** Runs a lab.sh command, such as kill, start, cut, heal, readdress, add, uplink or reset. */
   lab(command: string, ...args: string[]): Promise<string>
   down(): Promise<void>
 }
@@ -98,7 +98,12 @@ export async function freshLab({
       await down()
       throw error
     }
-    const address = (node: string): string => `${net}.${10 + Number(node.slice(4))}`
+    const address = (node: string): string => {
+      const changed = join(folder, node, 'address')
+      return existsSync(changed)
+        ? readFileSync(changed, 'utf8').trim()
+        : `${net}.${10 + Number(node.slice(4))}`
+    }
     const fingerprint = (node: string): string => {
       const [, blob = ''] = readFileSync(join(folder, node, 'host_key.pub'), 'utf8').split(' ')
       const hash = createHash('sha256').update(Buffer.from(blob, 'base64')).digest('base64')

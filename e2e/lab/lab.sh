@@ -13,6 +13,7 @@
 #   lab.sh kill NODE         simulate a power loss by killing every process on NODE
 #   lab.sh start NODE        power on again (NODE keeps its disk and its swarm membership)
 #   lab.sh cut NODE / heal NODE   unplug / replug NODE's network cable
+#   lab.sh readdress NODE N  power-cycle NODE, which then has the address $LAB_NET.N
 #   lab.sh registry stop|start    stop the registry, or start it again with its images (only in a lab with LAB_OWNER)
 #   lab.sh disk SIZE         mount a file system of SIZE (as in 256m) at $LAB/disk, for tests that fill a disk
 #   lab.sh status            print the address and swarm state of each host
@@ -73,7 +74,7 @@ GO_GC=400                                          # Docker collects garbage les
 
 fail() { echo "lab: $*" >&2; exit 1; }
 fail_in_use() { echo "lab: $*" >&2; exit 3; }                # tells the caller to retry with other names
-address() { echo "$NET.$((10 + ${1#node}))"; }
+address() { if [ -e "$LAB/$1/address" ]; then cat "$LAB/$1/address"; else echo "$NET.$((10 + ${1#node}))"; fi; }
 hosts() { find "$LAB" -maxdepth 1 -name 'node*' -printf '%f\n' 2>/dev/null | sort -V; }
 require_host() { [[ ${1:-} =~ ^node[1-9][0-9]?$ ]] && [ -d "$LAB/$1" ] || fail "no host ${1:-(none given)} in $LAB; available hosts: $(hosts | paste -sd' ')"; }
 
@@ -137,6 +138,14 @@ add() {
   [[ ${1:-} =~ ^node[1-9]$ ]] || fail "add takes a name from node1 to node9, not '${1:-}'"
   [ ! -d "$LAB/$1" ] || fail "$1 already exists"
   make_host "$1" "${2:-sid}"; start_host "$1"; wait_host "$1"
+}
+
+readdress() {
+  [[ ${2:-} =~ ^[1-9][0-9]$ ]] || fail "readdress takes a number from 10 to 99, not '${2:-}'"
+  stop_host "$1"
+  is_server "$1" || sed -i "s/^ListenAddress $(address "$1"):/ListenAddress $NET.$2:/" "$LAB/$1"/disk/etc/ssh/sshd*_config
+  echo "$NET.$2" >"$LAB/$1/address"
+  start_host "$1"; wait_host "$1"
 }
 
 uplink() {
@@ -221,6 +230,7 @@ case ${1:-help} in
   start) require_host "${2:-}"; start_host "$2"; wait_host "$2" ;;
   cut) require_host "${2:-}"; ip -n "$SWITCH" link set "v${2#node}" down ;;
   heal) require_host "${2:-}"; ip -n "$SWITCH" link set "v${2#node}" up ;;
+  readdress) require_host "${2:-}"; readdress "$2" "${3:-}" ;;
   registry) registry "${2:-}" ;;
   disk) [ -e "$LAB/settings" ] || fail "no lab in $LAB"; mkdir "$LAB/disk"; mount -t tmpfs -o "size=${2:?disk takes a size}" disk "$LAB/disk" ;;
   status) status ;;
