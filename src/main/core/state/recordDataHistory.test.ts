@@ -257,8 +257,29 @@ it('reports one of several replicas until its data is in use, ruled out or scale
   }
   expect(after([running('b', 5), other])).toEqual(['a'])
   expect(after([...moved, other], { constraints: ['node.hostname!=a'] })).toEqual([])
+  const temporary = { constraints: [previousTaskConstraint(), 'node.id!=a'] }
+  expect(after([...moved, other], temporary)).toEqual(['a'])
   expect(after([...moved, other, running('a', 5, { slot: 3 })], replicas(3))).toEqual([])
   expect(after([other], replicas(1))).toEqual([])
+})
+
+it('reports a replica’s own volume although another replica runs on its node', () => {
+  const sources = ['db-{{.Task.Slot}}']
+  const tasks = [...moved, running('a', 2, { id: 'other', slot: 2 })].map((task) => ({
+    ...task,
+    storage: { sources, constraints: [] },
+  }))
+  const data = { written: sources, localVolumes: sources, hostPaths: [] }
+  expect(start().poll(tasks, { ...replicas(2), data })).toEqual(['a'])
+})
+
+it('reports a host folder that is inspected only after the move', () => {
+  const inFolder = { data: { written: ['/srv/up'], localVolumes: [], hostPaths: ['/srv/up'] } }
+  const { poll, setDataFacts } = start()
+  expect(poll(moved, inFolder)).toEqual([])
+  const info = { kind: 'folder', realPath: '/srv/up', fileSystem: 'ext4' } as const
+  setDataFacts({ hostPaths: new Map([['a', new Map([['/srv/up', info]])]]) })
+  expect(poll([running('b', 3)], inFolder)).toEqual(['a'])
 })
 
 it('saves the history once the disk has space again', async () => {
