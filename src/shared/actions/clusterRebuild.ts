@@ -1,7 +1,7 @@
 // The action that restores a cluster, a stack or the services of a lost node from backups.
 import { z } from 'zod'
 import { maskValues } from './apps.ts'
-import { acceptDataLoss, describeAction, labelsFor } from './describeAction.ts'
+import { acceptDataLoss, acceptOutage, describeAction, labelsFor } from './describeAction.ts'
 import { reference } from '../model/reference.ts'
 
 /** Identifies a saved cluster definition by its backup destination and manifest path (`copy`). */
@@ -37,6 +37,7 @@ export const rebuildCluster = describeAction(
     /** If a registry no longer has a service's image digest, uses the current image of the same tag. */
     useCurrentImages: z.boolean().optional(),
     acceptDataLoss,
+    acceptOutage,
   }),
   {
     role: 'admin',

@@ -3,11 +3,11 @@
 import { rebuildCluster, type RebuildScope } from '../../../shared/actions/clusterRebuild.ts'
 import type { RebuildProposal } from '../../../shared/contract/rebuild.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { formatList } from '../../core/actions/previewText.ts'
+import { consequence, formatList } from '../../core/actions/previewText.ts'
 import { defineAction } from '../../core/actions/defineAction.ts'
 import { runSteps } from '../../core/actions/steps.ts'
 import { stoppable } from '../apps/index.ts'
-import { dataAtRiskError } from '../preflight/index.ts'
+import { assertAccepted, dataAtRiskError, listRisks } from '../preflight/index.ts'
 import { readDefinitionSource } from './planClusterRestore.ts'
 import { readLostNodeSource } from './planLostNodeRestore.ts'
 import { applyChoices, proposeMapping } from './nodeMapping.ts'
@@ -74,14 +74,25 @@ async function planRebuild(action: RebuildAction, context: RebuildContext) {
 
 const rebuild = defineAction<'cluster.rebuild', RebuildTools>({
   preview: async (action, context) => {
-    const { title, intro, consequences, risks, offers } = await planRebuild(action, {
+    const {
+      title,
+      intro,
+      consequences,
+      risks,
+      offers,
+      sshProblems = [],
+    } = await planRebuild(action, {
       ...context,
       isPreview: true,
     })
     return {
       title,
       intro,
-      consequences: [...consequences],
+      consequences: [
+        ...sshProblems.flatMap(({ harm, message, hint }) => (harm ? [] : consequence('warn', message, hint))),
+        ...consequences,
+      ],
+      ...listRisks(sshProblems),
       ...(risks.length > 0 && { dataRisks: risks }),
       rebuildOffers: offers,
       confirm: 'Restore',
@@ -98,6 +109,7 @@ const rebuild = defineAction<'cluster.rebuild', RebuildTools>({
       result,
       outcomes = [],
       risks,
+      sshProblems = [],
       mapping,
       missingSecrets,
       hasNoEffect,
@@ -121,6 +133,7 @@ const rebuild = defineAction<'cluster.rebuild', RebuildTools>({
         hint: 'Enter a value for each secret that the backup does not provide.',
       })
     if (risks.length > 0 && request.acceptDataLoss !== true) throw dataAtRiskError(risks, false)
+    assertAccepted(sshProblems, { isRule: false, acceptOutage: request.acceptOutage === true })
     if (running.has(connection.id))
       throw new AppError('engine.conflict', `Another restore is running on ${connection.name}.`, {
         hint: 'Wait for that restore to finish, or stop it.',

@@ -12,6 +12,7 @@ import { imageOf, rawSpec, type RawSpec } from '../../core/state/read/rawService
 import { getServiceData } from '../../core/state/records/mountsRecord.ts'
 import { labelsOf } from '../apps/index.ts'
 import { isTemporary, planDefinitionData, type DefinitionData } from '../backups/index.ts'
+import { checkSshPorts } from '../preflight/index.ts'
 import { mountsOf } from '../services/index.ts'
 import { readLiveSwarm, syncStacks, type LiveSwarm } from '../stacks/index.ts'
 import { checkServiceStep } from './verifyRestoredServices.ts'
@@ -110,6 +111,7 @@ export async function readDefinitionSource(
         ...describePlan(plan, tools),
         hasNoEffect,
         risks: [...plan.data.risks, ...plan.paths.risks],
+        sshProblems: plan.sshProblems,
         outcomes,
         failed,
         offers: plan.fit.offers,
@@ -196,6 +198,10 @@ async function planDefinition(
   const rules = planRules(definition, mapping, destination, tools)
   const restores = [...data.restores, ...data.shareRestores]
   const paths = await planHostPaths({ ...inventory, restores, services }, context)
+  const sshProblems = await checkSshPorts(
+    services.map(({ name, spec }) => ({ name, before: null, after: spec })),
+    { state, signal, nodeHost: (id, each) => tools.nodeHost(id, each) },
+  )
   return {
     ...inventory,
     ...rules,
@@ -207,6 +213,7 @@ async function planDefinition(
     fit,
     stacks,
     paths,
+    sshProblems,
   }
 }
 

@@ -8,6 +8,7 @@ import type { AllTools } from '../../../testing/actions/actionDepsFixture.ts'
 import { keychain } from '../../../testing/appFixture.ts'
 import { backupAt } from '../../../testing/backups/backupFixture.ts'
 import { definitionWith, savedData } from '../../../testing/backups/definitionFixture.ts'
+import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import {
   folder,
   MemorySwarm,
@@ -137,6 +138,20 @@ describe('the restore of a cluster', () => {
       { folder: '/data' },
     ])
     expect(journal.read()).toEqual({ scopes: [], nodes: {}, volumes: {} })
+  })
+
+  it('needs consent to publish the SSH port of the new nodes', async () => {
+    define({ mounts: data, spec: { EndpointSpec: { Ports: [{ PublishedPort: 22, TargetPort: 22 }] } } })
+    const { tools } = swarm.context()
+    const host = fakeHost({ run: () => ({ stdout: 'session 192.0.2.9 50122 10.0.0.1 22' }) })
+    overrides = {
+      nodeHost: async (id, signal) => ({
+        ...(await tools.nodeHost(id, signal)),
+        shell: () => host.shell(signal),
+      }),
+    }
+    expectRefused(await run({ acceptDataLoss: true }), 'Port 22 is the SSH port')
+    expect(await run({ acceptOutage: true })).toMatch(/^converged/)
   })
 
   it.each<[string, () => unknown, string]>([

@@ -10,6 +10,7 @@ import { checkRolledBackPin } from './checkPin.ts'
 import { checkPlacement, checkStartFirst, checkStartInterval } from './checkPlacement.ts'
 import { checkExposure, checkPortConflicts, checkRoutingMesh } from './checkPorts.ts'
 import { checkRoutes } from './checkRoutes.ts'
+import { checkSshPorts } from './checkSshPorts.ts'
 import { checkStoppedStack } from './checkStoppedStack.ts'
 import { checkShareLocation, checkStaleMount, checkUnfinishedRelocation } from './checkShares.ts'
 
@@ -28,6 +29,7 @@ export const CHECKS: readonly Check[] = [
   checkImage,
   checkRoutes,
   checkPortConflicts,
+  checkSshPorts,
   checkRoutingMesh,
   checkPlacement,
   checkStartFirst,

@@ -91,6 +91,14 @@ const hazards: readonly Hazard[] = [
     error: { code: 'engine.conflict', message: /router_app.*site_shop|site_shop.*router_app/ },
   },
   {
+    name: 'the nodes’ SSH port',
+    stack: 'ssh',
+    service: { image: 'nginx:1.27' },
+    harmful: { ports: ['21-23:21-23'] },
+    changes: [{ field: 'ports', to: [{ published: 22, target: 22, protocol: 'tcp', mode: 'ingress' }] }],
+    error: { code: 'engine.conflict', message: /Port 22 is the SSH port of demo-node1/ },
+  },
+  {
     name: 'two replicas on one database folder',
     stack: 'replicas',
     service: postgres,

@@ -15,6 +15,8 @@ const SETTINGS: Readonly<Record<string, readonly string[]>> = {
   'plan.hostPathMissing': ['volumes'],
   'plan.hostPathOnSomeNodes': ['volumes'],
   'plan.databasePort': ['ports'],
+  'plan.sshPort': ['ports'],
+  'plan.sshPortUnchecked': ['ports'],
   'plan.traefikApi': ['ports'],
   'plan.sharedDatabaseFolder': ['deploy.replicas', 'deploy.mode'],
   'plan.routeInContainerLabels': ['labels'],
