@@ -1,4 +1,4 @@
-// The Add a node dialog.
+// The Add a node dialog, and the Join tokens dialog, which has the same steps.
 import type { Locator, Page } from '@playwright/test'
 
 export class AddNodeDialog {
@@ -8,9 +8,9 @@ export class AddNodeDialog {
   readonly firewallCommand: Locator
   readonly joinCommand: Locator
 
-  constructor(page: Page) {
+  constructor(page: Page, name: 'Add a node' | 'Join tokens' = 'Add a node') {
     this.#page = page
-    this.root = page.getByRole('dialog', { name: 'Add a node' })
+    this.root = page.getByRole('dialog', { name })
     this.address = this.root.getByLabel('Address of the new server')
     this.firewallCommand = this.root.getByRole('group', { name: 'Firewall command' }).locator('pre')
     this.joinCommand = this.root.getByRole('group', { name: 'Join command' }).locator('pre')

@@ -68,15 +68,32 @@ test(
       expect(await readRules()).toEqual(before)
     })
 
+    const tokens = new AddNodeDialog(page, 'Join tokens')
+    const joinAsManager = async () => {
+      const manager = tokens.root.getByRole('region', { name: 'Manager' })
+      await manager.getByRole('button', { name: 'Show the token' }).click()
+      await expect(manager).not.toContainText('•')
+      await machines.exec('node4', 'bash', '-ec', await manager.locator('pre').innerText())
+    }
+
+    await test.step('Join tokens asks for the address, and the join times out without it', async () => {
+      await screen.button('Join tokens…').click()
+      await expect(tokens.address).toBeFocused(longTimeout)
+      await tokens.button('Show the tokens').click()
+      await expect(tokens.root).toContainText('cannot join until you allow its address')
+      await expect(joinAsManager()).rejects.toThrow(/Timeout was reached|timeout/)
+    })
+
     await test.step('the server joins as a manager with the displayed commands', async () => {
-      await allowNewServer()
-      await add.root.getByText('Manager', { exact: true }).click()
-      await add.button('Show the token').click()
-      await expect(add.joinCommand).not.toContainText('•')
-      for (const command of [add.firewallCommand, add.joinCommand])
+      await tokens.button('Allow an address').click()
+      await tokens.address.fill(machines.address('node4'))
+      await tokens.button('Allow address').click()
+      await expect(tokens.root).toContainText('is allowed on 3 of 3 nodes', longTimeout)
+      for (const command of [tokens.firewallCommand, tokens.root.getByText('docker swarm leave')])
         await machines.exec('node4', 'bash', '-ec', await command.innerText())
-      await expect(add.root).toContainText('node4 joined the swarm', longTimeout)
-      await add.button('Done').click()
+      await joinAsManager()
+      await expect(tokens.root).toContainText('node4 joined the swarm', longTimeout)
+      await tokens.button('Done').click()
       expect(await cli('node1', 'node', 'inspect', 'node4', '-f', '{{.ManagerStatus.Reachability}}')).toMatch(
         /^reachable/,
       )
@@ -97,9 +114,19 @@ test(
       await connect.getByRole('button', { name: 'Close' }).click()
       await add.button('Remove address…').click()
       await screen.dialog.getByRole('button', { name: 'Remove address', exact: true }).click()
+      await expect.poll(async () => (await readRules()).join(), longTimeout).not.toMatch(/\.99\b/)
     })
 
-    await test.step('containers on all four nodes reach each other', async () => {
+    await test.step('after a reboot, containers on all four nodes reach each other', async () => {
+      for (const node of ['node2', 'node3', 'node4']) {
+        await machines.lab('kill', node)
+        await machines.lab('start', node)
+      }
+      await expect(async () =>
+        expect(
+          await cli('node4', 'node', 'ls', '-f', 'role=manager', '--format', '{{.ManagerStatus}}'),
+        ).not.toContain('Unreachable'),
+      ).toPass(longTimeout)
       await cli('node1', 'network', 'create', '-d', 'overlay', 'mesh')
       await cli(
         'node1',

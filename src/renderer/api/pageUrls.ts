@@ -10,9 +10,8 @@ export const address = {
   deploy: (connectionId: string) => clusterPath(connectionId, 'deploy'),
   topology: (connectionId: string) => clusterPath(connectionId, 'topology'),
   nodes: (connectionId: string) => clusterPath(connectionId, 'nodes'),
-  /** Opens the Add a node dialog. `command` skips the choice between SSH and a join command. */
-  addNode: (connectionId: string, step: 'choose' | 'command' = 'choose') =>
-    `${clusterPath(connectionId, 'nodes')}?add=${step}`,
+  /** Opens the Add a node dialog. */
+  addNode: (connectionId: string) => `${clusterPath(connectionId, 'nodes')}?add=choose`,
   networkTest: (connectionId: string) => clusterPath(connectionId, 'nodes', 'network-test'),
   node: (connectionId: string, node: string, tab?: 'logs' | 'metrics' | 'failure' | 'details') =>
     `${clusterPath(connectionId, 'nodes', node)}${tab === undefined ? '' : `?tab=${tab}`}`,

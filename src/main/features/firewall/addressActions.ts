@@ -89,10 +89,10 @@ export const allowAddress = defineAction<'cluster.allowAddress'>({
     const { getHost, nodes, targets, skipped, target } = await findTargets(context)
     const dataPathPort =
       (await readClusterInfo(context.engine, context.signal)).dataPathPort || DEFAULT_DATA_PATH_PORT
+    const notes: string[] = []
     const follow = createFirewallPlan(
       'Add and verify the firewall rules',
       async (_, stop) => {
-        const notes: string[] = []
         const failures = await runOnNodes(
           targets,
           getHost,
@@ -108,12 +108,12 @@ export const allowAddress = defineAction<'cluster.allowAddress'>({
             `${address} could not be allowed on ${describeFailures(failures)}.`,
             { hint: 'Try again, or remove the address from the other nodes on the Cluster page.' },
           )
-        const summary = `${address} is allowed on ${targets.length} of ${pluralize(nodes.length, 'node')}`
-        return [summary, ...notes].join('. ')
+        return `${address} is allowed on ${targets.length} of ${pluralize(nodes.length, 'node')}`
       },
       skipped,
     )
-    return { target, follow, warnings: [], undo: { kind: 'cluster.revokeAddress', address }, action }
+    const advice = () => notes.map((text) => ({ text }))
+    return { target, follow, warnings: [], advice, undo: { kind: 'cluster.revokeAddress', address }, action }
   },
 })
 

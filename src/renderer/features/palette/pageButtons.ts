@@ -37,9 +37,10 @@ export const pageButtons: readonly PageButton[] = [
     allowedReadOnly: true,
   },
   {
-    label: 'Join command…',
-    keywords: 'token tokens worker manager docker swarm allow address',
-    page: (connectionId) => address.addNode(connectionId, 'command'),
+    label: 'Join tokens…',
+    keywords: 'command worker manager docker swarm allow address',
+    page: address.nodes,
+    buttonLabel: 'Join tokens…',
   },
   {
     label: 'Set up a registry…',

@@ -106,7 +106,7 @@ const entriesByKind: Partial<Record<ActionKind, readonly [query: string, label: 
   'backup.restore': ['restore', 'Backups'],
   'backup.test': ['test backup', 'Backups'],
   'backup.testDefinition': ['verify backup', 'Backups'],
-  'cluster.allowAddress': ['join command', 'Join command…'],
+  'cluster.allowAddress': ['join command', 'Join tokens…'],
   'cluster.installSshKey': ['ssh key', 'Exposure'],
   'cluster.rebalance': ['rebalance', 'Rebalance…'],
   'cluster.rebuild': ['rebuild', 'Restore a cluster…'],

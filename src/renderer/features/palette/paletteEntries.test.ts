@@ -110,7 +110,8 @@ describe('the palette', () => {
 
   test.each([
     ['free space', 'Free space…'],
-    ['join token', 'Join command…'],
+    ['join tok', 'Join tokens…'],
+    ['join command', 'Join tokens…'],
     ['add node', 'Add a node…'],
     ['rollback', 'Roll back api…'],
     ['rollback api', 'Roll back api…'],

@@ -14,6 +14,7 @@ import {
   type RenderClusterOptions,
 } from '../../../../testing/renderer/renderCluster.tsx'
 import { AddNodeDialog } from './AddNodeDialog.tsx'
+import { JoinTokensDialog } from './JoinTokensDialog.tsx'
 import { describeExtraManager } from './managerAdvice.ts'
 
 const line = 'docker swarm join --token SWMTKN-1-3p9kwhole-x7q2 10.20.0.11:2377'
@@ -21,20 +22,23 @@ const node1 = [{ id: 'n1', name: 'node1' }]
 const action = { kind: 'cluster.allowAddress', address: '10.20.0.14' } as const
 const allowing = (overrides: Partial<Operation> = {}) => operation({ action, steps: [], ...overrides })
 
+const reviewOf = (ports: Partial<ExposureReview['swarmPorts']>): ExposureReview => ({
+  findings: [],
+  unchecked: [],
+  checking: false,
+  checkedAt: null,
+  hasPortRules: false,
+  swarmPorts: { open: [], restricted: [], unknown: [], extraAddresses: [], ...ports },
+})
+
 function renderDialog(
   ports: Partial<ExposureReview['swarmPorts']>,
   answers: FakeHandlers = {},
   snapshot: RenderClusterOptions['snapshot'] = {},
+  dialog = <AddNodeDialog usesCommand onUseCommand={() => {}} onClose={() => {}} />,
 ) {
-  const review = (): ExposureReview => ({
-    findings: [],
-    unchecked: [],
-    checking: false,
-    checkedAt: null,
-    hasPortRules: false,
-    swarmPorts: { open: [], restricted: [], unknown: [], extraAddresses: [], ...ports },
-  })
-  return renderCluster(<AddNodeDialog usesCommand onUseCommand={() => {}} onClose={() => {}} />, {
+  const review = () => reviewOf(ports)
+  return renderCluster(dialog, {
     snapshot,
     answers: {
       'exposure.review': review,
@@ -103,9 +107,11 @@ describe('with restricted swarm ports', () => {
     view.emitOperation(allowing({ state: 'converged' }))
     await findCommand()
     expect(screen.getByText('Waiting for 10.20.0.14 to join')).toBeVisible()
+    expect(screen.getByText('docker swarm leave')).toBeVisible()
     view.setSnapshot({ nodes: [...threeManagers, node({ id: 'n4', hostname: 'node4' })] })
     expect(await screen.findByText('node4 joined the swarm')).toBeVisible()
     expect(screen.queryByRole('button', { name: 'Remove address…' })).toBeNull()
+    expect(screen.queryByText('docker swarm leave')).toBeNull()
   })
 
   it('shows an error instead of the command if a node still blocks the address', async () => {
@@ -116,10 +122,37 @@ describe('with restricted swarm ports', () => {
     expect(queryCommand()).toBeNull()
   })
 
-  it('warns if a node was left out', async () => {
+  it('warns if a node was left out, or its rules were not saved', async () => {
     const view = await allowAddress()
-    view.emitOperation(allowing({ state: 'converged', steps: [{ title: '', state: 'skipped', detail: '' }] }))
+    const steps: Operation['steps'] = [{ title: '', state: 'skipped', detail: '' }]
+    view.emitOperation(allowing({ state: 'converged', steps, advice: [{ text: 'Not saved' }] }))
+    expect(await screen.findByText('Not saved')).toBeVisible()
     expect(await screen.findByText('Some nodes may still block the server')).toBeVisible()
+  })
+})
+
+describe('Join tokens', () => {
+  const renderTokens = (ports: Partial<ExposureReview['swarmPorts']>, answers: FakeHandlers = {}) =>
+    renderDialog(ports, answers, {}, <JoinTokensDialog onClose={() => {}} />)
+  const findCommands = () => screen.findAllByRole('group', { name: 'Join command' })
+
+  it('asks for the address first if the ports are restricted, and shows both tokens on request', async () => {
+    renderTokens({ restricted: node1 })
+    await screen.findByLabelText('Address of the new server')
+    expect(queryCommand()).toBeNull()
+    await press('Show the tokens')
+    expect(await findCommands()).toHaveLength(2)
+    expect(screen.getByText(/cannot join until you allow its address/)).toBeVisible()
+    expect(screen.getAllByRole('button', { name: 'Rotate…' })).toHaveLength(2)
+    expect(await accessibilityFindings()).toEqual([])
+  })
+
+  it('does not wait for a slow node, but asks for the address if that node restricts the ports', async () => {
+    const check = Promise.withResolvers<ExposureReview>()
+    renderTokens({ open: node1 }, { 'exposure.check': () => check.promise })
+    expect(await findCommands()).toHaveLength(2)
+    check.resolve(reviewOf({ open: node1, restricted: [{ id: 'n2', name: 'node2' }] }))
+    expect(await screen.findByLabelText('Address of the new server')).toBeVisible()
   })
 })
 

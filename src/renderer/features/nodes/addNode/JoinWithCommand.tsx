@@ -1,6 +1,7 @@
 // The steps of a join with the Docker CLI: allow the server's address if a firewall would block it, then show the
 // commands and wait for the node.
 import { Button, Group, SegmentedControl, TextInput } from '@mantine/core'
+import { useTimeout } from '@mantine/hooks'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import type { JoinRole } from '../../../../shared/model/swarm/swarm.ts'
@@ -34,8 +35,13 @@ type Step =
 
 const formatNames = (nodes: SwarmPorts['open']): string => formatList(nodes.map(({ name }) => name))
 
-/** Checks all nodes, and returns the first step as soon as it is known. */
-function useFirstStep(enabled: boolean): Step | null {
+/** An unreachable node holds up the check for much longer. */
+const MAX_CHECK_WAIT_MS = 3000
+
+/** Checks all nodes. The step is not final while a node that restricts the ports may still respond. */
+function useFirstStep(enabled: boolean): { readonly step: Step | null; readonly isFinal: boolean } {
+  const [hasWaited, setHasWaited] = useState(false)
+  useTimeout(() => setHasWaited(true), MAX_CHECK_WAIT_MS, { autoInvoke: true })
   const client = useClient()
   const connectionId = useConnectionId()
   const serviceCount = useClusterSelect(({ services }) => services.length)
@@ -48,20 +54,30 @@ function useFirstStep(enabled: boolean): Step | null {
     retry: false,
   })
   const ports = (check.data ?? review.data)?.swarmPorts ?? null
-  if (ports !== null && ports.restricted.length > 0) return { kind: 'address', ports }
-  return check.isPending ? null : { kind: 'command', ports: check.data?.swarmPorts ?? null }
+  if (ports !== null && ports.restricted.length > 0)
+    return { step: { kind: 'address', ports }, isFinal: true }
+  const isFinal = !check.isPending
+  const showsCommand = isFinal || hasWaited || Boolean(ports?.open.length)
+  return { step: showsCommand ? { kind: 'command', ports: check.data?.swarmPorts ?? null } : null, isFinal }
 }
 
-export function JoinWithCommand({ onClose }: { readonly onClose: () => void }) {
+interface JoinWithCommandProps {
+  /** Shows the commands of both roles, instead of asking for a role. */
+  readonly listsTokens?: boolean
+  readonly onClose: () => void
+}
+
+export function JoinWithCommand({ listsTokens = false, onClose }: JoinWithCommandProps) {
   const client = useClient()
   const connectionId = useConnectionId()
   const blocked = useDisabledReason('admin')
   const operations = useOperations()
   const [role, setRole] = useState<JoinRole>('worker')
   // The step is stored, because each firewall change and each new node resets the results of the check.
-  const [step, setStep] = useState<Step | null>(null)
-  const firstStep = useFirstStep(step === null)
-  if (step === null && firstStep !== null) setStep(firstStep)
+  const [storedStep, setStep] = useState<Step | null>(null)
+  const first = useFirstStep(storedStep === null)
+  if (storedStep === null && first.isFinal) setStep(first.step)
+  const step = storedStep ?? first.step
   const form = useFormState({
     initial: { address: '' },
     showErrors: 'afterSubmit',
@@ -72,23 +88,28 @@ export function JoinWithCommand({ onClose }: { readonly onClose: () => void }) {
   if (step?.kind === 'opening' && latest !== undefined && latest !== step.operation)
     setStep({ ...step, operation: latest })
   const operation = step?.kind === 'opening' ? step.operation : null
-  const roleField = <RoleField role={role} onChange={setRole} />
+  const roleField = !listsTokens && <RoleField role={role} onChange={setRole} />
 
   if (step?.kind === 'command' || (step?.kind === 'opening' && operation?.state === 'converged')) {
     const { ports } = step
     return (
       <JoinInstructions
-        role={role}
+        role={listsTokens ? null : role}
         allowedAddress={operation?.action.kind === 'cluster.allowAddress' ? operation.action.address : null}
         onBack={ports?.restricted.length ? () => setStep({ kind: 'address', ports }) : null}
         onClose={onClose}
       >
         {roleField}
         {operation === null ? (
-          <UnchangedFirewalls ports={ports} />
+          <UnchangedFirewalls ports={ports} isChecking={storedStep === null} />
         ) : (
           <OpenedFirewalls operation={operation} />
         )}
+        {operation?.advice?.map(({ text }) => (
+          <StatusLabel key={text} status="warn" wrap>
+            {text}
+          </StatusLabel>
+        ))}
       </JoinInstructions>
     )
   }
@@ -114,14 +135,14 @@ export function JoinWithCommand({ onClose }: { readonly onClose: () => void }) {
             size="md"
             onClick={() => setStep({ kind: 'command', ports: step?.ports ?? null })}
           >
-            Skip to the command
+            {listsTokens ? 'Show the tokens' : 'Skip to the command'}
           </Button>
         )
       }
     >
       {roleField}
       {step === null ? (
-        <StatusLabel status="busy">Checking the nodes’ firewalls</StatusLabel>
+        <FirewallCheck />
       ) : (
         <TextInput
           label="Address of the new server"
@@ -194,16 +215,30 @@ function OpenedFirewalls({ operation }: { readonly operation: Operation }) {
   )
 }
 
-function UnchangedFirewalls({ ports }: { readonly ports: SwarmPorts | null }) {
-  const describe = (): string => {
-    if (ports === null) return 'The nodes’ firewalls were not checked.'
-    if (ports.restricted.length > 0)
-      return ports.extraAddresses.length === 0
-        ? 'The swarm ports are restricted, so the command works only from an allowed address.'
-        : `The swarm ports are restricted. Allowed to join: ${formatList(ports.extraAddresses)}.`
-    return ports.unknown.length === 0
-      ? 'No node’s firewall blocks the swarm ports.'
-      : `Swarmdeck cannot read the firewall on ${formatNames(ports.unknown)}, which must accept the new server.`
-  }
-  return <p className={dialog.intro}>{describe()}</p>
+const FirewallCheck = () => <StatusLabel status="busy">Checking the nodes’ firewalls</StatusLabel>
+
+function UnchangedFirewalls({
+  ports,
+  isChecking,
+}: {
+  readonly ports: SwarmPorts | null
+  readonly isChecking: boolean
+}) {
+  if (isChecking) return <FirewallCheck />
+  if (ports === null) return <p className={dialog.intro}>The nodes’ firewalls were not checked.</p>
+  if (ports.restricted.length > 0)
+    return (
+      <StatusLabel status="warn" wrap>
+        {ports.extraAddresses.length === 0
+          ? 'The swarm ports are restricted, so a new server cannot join until you allow its address.'
+          : `The swarm ports are restricted. Allowed to join: ${formatList(ports.extraAddresses)}.`}
+      </StatusLabel>
+    )
+  return (
+    <p className={dialog.intro}>
+      {ports.unknown.length === 0
+        ? 'No node’s firewall blocks the swarm ports.'
+        : `Swarmdeck cannot read the firewall on ${formatNames(ports.unknown)}, which must accept the new server.`}
+    </p>
+  )
 }
