@@ -80,7 +80,7 @@ test(
       await screen.button('Join tokens…').click()
       await expect(tokens.address).toBeFocused(longTimeout)
       await tokens.button('Show the tokens').click()
-      await expect(tokens.root).toContainText('cannot join until you allow its address')
+      await expect(tokens.root).toContainText('only from an allowed address')
       await expect(joinAsManager()).rejects.toThrow(/Timeout was reached|timeout/)
     })
 

@@ -142,7 +142,7 @@ describe('Join tokens', () => {
     expect(queryCommand()).toBeNull()
     await press('Show the tokens')
     expect(await findCommands()).toHaveLength(2)
-    expect(screen.getByText(/cannot join until you allow its address/)).toBeVisible()
+    expect(screen.getByText(/only from an allowed address/)).toBeVisible()
     expect(screen.getAllByRole('button', { name: 'Rotate…' })).toHaveLength(2)
     expect(await accessibilityFindings()).toEqual([])
   })

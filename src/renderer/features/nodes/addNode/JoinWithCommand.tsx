@@ -230,7 +230,7 @@ function UnchangedFirewalls({
     return (
       <StatusLabel status="warn" wrap>
         {ports.extraAddresses.length === 0
-          ? 'The swarm ports are restricted, so a new server cannot join until you allow its address.'
+          ? 'The swarm ports are restricted, so a server can join only from an allowed address.'
           : `The swarm ports are restricted. Allowed to join: ${formatList(ports.extraAddresses)}.`}
       </StatusLabel>
     )
