@@ -113,6 +113,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     stacks: lateBinding<ReturnType<typeof createStacksFeature>>('stacks'),
     metrics: lateBinding<ReturnType<typeof createMetricsFeature>>('metrics'),
     images: lateBinding<ReturnType<typeof createImagesFeature>>('images'),
+    nodes: lateBinding<ReturnType<typeof createNodesFeature>>('nodes'),
     operations: lateBinding<ReturnType<typeof createOperationsFeature>>('operations'),
     automation: lateBinding<ReturnType<typeof createAutomationFeature>>('automation'),
     alwaysOn: lateBinding<ReturnType<typeof createAlwaysOnFeature>>('alwaysOn'),
@@ -163,6 +164,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
   const registries = createRegistriesFeature(core)
   const cluster = createClusterFeature(core)
   const setup = createSetupFeature(core, {
+    saveOverlayTest: (id, test) => lateBindings.nodes.get().saveOverlayTest(id, test),
     run,
     hostAccess: (id) => lateBindings.alwaysOn.get().hostAccess(id),
   })
@@ -255,6 +257,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     watched: () =>
       background?.held === true ? [...metrics.watched()].filter((id) => !clusters.connection(id).demo) : [],
   })
+  lateBindings.nodes.set(nodes)
   const people = createPeopleFeature(core, {
     resolvers: {
       operation: operations.find,

@@ -3,6 +3,7 @@ import Dockerode from 'dockerode'
 import { AppError } from '../../shared/errors.ts'
 import type { Host, ShellOptions } from '../../main/core/hosts/host.ts'
 import { fakeEngine, type FakeEngine, type FakeRequest, type FakeResponse } from './fakeEngine.ts'
+import { simulateMeshHost } from './fakeMesh.ts'
 import { MachinesApi, type FakeMachine } from './fakeSwarmJoinApi.ts'
 
 const senderHeader = 'x-sender'
@@ -45,7 +46,7 @@ export class FakeMachines {
     const runScript = async (script: string, options: ShellOptions): Promise<string> => {
       check()
       options.signal.throwIfAborted()
-      return machine.shell(script, options)
+      return simulateMeshHost(machine, script) ?? machine.shell(script, options)
     }
     const sender = String(this.#senders.size)
     this.#senders.set(sender, alive)

@@ -6,6 +6,7 @@ import { alreadyInSwarm, notManager } from '../../demo/http/swarmRoutes.ts'
 import { DockerApiError } from '../../demo/dockerApiError.ts'
 import { swarmSpec } from '../../demo/swarm/swarmState.ts'
 import type { FakeResponse } from './fakeEngine.ts'
+import { simulateMeshProbe, VIRTUAL_IP, type FakeMesh } from './fakeMesh.ts'
 import { checkVersion } from './fakeSwarm.ts'
 import type { ShellOptions } from '../../main/core/hosts/host.ts'
 
@@ -51,6 +52,8 @@ export interface FakeMachine {
   dropsFragments?: boolean
   /** Simulates the Docker bug that prevents a node from creating overlay networks. */
   lacksOverlays: boolean
+  /** If omitted, the kernel has no IPVS. */
+  mesh?: FakeMesh
   /** Returns the output of a shell script. */
   shell: (script: string, options: ShellOptions) => Promise<string>
 }
@@ -155,9 +158,11 @@ export class MachinesApi {
         this.#swarm(machine).networks.delete(id ?? '')
         return {}
       case 'GET /services':
-        return this.#services(machine, query)
+        return id === undefined ? this.#services(machine, query) : this.#serviceEndpoint(machine, id)
       case 'POST /services': {
         const spec = serviceSpec.parse(body)
+        if (machine.mesh?.lacksIngress && JSON.stringify(spec).includes('"ingress"'))
+          throw new DockerApiError(400, 'service needs ingress network, but no ingress network is present')
         if ([...this.#swarm(machine).services.values()].some((each) => each.spec.Name === spec.Name)) {
           throw new DockerApiError(
             409,
@@ -382,7 +387,8 @@ export class MachinesApi {
       Ingress: true,
       Peers: machine.lacksOverlays ? null : [{}],
     }
-    const all = [{ id: 'net-ingress', spec: ingressSpec }, ...created].map(({ id: networkId, spec }) => ({
+    const ingress = machine.mesh?.lacksIngress ? [] : [{ id: 'net-ingress', spec: ingressSpec }]
+    const all = [...ingress, ...created].map(({ id: networkId, spec }) => ({
       Id: networkId,
       Driver: 'overlay',
       ...spec,
@@ -407,6 +413,13 @@ export class MachinesApi {
       }))
   }
 
+  #serviceEndpoint(machine: FakeMachine, name: string): unknown {
+    const service = this.#swarm(machine).services.get(`srv-${name}`)
+    if (service === undefined) throw new DockerApiError(404, `service ${name} not found`)
+    const NetworkID = service.spec.TaskTemplate.Networks?.[0]?.Target
+    return { ID: service.id, Endpoint: { VirtualIPs: [{ NetworkID, Addr: `${VIRTUAL_IP}/24` }] } }
+  }
+
   #tasks(machine: FakeMachine, query: URLSearchParams): unknown {
     const { nodes, services } = this.#swarm(machine)
     const filters = taskFilters.parse(JSON.parse(query.get('filters') ?? '{}'))
@@ -427,6 +440,7 @@ export class MachinesApi {
   }
 
   #simulateOverlayProbe(machine: FakeMachine, script: string): string {
+    if (script.includes(VIRTUAL_IP)) return simulateMeshProbe(machine, script)
     const fails = machine.isolated || machine.overlayFailures > 0
     machine.overlayFailures = Math.max(0, machine.overlayFailures - 1)
     const up = [...(machine.swarm?.nodes.values() ?? [])].filter((node) => this.#isUp(node))

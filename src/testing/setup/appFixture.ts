@@ -62,6 +62,7 @@ interface AppOptions {
   readonly probes?: Probes
   readonly connected?: string
   readonly gossipMs?: number
+  readonly saveOverlayTest?: NonNullable<SetupDeps['saveOverlayTest']>
 }
 
 export interface SetupTestEnv {
@@ -192,6 +193,7 @@ async function openFakeApp(
     nodeConnections: links,
     electionMs: 0,
     gossipMs: options.gossipMs ?? 0,
+    saveOverlayTest: options.saveOverlayTest ?? (() => {}),
   })
   const operations = new Operations({
     clusters: realClusters,

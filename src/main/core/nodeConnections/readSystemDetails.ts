@@ -114,7 +114,7 @@ function parseSimulatedFacts(response: unknown): ShellFacts {
  * Checks whether the IPVS kernel module is loaded, loadable or built in. Falls back to reading the kernel
  * config. Prints nothing if the result is unknown.
  */
-const ipvsCheckScript = `release=$(uname -r); deps=/lib/modules/$release/modules.dep
+export const ipvsCheckScript = `release=$(uname -r); deps=/lib/modules/$release/modules.dep
 conf() { { gzip -dc /proc/config.gz || cat "/boot/config-$release"; } 2>/dev/null | grep 'CONFIG_IP_VS[ =]'; }
 if [ -d /sys/module/ip_vs ]; then echo ipvs:yes
 elif [ -r "$deps" ]; then

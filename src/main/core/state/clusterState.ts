@@ -3,7 +3,7 @@ import type { AppErrorData } from '../../../shared/errors.ts'
 import type { ClusterInfo } from '../../../shared/state/cluster.ts'
 import type { LinkState } from '../../../shared/model/connection.ts'
 import type { Network } from '../../../shared/model/swarm/network.ts'
-import type { BrokenRoute } from '../../../shared/model/setup/networkTest.ts'
+import type { BrokenRoute, OverlayTest } from '../../../shared/model/setup/networkTest.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import type { MountedShare } from '../../../shared/model/data/networkShare.ts'
@@ -45,6 +45,8 @@ export interface ClusterState {
   readonly pressures?: readonly ResourcePressure[]
   /** Network paths between nodes on which all packets were lost in several consecutive network tests. */
   readonly brokenRoutes?: readonly BrokenRoute[]
+  /** The latest overlay test. Missing until the stored result has been read. */
+  readonly overlayTest?: OverlayTest | null
   /** Nodes that this computer's always-on host cannot reach. */
   readonly hostAccessFailures?: readonly HostAccessFailure[]
   /** Network shares that services mount. Empty until the background check has found a share. */

@@ -30,6 +30,7 @@ function scopeState(scope: StackScope, state: ClusterState): ClusterState {
       ({ id, kind }) => services.has(id) || kind === 'lost' || kind === 'noMesh',
     ),
     brokenRoutes: [],
+    overlayTest: null,
     hostAccessFailures: [],
     shares: scopeShares(services, state.shares),
     sites: state.sites?.filter(({ serviceId }) => services.has(serviceId)),

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { meshResult, overlayTestWith } from '../../../testing/shared/meshSamples.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { cluster } from '../../../testing/alerts/alertsFixture.ts'
 import { connected, sampleManager, sampleNode, sampleService } from '../../../testing/state/samples.ts'
@@ -54,6 +55,9 @@ it.each<[string, string, Partial<ClusterState>]>([
     { pressures: [{ kind: 'inspected', id: 'm1', amount: 0, left: 0 }] },
   ],
   ['mesh cluster meshMissing', 'unknown', {}],
+  ['mesh ingress meshMissing', 'unknown', {}],
+  ['mesh ingress meshMissing', 'unknown', { overlayTest: overlayTestWith(meshResult('new', 'ingress')) }],
+  ['mesh ingress meshMissing', 'ok', { overlayTest: overlayTestWith(meshResult('m1', 'works')) }],
   ['network new networkBroken', 'unknown', {}],
   ['shareHung nas shareHung', 'unknown', { shares: [share] }],
   ['shareHung nas shareHung', 'ok', { shares: [share], hasAllShares: true }],

@@ -49,7 +49,13 @@ export function observeRecovery(
     case 'certificateEnds':
       return subject === 'cluster' ? 'ok' : ofNode(isInspected(subject))
     case 'meshMissing':
-      return okIf([...state.nodes.keys()].some(isInspected))
+      if (subject === 'cluster') return okIf([...state.nodes.keys()].some(isInspected))
+      // The subject is a cause that the overlay test found.
+      return okIf(
+        state.overlayTest?.mesh?.every(
+          ({ nodeId, cause }) => cause !== subject || !state.nodes.has(nodeId),
+        ) === true,
+      )
     case 'serviceDown':
     case 'crashLooping':
     case 'updatePaused':

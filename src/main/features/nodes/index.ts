@@ -22,14 +22,18 @@ export { isSimulated } from './network/networkMonitor.ts'
 export { changeRoleWithRetry } from './changeRole.ts'
 export { removeTestServices, verifyLabel } from './network/overlay/overlayTestService.ts'
 export {
+  isConnected,
   isMtuProblem,
   probeOverlay,
   checkOverlayResult,
   isWorking,
+  toOverlayTest,
   type OverlayPair,
   type OverlayProbeOptions,
   type OverlayProbeResult,
 } from './network/overlay/probeOverlay.ts'
+export { readMeshHost } from './network/overlay/meshHost.ts'
+export { findMeshProblem, summarizeMesh } from './network/overlay/summarizeMesh.ts'
 export { applyPortRestriction } from './portRestriction/applyPortRestriction.ts'
 export { preparePromotion } from './network/preparePromotion.ts'
 export { probeServers, type ProbeServer } from './network/probeServers.ts'
@@ -54,12 +58,13 @@ export function createNodesFeature(
     store: createNetworkTestStore(store.database),
     getState: (id) => clusters.snapshot(id),
     nodeConnections,
-    reportBrokenRoutes: (id, broken) => clusters.setBrokenRoutes(id, broken),
+    reportBrokenRoutes: (id, broken, overlay) => clusters.setBrokenRoutes(id, broken, overlay),
     log: deps.log,
   })
   const nameOf = (id: string): string => clusters.connection(id).name
   return {
     testNetwork: (connectionId: string) => network.test(connectionId),
+    saveOverlayTest: network.addOverlay.bind(network),
     actions: bindTools(nodeActions, (tools): NodeTools => ({
       ...tools,
       network: {

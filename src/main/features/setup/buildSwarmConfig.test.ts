@@ -103,7 +103,8 @@ describe('the plan', () => {
         $ docker node ls
         $ docker network create --driver overlay swarmdeck-verify-abcdefgh
         $ docker service create --name swarmdeck-verify-abcdefgh --mode global --endpoint-mode dnsrr --network swarmdeck-verify-abcdefgh busybox:1.37 httpd -f -p 8080 -h /tmp/w
-        $ docker service rm swarmdeck-verify-abcdefgh
+        $ docker service create --name swarmdeck-verify-abcdefgh-mesh --publish FREE_PORT:8080 --network swarmdeck-verify-abcdefgh busybox:1.37 httpd -f -p 8080 -h /tmp/w
+        $ docker service rm swarmdeck-verify-abcdefgh swarmdeck-verify-abcdefgh-mesh
         $ docker network rm swarmdeck-verify-abcdefgh
         $ # only on a new node that the others cannot reach: sudo systemctl restart docker
       lock: Turn autolock on

@@ -12,19 +12,20 @@ import { setupActions } from './actions.ts'
 
 export { findUnusedName } from './setupDeps.ts'
 
-interface SetupFeatureDeps extends Required<Pick<SetupDeps, 'hostAccess'>> {
+interface SetupFeatureDeps extends Required<Pick<SetupDeps, 'hostAccess' | 'saveOverlayTest'>> {
   readonly run: RunAction
 }
 
 export function createSetupFeature(
   { deps, store, openHost, clusters, nodeConnections }: Core,
-  { run, hostAccess }: SetupFeatureDeps,
+  { run, hostAccess, saveOverlayTest }: SetupFeatureDeps,
 ) {
   const setups = new SetupManager({
     table: setupTable(store.database, deps.log),
     secrets: store.secrets,
     run,
     hostAccess,
+    saveOverlayTest,
     log: deps.log,
     openHost,
     probes: createProbes({ now: Date.now }),

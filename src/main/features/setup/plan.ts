@@ -206,7 +206,8 @@ function verifyCommands(spec: RunSpec): string[] {
     'docker node ls',
     shellLine(['docker', 'network', 'create', '--driver', 'overlay', name]),
     `docker service create --name ${name} --mode global --endpoint-mode dnsrr --network ${name} ${shellLine([verifyImage])} httpd -f -p 8080 -h /tmp/w`,
-    shellLine(['docker', 'service', 'rm', name]),
+    `docker service create --name ${name}-mesh --publish FREE_PORT:8080 --network ${name} ${shellLine([verifyImage])} httpd -f -p 8080 -h /tmp/w`,
+    shellLine(['docker', 'service', 'rm', name, `${name}-mesh`]),
     shellLine(['docker', 'network', 'rm', name]),
     '# only on a new node that the others cannot reach: sudo systemctl restart docker',
   ]

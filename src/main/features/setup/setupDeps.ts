@@ -1,6 +1,7 @@
 import type { Action } from '../../../shared/actions/index.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
+import type { OverlayTest } from '../../../shared/model/setup/networkTest.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
 import type { HostAccess } from '../../core/actions/hostAccess.ts'
 import type { Log } from '../../core/deps.ts'
@@ -36,6 +37,7 @@ export interface SetupDeps {
   readonly run: (connectionId: string, action: Action, caller: Caller) => Promise<Operation>
   /** Returns null unless this computer's always-on host watches the cluster. */
   readonly hostAccess?: (connectionId: string) => HostAccess | null
+  readonly saveOverlayTest?: (connectionId: string, test: OverlayTest) => void
   /** How long to wait for managers to elect a leader. Defaults to 45 s. */
   readonly electionMs?: number
   /** How long to wait for nodes to discover each other on the overlay network. Defaults to 75 s. */

@@ -313,6 +313,7 @@ export class SetupRunner implements MachineSetup {
           .test(connection, nodeId, AbortSignal.timeout(NODE_CONNECTION_TEST_TIMEOUT_MS))
           .catch(() => {})
       },
+      saveOverlayTest: (test) => this.#deps.saveOverlayTest?.(connectionId(), test),
       forget: async (nodeId) => void (await nodeConnections.clear(connectionId(), nodeId)),
       unlockKeys: {
         save: (key) => secrets.save(owner, 0, key),

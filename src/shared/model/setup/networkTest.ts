@@ -47,12 +47,35 @@ export const networkTest = z.object({
 })
 export type NetworkTest = z.infer<typeof networkTest>
 
+const meshCheck = z.enum(['works', 'fails', 'untested'])
+
+/** Whether a node's load balancers forward traffic. */
+const meshResult = z.object({
+  nodeId: z.string(),
+  name: z.string(),
+  virtualIp: meshCheck,
+  /** A port that is published through the routing mesh. */
+  publishedPort: meshCheck,
+  /** The likely cause of a failure. Null if nothing failed. */
+  cause: z
+    .enum(['lxcUnprivileged', 'lxcForwarding', 'lxcModule', 'forwarding', 'ingress', 'unknown'])
+    .nullable(),
+  /** Why a check was skipped. Empty if none was. */
+  skipReason: z.string(),
+})
+export type MeshResult = z.infer<typeof meshResult>
+export type MeshCause = NonNullable<MeshResult['cause']>
+
 /** A container-to-container test on an overlay network. */
 export const overlayTest = z.object({
   at: z.iso.datetime(),
   ways: z.number().int(),
   /** Pairs of node names that could not communicate, and why. */
   broken: z.array(z.object({ from: z.string(), to: z.string(), reason: z.string() })),
+  /** A node's failure stays in this list until a later test covers that node. */
+  mesh: z.array(meshResult).optional(),
+  /** The image of the test containers. */
+  image: z.string().optional(),
 })
 export type OverlayTest = z.infer<typeof overlayTest>
 

@@ -55,6 +55,7 @@ export function diffStates(before: ClusterState, after: ClusterState): ClusterCh
     'goneAddress',
     'pressures',
     'brokenRoutes',
+    'overlayTest',
     'hostAccessFailures',
     'shares',
     'sites',

@@ -13,6 +13,7 @@ export type CheckResults = Pick<
   | 'goneAddress'
   | 'pressures'
   | 'brokenRoutes'
+  | 'overlayTest'
   | 'hostAccessFailures'
   | 'shares'
   | 'hasAllShares'

@@ -10,7 +10,7 @@ import { serviceFindings } from './serviceFindings.ts'
 import { networkFindings } from './networkFindings.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'
-import { meshCause, meshRemedy, findNodesWithoutMesh } from './routingMesh.ts'
+import { meshCause, meshRemedy, findNodesWithoutMesh, meshTestFindings } from './routingMesh.ts'
 import { shareFindings } from './shareFindings.ts'
 import { siteFindings } from './siteFindings.ts'
 import { describeExpiry, describePressure } from './resourcePressure.ts'
@@ -47,6 +47,7 @@ function computeHealth(state: ClusterState): ClusterHealth {
     ...engineBugFindings(state),
     ...checkNameConflicts(state.services, state.networks),
     ...checkRoutingMesh(state),
+    ...meshTestFindings(state),
     ...checkBackups(state),
     ...checkHostAccess(state),
     ...serviceFindings(state),

@@ -1,5 +1,6 @@
 // Adds a firewall rule that drops overlay packets on one of three nodes. Within minutes, Swarmdeck must
 // report the blocked direction and the rule. The health warning must disappear once the rule is removed.
+import { existsSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { sendRequest, startTestHost } from '../../../../testing/server/webHostFixture.ts'
 import type { WebHost } from '../../../server/webServer.ts'
@@ -47,6 +48,10 @@ describe.skipIf(!hasLab)('a blocked port on node3', () => {
       image: 'registry.lab:5000/web:1.0',
     })
     expect([overlayTest.state, overlayTest.detail]).toEqual(['converged', expect.stringMatching(/\b6\b/)])
+    // The lab shares this computer's kernel.
+    expect(overlayTest.detail).toMatch(
+      existsSync('/proc/net/ip_vs') ? /mesh work$/ : /mesh were not tested because the kernel has no IPVS$/,
+    )
     await eventually(() =>
       expect(dockerOn(1, 'network', 'ls', '-q', '-f', 'name=swarmdeck-network-test')).toBe(''),
     )

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { BrokenRoute, NetworkTest } from '../../../../shared/model/setup/networkTest.ts'
 import { emptyClusterState, type ClusterState } from '../../../core/state/clusterState.ts'
+import { meshResult, overlayTestWith } from '../../../../testing/shared/meshSamples.ts'
 import { clusterHealth } from '../../../core/state/health/health.ts'
 import {
   connected as link,
@@ -128,6 +129,15 @@ describe('scheduled network tests', () => {
     expect(reported).toEqual([])
   })
 
+  it('keep a routing mesh failure until a test covers its node', () => {
+    const listCauses = () => store.get('c1').overlay?.mesh?.flatMap(({ cause }) => cause ?? [])
+    store.addOverlay('c1', overlayTestWith(meshResult('n1', 'lxcModule'), meshResult('n2', 'unknown')))
+    store.addOverlay('c1', overlayTestWith(meshResult('n1', 'untested')))
+    expect(listCauses()).toEqual(['lxcModule', 'unknown'])
+    store.addOverlay('c1', overlayTestWith(meshResult('n1', 'works'), meshResult('n2', 'works')))
+    expect(listCauses()).toEqual([])
+  })
+
   it('are merged in the history if consecutive results are equal', () => {
     store.addTest('c1', testOf([]))
     store.addTest('c1', testOf([broken('n1', 'n2', 1)]))
@@ -137,6 +147,20 @@ describe('scheduled network tests', () => {
       { tests: 1, broken: [] },
     ])
   })
+})
+
+it('reports a broken routing mesh once per cause, unless no service needs it', () => {
+  const failures = ['n1', 'n2', 'removed'].map((id) => meshResult(id, 'lxcForwarding'))
+  const state = { ...connected, overlayTest: overlayTestWith(...failures, meshResult('n3', 'untested')) }
+  const findProblems = (changes: Partial<ClusterState>) =>
+    clusterHealth({ ...state, ...changes }).reasons.filter(({ kind }) => kind === 'meshMissing')
+  expect(findProblems({})).toMatchObject([
+    {
+      text: 'virtual IPs and published ports do not work on n1 and n2',
+      remedy: expect.stringContaining('Proxmox'),
+    },
+  ])
+  expect(findProblems({ services: new Map([['web', sampleService({ isDnsrr: true })]]) })).toEqual([])
 })
 
 describe('lost packets', () => {

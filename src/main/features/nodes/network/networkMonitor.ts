@@ -29,8 +29,12 @@ export interface NetworkMonitorDeps {
   /** Returns the cached cluster state, or null if the cluster's connection is not open. Does not connect. */
   readonly getState: (connectionId: string) => ClusterState | null
   readonly nodeConnections: Pick<NodeConnections, 'hostUnlessRefused'>
-  /** Reports the node-to-node routes that have failed repeatedly. They are shown as cluster problems. */
-  readonly reportBrokenRoutes: (connectionId: string, broken: readonly BrokenRoute[]) => void
+  /** Reports the node-to-node routes that have failed repeatedly, and the latest overlay test. */
+  readonly reportBrokenRoutes: (
+    connectionId: string,
+    broken: readonly BrokenRoute[],
+    overlay: OverlayTest | null,
+  ) => void
   readonly log: Log
 }
 
@@ -119,6 +123,7 @@ export class NetworkMonitor {
 
   addOverlay(connectionId: string, test: OverlayTest): void {
     this.#deps.store.addOverlay(connectionId, test)
+    this.#syncHealth(connectionId)
   }
 
   /** Tests all ports between all nodes immediately. Throws AppError `connection.notConnected` or `store.failed`. */
@@ -144,6 +149,7 @@ export class NetworkMonitor {
     reportBrokenRoutes(
       connectionId,
       stored.latest?.broken.filter(({ tests }) => tests >= CONFIRM_AFTER_TESTS) ?? [],
+      stored.overlay,
     )
   }
 

@@ -8,6 +8,7 @@ import {
   networkRun,
   networkTest,
   overlayTest,
+  type MeshResult,
   type NetworkRun,
   type NetworkState,
   type NetworkTest,
@@ -71,7 +72,7 @@ export function createNetworkTestStore(database: DatabaseSync): NetworkTestStore
           return run === null ? [] : [{ id, run }]
         }),
     )
-  return {
+  const store: NetworkTestStore = {
     get: (connectionId) =>
       withStoreErrors('read the network test', () => {
         const found = database
@@ -96,7 +97,10 @@ export function createNetworkTestStore(database: DatabaseSync): NetworkTestStore
       }),
     earlier: (connectionId) => listRuns(connectionId, MAX_HISTORY_ROWS).map(({ run }) => run),
     setInterval: (connectionId, minutes) => set(connectionId, 'every_minutes', minutes),
-    addOverlay: (connectionId, test) => set(connectionId, 'overlay', JSON.stringify(test)),
+    addOverlay: (connectionId, test) => {
+      const mesh = keepUntestedFailures(test.mesh ?? [], store.get(connectionId).overlay?.mesh ?? [])
+      set(connectionId, 'overlay', JSON.stringify({ ...test, mesh }))
+    },
     addTest: (connectionId, test) => {
       set(connectionId, 'latest', JSON.stringify(test))
       const names = new Map(test.nodes.map(({ id, name }) => [id, name]))
@@ -127,4 +131,14 @@ export function createNetworkTestStore(database: DatabaseSync): NetworkTestStore
       })
     },
   }
+  return store
+}
+
+/** A test that skipped a node does not show that the node has recovered. */
+function keepUntestedFailures(results: readonly MeshResult[], earlier: readonly MeshResult[]): MeshResult[] {
+  const byNode = new Map(results.map((result) => [result.nodeId, result]))
+  for (const result of earlier)
+    if (result.cause !== null && (byNode.get(result.nodeId)?.virtualIp ?? 'untested') === 'untested')
+      byNode.set(result.nodeId, result)
+  return [...byNode.values()]
 }

@@ -9,9 +9,14 @@ import {
   image,
   inVm,
   nodeAddress,
+  onNode,
   VM_TIMEOUT_MS,
   vmApp,
 } from '../../../../testing/lab/vmLab.ts'
+import { loadInspection } from '../../../../testing/setup/inspectionFixture.ts'
+import { kernelFinding } from '../../setup/probe/findings/capacity.ts'
+import { machineScript } from '../../setup/probe/machine/inspectMachine.ts'
+import { parseInspectionOutput } from '../../setup/probe/machine/parseInspectionOutput.ts'
 
 const nodes = [1, 2, 3]
 /** Only the nodes can resolve these names, so the site checks go through SSH. */
@@ -64,6 +69,75 @@ describe.skipIf(!hasVm)('swarm networking, on the virtual machine', { timeout: 1
       const sites = await lab.app.handlers.sites.list({ connectionId: lab.connectionId }, lab.context)
       expect(sites).toMatchObject(nodes.map((node) => ({ url: urlOf(node), state: 'up', code: 200 })))
     }, VM_TIMEOUT_MS)
+  })
+
+  const testOverlay = () => lab.runToEnd({ kind: 'cluster.testOverlay', image }, VM_TIMEOUT_MS)
+  const readMeshProblems = async () => {
+    const { reasons } = await lab.app.handlers.cluster.health({ connectionId: lab.connectionId }, lab.context)
+    return reasons.filter(({ kind }) => kind === 'meshMissing')
+  }
+
+  it('tests virtual IPs and the routing mesh, also behind firewalls', async () => {
+    const rules = [
+      [1, 'INPUT'],
+      [1, 'OUTPUT'],
+      [3, 'DOCKER-USER'],
+    ] as const
+    const setRules = (flag: string) => {
+      for (const [node, chain] of rules)
+        onNode(node, `iptables ${flag} ${chain} -p tcp --syn --dport 61000:65535 -j DROP`)
+    }
+    setRules('-I')
+    onTestFinished(() => setRules('-D'))
+    const test = await testOverlay()
+    expect(test.detail, formatOperation(test)).toBe(
+      '6 of 6 overlay routes work; virtual IPs and the routing mesh work',
+    )
+    expect(dockerIn(1, 'service', 'ls', '-q')).toBe('')
+  })
+
+  // The nodes are containers on the VM's kernel, so they inherit IP forwarding from the VM as in LXC.
+  it('names a broken mesh in an LXC container, and its fix works', async () => {
+    const checkKernel = () =>
+      kernelFinding({
+        ...loadInspection('debianSid'),
+        reading: parseInspectionOutput(onNode(2, machineScript)),
+      })
+    const restartDocker = async () => {
+      onNode(2, 'service docker stop; service docker start')
+      await eventually(() => {
+        expect(onNode(2, 'ls /run/docker/netns')).toContain('ingress_sbox')
+        expect(dockerIn(1, 'node', 'inspect', '-f', '{{.Status.State}}', 'node2')).toBe('ready')
+      }, VM_TIMEOUT_MS)
+    }
+    onTestFinished(() => {
+      inVm('sysctl', '-w', 'net.ipv4.ip_forward=1')
+      onNode(2, 'rm /run/systemd/container')
+    })
+    onNode(2, 'mkdir -p /run/systemd; echo lxc >/run/systemd/container')
+    inVm('sysctl', '-w', 'net.ipv4.ip_forward=0')
+    await restartDocker()
+
+    expect(checkKernel().reason).toContain('disabled IP forwarding')
+    const broken = await testOverlay()
+    expect(broken.error?.message, formatOperation(broken)).toContain(
+      'Virtual IPs and published ports do not work on node2',
+    )
+    const problem = (await readMeshProblems()).find(({ subject }) => subject === 'lxcForwarding')
+
+    // The VM has no systemd, which creates this folder.
+    inVm('mkdir', '-p', '/etc/modules-load.d')
+    inVm('sh', '-ec', /“(.*)”/.exec(problem?.remedy ?? '')?.[1] ?? 'false')
+    expect(checkKernel().severity).toBe('fine')
+    const beforeRestart = await testOverlay()
+    expect(await readMeshProblems(), formatOperation(beforeRestart)).toMatchObject([
+      { subject: 'ingress', text: 'published ports do not work on node2' },
+    ])
+
+    await restartDocker()
+    const fixed = await testOverlay()
+    expect(fixed.detail, formatOperation(fixed)).toMatch(/virtual IPs and the routing mesh work$/)
+    expect(await readMeshProblems()).toEqual([])
   })
 
   it('finds blocked ESP, and the fix lets an encrypted network carry traffic', async () => {

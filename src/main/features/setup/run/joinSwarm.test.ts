@@ -90,7 +90,7 @@ describe('adding servers to an existing swarm', () => {
     const id = await createCheckedDraft(app, ['m3', 'm4'], 0, {}, connectionId)
     env.machines.machine('m2').dead = true
     expect(findStep(await runSetup(app, id), 'Test the network').detail).toBe(
-      '3 of 4 nodes are ready (m2 is not); 6 of 6 overlay routes work',
+      '3 of 4 nodes are ready (m2 is not); 6 of 6 overlay routes work; virtual IPs and the routing mesh were not tested because the kernel has no IPVS',
     )
   })
 

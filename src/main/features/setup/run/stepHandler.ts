@@ -6,6 +6,7 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import { isLeaderless } from '../../../core/state/leaderElection.ts'
+import type { OverlayTest } from '../../../../shared/model/setup/networkTest.ts'
 import type { Repair } from '../../../../shared/model/setup/setup.ts'
 import type { PlannedStep } from '../plan.ts'
 import type { RunSpec, MachineSpec } from '../setupDocument.ts'
@@ -36,6 +37,8 @@ export interface RunTools {
   memberHost(nodeId: string, signal: AbortSignal): Promise<Host>
   /** Saves the connection settings of a server that has joined the swarm. */
   saveNodeConnection(machine: MachineSpec, nodeId: string): Promise<void>
+  /** Stores the result for the cluster's Overview and network test pages. */
+  saveOverlayTest(test: OverlayTest): void
   /** Deletes the node connection that `saveNodeConnection` saved. */
   forget(nodeId: string): Promise<void>
   /** Stores the new swarm's unlock key until the setup is deleted or undone. */

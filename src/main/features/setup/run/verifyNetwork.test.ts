@@ -1,4 +1,4 @@
-import { beforeAll, beforeEach, describe, expect, it } from 'vitest'
+import { beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
 import { restartingShell } from '../../../../testing/cluster/dockerRestartFixture.ts'
 import type { FakeMachine } from '../../../../testing/engine/fakeSwarmJoinApi.ts'
 import {
@@ -31,12 +31,12 @@ describe('the network test', () => {
   it('waits for a node that is discovered late', async () => {
     machine('m2').overlayFailures = 1
     expect(await runNetworkTest({ gossipMs: 60_000 })).toBe(
-      'All 4 nodes are ready; 12 of 12 overlay routes work',
+      'All 4 nodes are ready; 12 of 12 overlay routes work; virtual IPs and the routing mesh were not tested because the kernel has no IPVS',
     )
   })
 
   it.each([
-    [false, /; 12 of 12 overlay routes work$/],
+    [false, /; 12 of 12 overlay routes work; [^.]*$/],
     [true, /with MTU 1280, 12 of 12 .*lose large packets.*driver\.mtu=1280/],
   ])('warns about a small MTU only if large packets are lost: %s', async (dropsFragments, expected) => {
     machine('m2').dropsFragments = dropsFragments
@@ -96,6 +96,22 @@ describe('the network test', () => {
     expect((await runSetup(app, id)).operation.error?.hint).toMatch(/^Restart Docker on m3/)
     expect(scripts).toEqual([])
   })
+})
+
+describe('a broken routing mesh', () => {
+  it.each([[['m1', 'm2']], [['m1']]])(
+    'finishes the setup of %j with a warning and a stored result',
+    async (names) => {
+      machine('m1').mesh = { lxc: 'privileged', isForwardingOff: true }
+      const saveOverlayTest = vi.fn()
+      const app = await env.start({ saveOverlayTest })
+      const { setup, operation } = await runSetup(app, await createCheckedDraft(app, names, 1))
+      expect(setup.state).toBe('done')
+      expect(operation.detail).toMatch(/do not work on m1, because .*LXC.*ip_forward=1/)
+      expect(findStep({ operation }, 'Test the network').detail).toContain('do not work on m1')
+      expect(saveOverlayTest.mock.lastCall?.[1].mesh[0]).toMatchObject({ name: 'm1', cause: 'lxcForwarding' })
+    },
+  )
 })
 
 it('counts the nodes that are ready, and names those that are not', () => {

@@ -1,7 +1,9 @@
 // Verifies that every node is ready and that containers on all nodes can reach each other over an overlay network.
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import { lowerFirst } from '../../../../shared/text/strings.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
+import type { Host } from '../../../core/hosts/host.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import { MTU_OPTION } from '../overlayOptions.ts'
 import { testResourceName } from '../plan.ts'
@@ -17,7 +19,12 @@ import {
 } from './restartDocker.ts'
 import type { RunContext, StepHandler } from './stepHandler.ts'
 import {
+  findMeshProblem,
+  isConnected,
   isMtuProblem,
+  readMeshHost,
+  summarizeMesh,
+  toOverlayTest,
   type OverlayPair,
   probeOverlay,
   checkOverlayResult,
@@ -46,7 +53,7 @@ export const verify: StepHandler = {
     const readySummary = describeReadiness(nodes)
     if (image === null) return `${readySummary}; the overlay network was not tested${notes}`
     const names = selectTestNodes(spec, nodes)
-    if (names.size < 2) {
+    if (!(await needsTest(context, [...names.keys()]))) {
       return nodes.length === 1
         ? `The node is ready; a single node needs no network test${notes}`
         : `${readySummary}; fewer than two nodes accept tasks, so the overlay network was not tested${notes}`
@@ -117,9 +124,24 @@ function selectTestNodes({ nodeIds }: RunSpec, nodes: readonly SwarmNode[]): Rea
   )
 }
 
-/** Whether at least small packets arrive on every route. */
-const isConnected = ({ pairs }: OverlayProbeResult): boolean =>
-  pairs.every((pair) => isWorking(pair) || isMtuProblem(pair))
+async function getNodeHost({ spec, tools, signal }: RunContext, nodeId: string): Promise<Host> {
+  const machineId = Object.keys(spec.nodeIds).find((id) => spec.nodeIds[id] === nodeId)
+  return machineId === undefined ? tools.memberHost(nodeId, signal) : tools.host(machineId)
+}
+
+/** A single node has no routes to test, but its load balancers often fail in an LXC container. */
+async function needsTest(context: RunContext, [first, second]: readonly string[]): Promise<boolean> {
+  if (first === undefined || second !== undefined) return first !== undefined
+  return (await readMeshHost(() => getNodeHost(context, first), context.signal)).lxc !== null
+}
+
+/** A broken mesh does not fail the setup, because services can avoid it and its fix is often on another host. */
+function reportMesh(context: RunContext, { mesh }: OverlayProbeResult): string {
+  const problem = findMeshProblem(mesh)
+  if (problem === null) return summarizeMesh(mesh)
+  context.warn(`${problem.message} ${problem.hint}`.slice(0, -1))
+  return lowerFirst(problem.message.slice(0, -1))
+}
 
 /** If the first test fails, restarts Docker on isolated nodes and tests once more. */
 async function verifyOverlay(
@@ -127,7 +149,6 @@ async function verifyOverlay(
   plan: Pick<OverlayProbeOptions, 'engine' | 'names' | 'image'>,
 ): Promise<string> {
   const { spec, tools, signal } = context
-  const machineOf = new Map(Object.entries(spec.nodeIds).map(([machineId, nodeId]) => [nodeId, machineId]))
   const test = (
     timeoutMs: number,
     options: OverlayProbeOptions['options'] = {},
@@ -138,13 +159,8 @@ async function verifyOverlay(
         name: testResourceName(spec),
         id: spec.setupId,
         options,
-        getNodeEngine: async (nodeId) => {
-          const machineId = machineOf.get(nodeId)
-          const host =
-            machineId === undefined ? await tools.memberHost(nodeId, signal) : tools.host(machineId)
-          return host.engine(signal)
-        },
-        canSkipNode: (nodeId) => !machineOf.has(nodeId),
+        getNodeHost: (nodeId) => getNodeHost(context, nodeId),
+        canSkipNode: (nodeId) => !Object.values(spec.nodeIds).includes(nodeId),
         timeoutMs,
         report: context.report,
         checkNodes: createReadinessCheck(context, plan),
@@ -154,12 +170,14 @@ async function verifyOverlay(
   // The user's networks get Docker's default MTU, so a lower MTU is tried only if the default fails.
   const evaluate = async (result: OverlayProbeResult, hints: readonly string[] = []): Promise<string> => {
     const { mtu } = spec
+    tools.saveOverlayTest(toOverlayTest(result, plan))
+    if (plan.names.size === 1) return reportMesh(context, result)
     if (mtu === null || !isConnected(result) || result.pairs.every(isWorking))
-      return checkOverlayResult(result, plan.names, hints)
+      return `${checkOverlayResult(result, plan.names, hints)}; ${reportMesh(context, result)}`
     const summary = checkOverlayResult(await test(tools.gossipMs, { [MTU_OPTION]: String(mtu) }), plan.names)
     const warning = `Overlay networks lose large packets with Docker’s default MTU. Create each overlay network, including ingress, with the driver option ${MTU_OPTION}=${mtu}. See “Small MTU” in the manual`
     context.warn(warning)
-    return `with MTU ${mtu}, ${summary}. ${warning}`
+    return `with MTU ${mtu}, ${summary}; ${reportMesh(context, result)}. ${warning}`
   }
   const firstAttempt = await test(tools.gossipMs / 5)
   if (isConnected(firstAttempt)) return evaluate(firstAttempt)

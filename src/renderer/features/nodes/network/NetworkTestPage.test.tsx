@@ -2,6 +2,7 @@ import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
 import type { BrokenRoute, NetworkState, NetworkTest } from '../../../../shared/model/setup/networkTest.ts'
+import { meshResult, overlayTestWith } from '../../../../testing/shared/meshSamples.ts'
 import { sampleOperation } from '../../../../testing/shared/samples.ts'
 import { accessibilityFindings, renderCluster } from '../../../../testing/renderer/renderCluster.tsx'
 import { connection } from '../../../../testing/renderer/apiFixtures.ts'
@@ -87,6 +88,21 @@ it('shows no details panel for a healthy network until a cell is clicked', async
   expect(screen.getByRole('heading', { name: 'node1 to node2' })).toBeVisible()
   await press('Test again')
   expect(inputsOf('nodes.testNetwork')).toHaveLength(1)
+})
+
+it.each([
+  ['works', /Overlay and routing mesh work/],
+  ['untested', /Overlay works, routing mesh not tested on node2/],
+  ['lxcModule', /Routing mesh fails on node2/],
+] as const)('shows the routing mesh result: %s', async (outcome, text) => {
+  const mesh = [
+    meshResult('n1', 'works'),
+    meshResult('n2', outcome),
+    meshResult('n3', 'works'),
+    meshResult('removed', 'unknown'),
+  ]
+  renderPage({ latest: test, overlay: overlayTestWith(...mesh) })
+  expect(await screen.findByText(text)).toBeVisible()
 })
 
 it('shows an empty state before the first test', async () => {

@@ -22,10 +22,12 @@ import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../../ui/status/StatusGlyph.tsx'
 import typography from '../../../ui/typography.module.css'
 import { ActionButton } from '../../actions/ActionButton.tsx'
+import { HealthProblemNotice } from '../../actions/HealthProblemNotice.tsx'
 import { useTestBlock } from '../../actions/useDisabledReason.ts'
 import { notifyError } from '../../../ui/notice/notifyError.ts'
 import { AffectedServices } from './AffectedServices.tsx'
 import { cellsOf, describeRun, pairOf, ports, selectVisibleNodes, summarizeTest } from './networkMatrix.ts'
+import { summarizeOverlayTest } from './summarizeOverlayTest.ts'
 import { NodesTabs } from './NodesTabs.tsx'
 import { NodePairDetails } from './NodePairDetails.tsx'
 import { ConnectivityGrid, Square } from './ConnectivityGrid.tsx'
@@ -47,6 +49,9 @@ export function NetworkTestPage() {
         {state !== null && <Controls state={state} />}
         <NodesTabs />
       </header>
+      <div className={classes.notice}>
+        <HealthProblemNotice kind="meshMissing" id={null} />
+      </div>
       {error !== null && <ErrorNotice error={error} title="The network test results could not be loaded." />}
       {state === null && error === null && <LoadingRows label="Loading the network test results" rows={6} />}
       {state?.latest === null && (
@@ -185,7 +190,7 @@ function Result({ state, test }: ResultProps) {
         <Panel
           title="Connectivity"
           count={`${formatPlural(test.nodes.length, 'node')}, ${formatCount(test.probes)} probes in ${formatSeconds(test.tookMs / 1000)}`}
-          action={<OverlayTest latest={state.overlay} />}
+          action={<OverlayTest latest={state.overlay} names={names} />}
         >
           <ConnectivityGrid
             label="Connectivity"
@@ -240,17 +245,21 @@ function UntestedNodes({ test }: { readonly test: NetworkTest }) {
 }
 
 /** The latest overlay test result and the button that starts a new test. */
-function OverlayTest({ latest }: { readonly latest: Latest | null }) {
+function OverlayTest({
+  latest,
+  names,
+}: {
+  readonly latest: Latest | null
+  readonly names: ReadonlyMap<string, string>
+}) {
   const isDemo = useClusterSelect((state) => state.connection.demo)
+  const summary = latest && summarizeOverlayTest(latest, names)
   return (
     <span className={classes.overlay}>
-      {latest !== null && (
-        <span className={typography.note}>
-          <StatusGlyph status={latest.broken.length === 0 ? 'ok' : 'bad'} size={13} />{' '}
-          {latest.broken.length === 0
-            ? 'Overlay works'
-            : `Overlay fails in ${latest.broken.length} of ${latest.ways} directions`}
-          , <RelativeTime at={latest.at} suffix="ago" />
+      {latest !== null && summary !== null && (
+        <span className={typography.note} title={summary.detail}>
+          <StatusGlyph status={summary.status} size={13} /> {summary.text},{' '}
+          <RelativeTime at={latest.at} suffix="ago" />
         </span>
       )}
       <ActionButton

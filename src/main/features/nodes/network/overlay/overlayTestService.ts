@@ -1,4 +1,4 @@
-// Creates, watches and removes the network and global service that the overlay test uses.
+// Creates, watches and removes the network and services that the overlay test uses.
 import { z } from 'zod'
 import { AppError } from '../../../../../shared/errors.ts'
 import type { Engine } from '../../../../core/docker/engine.ts'
@@ -12,7 +12,8 @@ import { createNetwork, listRawNetworks, removeNetwork } from '../../../../core/
 import { orNull } from '../../../../core/docker/notFound.ts'
 import { explainOverlayError } from '../../../../core/state/overlayCheck.ts'
 import { parseRecord } from '../../../../core/docker/fieldSchemas.ts'
-import { serveScript } from './overlayTestScript.ts'
+import { inspectServiceById } from '../../../../core/docker/api/services.ts'
+import { backendScript, HTTP_PORT, serveScript } from './overlayTestScript.ts'
 import { retry, waitUntil } from '../../../../core/jobs/waitUntil.ts'
 import { isPoolOverlapError } from '../../../../../shared/network/addresses.ts'
 import { classifyPullFailure, isPullFailure } from '../../../../core/images/pullFailure.ts'
@@ -63,17 +64,7 @@ export async function runTestService<T>(
   const serviceSpec = {
     Name: name,
     Labels: labels,
-    TaskTemplate: {
-      ContainerSpec: {
-        Image: image,
-        Command: ['sh', '-c', serveScript],
-        // As PID 1, httpd ignores the stop signal, so a grace period would only waste time.
-        StopGracePeriod: 1_000_000,
-        DNSConfig: {},
-      },
-      RestartPolicy: { Condition: 'on-failure', Delay: 500_000_000, MaxAttempts: 2 },
-      Networks: [{ Target: networkId }],
-    },
+    TaskTemplate: buildTaskTemplate(image, serveScript, networkId),
     Mode: { Global: {} },
     EndpointSpec: { Mode: 'dnsrr' },
   }
@@ -81,6 +72,69 @@ export async function runTestService<T>(
     // If the removal fails, `removeTestServices` tries again and reports the error.
     { engine, spec: serviceSpec, about: `service ${name}`, onRemoveError: () => {} },
     (service) => work({ ...service, networkId }),
+    signal,
+  )
+}
+
+const buildTaskTemplate = (image: string, script: string, networkId: string) => ({
+  ContainerSpec: {
+    Image: image,
+    Command: ['sh', '-c', script],
+    // PID 1 ignores the stop signal, so a grace period would only waste time.
+    StopGracePeriod: 1_000_000,
+    DNSConfig: {},
+  },
+  RestartPolicy: { Condition: 'on-failure', Delay: 500_000_000, MaxAttempts: 2 },
+  Networks: [{ Target: networkId }],
+})
+
+/** The node already has the image when the wait starts. */
+const BACKEND_TIMEOUT_MS = 30_000
+
+const serviceEndpoint = z.object({
+  Endpoint: z.object({ VirtualIPs: z.array(z.object({ NetworkID: z.string(), Addr: z.string() })) }),
+})
+
+/**
+ * Runs a service that has a virtual IP and, unless `port` is null, a published port. It has one task, because
+ * each task takes an address from the user's ingress network.
+ */
+export function runMeshBackend<T>(
+  engine: Engine,
+  spec: {
+    readonly name: string
+    readonly image: string
+    readonly setupId: string
+    readonly networkId: string
+    readonly node: { readonly nodeId: string; readonly name: string }
+    readonly port: number | null
+  },
+  work: (waitForVirtualIp: () => Promise<string>) => Promise<T>,
+  signal: AbortSignal,
+): Promise<T> {
+  const { name, image, setupId, networkId, node, port } = spec
+  const published = { Protocol: 'tcp', TargetPort: HTTP_PORT, PublishedPort: port, PublishMode: 'ingress' }
+  const serviceSpec = {
+    Name: name,
+    Labels: { [verifyLabel]: setupId },
+    TaskTemplate: {
+      ...buildTaskTemplate(image, backendScript, networkId),
+      Placement: { Constraints: [`node.id==${node.nodeId}`] },
+    },
+    Mode: { Replicated: { Replicas: 1 } },
+    EndpointSpec: { Mode: 'vip', Ports: port === null ? [] : [published] },
+  }
+  const waitForVirtualIp = async (service: TemporaryService): Promise<string> => {
+    const nodes = new Map([[node.nodeId, node.name]])
+    await waitForTestTasks({ ...service, networkId }, nodes, image, { timeoutMs: BACKEND_TIMEOUT_MS }, signal)
+    const { Endpoint } = parseRecord(serviceEndpoint, await inspectServiceById(engine, name, signal), name)
+    const address = Endpoint.VirtualIPs.find(({ NetworkID }) => NetworkID === networkId)?.Addr.split('/')[0]
+    if (address === undefined) throw new AppError('engine.failed', 'The test service has no virtual IP.')
+    return address
+  }
+  return runTemporaryService(
+    { engine, spec: serviceSpec, about: `service ${name}`, onRemoveError: () => {} },
+    (service) => work(() => waitForVirtualIp(service)),
     signal,
   )
 }
@@ -96,14 +150,14 @@ export async function waitForTestTasks(
   image: string,
   options: {
     readonly timeoutMs: number
-    readonly onCount: (running: number) => void
+    readonly onCount?: (running: number) => void
     /** Throws if a node has gone down, because its task would never start. */
-    readonly checkNodes: () => Promise<void>
+    readonly checkNodes?: () => Promise<void>
     /**
      * Pulls the image directly on the node to find out why the pull fails. Returns the error message, or null
      * if the pull succeeds or the node is unreachable.
      */
-    readonly explainPullFailure: (nodeId: string) => Promise<string | null>
+    readonly explainPullFailure?: (nodeId: string) => Promise<string | null>
   },
   signal: AbortSignal,
 ): Promise<TestTask[]> {
@@ -113,15 +167,15 @@ export async function waitForTestTasks(
       (nodeId) => findRunningTask(tasks, nodeId, test.networkId) ?? [],
     )
     if (running.length === nodes.size) return running
-    options.onCount(running.length)
-    if (attempt % 4 === 0) await options.checkNodes()
+    options.onCount?.(running.length)
+    if (attempt % 4 === 0) await options.checkNodes?.()
     for (const [nodeId, name] of nodes) {
       const failed = findRepeatedFailure(tasks.filter((task) => task.nodeId === nodeId))
       if (failed !== null)
         throw createStartError(
           name,
           image,
-          isPullFailure(failed) ? await options.explainPullFailure(nodeId) : null,
+          isPullFailure(failed) ? ((await options.explainPullFailure?.(nodeId)) ?? null) : null,
           failed,
         )
     }

@@ -1,9 +1,11 @@
 // Starts a container on each node in a temporary overlay network. Each container sends HTTP requests to all
 // the others. Failed routes are retried until the Docker daemons have had time to discover each other.
 import { AppError } from '../../../../../shared/errors.ts'
+import type { MeshResult, OverlayTest } from '../../../../../shared/model/setup/networkTest.ts'
 import { runWithTimeout } from '../../../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../../../core/docker/engine.ts'
 import { execInContainer } from '../../../../core/docker/containerExec.ts'
+import type { Host } from '../../../../core/hosts/host.ts'
 import { waitUntil } from '../../../../core/jobs/waitUntil.ts'
 import { buildFetchScript, parseFetchResults, type FetchResult } from './overlayTestScript.ts'
 import {
@@ -14,6 +16,7 @@ import {
   type TestTask,
 } from './overlayTestService.ts'
 import { explainPullFailure } from './explainPullFailure.ts'
+import { probeMesh } from './probeMesh.ts'
 
 /** Each attempt takes about half a second. */
 const ATTEMPTS_PER_ROUND = 12
@@ -38,7 +41,7 @@ export interface OverlayProbeOptions {
   readonly id: string
   /** Driver options for the network. */
   readonly options: Readonly<Record<string, string>>
-  readonly getNodeEngine: (nodeId: string) => Promise<Engine>
+  readonly getNodeHost: (nodeId: string) => Promise<Host>
   /**
    * Called if Swarmdeck cannot connect to a node. Return true to continue the test without sending requests
    * from that node.
@@ -68,6 +71,7 @@ export interface OverlayPair {
 export interface OverlayProbeResult {
   readonly pairs: readonly OverlayPair[]
   readonly skippedNodes: readonly string[]
+  readonly mesh: readonly MeshResult[]
 }
 
 /** Runs the overlay test and cleans up afterward. Throws AppError `image.unresolved`, `engine.failed` or `timeout`. */
@@ -79,7 +83,7 @@ export async function probeOverlay(
   await removeTestServices(engine, id, signal)
   report('Starting a container on every node')
   const spec = { name, image, setupId: id, options }
-  const running = runTestService(engine, spec, (test) => fetchAll(plan, test, signal), signal)
+  const running = runTestService(engine, spec, (test) => probeAll(plan, test, signal), signal)
   const result = await running.catch(async (error: unknown) => {
     // A cleanup failure must not hide the original error. The next run finds the leftovers by their label.
     await removeTestServices(engine, id, AbortSignal.timeout(CLEANUP_TIMEOUT_MS)).catch(() => {})
@@ -89,11 +93,29 @@ export async function probeOverlay(
   return result
 }
 
-async function fetchAll(
+async function probeAll(
   plan: OverlayProbeOptions,
   test: TestService,
   signal: AbortSignal,
 ): Promise<OverlayProbeResult> {
+  const direct = probeDirect(plan, test, signal)
+  const sources = direct.then(
+    (result) => (isConnected(result) ? result.sources : null),
+    () => null,
+  )
+  const mesh = await probeMesh(plan, test.networkId, sources, signal)
+  const { pairs, skippedNodes } = await direct
+  signal.throwIfAborted()
+  plan.report('Removing the test containers')
+  return { pairs, skippedNodes, mesh }
+}
+
+/** `sources` are the containers that could send requests. */
+async function probeDirect(
+  plan: OverlayProbeOptions,
+  test: TestService,
+  signal: AbortSignal,
+): Promise<Omit<OverlayProbeResult, 'mesh'> & { readonly sources: readonly TestTask[] }> {
   const { names, image, report } = plan
   let progressSuffix = ''
   const tasks = await waitForTestTasks(
@@ -107,7 +129,10 @@ async function fetchAll(
         progressSuffix = (await plan.checkNodes?.()) ?? ''
       },
       explainPullFailure: async (nodeId) => {
-        const source = await plan.getNodeEngine(nodeId).catch(() => null)
+        const source = await plan
+          .getNodeHost(nodeId)
+          .then((host) => host.engine(signal))
+          .catch(() => null)
         return source === null ? null : explainPullFailure(source, image, signal)
       },
     },
@@ -118,8 +143,8 @@ async function fetchAll(
   const skippedNodes = tasks.flatMap(({ nodeId }, index) =>
     results[index] === null ? [names.get(nodeId) ?? nodeId] : [],
   )
-  report('Removing the test containers')
-  return { pairs: results.flatMap((pairs) => pairs ?? []), skippedNodes }
+  const sources = tasks.filter((_, index) => results[index] !== null)
+  return { pairs: results.flatMap((pairs) => pairs ?? []), skippedNodes, sources }
 }
 
 /**
@@ -127,7 +152,7 @@ async function fetchAll(
  * problems are not retried, because waiting does not fix them. Returns null if the source node was skipped.
  */
 async function probeFromTask(
-  { names, getNodeEngine, canSkipNode, timeoutMs, report }: OverlayProbeOptions,
+  { names, getNodeHost, canSkipNode, timeoutMs, report }: OverlayProbeOptions,
   source: TestTask,
   tasks: readonly TestTask[],
   signal: AbortSignal,
@@ -144,7 +169,7 @@ async function probeFromTask(
     )
     try {
       const { stdout } = await execInContainer(
-        await getNodeEngine(source.nodeId),
+        await (await getNodeHost(source.nodeId)).engine(signal),
         source.containerId,
         ['sh', '-c', script],
         { signal: deadline },
@@ -186,12 +211,35 @@ export const isWorking = ({ result }: OverlayPair): boolean => result === 'whole
 /** True if only large responses are lost. Neither waiting nor restarting Docker fixes that. */
 export const isMtuProblem = ({ result }: OverlayPair): boolean => result === 'small'
 
+/** Whether at least small packets arrive on every route. */
+export const isConnected = ({ pairs }: Pick<OverlayProbeResult, 'pairs'>): boolean =>
+  pairs.every((pair) => isWorking(pair) || isMtuProblem(pair))
+
+export const toOverlayTest = (
+  { pairs, mesh }: OverlayProbeResult,
+  { names, image }: Pick<OverlayProbeOptions, 'names' | 'image'>,
+): OverlayTest => ({
+  at: new Date().toISOString(),
+  ways: pairs.length,
+  broken: pairs
+    .filter((pair) => !isWorking(pair))
+    .map((pair) => ({
+      from: names.get(pair.from) ?? pair.from,
+      to: names.get(pair.to) ?? pair.to,
+      reason: isMtuProblem(pair)
+        ? 'Small responses arrive, but large ones do not. Lower the network’s MTU.'
+        : 'No response arrived.',
+    })),
+  mesh: [...mesh],
+  image,
+})
+
 /**
  * Returns a one-sentence summary, or throws AppError `engine.failed` if any route is broken.
  * @param advice sentences to put at the start of the error's hint. A period is added to each.
  */
 export function checkOverlayResult(
-  { pairs, skippedNodes }: OverlayProbeResult,
+  { pairs, skippedNodes }: Omit<OverlayProbeResult, 'mesh'>,
   names: ReadonlyMap<string, string>,
   advice: readonly string[] = [],
 ): string {

@@ -1,20 +1,15 @@
 // End-to-end network test: containers on all nodes send HTTP requests to each other over a temporary overlay
 // network.
 import { AppError } from '../../../../../shared/errors.ts'
-import type { OverlayTest } from '../../../../../shared/model/setup/networkTest.ts'
+import { capitalize } from '../../../../../shared/text/strings.ts'
 import type { StepTools } from '../../../../core/actions/acceptedAction.ts'
 import { consequence } from '../../../../core/actions/previewText.ts'
 import { defineAction } from '../../../../core/actions/defineAction.ts'
 import { runSteps, type StepProgress, type Outcome, type Step } from '../../../../core/actions/steps.ts'
 import { streamOutput } from '../../../../core/actions/streamOutput.ts'
 import type { NodeTools } from '../../nodeTools.ts'
-import {
-  isMtuProblem,
-  probeOverlay,
-  checkOverlayResult,
-  isWorking,
-  type OverlayProbeResult,
-} from './probeOverlay.ts'
+import { probeOverlay, checkOverlayResult, toOverlayTest } from './probeOverlay.ts'
+import { findMeshProblem, summarizeMesh } from './summarizeMesh.ts'
 
 /** Label value used to find services and networks left behind by an interrupted test. */
 const testId = 'network-test'
@@ -36,10 +31,10 @@ export const testOverlay = defineAction<'cluster.testOverlay', NodeTools>({
       consequences: [
         consequence(
           'busy',
-          `${count} test containers will start, one on each active node.`,
-          'The containers will fetch a page from each other.',
+          `A test container will start on ${count === 1 ? 'the active node' : `each of the ${count} active nodes`}.`,
+          'The containers will fetch a page from each other, from a virtual IP and from a published port.',
         ),
-        consequence('ok', 'The test service and network will be removed afterward.'),
+        consequence('ok', 'The test services and network will be removed afterward.'),
       ],
       confirm: 'Test overlay',
       destructive: false,
@@ -49,8 +44,8 @@ export const testOverlay = defineAction<'cluster.testOverlay', NodeTools>({
   },
   run: async ({ kind, image }, { tools, signal }) => {
     const state = await tools.clusterState(signal)
-    if (getActiveNodeNames(state).size < 2)
-      throw new AppError('input.invalid', 'The overlay test needs at least two active nodes.')
+    if (getActiveNodeNames(state).size === 0)
+      throw new AppError('input.invalid', 'The overlay test needs an active node.')
     let summary = ''
     const steps: Step[] = [
       {
@@ -67,7 +62,7 @@ export const testOverlay = defineAction<'cluster.testOverlay', NodeTools>({
                 name: 'swarmdeck-network-test',
                 id: testId,
                 options: {},
-                getNodeEngine: async (nodeId) => (await tools.nodeHost(nodeId, stop)).engine(stop),
+                getNodeHost: (nodeId) => tools.nodeHost(nodeId, stop),
                 canSkipNode: () => true,
                 timeoutMs: 0,
                 report,
@@ -75,17 +70,17 @@ export const testOverlay = defineAction<'cluster.testOverlay', NodeTools>({
               stop,
             ),
           )
-          if (probed.pairs.length === 0)
+          if (probed.pairs.length === 0 && probed.mesh.every(({ virtualIp }) => virtualIp === 'untested'))
             throw new AppError('engine.failed', 'No overlay routes were tested.', {
               hint: 'Check that at least two nodes are active and that Swarmdeck can connect to them, then try again.',
             })
-          tools.network.addOverlay(resultOf(probed, names))
-          const detail = checkOverlayResult(probed, names)
-          summary =
-            probed.skippedNodes.length > 0
-              ? detail
-              : `${probed.pairs.length === 2 ? 'Both' : `All ${probed.pairs.length}`} overlay routes work`
-          return { state: 'done', detail }
+          tools.network.addOverlay(toOverlayTest(probed, { names, image }))
+          const routes = checkOverlayResult(probed, names)
+          const problem = findMeshProblem(probed.mesh)
+          if (problem !== null) throw new AppError('engine.failed', problem.message, { hint: problem.hint })
+          const mesh = summarizeMesh(probed.mesh)
+          summary = capitalize(names.size === 1 ? mesh : `${routes}; ${mesh}`)
+          return { state: 'done', detail: summary }
         },
       },
     ]
@@ -104,18 +99,4 @@ export const testOverlay = defineAction<'cluster.testOverlay', NodeTools>({
       action: { kind, image },
     }
   },
-})
-
-const resultOf = ({ pairs }: OverlayProbeResult, names: ReadonlyMap<string, string>): OverlayTest => ({
-  at: new Date().toISOString(),
-  ways: pairs.length,
-  broken: pairs
-    .filter((pair) => !isWorking(pair))
-    .map((pair) => ({
-      from: names.get(pair.from) ?? pair.from,
-      to: names.get(pair.to) ?? pair.to,
-      reason: isMtuProblem(pair)
-        ? 'Small responses arrive, but large ones do not. Lower the network’s MTU.'
-        : 'No response arrived.',
-    })),
 })

@@ -1,6 +1,7 @@
 // Checks a server's disk space, memory and kernel modules.
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup/setup.ts'
 import { formatPreciseBytes } from '../../../../../shared/text/units.ts'
+import { capitalize } from '../../../../../shared/text/strings.ts'
 import { GIB } from '../../../../../shared/util/unitSizes.ts'
 import {
   rootRemedy,
@@ -13,6 +14,7 @@ import {
   type Inspection,
 } from './finding.ts'
 import type { DiskSpace } from '../../../../core/hosts/dockerDisks.ts'
+import { LXC_HOST_COMMANDS, MESH_CAUSES } from '../../../../core/state/health/routingMesh.ts'
 import { getExtraModulesCommand } from './kernelModules.ts'
 
 const MIN_FREE_BYTES = 2 * GIB
@@ -100,6 +102,8 @@ export function kernelFinding(inspection: Inspection): Finding {
       'This module is required for overlay networks, which connect containers across servers.',
       moduleRemedies(target, facts, 'vxlan'),
     )
+  const lxcProblem = lxcFinding(inspection)
+  if (lxcProblem !== null) return lxcProblem
   if (modules.overlay === 'no' && docker.storageDriver !== 'overlay2' && docker.storageDriver === null)
     return warning(
       'kernel',
@@ -122,6 +126,35 @@ export function kernelFinding(inspection: Inspection): Finding {
   if (unknownModules.length > 0)
     return passed('kernel', `Could not check for kernel modules: ${unknownModules.join(', ')}`)
   return passed('kernel', 'The overlay, vxlan and ip_vs kernel modules are available')
+}
+
+/** Returns null unless the server is an LXC container in which Docker's load balancers may fail. */
+function lxcFinding(inspection: Inspection): Finding | null {
+  const { lxc } = inspection.reading
+  if (lxc === null) return null
+  const text = 'Virtual IPs and published ports will not work in this LXC container'
+  if (lxc.mode === 'unprivileged') {
+    const { because, remedy } = MESH_CAUSES.lxcUnprivileged
+    return warning('kernel', text, `${because}. ${remedy}`)
+  }
+  if (lxc.isIpvsLoaded && lxc.isHostForwarding === true) return null
+  const remedies = [
+    manualRemedy(toRemedyTarget(inspection), {
+      id: 'kernel.lxcHost',
+      label: 'Prepare the LXC host',
+      commands: LXC_HOST_COMMANDS,
+      note: 'Run these commands as root on the host, such as Proxmox, not in the container. Then restart Docker in the container.',
+    }),
+  ]
+  if (lxc.isIpvsLoaded && lxc.isHostForwarding === null)
+    return warning(
+      'kernel',
+      'Virtual IPs and published ports may not work in this LXC container',
+      'They need IP forwarding on the host, which could not be checked.',
+      remedies,
+    )
+  const { because } = MESH_CAUSES[lxc.isHostForwarding === false ? 'lxcForwarding' : 'lxcModule']
+  return warning('kernel', text, `${capitalize(because)}.`, remedies)
 }
 
 /** Suggests installing the extra kernel modules package, on distributions that have such a package. */

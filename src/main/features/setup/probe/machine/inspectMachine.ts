@@ -6,6 +6,7 @@ import { DEFAULT_DATA_PATH_PORT } from '../../../../../shared/model/swarm/swarm.
 import type { Host, Shell } from '../../../../core/hosts/host.ts'
 import { measureClockOffset } from '../../../../core/hosts/clockOffset.ts'
 import { containerdRootFunction } from '../../../../core/hosts/dockerDisks.ts'
+import { lxcCheckScript } from '../../../../core/hosts/lxcCheck.ts'
 import { classifySudoError } from '../../../../core/hosts/sudoPassword.ts'
 import { toAppError } from '../../../../core/docker/toAppError.ts'
 import { remoteAccessScript } from '../../../../core/hosts/insecureAccessCheck.ts'
@@ -258,6 +259,13 @@ report module "overlay $(module overlay OVERLAY_FS ovl_fill_super)"
 report module "vxlan $(module vxlan VXLAN vxlan_init_net)"
 report module "ipvs $(module ip_vs IP_VS ip_vs_conn_put)"
 report module "nfs $(module nfs NFS_FS nfs_fs_type)"
+
+# In an LXC container, Docker cannot load modules, and its network namespaces copy the host's IP forwarding.
+${lxcCheckScript}
+if [ -n "$lxc" ]; then
+  if [ -e /proc/net/ip_vs ]; then report ipvsLoaded yes; fi
+  { $R unshare -n cat /proc/sys/net/ipv4/ip_forward || unshare -Un cat /proc/sys/net/ipv4/ip_forward; } | each hostForwarding
+fi
 
 # Active firewalls. Reading their rules requires root.
 if grep -q '^ENABLED=yes' /etc/ufw/ufw.conf; then report filter ufw; fi

@@ -3,6 +3,7 @@
 import type { MachineFacts } from '../../../../../shared/model/setup/setup.ts'
 import type { DiskSpace } from '../../../../core/hosts/dockerDisks.ts'
 import type { RemoteAccess } from '../../../../core/hosts/insecureAccessCheck.ts'
+import type { LxcMode } from '../../../../core/hosts/lxcCheck.ts'
 
 export interface MachineReading {
   /**
@@ -30,6 +31,13 @@ export interface MachineReading {
    */
   readonly liveRestoreInFile: boolean
   readonly isMemoryCgroupOff: boolean
+  /** Null unless the server is an LXC container. */
+  readonly lxc: {
+    readonly mode: LxcMode
+    readonly isIpvsLoaded: boolean
+    /** Null if the host's setting could not be read. */
+    readonly isHostForwarding: boolean | null
+  } | null
   /** Null if containerd shares Docker's file system, or if Docker reports that it uses another image store. */
   readonly imageDisk: (DiskSpace & { readonly dir: string }) | null
 }

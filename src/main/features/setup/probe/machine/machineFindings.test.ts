@@ -9,6 +9,7 @@ import {
 } from '../../../../../testing/setup/inspectionFixture.ts'
 import { withEngine } from './engineStatus.ts'
 import { findingsOf } from './inspectMachine.ts'
+import { parseInspectionOutput } from './parseInspectionOutput.ts'
 
 const findingFor = (inspection: Inspection, about: Finding['about']): Finding => {
   const found = findingsOf(inspection).filter((each) => each.about === about)
@@ -229,6 +230,23 @@ describe('server findings', () => {
     const { reading } = inspection
     const facts = { ...reading.facts, modules: { ...reading.facts.modules, vxlan: 'no' as const } }
     expect(findingFor({ ...inspection, reading: { ...reading, facts } }, 'kernel').severity).toBe('blocking')
+  })
+
+  it.each([
+    ['lxc privileged,ipvsLoaded yes,hostForwarding 1', /^fine/],
+    ['lxc privileged,ipvsLoaded yes,hostForwarding 0', /^warning .* will not .*IP forwarding.*ip_forward=1/],
+    ['lxc privileged,hostForwarding 1', /^warning .* will not .*ip_vs.*modprobe ip_vs/],
+    ['lxc privileged,ipvsLoaded yes', /^warning .* may not .*ip_forward=1/],
+    ['lxc unprivileged,ipvsLoaded yes,hostForwarding 1', /^warning .*Use a VM or a privileged container/],
+  ])('checks the host of an LXC container: %s', (output, expected) => {
+    const { reading, ...rest } = loadInspection('ubuntu2404')
+    const { lxc } = parseInspectionOutput(output.replaceAll(',', '\n'))
+    const { severity, text, reason, remedies } = findingFor(
+      { ...rest, reading: { ...reading, lxc } },
+      'kernel',
+    )
+    expect([severity, text, reason, ...remedies.flatMap((each) => each.commands)].join(' ')).toMatch(expected)
+    expect(remedies.some(({ runnable }) => runnable)).toBe(false)
   })
 
   it('offers to correct the clock by the measured skew', () => {

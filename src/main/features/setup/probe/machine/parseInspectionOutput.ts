@@ -4,6 +4,7 @@ import { X509Certificate } from 'node:crypto'
 import type { MachineFacts } from '../../../../../shared/model/setup/setup.ts'
 import { parseDockerDisks } from '../../../../core/hosts/dockerDisks.ts'
 import { parseRemoteAccess } from '../../../../core/hosts/insecureAccessCheck.ts'
+import { parseLxcMode } from '../../../../core/hosts/lxcCheck.ts'
 import { ScriptLines } from '../../../../core/hosts/scriptOutputLines.ts'
 import { parseAddresses } from '../../../../core/hosts/serverAddresses.ts'
 import type { MachineReading } from './inspectionResult.ts'
@@ -69,6 +70,7 @@ export function parseInspectionOutput(output: string): MachineReading {
     snap,
     liveRestoreInFile,
     isMemoryCgroupOff: lines.first('memoryCgroup') === 'off',
+    lxc: lxcOf(lines),
     imageDisk: imageDisk && { ...imageDisk, dir: lines.first('imageDir') },
   }
 }
@@ -94,6 +96,12 @@ function modulesOf(lines: readonly string[]): MachineFacts['modules'] {
   const get = (name: string): 'yes' | 'no' | 'unknown' =>
     oneOf(output.get(name) ?? '', ['yes', 'no'] as const) ?? 'unknown'
   return { overlay: get('overlay'), vxlan: get('vxlan'), ipvs: get('ipvs'), nfs: get('nfs') }
+}
+
+function lxcOf(lines: ScriptLines): MachineReading['lxc'] {
+  const mode = parseLxcMode(lines)
+  const isHostForwarding = lines.has('hostForwarding') ? lines.first('hostForwarding') !== '0' : null
+  return mode && { mode, isIpvsLoaded: lines.has('ipvsLoaded'), isHostForwarding }
 }
 
 /** The nftables tables that iptables, firewalld or Docker manage. They do not count as a custom firewall. */
