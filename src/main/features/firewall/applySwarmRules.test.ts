@@ -61,7 +61,7 @@ it('opens the ports only to valid peer addresses, and warns if the rules end at 
   const members = [...swarm.members, ...['0.0.0.0/0', 'any'].map((address) => ({ address, manager: false }))]
   const added = await applySwarmRules(host, node, { ...swarm, members }, { signal })
   expect(host.state.rules.map((rule) => rule.split(' ')[2])).toEqual(Array(5).fill('10.0.0.2/32'))
-  expect(added?.warnings).toEqual([expect.stringContaining('until node1 restarts')])
+  expect(added?.warnings).toEqual([expect.stringMatching(/^node1: .* next restart/)])
 })
 
 it('changes nothing if the rules cannot be read', async () => {

@@ -3,12 +3,13 @@ import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { getKnownAddresses } from './allowList.ts'
+import { getDeleteSavedRulesCommand } from './bootFiles.ts'
 import { findBlockingLocations } from './findBlockingLocations.ts'
 import { getOpenPortCommands } from './openPort.ts'
-import { getDeleteSavedRulesCommand, getPersistCommands } from './persistRules.ts'
 import { readRules, type FirewallRules } from './readRules.ts'
+import { getSaveCommand, listUnsavedLocations, UNSAVED_RULES_WARNING } from './saveRules.ts'
 import { deriveSwarmRules, type SwarmLayout, type SwarmMember } from './swarmRules.ts'
-import { listTaggedRules, RULE_TAG } from './taggedRules.ts'
+import { listTaggedPeers, listTaggedRules, RULE_TAG } from './taggedRules.ts'
 
 export const toSwarmMember = (node: Pick<SwarmNode, 'address' | 'manager' | 'role'>): SwarmMember => ({
   address: getKnownAddresses(node)[0] ?? '',
@@ -38,7 +39,10 @@ export function planSwarmRules(
   return isDue ? getOpenPortCommands(missing).commands : []
 }
 
-/** Only adds rules, so it cannot interrupt any traffic. Returns null if the firewall cannot be read. */
+/**
+ * Only adds rules, so it cannot interrupt any traffic. Also saves the rules, including any that an earlier
+ * change left unsaved. Returns null if the firewall cannot be read.
+ */
 export async function applySwarmRules(
   host: Host,
   node: SwarmMember & { readonly hostname: string },
@@ -49,11 +53,20 @@ export async function applySwarmRules(
   if (firewall === null) return null
   const commands = planSwarmRules(firewall, node, swarm, isSetup)
   if (commands.length > 0) await runAsRoot(host, commands, signal)
-  const persist = getPersistCommands(commands, firewall)
-  if (persist === null) return { commands, warnings: [] }
-  const advice =
-    persist.length === 0 ? 'Save them on the node.' : `To save them, run: ${persist.join(' && ')}`
-  return { commands, warnings: [`The new firewall rules last until ${node.hostname} restarts. ${advice}`] }
+  else if (!isSetup) return { commands, warnings: [] }
+  const current = commands.length > 0 ? await readRules(host, node.address, signal) : firewall
+  const isSaved = current !== null && (await saveRules(host, current, signal))
+  return { commands, warnings: isSaved ? [] : [`${node.hostname}: ${UNSAVED_RULES_WARNING}`] }
+}
+
+/** Returns true if the next boot will restore every tagged rule. */
+async function saveRules(host: Host, firewall: FirewallRules, signal: AbortSignal): Promise<boolean> {
+  const unsaved = listUnsavedLocations(firewall)
+  const commands = unsaved.flatMap((place) => getSaveCommand(place, firewall) ?? [])
+  if (commands.length === 0) return unsaved.length === 0
+  await (await host.shell(signal)).run(commands.join('\n'), { signal, asRoot: true })
+  const saved = await readRules(host, '', signal)
+  return saved !== null && listUnsavedLocations(saved).length === 0
 }
 
 /** Returns the remaining rules. Throws AppError `host.commandFailed` if a rule was not deleted. */
@@ -63,10 +76,11 @@ export async function deleteTaggedRules(
   isRevoked: (peer: string) => boolean,
   signal: AbortSignal,
 ): Promise<FirewallRules> {
-  const listRevoked = (rules: FirewallRules) => listTaggedRules(rules).filter(({ peer }) => isRevoked(peer))
-  const revoked = listRevoked(firewall)
-  if (revoked.length === 0) return firewall
-  const peers = [...new Set(revoked.map(({ peer }) => peer.replaceAll('.', '[.]')))]
+  const peers = listTaggedPeers(firewall)
+    .filter(isRevoked)
+    .map((peer) => peer.replaceAll('.', '[.]'))
+  if (peers.length === 0) return firewall
+  const revoked = listTaggedRules(firewall).filter(({ peer }) => isRevoked(peer))
   await runAsRoot(
     host,
     [
@@ -76,7 +90,7 @@ export async function deleteTaggedRules(
     signal,
   )
   const remaining = await readRules(host, '', signal)
-  if (remaining !== null && listRevoked(remaining).length === 0) return remaining
+  if (remaining !== null && !listTaggedPeers(remaining).some(isRevoked)) return remaining
   throw new AppError('host.commandFailed', `The rules with the comment ${RULE_TAG} could not be deleted.`)
 }
 

@@ -3,6 +3,7 @@ import type { Remedy } from '../../../shared/model/setup/machineCheck.ts'
 import { getPersistCommands } from './persistRules.ts'
 import { getOpenPortCommands, type PortOpening } from './openPort.ts'
 import type { FirewallRules } from './readRules.ts'
+import { getSaveCommand, listVolatileLocations, UNSAVED_RULES_WARNING } from './saveRules.ts'
 import type { DropRuleMatch } from './findDropRule.ts'
 import {
   deriveSwarmRules,
@@ -17,7 +18,7 @@ export interface BlockedRoute extends PeerTraffic {
   readonly at: { readonly id: string; readonly name: string; readonly address: string }
   readonly direction: 'in' | 'out'
   readonly drop: DropRuleMatch
-  readonly rules: Pick<FirewallRules, 'os' | 'hasUfw'>
+  readonly rules: Pick<FirewallRules, 'os' | 'hasUfw' | 'bootFiles'>
 }
 
 /** Builds one fix for each combination of node, direction and port. Each fix covers all blocked peers. */
@@ -32,7 +33,11 @@ export function buildFirewallFixes(blocked: readonly BlockedRoute[]): Map<Blocke
     const label = `${first.direction === 'in' ? verb : 'Allow outgoing'} ${traffic} on ${first.at.name}`
     const openings = routes.map((route) => ({ ...route, place: route.drop.place }))
     const fix = buildFix(first, { id, label }, openings, (undo) => `Undo: ${undo.join('; ')}`)
-    for (const route of routes) fixes.set(route, fix)
+    const keep = getPersistCommands(
+      openings.map(({ place }) => place),
+      first.rules,
+    )
+    for (const route of routes) fixes.set(route, keep === null ? fix : { ...fix, keep })
   }
   return fixes
 }
@@ -51,7 +56,7 @@ export function buildServerFix(
   const [first] = blocked
   if (first === undefined) return null
   const rules = Map.groupBy(deriveSwarmRules(server, swarm), ({ peer }) => peer)
-  return buildFix(
+  const fix = buildFix(
     first,
     { id: getServerFixId(first.at.id), label: `Open the swarm ports on ${first.at.name}` },
     blocked.flatMap(({ peer, direction, drop: { place } }) =>
@@ -59,22 +64,32 @@ export function buildServerFix(
     ),
     () => 'Swarmdeck deletes the rules for a node when you remove that node.',
   )
+  const saves = listVolatileLocations(blocked.map(({ drop }) => drop.place)).map((place) =>
+    getSaveCommand(place, first.rules),
+  )
+  return {
+    ...fix,
+    commands: [
+      ...fix.commands,
+      // The swarm works without this command. A later step of the setup verifies it, and warns if it failed.
+      ...saves.flatMap((save) => (save === null ? [] : `${save} || echo 'The rules were not saved.'`)),
+    ],
+    ...(saves.includes(null) && { keep: [], restartWarning: UNSAVED_RULES_WARNING }),
+  }
 }
 
 function buildFix(
-  { at, rules }: BlockedRoute,
+  { at }: BlockedRoute,
   names: Pick<Remedy, 'id' | 'label'>,
   openings: readonly PortOpening[],
   describeUndo: (commands: readonly string[]) => string,
 ): Remedy {
   const { commands, undo } = getOpenPortCommands(openings)
-  const keep = getPersistCommands(commands, rules)
   return {
     ...names,
     machineId: at.id,
     commands: [...commands],
     note: `Applies only to ${[...new Set(openings.map(({ peer }) => peer))].join(', ')}. ${describeUndo(undo)}`,
     runnable: true,
-    ...(keep === null ? {} : { keep }),
   }
 }

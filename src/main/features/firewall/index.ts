@@ -31,5 +31,6 @@ export {
 } from './portRestrictionScript.ts'
 export { parseRules, readRules, type FirewallRules, type RuleLocation } from './readRules.ts'
 export { removeRulesAfterLeave, revokeServers } from './revokeServers.ts'
+export { UNSAVED_RULES_WARNING } from './saveRules.ts'
 export { espTraffic, swarmPorts, toTrafficLabel, type Traffic } from './swarmRules.ts'
 export { RULE_TAG } from './taggedRules.ts'

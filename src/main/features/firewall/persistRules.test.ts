@@ -1,20 +1,20 @@
 import { describe, expect, it } from 'vitest'
 import { createSandboxHost } from '../../../testing/docker/sandboxHost.ts'
 import { getPersistCommands } from './persistRules.ts'
-import { getOpenPortCommands } from './openPort.ts'
 import type { RuleLocation } from './readRules.ts'
 
-const opening = { proto: 'tcp', port: 2377, peer: '10.0.0.2', direction: 'in' } as const
-const openedBy = (place: RuleLocation): readonly string[] =>
-  getOpenPortCommands([{ ...opening, place }]).commands
-const byIptables = openedBy({ tool: 'iptables', table: 'filter', chain: 'INPUT' })
-const byNft = openedBy({ tool: 'nft', family: 'inet', table: 'filter', chain: 'input' })
-const system = (id: string, ...like: string[]) => ({ os: { id, version: '', name: '', like }, hasUfw: false })
+const byIptables: RuleLocation[] = [{ tool: 'iptables', table: 'filter', chain: 'INPUT' }]
+const byNft: RuleLocation[] = [{ tool: 'nft', family: 'inet', table: 'filter', chain: 'input' }]
+const system = (id: string, ...like: string[]) => ({
+  os: { id, version: '', name: '', like },
+  hasUfw: false,
+  bootFiles: new Map(),
+})
 
 describe('persisting an opened port', () => {
   it('needs no commands with ufw or firewalld', () => {
-    expect(getPersistCommands(openedBy({ tool: 'ufw' }), system('ubuntu', 'debian'))).toBeNull()
-    const firewalld = openedBy({ tool: 'firewalld', zone: 'public', hasPriorities: false })
+    expect(getPersistCommands([{ tool: 'ufw' }], system('ubuntu', 'debian'))).toBeNull()
+    const firewalld = [{ tool: 'firewalld', zone: 'public', hasPriorities: false }] as const
     expect(getPersistCommands(firewalld, system('fedora'))).toBeNull()
   })
 
@@ -39,12 +39,12 @@ describe('persisting an opened port', () => {
     expect(getPersistCommands(byIptables, system(id))).toEqual([command])
   })
 
-  it('appends nft rules to the boot file after checking that it still loads', () => {
-    expect(getPersistCommands(byNft, system('debian'))).toEqual([
-      'cp -p /etc/nftables.conf /etc/nftables.conf.new',
-      'echo \'insert rule inet filter input ip saddr 10.0.0.2 tcp dport 2377 accept comment "swarmdeck-node"\' >>/etc/nftables.conf.new',
-      '(echo flush ruleset; cat /etc/nftables.conf.new) | nft -c -f - && mv /etc/nftables.conf.new /etc/nftables.conf && systemctl enable nftables',
+  it('installs nothing if a service already loads the firewall, even with ufw installed', () => {
+    const bootFiles = new Map([
+      ['iptables', { path: '/etc/iptables/rules.v4', text: '*filter\n:INPUT DROP' }],
     ])
+    const [command] = getPersistCommands(byIptables, { ...system('debian'), hasUfw: true, bootFiles }) ?? []
+    expect(command).toMatch(/^cp .* \/etc\/iptables\/rules.v4$/)
   })
 
   it('does not install a package that would remove ufw', () => {
@@ -53,14 +53,27 @@ describe('persisting an opened port', () => {
 
   it('is unsupported on other systems and for iptables-legacy', () => {
     expect(getPersistCommands(byIptables, system('opensuse-leap', 'suse'))).toEqual([])
-    const legacy = openedBy({ tool: 'iptables-legacy', table: 'filter', chain: 'INPUT' })
+    const legacy = [{ tool: 'iptables-legacy', table: 'filter', chain: 'INPUT' }] as const
     expect(getPersistCommands(legacy, system('debian'))).toEqual([])
   })
 })
 
-it('keeps the boot file if nft rejects the extended copy', { tags: 'linux' }, () => {
-  const host = createSandboxHost({ nft: 'exit 1', systemctl: 'refuse' })
-  host.write({ '/etc/nftables.conf': 'table inet filter {}\n' })
-  expect(host.run(getPersistCommands(byNft, system('debian'))?.join('\n') ?? '').code).toBe(1)
-  expect(host.read('/etc/nftables.conf')).toBe('table inet filter {}\n')
+it('appends nft rules to the boot file once, but only if nft accepts the result', { tags: 'linux' }, () => {
+  const rule = 'ip saddr 10.0.0.2 tcp dport 2377 accept comment "swarmdeck-node"'
+  const host = createSandboxHost({
+    nft: `case $1 in list) printf '\\t\\t%s\\n' '${rule}' 'tcp dport 80 accept' ;; -c) [ -e /run/valid ] ;; *) refuse ;; esac`,
+    systemctl: '',
+  })
+  const save = () => host.run(getPersistCommands(byNft, system('debian'))?.join('\n') ?? '').code
+  host.write({ '/etc/nftables.conf': 'table inet filter {}' })
+  expect(save()).toBe(1)
+  expect(host.read('/etc/nftables.conf')).toBe('table inet filter {}')
+  expect(host.calls()).not.toContain('systemctl enable nftables')
+
+  host.write({ '/run/valid': '' })
+  expect([save(), save()]).toEqual([0, 0])
+  expect(host.read('/etc/nftables.conf')).toBe(
+    `table inet filter {}\ninsert rule inet filter input ${rule}\n`,
+  )
+  expect(host.calls()).toContain('systemctl enable nftables')
 })

@@ -1,19 +1,8 @@
-// Builds the commands that make a firewall change persist across reboots. The commands depend on the Linux
-// distribution.
+// Builds the commands that keep a port open across reboots. If no service loads the firewall at boot yet, the
+// commands enable one, which depends on the Linux distribution.
 import { getOsFamily, type OsFamily } from '../../core/hosts/osFamily.ts'
-import type { FirewallRules } from './readRules.ts'
-
-const savedRuleFiles = [
-  '/etc/iptables/rules.v[46] /etc/iptables/rules*-save /etc/iptables/ip*tables.rules /etc/sysconfig/ip*tables',
-  '/etc/nftables.conf /etc/nftables.nft /etc/sysconfig/nftables.conf',
-].join(' ')
-
-/**
- * Deletes matching lines from the rules that are loaded at boot.
- * @param pattern an extended regular expression without `'` or `#`
- */
-export const getDeleteSavedRulesCommand = (pattern: string): string =>
-  String.raw`for file in $(grep -lsE '${pattern}' ${savedRuleFiles}); do sed -Ei '\#${pattern}#d' "$(readlink -f $file)"; done`
+import type { ChainLocation, FirewallRules, RuleLocation } from './readRules.ts'
+import { buildSaveCommand, getSaveCommand, listVolatileLocations } from './saveRules.ts'
 
 /** The port restriction loads its own chains. A saved copy would return after the restriction is removed. */
 const omitRestriction = (files: string): string => `sed -i /SWARMDECK-/d ${files}`
@@ -53,41 +42,30 @@ const nftFiles: Partial<Record<OsFamily, readonly [file: string, enable: string]
  * Returns the commands that keep the port open after a reboot. They must run as root.
  * Returns null if the firewall tool already persists its rules.
  * Returns an empty array if the system is unsupported.
- * @param commands the commands that opened the port
  */
 export function getPersistCommands(
-  commands: readonly string[],
-  { os, hasUfw }: Pick<FirewallRules, 'os' | 'hasUfw'>,
+  places: readonly RuleLocation[],
+  firewall: Pick<FirewallRules, 'os' | 'hasUfw' | 'bootFiles'>,
 ): string[] | null {
-  const tools = [...new Set(commands.map((command) => command.split(' ')[0] ?? ''))]
-  const volatileTools = tools.filter((tool) => tool === 'nft' || /^ip6?tables/.test(tool))
-  if (volatileTools.length === 0) return null
-  const family = getOsFamily(os)
-  const commandsPerTool = volatileTools.map((tool): readonly string[] => {
-    if (tool === 'nft') return getNftPersistCommands(commands, family)
-    // Installing iptables-persistent would remove ufw.
-    if (family === 'debian' && hasUfw) return []
-    // Rules in iptables-legacy cannot be saved, because the save commands read only the default iptables
-    // backend.
-    const save = tool.endsWith('-legacy') ? undefined : saveCommands[family]
-    return save === undefined ? [] : [save(tool)]
-  })
-  return commandsPerTool.some((lines) => lines.length === 0) ? [] : [...new Set(commandsPerTool.flat())]
+  const commands = listVolatileLocations(places).map(
+    (place) => getSaveCommand(place, firewall) ?? getEnableCommand(place, firewall),
+  )
+  if (commands.length === 0) return null
+  // `set -e` ignores a failure inside an `&&` list, so only a single list reports every failure.
+  return commands.includes(null) ? [] : [[...new Set(commands)].join(' && ')]
 }
 
-/**
- * Appends the new rules to the file that nftables loads at boot. The edit is validated on a copy first,
- * because an invalid file would leave the node without a firewall. Saving the output of `nft list ruleset`
- * instead would not work: it includes Docker's rules, which nft cannot load back.
- */
-function getNftPersistCommands(commands: readonly string[], family: OsFamily): readonly string[] {
-  const found = nftFiles[family]
-  if (found === undefined) return []
-  const [file, enable] = found
-  const rules = commands.filter((command) => command.startsWith('nft ')).map((command) => command.slice(4))
-  return [
-    `cp -p ${file} ${file}.new`,
-    ...rules.map((rule) => `echo '${rule}' >>${file}.new`),
-    `(echo flush ruleset; cat ${file}.new) | nft -c -f - && mv ${file}.new ${file} && ${enable}`,
-  ]
+function getEnableCommand(
+  place: ChainLocation,
+  { os, hasUfw }: Pick<FirewallRules, 'os' | 'hasUfw'>,
+): string | null {
+  const family = getOsFamily(os)
+  if (place.tool === 'nft') {
+    const [file, enable] = nftFiles[family] ?? []
+    return file === undefined ? null : `${buildSaveCommand(place, file)} && ${enable}`
+  }
+  // Installing iptables-persistent would remove ufw.
+  if (family === 'debian' && hasUfw) return null
+  // The save commands read only the default iptables backend.
+  return place.tool.endsWith('-legacy') ? null : (saveCommands[family]?.(place.tool) ?? null)
 }

@@ -2,7 +2,7 @@
 // that it works without Swarmdeck. It loads the rules at boot, and it reverts new rules that Swarmdeck does
 // not confirm in time, for example because Swarmdeck crashed.
 import { shellLine } from '../../../shared/text/shellQuote.ts'
-import { getDeleteSavedRulesCommand } from './persistRules.ts'
+import { getDeleteSavedRulesCommand } from './bootFiles.ts'
 
 const folder = '/etc/swarmdeck-firewall'
 const scriptPath = `${folder}/firewall.sh`

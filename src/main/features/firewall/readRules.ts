@@ -4,6 +4,7 @@
 import type { MachineFacts } from '../../../shared/model/setup/machineCheck.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { Host } from '../../core/hosts/host.ts'
+import { bootFilesScript, parseBootFiles, type BootFile } from './bootFiles.ts'
 
 /** The tool that manages a rule, and the chain or zone that contains it. */
 export type RuleLocation =
@@ -12,6 +13,8 @@ export type RuleLocation =
   | { readonly tool: 'firewalld'; readonly zone: string; readonly hasPriorities: boolean }
   | { readonly tool: 'nft'; readonly family: string; readonly table: string; readonly chain: string }
   | { readonly tool: IptablesTool; readonly table: string; readonly chain: string }
+/** A location whose rules last only until a restart, unless they are saved in a file. */
+export type ChainLocation = Extract<RuleLocation, { chain: string }>
 export type IptablesTool = (typeof iptablesTools)[number]
 export const iptablesTools = ['iptables', 'ip6tables', 'iptables-legacy', 'ip6tables-legacy'] as const
 
@@ -29,6 +32,8 @@ export interface FirewallRules {
   readonly device: string
   /** True if ufw is installed, even if it is inactive. */
   readonly hasUfw: boolean
+  /** The file that an enabled service loads at boot, by firewall tool. */
+  readonly bootFiles: ReadonlyMap<string, BootFile>
   /** The output of each firewall tool. */
   readonly sections: ReadonlyMap<string, string>
   /** The tool that manages the rules, if one is active. */
@@ -68,7 +73,8 @@ if has firewall-cmd && [ "$(firewall-cmd --state)" = running ]; then
   echo "$zone"
   firewall-cmd --version
   part firewalldZones; firewall-cmd --list-all-zones
-fi`)
+fi
+${bootFilesScript}`)
 
 /**
  * Returns null if Swarmdeck has no root access or the node does not respond. Throws only if `signal` aborts.
@@ -107,6 +113,7 @@ export function parseRules(output: string): FirewallRules | null {
     os: { id, version, name, like: like.split(' ').filter((each) => each !== '') },
     device: getSection('own').split(/[\s@]+/)[1] ?? '',
     hasUfw: getSection('ufw') !== '',
+    bootFiles: parseBootFiles(sections),
     sections,
     frontend: getSection('ufw').startsWith('Status: active')
       ? { tool: 'ufw' }

@@ -15,7 +15,7 @@ import {
 } from './allowList.ts'
 import { deleteTaggedRules } from './applySwarmRules.ts'
 import { readRules } from './readRules.ts'
-import { hasRuleFor, listTaggedRules } from './taggedRules.ts'
+import { hasRuleFor, listTaggedPeers } from './taggedRules.ts'
 
 export interface Revocation {
   readonly failures: readonly NodeFailure[]
@@ -47,7 +47,7 @@ export async function revokeServers(
       if (stale.length > 0) await runFirewallScript(host, ['revoke', ...stale], signal)
       const firewall = await readRules(host, '', signal)
       if (firewall === null) return
-      if (listTaggedRules(firewall).length > 0) idsWithRules.add(id)
+      if (listTaggedPeers(firewall).length > 0) idsWithRules.add(id)
       const rest = await deleteTaggedRules(host, firewall, (peer) => revoked.includes(peer), signal)
       if (revoked.some((peer) => hasRuleFor(rest, peer))) idsWithRules.add(id)
       else cleanIds.add(id)
@@ -73,7 +73,7 @@ export async function revokeServers(
 export async function removeRulesAfterLeave(host: Host, signal: AbortSignal): Promise<boolean> {
   const isRestricted = (await readAllowList(host, signal)) !== null
   const firewall = await readRules(host, '', signal)
-  if (!isRestricted && (firewall === null || listTaggedRules(firewall).length === 0)) return false
+  if (!isRestricted && (firewall === null || listTaggedPeers(firewall).length === 0)) return false
   if ((await readMembership(await host.engine(signal), signal)).state !== 'inactive') return false
   if (isRestricted) await runFirewallScript(host, ['remove'], signal)
   if (firewall !== null) await deleteTaggedRules(host, firewall, () => true, signal)

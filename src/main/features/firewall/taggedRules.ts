@@ -1,5 +1,5 @@
 // Finds the firewall rules that Swarmdeck added. A rule without the tag belongs to the user and is never deleted.
-import { iptablesTools, type FirewallRules } from './readRules.ts'
+import { iptablesTools, type ChainLocation, type FirewallRules } from './readRules.ts'
 
 export const RULE_TAG = 'swarmdeck-node'
 /** firewalld rules have no comments, so this priority is the tag. It also puts a rule before deny rules. */
@@ -9,6 +9,8 @@ export interface TaggedRule {
   readonly peer: string
   /** Must run as root. */
   readonly deleteCommand: string
+  /** Set for plain iptables and nftables. `text` is the rule as the tool lists it, without its chain. */
+  readonly plain?: { readonly place: ChainLocation; readonly text: string }
 }
 
 export const getRichRuleCommand = (verb: 'add' | 'remove', zone: string, rule: string): string => {
@@ -29,11 +31,11 @@ const richRule = new RegExp(
   'gm',
 )
 const iptablesRule = new RegExp(
-  String.raw` -A ([\w-]+ -[sd] ${PEER}/\d+ [\w -]+ --comment "?${RULE_TAG}"? -j ACCEPT)$`,
+  String.raw` -A ([\w-]+) (-[sd] ${PEER}/\d+ [\w -]+ --comment "?${RULE_TAG}"? -j ACCEPT)$`,
   'gm',
 )
 const nftRule = new RegExp(
-  String.raw`^\s*ip6? [sd]addr ${PEER} (?:\w+ ){3}accept comment "${RULE_TAG}" # handle (\d+)$`,
+  String.raw`^\s*(ip6? [sd]addr ${PEER} (?:\w+ ){3}accept comment "${RULE_TAG}") # handle (\d+)$`,
   'gm',
 )
 
@@ -48,19 +50,39 @@ export function listTaggedRules({ sections }: Pick<FirewallRules, 'sections'>): 
     ),
     ...iptablesTools.flatMap((tool) =>
       splitBlocks(get(tool), /^\*(\w+)/m).flatMap(([table, text]) =>
-        find(text, iptablesRule, (rule) => `${tool} -w -t ${table} -D ${rule}`),
+        [...text.matchAll(iptablesRule)].map(([, chain = '', rule = '', peer = '']) => ({
+          peer,
+          deleteCommand: `${tool} -w -t ${table} -D ${chain} ${rule}`,
+          plain: { place: { tool, table, chain }, text: rule },
+        })),
       ),
     ),
     ...splitBlocks(get('nft'), /^table (\w+ [\w./-]+)/m).flatMap(([table, chains]) =>
       splitBlocks(chains, /^\s*chain ([\w./-]+)/m).flatMap(([chain, text]) =>
-        [...text.matchAll(nftRule)].map(([, peer = '', handle]) => ({
-          peer,
-          deleteCommand: `nft delete rule ${table} ${chain} handle ${handle}`,
-        })),
+        [...text.matchAll(nftRule)].map(([, rule = '', peer = '', handle]) => {
+          const [family = '', name = ''] = table.split(' ')
+          return {
+            peer,
+            deleteCommand: `nft delete rule ${table} ${chain} handle ${handle}`,
+            plain: { place: { tool: 'nft' as const, family, table: name, chain }, text: rule },
+          }
+        }),
       ),
     ),
   ]
 }
+
+const savedRule = new RegExp(String.raw` (?:-[sd]|[sd]addr) ${PEER}[ /].*comment "?${RULE_TAG}(?:"| -j)`, 'g')
+
+/** Includes the peers whose rules are inactive now, but would be loaded at the next boot. */
+export const listTaggedPeers = (firewall: Pick<FirewallRules, 'sections' | 'bootFiles'>): string[] => [
+  ...new Set([
+    ...listTaggedRules(firewall).map(({ peer }) => peer),
+    ...[...firewall.bootFiles.values()].flatMap(({ text }) =>
+      [...text.matchAll(savedRule)].map(([, peer = '']) => peer),
+    ),
+  ]),
+]
 
 /** @param heading has one group, which captures the block's name */
 function splitBlocks(text: string, heading: RegExp): (readonly [name: string, text: string])[] {

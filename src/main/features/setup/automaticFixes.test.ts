@@ -26,7 +26,7 @@ const found: Finding[] = [
     about: 'docker',
     severity: 'blocking',
     text: 'Docker is missing',
-    remedies: [remedy('install', { keep: ['keep it'] }), remedy('another')],
+    remedies: [remedy('install', { restartWarning: 'It may be lost' }), remedy('another')],
   }),
   finding({
     about: 'clock',
@@ -62,7 +62,7 @@ it('offers the first fix for each problem and selects it unless it is destructiv
     {
       id: 'm2/install',
       title: 'Do install on m2',
-      note: 'This fix lasts until m2 restarts. To make it permanent, run: keep it',
+      restartWarning: 'It may be lost',
       finding: 'Docker is missing',
       needed: true,
       chosen: true,
@@ -88,6 +88,8 @@ it('applies fixes first, logs their output and neither reports their problems no
   expect(first.setup.checks[1]?.findings.map(({ about }) => about)).toEqual(['clock', 'reachability'])
   const next = await runSetup(app, id)
   expect([next.setup.state, next.operation.steps[0]?.title]).toEqual(['done', 'Check all servers'])
+  expect(next.setup.restartWarnings).toEqual(['m2: It may be lost'])
+  expect(next.operation.detail).toContain('m2: It may be lost')
 })
 
 it.each([

@@ -49,20 +49,18 @@ export function repairsOf(
   for (const { findings } of checks) {
     for (const finding of findings) {
       for (const remedy of offeredRemedies(finding)) {
-        const { machineId, label, commands, note, keep, destructive } = remedy
+        const { machineId, label, commands, note, restartWarning, persistenceCheck, destructive } = remedy
         const id = idOf(remedy)
         const name = names.get(machineId) ?? machineId
-        const persistenceNote =
-          keep === undefined || keep.length === 0
-            ? ''
-            : ` This fix lasts until ${name} restarts. To make it permanent, run: ${keep.join(' && ')}`
         found.set(id, {
           id,
           machineId,
           label,
           title: label.includes(name) ? label : `${label} on ${name}`,
           commands,
-          note: `${note}${persistenceNote}`.trim(),
+          note,
+          restartWarning,
+          persistenceCheck,
           finding: finding.text,
           needed: finding.severity === 'blocking',
           // Destructive fixes are never selected by default.

@@ -172,6 +172,7 @@ export function buildRunSpec(input: RunSpecInput): RunSpec {
     verifyImage: choices.verifyImage,
     mtu: findReducedMtu(input.checks, advertised) ?? previous?.mtu ?? null,
     ...planFirewall(input),
+    restartWarnings: previous?.restartWarnings,
     swarmId: previous?.swarmId ?? null,
     managers: previous?.managers ?? [],
     doors: previous?.doors ?? [],

@@ -51,6 +51,10 @@ export const runSpec = z.object({
       swarmRules: z.object({ except: z.array(z.string()) }).optional(),
     })
     .optional(),
+  /** The applied fixes that a restart may undo. They are stored, because a resumed setup does not repeat fixes. */
+  restartWarnings: z
+    .array(z.object({ repairId: z.string(), machineId: z.string(), name: z.string(), text: z.string() }))
+    .optional(),
   /** Node IDs by server ID, for servers that have joined. */
   nodeIds: z.record(z.string(), z.string()),
   /**

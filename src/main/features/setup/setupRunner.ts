@@ -11,6 +11,7 @@ import { owners } from '../../core/store/secrets.ts'
 import { endpointKey } from './validateChoices.ts'
 import { restoreCredentials, deleteFinishedCredentials } from './credentialCleanup.ts'
 import { planSteps } from './plan.ts'
+import { formatRestartWarnings } from './restartWarnings.ts'
 import { buildAddSteps, buildRemoveSteps } from './run/steps.ts'
 import type { RunState, RunTools } from './run/stepHandler.ts'
 import { buildRunSpec } from './buildSwarmConfig.ts'
@@ -183,9 +184,12 @@ export class SetupRunner implements MachineSetup {
   ): Pick<AcceptedAction, 'target' | 'follow' | 'warnings' | 'onStart' | 'onEnd'> {
     const messages = {
       done: () =>
-        [goal === 'done' ? 'All servers have joined the swarm' : 'The setup was undone', ...warnings].join(
-          '. ',
-        ),
+        [
+          ...(goal === 'done'
+            ? ['All servers have joined the swarm', ...formatRestartWarnings(this.#state.document.scene)]
+            : ['The setup was undone']),
+          ...warnings,
+        ].join('. '),
       describeState: () => 'Completed steps are kept; resume the setup or undo it',
     }
     return {

@@ -21,6 +21,7 @@ import {
 import type { MachineSpec, SetupDocument } from './setupDocument.ts'
 import type { SetupDeps } from './setupDeps.ts'
 import { withoutFixedFindings } from './automaticFixes.ts'
+import { formatRestartWarnings } from './restartWarnings.ts'
 import { SetupChecks } from './setupChecks.ts'
 import { SetupRunner } from './setupRunner.ts'
 import { SetupState, withoutMachines } from './setupState.ts'
@@ -63,6 +64,7 @@ export class SetupSession {
       steps,
       notReady,
       inside: begun.filter((each) => spec?.nodeIds[each] !== undefined),
+      restartWarnings: formatRestartWarnings(spec),
     }
   }
 

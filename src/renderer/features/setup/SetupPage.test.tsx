@@ -53,6 +53,14 @@ it('opens the new cluster when the setup finishes', async () => {
   await waitFor(() => expect(page.path()).toBe('/c/c1/overview'))
 })
 
+it('first shows the changes that a restart may undo', async () => {
+  const restartWarnings = ['fra-1: The clock may be wrong']
+  const page = renderSetup({ ...checkedSetup(3), state: 'done', connectionId: 'c1', restartWarnings }, '')
+  expect(await screen.findByText('fra-1: The clock may be wrong.')).toBeVisible()
+  await userEvent.click(screen.getByRole('button', { name: 'Open the cluster' }))
+  await waitFor(() => expect(page.path()).toBe('/c/c1/overview'))
+})
+
 it('requires saving the unlock key before continuing if autolock is on', async () => {
   const base = checkedSetup(3)
   const locked = withChoices(base, { options: { ...base.choices.options, autolock: true } })

@@ -7,6 +7,7 @@ import type { Setup } from '../../../shared/model/setup/setup.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useApi } from '../../api/ApiProvider.tsx'
 import { useLiveValue } from '../../api/clusterHooks.ts'
+import { AttentionNotice } from '../../ui/notice/AttentionNotice.tsx'
 import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
 import { Panel } from '../../ui/page/Panel.tsx'
@@ -85,26 +86,42 @@ function LoadedSetup({ store, state, setup }: LoadedSetupProps) {
 }
 
 /**
- * Redirects to the cluster. If the setup created a swarm with autolock on, this page first shows the unlock
- * key so that the user can save it.
+ * Redirects to the cluster. This page first shows any changes that a restart may undo, and the unlock key of a
+ * new swarm with autolock on.
  */
-function FinishedSetup({ setup: { id, kind, connectionId, choices } }: { readonly setup: Setup }) {
+function FinishedSetup({ setup }: { readonly setup: Setup }) {
+  const { id, kind, connectionId, choices, restartWarnings = [] } = setup
   const navigate = useNavigate()
   if (connectionId === null) return <Navigate to={address.welcome} replace />
   const next = kind === 'new' ? address.overview(connectionId) : address.nodes(connectionId)
-  if (kind === 'join' || !choices.options.autolock) return <Navigate to={next} replace />
+  const hasKey = kind === 'new' && choices.options.autolock
+  if (!hasKey && restartWarnings.length === 0) return <Navigate to={next} replace />
+  const close = () => void navigate(next, { replace: true })
   return (
     <main id="content" className={classes.standalone}>
       <div tabIndex={-1}>
-        <h1 className={classes.title}>{choices.name} is ready. Store its unlock key before you continue.</h1>
-        <Panel title="Unlock key">
-          <UnlockKey
-            connectionId={connectionId}
-            setupId={id}
-            isNew
-            onClose={() => void navigate(next, { replace: true })}
-          />
-        </Panel>
+        <h1 className={classes.title}>
+          {kind === 'new' ? `${choices.name} is ready.` : 'The servers have joined.'}
+          {hasKey && ' Store its unlock key before you continue.'}
+        </h1>
+        {restartWarnings.length > 0 && (
+          <AttentionNotice tone="warn" title="Some changes may not survive a restart">
+            {restartWarnings.map((text) => (
+              <p key={text}>{text}.</p>
+            ))}
+          </AttentionNotice>
+        )}
+        {hasKey ? (
+          <Panel title="Unlock key">
+            <UnlockKey connectionId={connectionId} setupId={id} isNew onClose={close} />
+          </Panel>
+        ) : (
+          <div>
+            <Button size="md" autoFocus onClick={close}>
+              Open the cluster
+            </Button>
+          </div>
+        )}
       </div>
     </main>
   )

@@ -23,6 +23,10 @@ export const remedy = z.object({
   /** False if the fix must be applied manually. The commands are then only a suggestion. */
   runnable: z.boolean(),
   keep,
+  /** Set if a restart may undo the fix. Says why and what to do, without a final period. */
+  restartWarning: z.string().optional(),
+  /** A command that succeeds if `restartWarning` no longer applies after the fix. */
+  persistenceCheck: z.string().optional(),
 })
 export type Remedy = z.infer<typeof remedy>
 

@@ -1,7 +1,7 @@
 // The state of a swarm setup: the servers to add, their check results, the planned steps and the progress.
 import { z } from 'zod'
 import { appErrorData } from '../../errors.ts'
-import { machineCheck, reachProbe } from './machineCheck.ts'
+import { machineCheck, reachProbe, remedy } from './machineCheck.ts'
 import { setupChoices, withoutMachineSecrets } from './setupChoices.ts'
 
 export * from './machineCheck.ts'
@@ -24,6 +24,7 @@ export const repair = z.object({
   /** True if the server cannot join without this fix. A user who deselects the fix must apply it manually. */
   needed: z.boolean(),
   chosen: z.boolean(),
+  ...remedy.pick({ restartWarning: true, persistenceCheck: true }).shape,
 })
 export type Repair = z.infer<typeof repair>
 
@@ -85,6 +86,8 @@ export const setup = z.object({
   notReady: appErrorData.nullable(),
   /** Servers that have already joined the swarm, and so cannot be removed from the setup. */
   inside: z.array(z.string()),
+  /** The applied changes that a restart may undo, each with the names of its servers. */
+  restartWarnings: z.array(z.string()).optional(),
 })
 export type Setup = z.infer<typeof setup>
 

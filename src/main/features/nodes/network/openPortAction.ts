@@ -92,7 +92,8 @@ export const openPort = defineAction<'node.openPort', NodeTools>({
       },
     ]
     const summaries = {
-      done: () => `${action.port} on ${name} is open`,
+      done: () =>
+        `${action.port} on ${name} is open${action.lasting || remedy.keep === undefined ? '' : ` until ${name} restarts`}`,
       describeState: () => `Tried to open ${action.port} on ${name}`,
     }
     return {

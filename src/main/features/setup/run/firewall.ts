@@ -20,8 +20,11 @@ import {
   planPortRestriction,
   removeRulesAfterLeave,
   revokeServers,
+  UNSAVED_RULES_WARNING,
 } from '../../firewall/index.ts'
 import { memberId } from '../check/existingSwarm.ts'
+import { getFirewallRepairId } from '../firewallPlan.ts'
+import { setRestartWarning } from '../restartWarnings.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { selectManager } from './selectManager.ts'
 import type { RunContext, StepHandler } from './stepHandler.ts'
@@ -46,7 +49,8 @@ const listMembers = async (context: RunContext) =>
 
 /**
  * The firewall fixes cover only the blocked routes that the check found. This step covers the rest, such as
- * ESP on a server whose ports were already open, and the nodes of a large swarm that were not tested.
+ * ESP on a server whose ports were already open, and the nodes of a large swarm that were not tested. It
+ * also verifies that the rules are saved.
  */
 export const addSwarmRules: StepHandler = {
   timeoutMs: STEP_TIMEOUT_MS,
@@ -74,12 +78,18 @@ export const addSwarmRules: StepHandler = {
       async (host, signal, node) => {
         const added = await applySwarmRules(host, node, swarm, { isSetup: true, signal })
         if (added === null) throw new Error('Swarmdeck needs root access to read the firewall rules.')
+        const machineId = spec.machines.some(({ id }) => id === node.id) ? node.id : memberId(node.id)
+        setRestartWarning(
+          context,
+          { repairId: getFirewallRepairId(machineId), machineId, name: node.hostname },
+          added.warnings.length === 0 ? null : UNSAVED_RULES_WARNING,
+        )
         if (added.commands.length === 0) return
         count += 1
-        report(`Added rules on ${node.hostname}`, [
-          ...added.commands.map((command) => `${node.hostname}: ${command}`),
-          ...added.warnings,
-        ])
+        report(
+          `Added rules on ${node.hostname}`,
+          added.commands.map((command) => `${node.hostname}: ${command}`),
+        )
       },
       context.signal,
       RULES_TIMEOUT_MS,

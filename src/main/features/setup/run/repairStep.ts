@@ -2,6 +2,7 @@
 import { AppError } from '../../../../shared/errors.ts'
 import type { MachineFacts, Repair } from '../../../../shared/model/setup/setup.ts'
 import { memberNodeId } from '../check/existingSwarm.ts'
+import { setRestartWarning } from '../restartWarnings.ts'
 import type { StepHandler } from './stepHandler.ts'
 
 /** Installing Docker on a slow server can take a long time. */
@@ -11,11 +12,17 @@ const REPAIR_TIMEOUT_MS = 20 * 60_000
 export const createRepairStep = (repair: Repair, root: MachineFacts['root']): StepHandler => ({
   timeoutMs: REPAIR_TIMEOUT_MS,
   cancelable: true,
-  run: async ({ tools, signal, report }) => {
-    const { machineId, label, commands } = repair
+  run: async (context) => {
+    const { tools, signal, report } = context
+    const { id, machineId, label, commands, restartWarning, persistenceCheck } = repair
     const nodeId = memberNodeId(machineId)
     const host = nodeId === null ? tools.host(machineId) : await tools.memberHost(nodeId, signal)
     const shell = await host.shell(signal)
+    const fix = {
+      repairId: id,
+      machineId,
+      name: context.spec.machines.find((each) => each.id === machineId)?.name ?? host.address,
+    }
     let partialLine = ''
     let lastLine = ''
     try {
@@ -39,6 +46,12 @@ export const createRepairStep = (repair: Repair, root: MachineFacts['root']): St
             : error.hint,
         cause: error,
       })
+    }
+    setRestartWarning(context, fix, restartWarning ?? null)
+    if (persistenceCheck !== undefined) {
+      // The fix is already applied, so a failed check must not cause the step to run again.
+      const result = await shell.run(persistenceCheck, { signal }).catch(() => null)
+      if (result?.code === 0) setRestartWarning(context, fix, null)
     }
     tools.markRepaired(repair)
     return 'Done'

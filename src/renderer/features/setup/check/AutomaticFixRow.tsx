@@ -3,6 +3,7 @@ import { Checkbox, UnstyledButton } from '@mantine/core'
 import { useState } from 'react'
 import type { Repair } from '../../../../shared/model/setup/setup.ts'
 import { formatList } from '../../../ui/format.ts'
+import { StatusLabel } from '../../../ui/status/StatusLabel.tsx'
 import { useSetup } from '../setupContext.ts'
 import { CommandDisclosure } from '../CommandDisclosure.tsx'
 import { isRepairSelected } from './groupCheckResults.ts'
@@ -13,7 +14,7 @@ import typography from '../../../ui/typography.module.css'
 export function AutomaticFixRow({ repairs }: { readonly repairs: readonly [Repair, ...Repair[]] }) {
   const { setup, names, change } = useSetup()
   const [showsServers, setShowsServers] = useState(false)
-  const [{ machineId, label, commands, finding, note, needed }] = repairs
+  const [{ machineId, label, commands, finding, note, needed, restartWarning }] = repairs
   const deselected = repairs.filter((each) => !isRepairSelected(setup, each))
   const isMixed = deselected.length > 0 && deselected.length < repairs.length
   // A fix can address a problem that was found on another server. For example, if server A cannot connect to
@@ -66,6 +67,13 @@ export function AutomaticFixRow({ repairs }: { readonly repairs: readonly [Repai
             />
           ))}
         </div>
+      )}
+      {restartWarning !== undefined && deselected.length < repairs.length && (
+        <p className={classes.restartWarning}>
+          <StatusLabel status="warn" size={12} wrap>
+            {restartWarning}.
+          </StatusLabel>
+        </p>
       )}
       {needed && deselected.length > 0 && (
         <p className={classes.requiredWarning}>

@@ -16,8 +16,8 @@ export interface SharedFindings {
   readonly items: ReadonlySet<Repair | Finding>
 }
 
-const toRepairKey = ({ label, finding, commands, note, needed }: Repair): string =>
-  JSON.stringify([label, finding, commands, note, needed])
+const toRepairKey = ({ label, finding, commands, note, needed, restartWarning }: Repair): string =>
+  JSON.stringify([label, finding, commands, note, needed, restartWarning])
 
 const toFindingKey = ({ about, severity, text, reason, remedies }: Finding): string =>
   JSON.stringify([about, severity, text, reason, remedies.map(({ commands }) => commands)])

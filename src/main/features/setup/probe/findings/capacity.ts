@@ -167,6 +167,7 @@ function moduleRemedies(target: RemedyTarget, facts: MachineFacts, module: strin
       label: `Install the ${module} kernel module`,
       commands: [install, `modprobe ${module}`],
       note: 'Installs extra modules for the running kernel. To undo this, remove the package.',
+      restartWarning: `The ${module} module may be missing after a restart into another kernel. Install the extra modules for each new kernel`,
     }),
   ]
 }

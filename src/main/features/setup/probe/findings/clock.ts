@@ -95,9 +95,15 @@ function setClockRemedy(target: RemedyTarget, skewMs: number): Remedy {
         // BusyBox supports neither relative times nor fractions.
         `date -s "@$(($(date +%s) ${sign} ${Math.round(seconds)}))"`,
       ].join(' || '),
+      'hwclock -w 2>/dev/null || true',
       `timedatectl set-ntp true 2>/dev/null || echo 'The clock is set. Install chrony to keep it synchronized.'`,
     ],
     note: 'Also turns on time synchronization, if it is installed. The time change may shift the next run of scheduled jobs on the server.',
+    // Some servers have no hardware clock, and a hypervisor resets it when it powers on a VM.
+    restartWarning:
+      'Without time synchronization, the clock may be wrong again after a restart. Install chrony, and allow outgoing 123/udp',
+    persistenceCheck:
+      'for i in 1 2 3 4 5; do timedatectl show -p NTPSynchronized | grep -q =yes && exit; sleep 2; done; false',
   })
 }
 

@@ -10,7 +10,8 @@ import {
   toRemedyTarget,
   warning,
 } from './finding.ts'
-import { upgradeDockerRemedy, installDockerRemedy } from './dockerPackages.ts'
+import { getOsFamily } from '../../../../core/hosts/osFamily.ts'
+import { upgradeDockerRemedy, installDockerRemedy, removePodmanDockerRemedy } from './dockerPackages.ts'
 import { getDockerServiceCommands } from './dockerServiceCommands.ts'
 import { getDockerModuleCommands } from './kernelModules.ts'
 import { isVersionBelow } from './compareVersions.ts'
@@ -103,8 +104,11 @@ function dockerFinding(inspection: Inspection): Finding {
     return blocking(
       'docker',
       'Podman is installed instead of Docker',
-      'Podman does not support Swarm. The server needs Docker Engine.',
-      docker.running ? [] : [installDockerRemedy(target, reading.facts)],
+      'Podman does not support Swarm, and the podman-docker package conflicts with Docker Engine.',
+      // Only apt replaces the conflicting package automatically.
+      getOsFamily(reading.facts.os) === 'debian' && !docker.running
+        ? [installDockerRemedy(target, reading.facts)]
+        : [removePodmanDockerRemedy(target, reading.facts)],
     )
   if (!docker.installed)
     return blocking(
@@ -115,6 +119,7 @@ function dockerFinding(inspection: Inspection): Finding {
       'Every swarm node needs Docker Engine.',
       [installDockerRemedy(target, reading.facts)],
     )
+  const { start, restartWarning } = getDockerServiceCommands(reading.facts, reading.snap)
   if (!docker.running)
     return blocking(
       'docker',
@@ -124,11 +129,9 @@ function dockerFinding(inspection: Inspection): Finding {
         rootRemedy(target, {
           id: 'docker.start',
           label: 'Start Docker',
-          commands: [
-            ...getDockerModuleCommands(reading.facts),
-            ...getDockerServiceCommands(reading.facts, reading.snap).start,
-          ],
-          note: 'Starts Docker now and at every boot.',
+          commands: [...getDockerModuleCommands(reading.facts), ...start],
+          note: restartWarning === undefined ? 'Starts Docker now and at every boot.' : '',
+          restartWarning,
         }),
       ],
     )
@@ -141,6 +144,15 @@ function dockerFinding(inspection: Inspection): Finding {
     )
   if (engine.kind === 'fails' && docker.permitted && engine.error.code !== 'docker.tooOld')
     return blocking('docker', engine.error.message.replace(/\.$/, ''), engine.error.hint, [], engine.error)
+  if (reading.isDockerUnitDisabled)
+    return warning('docker', 'Docker does not start at boot', 'The node would stay down after a restart.', [
+      rootRemedy(target, {
+        id: 'docker.enable',
+        label: 'Start Docker at boot',
+        commands: ['systemctl enable docker'],
+        note: 'To undo this, run: systemctl disable docker.',
+      }),
+    ])
   return passed(
     'docker',
     docker.version === null ? 'Docker is running' : `Docker ${docker.version} is running`,

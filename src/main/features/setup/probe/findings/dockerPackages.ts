@@ -79,6 +79,7 @@ export function installDockerRemedy(target: RemedyTarget, facts: MachineFacts): 
   const minOsVersion = minOsVersions[os.id]
   const isOld = minOsVersion !== undefined && os.version !== '' && isVersionBelow(os.version, minOsVersion)
   const addToGroup = family === 'alpine' ? `addgroup ${username} docker` : `usermod -aG docker ${username}`
+  const { start, restartWarning } = getDockerServiceCommands(facts)
   const remedy = {
     id: 'docker.install',
     label: 'Install Docker',
@@ -87,8 +88,9 @@ export function installDockerRemedy(target: RemedyTarget, facts: MachineFacts): 
       limitLogsCommand,
       ...(isOld || os.id === 'centos' ? [officialInstallCommand] : packages[family]),
       ...(root === 'root' ? [] : [addToGroup]),
-      ...getDockerServiceCommands(facts).start,
+      ...start,
     ],
+    restartWarning,
   }
   const name = os.name === '' ? 'this system' : os.name
   if (family === 'other' || isOld)
@@ -102,6 +104,22 @@ export function installDockerRemedy(target: RemedyTarget, facts: MachineFacts): 
     note: `Installs from ${from}. Limits each container’s logs to 30 MB, unless the server already has Docker settings. To undo the installation, remove the package.`,
   })
 }
+
+const removeCommands: Partial<Record<OsFamily, string>> = {
+  alpine: 'apk del',
+  arch: 'pacman -R',
+  debian: 'apt-get remove',
+  suse: 'zypper remove',
+}
+
+/** This fix is manual, because the user's scripts may reach Podman through the `docker` command. */
+export const removePodmanDockerRemedy = (target: RemedyTarget, { os }: MachineFacts): Remedy =>
+  manualRemedy(target, {
+    id: 'podman.remove',
+    label: 'Remove podman-docker',
+    commands: [`${removeCommands[getOsFamily(os)] ?? 'dnf remove'} podman-docker`],
+    note: 'Run this as root, then choose “Check again” to install Docker. The package only makes the docker command run Podman.',
+  })
 
 export const upgradeDockerRemedy = (target: RemedyTarget): Remedy =>
   manualRemedy(target, {

@@ -4,6 +4,8 @@ import type { MachineFacts } from '../../../../../shared/model/setup/setup.ts'
 
 export interface ServiceCommands {
   readonly start: readonly string[]
+  /** Set if `start` cannot make Docker start at boot. */
+  readonly restartWarning?: string | undefined
   readonly stop: readonly string[]
   /** Reloads /etc/docker/daemon.json without stopping containers. */
   readonly reload: readonly string[]
@@ -42,6 +44,9 @@ export function getDockerServiceCommands(facts: Pick<MachineFacts, 'tools'>, sna
           'service docker status >/dev/null 2>&1 || service docker start',
           waitForDocker,
         ],
+        restartWarning: facts.tools.includes('apt-get')
+          ? undefined
+          : 'Docker may not start after a restart. Enable its service in the server’s init system',
         stop: ['service docker stop'],
         reload: [sendSighup],
       }

@@ -58,7 +58,10 @@ export interface RemedyTarget {
 /** Creates a fix that runs as root. If Swarmdeck has no root access, it only shows the commands. */
 export const rootRemedy = (
   target: RemedyTarget,
-  remedy: Pick<Remedy, 'id' | 'label' | 'commands' | 'note' | 'destructive'>,
+  remedy: Pick<
+    Remedy,
+    'id' | 'label' | 'commands' | 'note' | 'destructive' | 'restartWarning' | 'persistenceCheck'
+  >,
 ): Remedy => ({
   ...remedy,
   machineId: target.machineId,

@@ -174,6 +174,7 @@ timeout 5 timedatectl show -p NTPSynchronized --value | each synchronized
 # Docker binaries, daemon process, socket and settings.
 if has dockerd; then dockerd --version | head -n 1 | each dockerd; report dockerdPath "$(command -v dockerd)"; fi
 if has docker; then docker --version 2>&1 | grep -i version | head -n 1 | each docker; report dockerPath "$(command -v docker)"; fi
+if [ -d /run/systemd/system ]; then systemctl is-enabled docker.service | each dockerUnit; fi
 pid=
 for f in /var/run/docker.pid /run/docker.pid; do
   if [ -r $f ] && [ -d "/proc/$(cat $f)" ]; then pid=$(cat $f); break; fi

@@ -24,6 +24,7 @@ export interface MachineReading {
   readonly podman: boolean
   /** True if the Docker CLI is installed but dockerd is not. */
   readonly isDaemonMissing: boolean
+  readonly isDockerUnitDisabled: boolean
   /** True if Docker was installed as a snap, which uses a different service name. */
   readonly snap: boolean
   /**

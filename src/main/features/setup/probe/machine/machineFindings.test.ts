@@ -64,9 +64,30 @@ describe('server findings', () => {
     ])
   })
 
-  it('detects Podman, and does not offer to run the fix without root access', () => {
-    const found = findingFor(loadInspection('rocky9'), 'docker')
-    expect(found).toMatchObject({ severity: 'blocking', text: 'Podman is installed instead of Docker' })
+  it('enables a Docker that runs but would not start at boot', () => {
+    const { reading, ...rest } = loadInspection('debianSid', respondingEngine())
+    const inspection = { ...rest, reading: { ...reading, isDockerUnitDisabled: true } }
+    expect(commands(inspection, 'docker')).toEqual(['systemctl enable docker'])
+  })
+
+  it('warns if it cannot make Docker start at boot', () => {
+    const bare = loadInspection('debian12Bare')
+    const getWarning = (each: Inspection) => findingFor(each, 'docker').remedies[0]?.restartWarning
+    expect(getWarning(bare)).toBeUndefined()
+    expect(getWarning(withFacts(bare, { tools: [] }))).toContain('may not start')
+  })
+
+  it('asks to remove podman-docker, because dnf would refuse to install Docker', () => {
+    expect(findingFor(withFacts(loadInspection('rocky9'), { root: 'root' }), 'docker')).toMatchObject({
+      severity: 'blocking',
+      text: 'Podman is installed instead of Docker',
+      remedies: [{ runnable: false, commands: ['dnf remove podman-docker'] }],
+    })
+  })
+
+  it('does not offer to install Docker without root access', () => {
+    const { reading, ...rest } = loadInspection('rocky9')
+    const found = findingFor({ ...rest, reading: { ...reading, podman: false } }, 'docker')
     expect(found.remedies[0]).toMatchObject({
       label: 'Install Docker',
       runnable: false,

@@ -67,6 +67,7 @@ export function parseInspectionOutput(output: string): MachineReading {
     aptFiles: lines.all('aptFile'),
     podman,
     isDaemonMissing: hasDockerCli && !installed,
+    isDockerUnitDisabled: !snap && lines.first('dockerUnit') === 'disabled',
     snap,
     liveRestoreInFile,
     isMemoryCgroupOff: lines.first('memoryCgroup') === 'off',
