@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
 import { createSandboxHost } from '../../../../testing/docker/sandboxHost.ts'
+import { stub } from '../../../../testing/stub.ts'
 import { repairsOf } from '../automaticFixes.ts'
 import { clockFinding } from '../probe/findings/clock.ts'
 import { formatRestartWarnings } from '../restartWarnings.ts'
@@ -18,13 +19,13 @@ it.each([
     const check = { machineId: 'm1', state: 'done', step: '', at: null, facts: null, findings } as const
     const [repair] = repairsOf([check], { repairs: {} })
     const spec = { machines: [{ id: 'm1', name: 'fra-1' }] }
-    const context = {
+    const context = stub<RunContext>({
       spec,
       updateSpec: (changes: object) => Object.assign(spec, changes),
       tools: { host: () => host, markRepaired: () => {} },
       signal: new AbortController().signal,
       report: () => {},
-    } as unknown as RunContext
+    })
     await createRepairStep(repair!, 'root').run(context)
     expect(host.calls()).toContain('hwclock -w')
     expect(formatRestartWarnings(context.spec)).toEqual(expected)

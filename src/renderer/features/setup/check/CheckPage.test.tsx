@@ -149,6 +149,14 @@ describe('choosing fixes, roles and settings', () => {
     expect(block('fra-1').getByText('apt-get install -y docker.io')).toBeVisible()
   })
 
+  it('warns in the row of a selected fix that a restart may undo', async () => {
+    const repairs = [repair({ restartWarning: 'Docker may not start' })]
+    renderSetup({ ...setupNeedingRepairs(), repairs }, 'check')
+    expect(await screen.findByText('Docker may not start.')).toBeVisible()
+    await userEvent.click(block('fra-1').getByRole('checkbox', { name: /^Install Docker/ }))
+    await waitFor(() => expect(screen.queryByText('Docker may not start.')).toBeNull())
+  })
+
   it('shows a fix or a problem that several servers share once, and lets the user exclude a server', async () => {
     const base = checkedSetup(3)
     const warning = finding({ about: 'sshPasswords', severity: 'warning', text: 'SSH accepts passwords' })
