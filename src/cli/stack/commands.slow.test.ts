@@ -247,6 +247,8 @@ test('leaves the recovery of interrupted operations to the app', async () => {
     expect(stack.members).toHaveLength(1)
     return stack
   }, 30_000)
+  // A connected app would start the service itself.
+  await client.connections.disconnect({ id: connectionId })
   const database = openDatabase(join(host.home, 'data'))
   onTestFinished(() => database.close())
   for (const { id, name } of members)

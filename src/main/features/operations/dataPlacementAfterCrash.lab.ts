@@ -75,7 +75,7 @@ describe.skipIf(!canStartLab)('a service with a local volume, after a failure', 
     } as const
     const steps = { stop: 0, copy: 1 }
     await killDuringStep(lab, folder, { ...migration, copy: true, stopFirst: true }, steps.copy)
-    expect(await constraintsOf('app')).toMatch(/^node\.id==/)
+    expect(await constraintsOf('app')).toMatch(/previous-task!=none node\.id==/)
 
     swarmdeck = await startLabInstance(lab, folder)
     await swarmdeck.preview(await swarmdeck.connect('node1'), { kind: 'service.restart', service: 'ballast' })
