@@ -71,6 +71,8 @@ export const hints = {
   'swarm.locked': 'Enter the unlock key here, or run docker swarm unlock on the manager.',
   'swarm.noQuorum':
     'Bring enough managers back online. Without a quorum (a majority of managers), the swarm cannot be changed or read reliably.',
+  'swarm.stateDamaged':
+    'Volumes are not affected. If other managers have a leader, remove this node and add it again. Otherwise, restore a Raft backup or rebuild the cluster.',
 
   'swarm.already': 'Leave the current swarm first, or connect to a different host.',
   'swarm.tokenRefused':

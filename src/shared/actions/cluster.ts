@@ -249,9 +249,16 @@ export const leaveSwarm = describeAction(
   },
 )
 
-/** POST /swarm/unlock. If `key` is omitted, the stored unlock key is used. */
+/**
+ * POST /swarm/unlock. If `key` is omitted, the stored unlock key is used. With `allManagers`, the other managers
+ * are unlocked over their node connections, and the action fails unless each of them is up.
+ */
 export const unlockSwarm = describeAction(
-  z.object({ kind: z.literal('swarm.unlock'), key: unlockKeyText.optional() }),
+  z.object({
+    kind: z.literal('swarm.unlock'),
+    key: unlockKeyText.optional(),
+    allManagers: z.boolean().optional(),
+  }),
   {
     verb: () => 'Unlock',
     labels: ({ key }) =>
@@ -260,7 +267,10 @@ export const unlockSwarm = describeAction(
         key === undefined ? 'unlock with the stored key' : 'unlock with a key',
       ),
     // The command prompts for the key.
-    commands: () => ['docker swarm unlock'],
+    commands: ({ allManagers }) => [
+      ...(allManagers === true ? ['# on each locked manager'] : []),
+      'docker swarm unlock',
+    ],
     withoutSecrets: withoutKey,
   },
 )

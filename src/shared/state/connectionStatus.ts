@@ -99,6 +99,8 @@ function problemStatus(code: ErrorCode): ConnectionStatus {
       return { status: 'hold', word: 'Locked' }
     case 'swarm.noQuorum':
       return { status: 'bad', word: 'No quorum' }
+    case 'swarm.stateDamaged':
+      return { status: 'bad', word: 'Raft state damaged' }
     default:
       return { status: 'bad', word: 'Cluster unavailable' }
   }

@@ -85,6 +85,8 @@ export function toolsWith(overrides: Partial<AllTools>): AllTools {
     clusterState: unexpected('the cluster state'),
     nodeHost: unexpected('a node connection'),
     connectedHost: unexpected('a shell'),
+    connectedEngine: unexpected('the connected engine'),
+    knownManagers: () => [],
     findManagerWithLeader: async () => null,
     otherConnections: () => [],
     network: {
@@ -140,6 +142,7 @@ export function toolsWith(overrides: Partial<AllTools>): AllTools {
       retire: async () => {},
       forget: async () => {},
       lastSwarm: () => null,
+      formerSwarm: () => null,
     },
     backups: {
       list: unexpected('backups'),

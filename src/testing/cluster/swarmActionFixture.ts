@@ -24,9 +24,10 @@ export const keysWith = (overrides: Partial<AllTools['unlockKeys']>): AllTools['
   lastSwarm: () => 'swarm1',
   ...overrides,
 })
-const toolsOf = (overrides: Partial<AllTools>): AllTools =>
+const toolsOf = (swarm: FakeSwarm, overrides: Partial<AllTools>): AllTools =>
   toolsWith({
     connection: { id: 'c1', name: 'prod' },
+    connectedEngine: async () => swarm.engine,
     unlockKeys: keysWith({}),
     clusterState: () => Promise.reject(new Error('no cluster state is available')),
     ...overrides,
@@ -37,13 +38,13 @@ export const run = (
   input: ActionInput,
   overrides: Partial<AllTools> = {},
 ): Promise<AcceptedAction> =>
-  runAction(action.parse(input), { engine: swarm.engine, tools: toolsOf(overrides), signal })
+  runAction(action.parse(input), { engine: swarm.engine, tools: toolsOf(swarm, overrides), signal })
 export const preview = (
   swarm: FakeSwarm,
   input: ActionInput,
   overrides: Partial<AllTools> = {},
 ): Promise<ActionPreview> =>
-  previewAction(action.parse(input), { engine: swarm.engine, tools: toolsOf(overrides), signal })
+  previewAction(action.parse(input), { engine: swarm.engine, tools: toolsOf(swarm, overrides), signal })
 
 /** Runs the steps of an accepted action and returns all of their status updates. */
 export async function follow(

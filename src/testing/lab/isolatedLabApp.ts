@@ -35,8 +35,9 @@ export const removeFolder = (folder: string): void => rmSync(folder, { recursive
 export async function startLabInstance(
   lab: Pick<FreshLab, 'folder' | 'address' | 'ssh' | 'lab'>,
   folder: string,
+  deps: Parameters<typeof testApp>[0] = {},
 ): Promise<LabInstance> {
-  const app = await testApp({ dataDir: folder, homeDir: folder })
+  const app = await testApp({ dataDir: folder, homeDir: folder, ...deps })
   const { context, logged } = app
   const { connections, actions, swarm } = app.handlers
   const trust = async (): Promise<void> => {

@@ -474,6 +474,10 @@ export class ClusterNodeConnections {
         if (way !== 'connection') await (host.leave?.() ?? host.close())
       },
       isVerified: ({ way }) => way === 'own' || this.#knownNodes.find(nodeId)?.way === way,
+      managerName: () => {
+        const row = this.#knownNodes.find(nodeId)
+        return row?.manager === true ? row.hostname : undefined
+      },
       onConnected: ({ way }) => this.#knownNodes.recordWorkingRoute(nodeId, way),
       onChange: () => this.#notify(),
     })

@@ -47,6 +47,8 @@ export interface ReachNodeDeps {
   readonly release: (candidate: RouteCandidate, host: Host) => Promise<void>
   /** Whether this connection method has reached the node before. */
   readonly isVerified: (candidate: RouteCandidate) => boolean
+  /** See `confirmNode`. */
+  readonly managerName?: string | undefined
   readonly onStep: (step: string) => void
   /**
    * Returns true once the user has been shown a login prompt. No more parallel attempts start after that,
@@ -92,7 +94,14 @@ export async function connectToNode(
       if (wait) onStep(step)
     })
     try {
-      const inspection = await inspectNode(host, nodeId, deps.isVerified(candidate), attemptSignal, onStep)
+      const inspection = await inspectNode(
+        host,
+        nodeId,
+        deps.isVerified(candidate),
+        attemptSignal,
+        onStep,
+        deps.managerName,
+      )
       if (!attemptSignal.aborted) {
         raceController.abort(new AppError('cancelled', 'Another route was faster.'))
         return { candidate, host, finding: inspection }

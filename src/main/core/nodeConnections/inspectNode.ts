@@ -29,6 +29,7 @@ const infoSchema = z.object({
  * @param verified true if the same connection method has reached this node before. In that case, the host is
  * accepted even if Docker is stopped or locked and cannot report the node ID.
  * @param onStep reports progress text
+ * @param managerName see `confirmNode`
  * @throws AppError `nodeLink.otherMachine` if the host is a different node. Connection errors are passed on.
  */
 export async function inspectNode(
@@ -37,11 +38,12 @@ export async function inspectNode(
   verified: boolean,
   signal: AbortSignal,
   onStep: (step: string) => void,
+  managerName?: string,
 ): Promise<NodeInspection> {
   onStep(`Connecting to ${host.address}`)
   let engine: Engine
   try {
-    engine = await confirmNode(host, nodeId, verified, signal)
+    engine = await confirmNode(host, nodeId, verified, signal, managerName)
   } catch (error) {
     if (signal.aborted) throw error
     const appError = toAppError(error, `Connecting to ${host.address}`)
@@ -63,6 +65,7 @@ export async function inspectNode(
 
 /**
  * Returns the host's engine after verifying its node ID.
+ * @param managerName the node's hostname, if it is a manager. A locked manager has no other identity to check.
  * @throws AppError `nodeLink.otherMachine` if the host is a different node. Connection errors are passed on.
  */
 export async function confirmNode(
@@ -70,6 +73,7 @@ export async function confirmNode(
   nodeId: string,
   verified: boolean,
   signal: AbortSignal,
+  managerName?: string,
 ): Promise<Engine> {
   const engine = await host.engine(signal)
   const response = await readInfo(engine, signal)
@@ -79,6 +83,7 @@ export async function confirmNode(
   const isIdUnavailable =
     reportedNodeId === '' && ['locked', 'error', 'pending'].includes(swarm?.LocalNodeState ?? '')
   if (reportedNodeId === nodeId || (verified && isIdUnavailable)) return engine
+  if (swarm?.LocalNodeState === 'locked' && name === managerName) return engine
   const serverName = name === '' ? 'a server' : name
   throw new AppError(
     'nodeLink.otherMachine',

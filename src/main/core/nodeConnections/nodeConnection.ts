@@ -19,6 +19,8 @@ export interface NodeConnectionDeps {
   /** Like `release`, but waits for active work to finish. */
   drain(candidate: RouteCandidate, host: Host): Promise<void>
   isVerified(candidate: RouteCandidate): boolean
+  /** The node's hostname, if it is a manager. */
+  managerName(): string | undefined
   onConnected(candidate: RouteCandidate): void
   onChange(): void
 }
@@ -136,6 +138,7 @@ export class NodeConnection {
           open: (candidate) => deps.open(candidate),
           release: (candidate, host) => deps.release(candidate, host),
           isVerified: (candidate) => deps.isVerified(candidate),
+          managerName: deps.managerName(),
           hasPrompted: this.hasPrompted,
           onStep: (step) => signal.aborted || this.#setState({ state: 'testing', step }),
         },

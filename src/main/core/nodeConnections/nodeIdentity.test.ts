@@ -35,6 +35,17 @@ it.each([
   },
 )
 
+it.each([
+  ['node1', 'locked', true],
+  ['other', 'locked', false],
+  ['node1', 'inactive', false],
+])('takes %s (%s, never reached) for the manager node1: %s', async (Name, LocalNodeState, isAccepted) => {
+  const docker = await fakeEngine(bodiesByPath({ '/info': { Name, Swarm: { LocalNodeState } } }))
+  onTestFinished(() => docker.close())
+  const confirming = confirmNode(fakeHost({ engine: docker.engine }), 'n1', false, never, 'node1')
+  expect(await confirming.then(Boolean, () => false)).toBe(isAccepted)
+})
+
 async function startNodes(changes: Record<string, object> = {}) {
   const fixture = await createThreeNodes()
   onTestFinished(() => fixture.close())

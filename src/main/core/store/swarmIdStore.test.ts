@@ -35,11 +35,13 @@ test('persists the latest swarm ID until it is forgotten', async () => {
   const second = await open()
   expect(second.swarms.get('a')).toBe('swarm2')
   second.swarms.forget('a')
+  second.swarms.forget('a')
   expect([second.swarms.wasManager('a'), second.swarms.wasManager('other')]).toEqual([true, false])
   expect(second.swarms.get('a')).toBeNull()
   second.close()
   const third = await open()
   expect(third.swarms.get('a')).toBeNull()
+  expect(third.swarms.getFormer('a')).toBe('swarm2')
   third.close()
 })
 

@@ -2,11 +2,16 @@
 // Swarmdeck needs that ID to look up the saved unlock key.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import { withStoreErrors } from './database.ts'
+import { storedDocument, withStoreErrors } from './database.ts'
 
 export interface SwarmIdStore {
   /** Null if the connection has never reached a manager. */
   get(connectionId: string): string | null
+  /**
+   * The ID that `forget` last removed. The connection may now lead to a different swarm, so use this only for
+   * a server that is known to belong to the former one.
+   */
+  getFormer(connectionId: string): string | null
   /** Unlike `get`, this is not affected by `forget`. */
   wasManager(connectionId: string): boolean
   /**
@@ -38,12 +43,18 @@ export function createSwarmIdStore(database: DatabaseSync): SwarmIdStore {
         .run(connectionId, swarmId),
     )
   }
+  const former = (connectionId: string) =>
+    storedDocument(database, `former swarm ${connectionId}`, z.string())
   return {
     get: (connectionId) => swarmIds.get(connectionId) || null,
+    getFormer: (connectionId) => former(connectionId).read(),
     wasManager: (connectionId) => swarmIds.has(connectionId),
     record,
     forget: (connectionId) => {
-      if (swarmIds.has(connectionId)) record(connectionId, '')
+      const swarmId = swarmIds.get(connectionId)
+      if (!swarmId) return
+      record(connectionId, '')
+      former(connectionId).write(swarmId)
     },
   }
 }

@@ -27,6 +27,7 @@ it.each<[string, Partial<ClusterState>]>([
   ['prod is unreachable', { link: failedLink(), synced: false }],
   ['prod is unreachable', { link: failedLink('docker.notRunning') }],
   ['prod is locked', error('swarm.locked')],
+  ['prod has a damaged Raft state', error('swarm.stateDamaged')],
   ['prod has lost its quorum', error('swarm.noQuorum')],
   ['prod cannot be monitored', error('engine.failed')],
   ['prod cannot be monitored', error('swarm.none')],

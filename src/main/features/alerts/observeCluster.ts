@@ -76,6 +76,14 @@ function observeSwarmError(error: AppErrorData, facts: ConnectionFacts): Cluster
       }
       return { state: 'failing', cause: 'unreadable', details }
     }
+    case 'swarm.stateDamaged': {
+      const details = {
+        text: `${name} has a damaged Raft state`,
+        because: `${because} Services may be down until you recover the manager.`,
+        remedy,
+      }
+      return { state: 'failing', cause: 'unreadable', details }
+    }
     case 'swarm.none':
     case 'swarm.notManager':
       if (facts.isDesktopEngine || facts.hasLeft()) return { state: 'removed' }

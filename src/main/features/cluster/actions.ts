@@ -25,8 +25,8 @@ import { rotateToken } from './keys/rotateTokenAction.ts'
 import { changeSettings } from './settings/settingsAction.ts'
 import { settingsPreview } from './settings/settingsPreview.ts'
 import { startEngine, startEnginePreview } from './engine/startEngine.ts'
-import { runUnlock } from './keys/unlockAction.ts'
-import { unlockPreview } from './keys/unlockPreview.ts'
+import { runUnlock } from './unlock/unlockAction.ts'
+import { unlockPreview } from './unlock/unlockPreview.ts'
 
 const init = defineSwarmAction<'swarm.init'>({
   preview: (action, { engine, signal }) => initPreview(engine, action, signal),
@@ -45,8 +45,9 @@ const leave = defineSwarmAction<'swarm.leave'>({
 })
 
 const unlock = defineSwarmAction<'swarm.unlock'>({
-  preview: (action, { engine, tools, signal }) => unlockPreview(engine, action, tools, signal),
-  run: (action, { engine, tools, signal }) => runUnlock(engine, action, tools, signal),
+  needsEngine: false,
+  preview: (action, { tools, signal }) => unlockPreview(action, tools, signal),
+  run: (action, { tools, signal }) => runUnlock(action, tools, signal),
 })
 
 const settings = defineSwarmAction<'swarm.settings'>({

@@ -8,6 +8,7 @@ import type { ClusterTools } from './clusterTools.ts'
 export const defineSwarmAction = <Kind extends ActionKind>(
   definition: ActionDefinition<ActionOf<Kind>, ClusterTools>,
 ): ActionDefinition<ActionOf<Kind>, ClusterTools> => ({
+  ...definition,
   preview: (request, context) => definition.preview(request, context).catch(rethrow),
   run: async (request, context) => {
     const accepted = await definition.run(request, context).catch(rethrow)

@@ -8,6 +8,7 @@ import { assertAddressCurrent } from './recovery/staleAddress.ts'
 import { readRecovery } from './recovery/diagnoseQuorum.ts'
 import { readServerAddresses } from '../../core/hosts/serverAddresses.ts'
 import { backupHandlers, type BackupHandlerDeps } from './backups/backupHandlers.ts'
+import { findKeySwarm, tryReadConnected } from './keys/findKeySwarm.ts'
 import { forgetKey, saveCurrentKey, readUnlockKey } from './keys/unlockKey.ts'
 import { joinTokenOf, readSwarmRole, readSwarmDetails } from './swarmDetails.ts'
 import type { ClusterTools } from './clusterTools.ts'
@@ -45,8 +46,17 @@ export function swarmHandlers(deps: SwarmHandlerDeps): Handlers['swarm'] {
       keep
         ? saveCurrentKey(await clusters.engine(connectionId, signal), unlockKeys, signal)
         : forgetKey(unlockKeys, unlockKeys.lastSwarm(connectionId)),
-    hasKeptUnlockKey: async ({ connectionId }) => {
-      const swarmId = unlockKeys.lastSwarm(connectionId)
+    hasKeptUnlockKey: async ({ connectionId }, { signal }) => {
+      const tools = {
+        connection: clusters.connection(connectionId),
+        unlockKeys,
+        connectedEngine: (each: AbortSignal) => clusters.engine(connectionId, each),
+        connectedHost: nodeConnections.pinConnectedHost(connectionId),
+        knownManagers: () => nodeConnections.known(connectionId).filter(({ manager }) => manager),
+      }
+      const swarmId =
+        unlockKeys.lastSwarm(connectionId) ??
+        (await findKeySwarm(await tryReadConnected(tools, signal), tools, signal))
       return swarmId !== null && unlockKeys.current(swarmId) !== null
     },
     certificates: ({ connectionId }, { signal }) => {

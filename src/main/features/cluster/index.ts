@@ -29,6 +29,7 @@ export function createClusterFeature({ deps, store, clusters, nodeConnections }:
     secrets: store.secrets,
     backups,
     lastSwarm: (connectionId) => store.swarms.get(connectionId),
+    formerSwarm: (connectionId) => store.swarms.getFormer(connectionId),
     log: deps.log,
   })
   const stores = { unlockKeys, backups, backupKeys }
@@ -36,6 +37,8 @@ export function createClusterFeature({ deps, store, clusters, nodeConnections }:
     actions: bindTools(clusterActions, (tools): ClusterTools => ({
       ...tools,
       ...stores,
+      connectedEngine: (signal) => clusters.engine(tools.connection.id, signal),
+      knownManagers: () => nodeConnections.known(tools.connection.id).filter(({ manager }) => manager),
       findManagerWithLeader: (engine, signal) =>
         findManagerWithLeader({ connection: tools.connection, engine, nodeConnections, unlockKeys }, signal),
       otherConnections: (swarmId) => clusters.findOtherConnections(tools.connection.id, swarmId),

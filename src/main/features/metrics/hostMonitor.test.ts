@@ -38,7 +38,11 @@ it.each([
 it.each([
   [{ LocalNodeState: 'error', Error: expired }, /expired on 2026-01-31.*swarm leave --force/],
   [{ LocalNodeState: 'error', Error: 'no space left' }, /failed: no space left; null/],
-  [{ LocalNodeState: 'locked' }, /swarm unlock/],
+  [{ LocalNodeState: 'locked' }, /swarm unlock.*swarm\.unlock/],
+  [
+    { LocalNodeState: 'error', Error: "can't initialize raft node: irreparable WAL error" },
+    /damaged.*add it again/,
+  ],
   [{ LocalNodeState: 'active', NodeID: 'w1', RemoteManagers: [{ Addr: 'm1:2377' }] }, /can reach m1:2377/],
   [{ LocalNodeState: 'active', NodeID: 'other' }, /different node/],
 ])('explains a down node whose Docker reports %j', async (Swarm, expected) => {

@@ -4,6 +4,7 @@ import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { readMembership, type SwarmMembership } from '../../core/docker/swarmMembership.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import type { Host } from '../../core/hosts/host.ts'
+import { isRaftStateDamaged } from '../../core/state/damagedRaftState.ts'
 import { describeExpiredCertificate } from '../../core/state/expiredCertificate.ts'
 import type { ResourcePressure } from '../../core/state/health/resourcePressure.ts'
 
@@ -74,7 +75,18 @@ function describeMembership(
   if (state === 'locked')
     return {
       probeResult: 'it is locked because Docker restarted',
-      fix: { remedy: `Run “docker swarm unlock” on ${hostname}, and enter the unlock key.` },
+      fix: {
+        remedy: `Unlock ${hostname} in Swarmdeck, or run “docker swarm unlock” on it.`,
+        action: { label: 'Unlock…', action: { kind: 'swarm.unlock', allManagers: true } },
+      },
+    }
+  if (isRaftStateDamaged(error))
+    return {
+      probeResult: 'its Raft state is damaged',
+      fix: {
+        remedy: `Its volumes are not affected. Run “docker swarm leave --force” on ${hostname}, remove it from the node list, and add it again.`,
+        evidence: error,
+      },
     }
   const expired = describeExpiredCertificate(error)
   if (expired !== null)

@@ -76,6 +76,7 @@ const statuses: Readonly<Record<Exclude<ErrorCode, ConnectionErrorCode>, number>
   'connection.notConnected': 502,
   'link.lost': 502,
   'swarm.noQuorum': 502,
+  'swarm.stateDamaged': 502,
   'engine.failed': 502,
   'host.rootNeeded': 502,
   'host.commandFailed': 502,

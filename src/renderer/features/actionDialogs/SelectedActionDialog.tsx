@@ -1,6 +1,7 @@
 // Selects the dialog for each kind of action. Only the frame imports this file, so features do not depend on each other.
 import { useState } from 'react'
 import { RebuildForm } from '../backups/clusterRebuild/RebuildForm.tsx'
+import { UnlockForm } from '../cluster/recovery/UnlockForm.tsx'
 import { ActivateDialog } from '../nodes/ActivateDialog.tsx'
 import { UpdateNodesDialog } from '../nodeUpdates/UpdateNodesDialog.tsx'
 import { InstallKeyDialog } from '../exposureReview/InstallKeyDialog.tsx'
@@ -47,6 +48,7 @@ export function SelectedActionDialog({ connectionId, actions, onTitle, onClose }
   }
   if (first.kind === 'volume.relocate' && first.volumes.some(({ location }) => location !== undefined))
     return <RelocateDialog {...common} action={first} />
+  if (first.kind === 'swarm.unlock') return <UnlockForm connectionId={connectionId} onAccepted={onClose} />
   if (first.kind === 'node.update') return <UpdateNodesDialog {...common} action={first} />
   if (first.kind === 'cluster.restrictPorts') return <RestrictPortsDialog {...common} action={first} />
   if (first.kind === 'cluster.installSshKey') return <InstallKeyDialog {...common} action={first} />

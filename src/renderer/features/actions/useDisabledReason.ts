@@ -64,6 +64,14 @@ export function useBlockedWithoutSwarm(): string | null {
   return transport.state === 'open' ? reason : 'The page has lost its connection to Swarmdeck'
 }
 
+/** For changes that use node connections, and so work while the cluster connection is down. */
+export function useBlockedWithoutConnection(connectionId: string): string | null {
+  const transport = useTransportStatus()
+  const saved = useConnections().list?.find((each) => each.connection.id === connectionId)
+  if (transport.state !== 'open') return 'The page has lost its connection to Swarmdeck'
+  return saved === undefined ? null : getAccessReason(saved.connection, 'cluster')
+}
+
 /** Like `useDisabledReason`, for tests that change nothing and so are allowed on read-only connections. */
 export function useTestBlock(): string | null {
   const transport = useTransportStatus()
@@ -104,11 +112,8 @@ export function getBlockedReason(
   { connection, link, problem }: Pick<ClusterSnapshot, 'connection' | 'link' | 'problem'>,
   requiredAccess: RequiredAccess = 'operator',
 ): string | null {
-  const role = requiredAccess === 'cluster' ? 'operator' : requiredAccess
-  if (connection.role !== undefined && !hasRequiredRole(connection.role, role))
-    return formatRequiredRole(role)
-  if (requiredAccess === 'cluster' && connection.stacks !== undefined) return allStacksRequiredMessage
-  if (connection.readOnly) return 'This connection is read-only'
+  const accessReason = getAccessReason(connection, requiredAccess)
+  if (accessReason !== null) return accessReason
   switch (link.state) {
     case 'connected':
       return problem === null ? null : problem.message
@@ -123,4 +128,15 @@ export function getBlockedReason(
     default:
       return assertNever(link)
   }
+}
+
+function getAccessReason(
+  connection: ClusterSnapshot['connection'],
+  requiredAccess: RequiredAccess,
+): string | null {
+  const role = requiredAccess === 'cluster' ? 'operator' : requiredAccess
+  if (connection.role !== undefined && !hasRequiredRole(connection.role, role))
+    return formatRequiredRole(role)
+  if (requiredAccess === 'cluster' && connection.stacks !== undefined) return allStacksRequiredMessage
+  return connection.readOnly ? 'This connection is read-only' : null
 }

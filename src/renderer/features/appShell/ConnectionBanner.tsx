@@ -1,11 +1,13 @@
 // Warns that the cluster data is stale. The banner shows the age of the data, the cause and the time of
 // the next retry.
 import { Button } from '@mantine/core'
+import { Link } from 'react-router'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { Failover } from '../../../shared/model/connection.ts'
 import { isOffline } from '../../../shared/state/connectionStatus.ts'
 import { useApi } from '../../api/ApiProvider.tsx'
 import { useTransportStatus, type ClusterSnapshot } from '../../api/clusterHooks.ts'
+import { address } from '../../api/pageUrls.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { errorReport } from '../../ui/notice/ErrorNotice.tsx'
 import { formatExact } from '../../ui/format.ts'
@@ -14,7 +16,7 @@ import { ConnectButton } from '../connections/ConnectButton.tsx'
 import { Countdown } from '../connections/Countdown.tsx'
 import { ConnectionFixButtons } from '../connections/ConnectionFixButtons.tsx'
 import { notifyError } from '../../ui/notice/notifyError.ts'
-import { OtherManagersButton } from '../cluster/recovery/OtherManagers.tsx'
+import { OtherManagersButton, UnlockOthersButton } from '../cluster/recovery/OtherManagers.tsx'
 import { Banner } from '../../ui/notice/Banner.tsx'
 
 export function ConnectionBanner({ state }: { readonly state: ClusterSnapshot }) {
@@ -36,7 +38,16 @@ export function ConnectionBanner({ state }: { readonly state: ClusterSnapshot })
         <Banner
           status="bad"
           detail={state.problem.message}
-          actions={<CopyButton text={errorReport(state.problem)} label="Copy details" />}
+          actions={
+            <>
+              {state.problem.code === 'engine.failed' && (
+                <Button size="xs" variant="default" component={Link} to={address.recovery(connection.id)}>
+                  Check the managers
+                </Button>
+              )}
+              <CopyButton text={errorReport(state.problem)} label="Copy details" />
+            </>
+          }
         >
           <b>Cannot load cluster data. Retrying automatically.</b> {asOf}
         </Banner>
@@ -82,6 +93,7 @@ export function ConnectionBanner({ state }: { readonly state: ClusterSnapshot })
                 error={link.error}
                 onRetry={() => void api.client.connections.connect({ id: connection.id }).catch(notifyError)}
               />
+              <UnlockOthersButton connection={connection} />
               {/* Brief outages usually resolve themselves, so offer other managers only after a few attempts. */}
               {(link.state === 'failed' || link.attempt > 2) && (
                 <OtherManagersButton connection={connection} />

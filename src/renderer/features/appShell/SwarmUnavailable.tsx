@@ -28,6 +28,8 @@ export function SwarmUnavailable({ problem, connection, onRetry }: ClusterProble
       return <LockedPage {...page} />
     case 'swarm.noQuorum':
       return <RecoveryView {...page} />
+    case 'swarm.stateDamaged':
+      return <RecoveryView {...page} problem={problem} />
     // This generic error can mean that Docker cannot start swarm mode on a manager. The user may then need to
     // restore the swarm, so show the recovery view.
     case 'engine.failed':

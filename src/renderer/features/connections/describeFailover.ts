@@ -3,6 +3,7 @@ import type { Failover } from '../../../shared/model/connection.ts'
 
 const states: Readonly<Partial<Record<ErrorCode, string>>> = {
   'swarm.locked': 'is locked',
+  'swarm.stateDamaged': 'has a damaged Raft state',
   'swarm.none': 'is not in this swarm',
   'swarm.notManager': 'is not a manager',
   'docker.notRunning': 'is restarting',

@@ -181,6 +181,7 @@ export const managerDiagnosis = z.object({
    * - `engineDown`: the host is responding, but Docker is not.
    * - `partDown`: Docker is responding, but its swarm component is not running.
    * - `expired`: the swarm component is not running because the node's certificate has expired.
+   * - `damaged`: the swarm component is not running because it cannot read its Raft state.
    * - `otherSwarm`: it is in a different swarm, or in none.
    * - `unreachable`: the host is not responding.
    * - `loginRefused`: the host rejected the login. It is not retried automatically.
@@ -193,6 +194,7 @@ export const managerDiagnosis = z.object({
     'engineDown',
     'partDown',
     'expired',
+    'damaged',
     'otherSwarm',
     'unreachable',
     'loginRefused',
@@ -216,7 +218,7 @@ export const recovery = z.object({
   steps: z.array(
     z.object({
       /** `start`, `unlock` and `reach` bring a manager back without data loss. `force` is the last resort. */
-      kind: z.enum(['reach', 'start', 'unlock', 'restore', 'force', 'rejoin', 'done']),
+      kind: z.enum(['reach', 'start', 'unlock', 'restore', 'force', 'rebuild', 'rejoin', 'done']),
       title: z.string(),
       detail: z.string(),
       /** The manager that this step applies to, as an index into `managers`. Null for the whole swarm. */

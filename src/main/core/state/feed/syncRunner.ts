@@ -20,7 +20,7 @@ export interface FeedConnection {
   onState(listener: (state: LinkState) => void): () => void
   engine(): Engine
   /**
-   * Called if the connected manager is locked or may be restarting, so that the connection can fail over to
+   * Called if the connected manager is locked, damaged or may be restarting, so that the connection can fail over to
    * another manager.
    */
   requestFailover?(error: AppError): void
@@ -185,7 +185,8 @@ export class SyncRunner {
   #mayBeRestarting(problem: AppError): boolean {
     const { connection, store } = this.#deps
     if (!this.#wasManager) return false
-    if (problem.code === 'swarm.locked') connection.requestFailover?.(problem)
+    if (problem.code === 'swarm.locked' || problem.code === 'swarm.stateDamaged')
+      connection.requestFailover?.(problem)
     if (!mayIndicateRestart(problem)) return false
     connection.requestFailover?.(problem)
     this.#restartingSince ??= performance.now()

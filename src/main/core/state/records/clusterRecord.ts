@@ -4,6 +4,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import { createNoQuorumError } from '../../docker/swarmError.ts'
 import { findSwarmCondition } from '../../docker/toAppError.ts'
 import type { ClusterInfo } from '../../../../shared/state/cluster.ts'
+import { createDamagedStateError, isRaftStateDamaged } from '../damagedRaftState.ts'
 import { describeExpiredCertificate } from '../expiredCertificate.ts'
 import { flag, list, oneOf, parseRecord, text, numberOrZero } from '../../docker/fieldSchemas.ts'
 
@@ -43,9 +44,14 @@ const swarmRecord = z.object({
 
 const isNoQuorumMessage = (message: string): boolean => findSwarmCondition(message) === 'swarm.noQuorum'
 
+/** @param error the swarm error of a node that is not active */
+export const isWaitingForQuorum = (error: string): boolean =>
+  isNoQuorumMessage(error) || /deadline exceeded/i.test(error)
+
 /**
  * Checks that GET /info describes a manager of a working swarm.
- * @throws AppError `swarm.none`, `swarm.locked`, `swarm.notManager`, `swarm.noQuorum`, `engine.failed`
+ * @throws AppError `swarm.none`, `swarm.locked`, `swarm.notManager`, `swarm.noQuorum`,
+ * `swarm.stateDamaged`, `engine.failed`
  */
 export function checkManager(rawInfo: unknown): void {
   const info = parseRecord(infoRecord, rawInfo, 'the system information')
@@ -61,7 +67,8 @@ export function checkManager(rawInfo: unknown): void {
       throw new AppError('swarm.locked', `The swarm on ${name} is locked because Docker restarted.`)
     case 'error':
     case 'pending':
-      if (isNoQuorumMessage(message) || /deadline exceeded/i.test(message)) throw createNoQuorumError(message)
+      if (isRaftStateDamaged(message)) throw createDamagedStateError(name, message)
+      if (isWaitingForQuorum(message)) throw createNoQuorumError(message)
       if (expired !== null) {
         throw new AppError('engine.failed', `${name} cannot participate in its swarm. ${expired}.`, {
           hint: 'If the clock is wrong, correct it and restart Docker. Otherwise, force the node to leave the swarm and rejoin. If the swarm has no leader, force a new cluster on one of the managers.',

@@ -47,6 +47,7 @@ async function start(secrets: SecretStore): Promise<void> {
     secrets: store.secrets,
     backups: { list: async () => list },
     lastSwarm: () => 's1',
+    formerSwarm: () => null,
     log: () => {},
   })
 }

@@ -31,6 +31,8 @@ export interface UnlockKeys {
   forget(swarmId: string): Promise<void>
   /** The connection's last known swarm ID. Needed because a locked node does not report it. */
   lastSwarm(connectionId: string): string | null
+  /** See `SwarmIdStore.getFormer`. */
+  formerSwarm(connectionId: string): string | null
 }
 
 /** The unlock keys of backups made with autolock. Each is stored for as long as its backup exists. */
@@ -45,10 +47,11 @@ export interface UnlockKeyStoreDeps {
   readonly secrets: Pick<Secrets, 'get' | 'save' | 'copy' | 'forgetAll' | 'persistent'>
   readonly backups: Pick<Backups, 'list'>
   readonly lastSwarm: UnlockKeys['lastSwarm']
+  readonly formerSwarm: UnlockKeys['formerSwarm']
   readonly log: Log
 }
 
-export function createUnlockKeyStore({ secrets, backups, lastSwarm, log }: UnlockKeyStoreDeps): {
+export function createUnlockKeyStore({ secrets, backups, lastSwarm, formerSwarm, log }: UnlockKeyStoreDeps): {
   readonly unlockKeys: UnlockKeys
   readonly backupKeys: BackupKeys
 } {
@@ -116,6 +119,7 @@ export function createUnlockKeyStore({ secrets, backups, lastSwarm, log }: Unloc
         }
       },
       lastSwarm,
+      formerSwarm,
     },
     backupKeys: {
       get: keyOf,

@@ -10,7 +10,7 @@ import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import { retryRequest, type StepProgress, type Outcome } from '../../../core/actions/steps.ts'
 import { pollAttempts } from '../../../core/jobs/waitUntil.ts'
 import { getNode } from '../../../core/state/read/nodes.ts'
-import { sendKey } from '../keys/unlockAction.ts'
+import { sendKey } from '../keys/sendKey.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 
 const POLL_INTERVAL_MS = 1000

@@ -32,11 +32,22 @@ async function restartDocker(onStatus: (status: StepStatus) => void = () => {}) 
 }
 
 it('restarts Docker with a detached job and reports the resulting state', async () => {
-  expect(await restartDocker()).toMatchObject({
-    state: 'converged',
-    detail: expect.stringContaining('listen tcp :2377'),
-  })
+  const last = await restartDocker(() => Object.assign(fake, { state: 'active', manager: true, error: '' }))
+  expect(last).toMatchObject({ state: 'converged', detail: expect.stringContaining('has rejoined') })
   expect(host.ran.map(({ script }) => script).filter((each) => each.includes('detach guard'))).toHaveLength(1)
+})
+
+it.each([
+  ['listen tcp :2377: in use', 'engine.failed'],
+  ["manager stopped: can't initialize raft node: irreparable WAL error", 'swarm.stateDamaged'],
+])('fails if the error “%s” remains', async (error, code) => {
+  fake.error = error
+  await expect(restartDocker()).rejects.toMatchObject({ code })
+})
+
+it('succeeds if the manager only lacks a quorum', async () => {
+  fake.error = 'context deadline exceeded'
+  expect((await restartDocker())?.detail).toContain('waiting for quorum')
 })
 
 it('waits for a pending manager to become active', async () => {

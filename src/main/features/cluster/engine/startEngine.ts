@@ -10,6 +10,8 @@ import {
 import { findEngine } from '../../../core/dockerRestart/inspectScript.ts'
 import { inspectRaftNode } from '../../../core/dockerRestart/inspectNode.ts'
 import type { SwarmMembership } from '../../../core/docker/swarmMembership.ts'
+import { createDamagedStateError, isRaftStateDamaged } from '../../../core/state/damagedRaftState.ts'
+import { isWaitingForQuorum } from '../../../core/state/records/clusterRecord.ts'
 import { consequence } from '../../../core/actions/previewText.ts'
 import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
@@ -144,6 +146,7 @@ function withWaitStep(
         signal,
         timeoutMs: RESPONSE_TIMEOUT_MS + PENDING_TIMEOUT_MS,
       })
+      assertSwarmStarted(name, membership)
       stateText = describeMembership(membership)
       return { state: 'done', detail: stateText }
     },
@@ -160,13 +163,27 @@ function withWaitStep(
   }
 }
 
+function assertSwarmStarted(name: string, { state, error }: SwarmMembership): void {
+  if (isRaftStateDamaged(error)) throw createDamagedStateError(name, error)
+  if (state !== 'error' || isWaitingForQuorum(error)) return
+  throw new AppError(
+    'engine.failed',
+    `${name} could not rejoin the swarm: ${error || 'Docker gave no reason'}.`,
+    {
+      hint: 'Fix the cause on the node, then restart Docker again.',
+    },
+  )
+}
+
 function describeMembership(membership: SwarmMembership): string {
   const { state, manager, error } = membership
   if (state === 'active' && error === '') return 'The node has rejoined the swarm'
   if (state === 'locked') return 'The node is waiting for the unlock key'
   if (state === 'inactive') return 'The node is no longer in a swarm'
   if (error === '') return 'The node has not rejoined the swarm yet'
-  return manager ? 'The node is waiting for quorum' : `The node could not rejoin the swarm: ${error}`
+  return manager || isWaitingForQuorum(error)
+    ? 'The node is waiting for quorum'
+    : `The node could not rejoin the swarm: ${error}`
 }
 
 /** Checks for a running Docker process. Some init systems report success even if Docker exits immediately. */

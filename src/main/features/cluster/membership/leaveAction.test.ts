@@ -33,6 +33,13 @@ describe('leaving a swarm', () => {
     expect(accepted.follow).toMatchObject({ detail: expect.stringContaining('until you remove it') })
   })
 
+  it('requires force and the cluster name for a manager with a damaged state', async () => {
+    const error = "can't initialize raft node: irreparable WAL error"
+    const swarm = await createTestSwarm({ state: 'error', manager: false, error })
+    await expect(run(swarm, leave())).rejects.toMatchObject({ code: 'swarm.quorumAtRisk' })
+    expect((await preview(swarm, leave(true))).typedName).toBe('prod')
+  })
+
   it('requires force and the cluster name for the last manager, and lists what is lost', async () => {
     const swarm = await createTestSwarm({ nodes: [managerNode('node1'), workerNode('node2')], secrets: 3 })
     const { forgotten, unlockKeys } = trackRetiredKeys()

@@ -5,6 +5,7 @@ import type { ActionOf } from '../../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { leaveSwarm, readMembership, type SwarmMembership } from '../../../core/docker/swarmMembership.ts'
+import { isRaftStateDamaged } from '../../../core/state/damagedRaftState.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
 import { isAvailableManager, forcible } from '../../nodes/index.ts'
@@ -45,7 +46,7 @@ export async function readLeaveImpact(
   membership: SwarmMembership,
   signal: AbortSignal,
 ): Promise<LeaveImpact> {
-  if (membership.state === 'locked') return { kind: 'unknown' }
+  if (membership.state === 'locked' || isRaftStateDamaged(membership.error)) return { kind: 'unknown' }
   if (!membership.manager) return { kind: 'worker' }
   try {
     return computeLeaveImpact(await listNodes(engine, signal), membership.nodeId)

@@ -9,6 +9,7 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import type { NodeConnections } from '../../../core/nodeConnections/nodeConnections.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import { hostOf, withPort } from '../../../core/docker/savedSwarmAddresses.ts'
+import { isRaftStateDamaged } from '../../../core/state/damagedRaftState.ts'
 import { describeExpiredCertificate } from '../../../core/state/expiredCertificate.ts'
 import { readMembership, type SwarmMembership } from '../../../core/docker/swarmMembership.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
@@ -178,6 +179,7 @@ function getConnectedNodeState(
   lastKnownNode: KnownNodeEntry | undefined,
 ): ConnectedNodeState {
   if (state === 'locked') return 'locked'
+  if (isRaftStateDamaged(error)) return 'broken'
   if (manager) return 'manager'
   // If the role was never recorded, assume that a node with an expired certificate was a manager. The role is
   // verified before a new cluster is forced.
@@ -310,6 +312,8 @@ export function toProbeResult(membership: SwarmMembership, swarmId: string): Pro
 export function describeInactiveManager(error: string): Pick<ProbedManager, 'state' | 'detail'> {
   const expired = describeExpiredCertificate(error)
   if (expired !== null) return { state: 'expired', detail: expired }
+  if (isRaftStateDamaged(error))
+    return { state: 'damaged', detail: `Docker cannot read the Raft state: ${error}` }
   return {
     state: 'partDown',
     detail: `Docker is running, but this node has dropped out of the swarm${error === '' ? '' : `: ${error}`}`,
@@ -344,6 +348,8 @@ export function inferStateFromError(error: AppError): Pick<ProbedManager, 'state
       return { state: 'locked', detail: 'A manager at this address is waiting for the unlock key' }
     }
     if (details?.['state'] === 'error') {
+      const reason = details['error']
+      if (typeof reason === 'string' && isRaftStateDamaged(reason)) return describeInactiveManager(reason)
       return {
         state: 'partDown',
         detail: 'Docker is running at this address, but has dropped out of its swarm',

@@ -37,6 +37,30 @@ const kindsOf = (managers: readonly ProbedManager[], overrides: Partial<Recovery
 const backup = { id: 'b1', at: '2026-01-31T10:00:00.000Z', node: 'node2' }
 const connectedManager = manager(1, 'connected')
 
+describe('a damaged Raft state', () => {
+  const damaged = manager(1, 'damaged')
+  const broken = { connected: 'broken' } as const
+
+  it('on the only manager leads to a restore or rebuild, never to a restart', () => {
+    expect(kindsOf([damaged], broken)).toEqual(['rebuild 0'])
+    expect(kindsOf([damaged], { ...broken, backup })).toEqual(['restore', 'rebuild 0'])
+  })
+
+  it('is replaced from the other managers if they have a leader', () => {
+    const leader = manager(2, 'running', { seesLeader: true })
+    const steps = recoverySteps(context([damaged, leader], { ...broken, backup }))
+    expect(kinds(steps)).toEqual(['rejoin 0'])
+    expect(steps[0]?.commands.join('\n')).toMatch(/# on node2\n.*demote n1\n[^]*join .* 10.0.0.12:2377/)
+    expect(kindsOf([connectedManager, manager(2, 'damaged')], { quorum: true })).toEqual(['rejoin 1'])
+  })
+
+  it('prefers the copies of other managers to a rebuild', () => {
+    const steps = recoverySteps(context([damaged, manager(2, 'running'), manager(3, 'locked')], broken))
+    expect(kinds(steps)).toEqual(['unlock 2', 'reach 1', 'rebuild 0'])
+    expect(steps.at(-1)?.detail).toContain('only if no other manager')
+  })
+})
+
 describe('recovery steps', () => {
   it('lists safe steps first and forcing a new cluster last', () => {
     expect(

@@ -25,13 +25,15 @@ export function recoverySteps(context: RecoveryContext): RecoveryStep[] {
   const { managers, quorum, downNodes } = context
   const recoverable = managerSteps(context)
   if (quorum) {
-    const expired = managers.flatMap((each, index) =>
-      each.state === 'expired' ? [expiredStep(each, index, context)] : [],
+    const lost = managers.flatMap((each, index) =>
+      each.state === 'expired' || each.state === 'damaged' ? [replaceStep(each, index, context)] : [],
     )
-    const others = [...expired, ...(downNodes.length === 0 ? [] : [downNodesStep(context)])]
+    const others = [...lost, ...(downNodes.length === 0 ? [] : [downNodesStep(context)])]
     return [...recoverable, ...others, ...(recoverable.length + others.length === 0 ? [DONE_STEP] : [])]
   }
   const leaderIndex = managers.findIndex(({ seesLeader }) => seesLeader)
+  if (context.connected === 'broken' && managers[0]?.state === 'damaged')
+    return damagedSteps(context, managers[0], managers[leaderIndex])
   if (leaderIndex >= 0) {
     const isPartitioned = context.connected !== 'locked'
     return [
@@ -224,41 +226,96 @@ function lastResortSteps(context: RecoveryContext): RecoveryStep[] {
       },
     ]
   }
+  return restoreSteps(context, condition)
+}
+
+function restoreSteps({ backup, name }: RecoveryContext, condition: string): RecoveryStep[] {
   if (backup === null) return []
   return [
     {
       kind: 'restore',
       title: `Restore the backup from ${formatUtcTime(backup.at)}`,
-      detail: `${condition} ${name} will become the only manager, using the swarm state backed up from ${backup.node}. All changes made since the backup will be lost.`,
+      detail: joinSentences(
+        condition,
+        `${name} will become the only manager, using the swarm state backed up from ${backup.node}. All changes made since the backup will be lost.`,
+      ),
       manager: null,
       commands: commandLine({ kind: 'swarm.restore', backup: backup.id }),
     },
   ]
 }
 
-/**
- * Returns the step that rejoins a manager whose certificate has expired. Rejoining discards that manager's
- * state, which is safe because this step is offered only while the swarm has a leader.
- */
-function expiredStep(
-  { name, nodeId, detail }: ProbedManager,
-  index: number,
+/** Returns the steps for a connected manager that cannot read its state. Another manager's copy is preferred. */
+function damagedSteps(
   context: RecoveryContext,
+  damaged: ProbedManager,
+  leader: ProbedManager | undefined,
+): RecoveryStep[] {
+  const { managers, name, backup } = context
+  if (leader !== undefined) return [replaceStep(damaged, 0, leader)]
+  const survivors = otherManagers(context).filter(
+    ({ state }) => state !== 'damaged' && state !== 'otherSwarm',
+  )
+  const survivor = survivors.find(isUp)
+  // If the state was already damaged when Swarmdeck first connected, the other managers are unknown.
+  const condition =
+    survivors.length > 0
+      ? 'Do this only if no other manager can be recovered.'
+      : damaged.nodeId === ''
+        ? 'If the swarm has other managers, connect to one of them instead.'
+        : ''
+  const connect: RecoveryStep[] =
+    survivor === undefined
+      ? []
+      : [
+          {
+            kind: 'reach',
+            title: `Connect to ${survivor.name}`,
+            detail: `${survivor.name} has its own copy of the swarm state. If too few managers can return, force a new cluster there.`,
+            manager: managers.indexOf(survivor),
+            commands: [shellLine(['ssh', hostOf(survivor.address)])],
+          },
+        ]
+  const rebuild: RecoveryStep = {
+    kind: 'rebuild',
+    title: backup === null ? 'Rebuild the cluster' : 'Or rebuild the cluster',
+    detail: joinSentences(
+      condition,
+      `Leave the swarm, and create a new swarm on ${name}. Have the other nodes leave too, and add them again. Then choose Backups ▸ Restore a cluster…, or deploy your stacks again. Volumes stay on their nodes.`,
+    ),
+    manager: 0,
+    commands: ['docker swarm leave --force'],
+  }
+  return [...managerSteps(context), ...connect, ...restoreSteps(context, condition), rebuild]
+}
+
+/**
+ * Returns the step that rejoins a manager with an expired certificate or a damaged state. Rejoining discards that
+ * manager's state, which is safe because this step is offered only while the swarm has a leader.
+ * @param healthy a manager that is in contact with the leader
+ */
+function replaceStep(
+  { name, nodeId, detail, state }: ProbedManager,
+  index: number,
+  healthy: Pick<ProbedManager, 'name' | 'address'>,
 ): RecoveryStep {
   return {
     kind: 'rejoin',
     title: `Rejoin ${name}`,
-    detail: joinSentences(
-      detail,
-      wrongClockHint,
-      'If the clock is correct, remove the node from the node list, then force it to leave the swarm and rejoin',
-    ),
+    detail:
+      state === 'damaged'
+        ? `The other managers have the swarm state, so nothing is lost. Remove ${name} from the node list, then force it to leave the swarm and rejoin. Its volumes are not affected.`
+        : joinSentences(
+            detail,
+            wrongClockHint,
+            'If the clock is correct, remove the node from the node list, then force it to leave the swarm and rejoin',
+          ),
     manager: index,
     commands: [
-      `# on ${context.name}`,
-      shellLine(['docker', 'node', 'demote', nodeId]),
-      shellLine(['docker', 'node', 'rm', '--force', nodeId]),
-      ...rejoinCommands(name, context.address),
+      `# on ${healthy.name}`,
+      shellLine(['docker', 'node', 'demote', nodeId || name]),
+      shellLine(['docker', 'node', 'rm', '--force', nodeId || name]),
+      ...rejoinCommands(name, healthy.address),
     ],
   }
 }

@@ -10,6 +10,7 @@ import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { readDockerRootDir } from '../../../core/docker/readDockerRootDir.ts'
 import { assertNotRedacted } from '../../../core/docker/redactSecrets.ts'
 import type { ClusterTools } from '../clusterTools.ts'
+import { findKeySwarm, type KeySwarmTools } from '../keys/findKeySwarm.ts'
 import { runWithTimeout } from '../../../../shared/util/withTimeout.ts'
 
 export type ForceNewAction = ActionOf<'swarm.forceNew'>
@@ -34,14 +35,10 @@ const QUORUM_TIMEOUT_MS = 8000
 export async function readSurvivor(
   engine: Engine,
   action: ForceNewAction,
-  {
-    connection,
-    connectedHost,
-    findManagerWithLeader,
-    unlockKeys,
-  }: Pick<ClusterTools, 'connection' | 'connectedHost' | 'findManagerWithLeader' | 'unlockKeys'>,
+  tools: KeySwarmTools & Pick<ClusterTools, 'findManagerWithLeader'>,
   signal: AbortSignal,
 ): Promise<SurvivingManager> {
+  const { connectedHost, findManagerWithLeader, unlockKeys } = tools
   if (action.key !== undefined) assertNotRedacted(action.key, 'key')
   const membership = await readMembership(engine, signal)
   const { name, state, manager } = membership
@@ -78,7 +75,7 @@ export async function readSurvivor(
   // dropped out, or to decrypt its node key (autolock).
   const outside = machine.expired && (!manager || machine.locked)
   if (!machine.locked) return { membership, machine, key: null, outside }
-  const swarmId = unlockKeys.lastSwarm(connection.id)
+  const swarmId = await findKeySwarm({ engine, membership }, tools, signal)
   const key = action.key ?? (swarmId === null ? null : unlockKeys.current(swarmId))
   if (key === null) {
     throw new AppError('input.invalid', 'The unlock key is required because autolock is on.', {

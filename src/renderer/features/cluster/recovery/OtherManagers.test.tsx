@@ -1,9 +1,10 @@
-import { screen } from '@testing-library/react'
+import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
 import type { LinkState } from '../../../../shared/model/connection.ts'
 import { connection } from '../../../../testing/renderer/apiFixtures.ts'
+import { operation } from '../../../../testing/renderer/clusterFixtures.ts'
 import { accessibilityFindings, renderCluster } from '../../../../testing/renderer/renderCluster.tsx'
 import { ConnectionBanner } from '../../appShell/ConnectionBanner.tsx'
 import { ClusterPlaceholder } from '../../appShell/ClusterPlaceholder.tsx'
@@ -57,4 +58,19 @@ it('offers the other managers in the banner after repeated reconnect failures', 
   await userEvent.click(await screen.findByRole('button', { name: 'Other managers' }))
   expect(await screen.findByRole('button', { name: 'Connect to node2…' })).toBeVisible()
   expect(await accessibilityFindings()).toEqual([])
+})
+
+it('unlocks the other managers while the connected manager is off', async () => {
+  const others = [{ nodeId: 'n2', name: 'node2', error: new AppError('swarm.locked', 'Locked.').toData() }]
+  const view = renderCluster(<BeforeFirstLoad />, {
+    answers: { ...answers, 'swarm.hasKeptUnlockKey': () => true, 'actions.run': () => operation({}) },
+    snapshot: { connection: saved, link: { ...down, others }, synced: false, live: false },
+  })
+  await userEvent.click(await screen.findByRole('button', { name: 'Unlock managers…' }))
+  await userEvent.click(await screen.findByRole('button', { name: 'Unlock with the saved key' }))
+  await waitFor(() =>
+    expect(view.inputsOf('actions.run')).toMatchObject([
+      { action: { kind: 'swarm.unlock', allManagers: true } },
+    ]),
+  )
 })

@@ -4,11 +4,13 @@ import { useQuery } from '@tanstack/react-query'
 import type { Connection } from '../../../../shared/model/connection.ts'
 import type { ManagerDiagnosis } from '../../../../shared/model/swarm/swarm.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
+import { useClusterSelect } from '../../../api/clusterHooks.ts'
 import { knownManagersQuery } from '../../../api/queries.ts'
 import { Panel } from '../../../ui/page/Panel.tsx'
 import { ConnectToManagerButton } from './ManagerList.tsx'
 import { findSavedConnection } from './managerConnection.ts'
 import classes from './Recovery.module.css'
+import { UnlockButton } from './UnlockButton.tsx'
 
 interface OtherManagersProps {
   readonly connection: Connection
@@ -20,7 +22,12 @@ export function OtherManagers({ connection }: OtherManagersProps) {
   const managers = useOtherManagers(connection)
   if (managers.length === 0) return null
   return (
-    <Panel title="Other managers of this swarm" count={managers.length} flush>
+    <Panel
+      title="Other managers of this swarm"
+      count={managers.length}
+      action={<UnlockOthersButton connection={connection} />}
+      flush
+    >
       <List connection={connection} managers={managers} />
     </Panel>
   )
@@ -42,6 +49,15 @@ export function OtherManagersButton({ connection }: OtherManagersProps) {
       </Popover.Dropdown>
     </Popover>
   )
+}
+
+/** Renders nothing unless a failover found a locked manager. */
+export function UnlockOthersButton({ connection }: OtherManagersProps) {
+  const isAnyLocked = useClusterSelect(
+    ({ link }) =>
+      'others' in link && link.others?.some(({ error }) => error.code === 'swarm.locked') === true,
+  )
+  return isAnyLocked ? <UnlockButton connectionId={connection.id} /> : null
 }
 
 function useOtherManagers(connection: Connection): readonly KnownManager[] {

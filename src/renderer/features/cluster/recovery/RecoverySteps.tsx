@@ -16,8 +16,10 @@ import { useStartSetup } from '../../setup/useStartSetup.ts'
 import { RecoveryActionForm } from '../RecoveryActionForm.tsx'
 import { RestoreDialog } from '../RestoreDialog.tsx'
 import { useSwarmOperations } from '../../../api/useSwarmDetails.ts'
+import { LeaveButton } from './LeaveButton.tsx'
 import { ConnectToManagerButton } from './ManagerList.tsx'
 import classes from './Recovery.module.css'
+import { UnlockButton } from './UnlockButton.tsx'
 import { useRecoveryInProgress } from './useRecoveryInProgress.ts'
 
 export interface RecoveryStepsProps {
@@ -36,7 +38,7 @@ export function RecoverySteps({ connection, recovery }: RecoveryStepsProps) {
           <li
             key={`${index} ${step.kind}${step.title}`}
             className={classes.step}
-            data-last-resort={step.kind === 'force' || undefined}
+            data-last-resort={step.kind === 'force' || step.kind === 'rebuild' || undefined}
           >
             <div className={classes.stepText}>
               <h3>{step.title}</h3>
@@ -79,8 +81,9 @@ function StepButton({ connection, step, manager }: StepButtonProps) {
           <ConnectToManagerButton connection={connection} manager={manager} />
         </div>
       )
-    case 'reach':
     case 'unlock':
+      return <UnlockButton connectionId={connection.id} />
+    case 'reach':
       return manager === undefined || manager.state === 'connected' ? null : (
         <ConnectToManagerButton connection={connection} manager={manager} />
       )
@@ -109,7 +112,11 @@ function StepButton({ connection, step, manager }: StepButtonProps) {
           </Button>
         </DisabledReason>
       )
+    case 'rebuild':
+      return <LeaveButton force />
     case 'rejoin':
+      // Servers cannot be added through a manager that has dropped out.
+      if (step.manager === 0 && manager?.state === 'damaged') return <LeaveButton force />
       return (
         <DisabledReason reason={blocked}>
           <Button variant="default" loading={setup.busy} onClick={() => void setup.start(connection.id)}>

@@ -59,10 +59,10 @@ export function RecoveryView({
       connection={connection}
       {...(problem === undefined
         ? quorumHeader(connection.name, data?.quorum ?? (isQuorumKnownLost ? false : null))
-        : errorHeader(connection.name))}
+        : errorHeader(connection.name, problem))}
       onRefresh={refresh}
     >
-      {problem !== undefined && <ErrorNotice error={problem} />}
+      {problem !== undefined && problem.code !== 'swarm.stateDamaged' && <ErrorNotice error={problem} />}
       {data === undefined && error === null && <LoadingRows label="Checking each manager" rows={6} />}
       {error !== null && (
         <ErrorNotice
@@ -104,12 +104,23 @@ function quorumHeader(
       }
 }
 
-const errorHeader = (name: string): Pick<ProblemLayoutProps, 'status' | 'title' | 'description'> => ({
-  status: 'bad',
-  title: `${name} could not be loaded`,
-  description:
-    'Docker is responding, but did not return the cluster state. Check the managers below for problems.',
-})
+const errorHeader = (
+  name: string,
+  { code }: AppErrorData,
+): Pick<ProblemLayoutProps, 'status' | 'title' | 'description'> =>
+  code === 'swarm.stateDamaged'
+    ? {
+        status: 'bad',
+        title: `The Raft state of ${name} is damaged`,
+        description:
+          'This manager cannot read its record of services, networks and secrets, and restarting Docker will not repair it. Volumes and their data are not affected.',
+      }
+    : {
+        status: 'bad',
+        title: `${name} could not be loaded`,
+        description:
+          'Docker is responding, but did not return the cluster state. Check the managers below for problems.',
+      }
 
 function Managers({
   connection,

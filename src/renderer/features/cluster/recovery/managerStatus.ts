@@ -10,6 +10,7 @@ const labels: Readonly<Record<ManagerDiagnosis['state'], LabeledStatus>> = {
   engineDown: { status: 'bad', word: 'Docker down' },
   partDown: { status: 'bad', word: 'Dropped out' },
   expired: { status: 'bad', word: 'Certificate expired' },
+  damaged: { status: 'bad', word: 'State damaged' },
   otherSwarm: { status: 'warn', word: 'Not in this swarm' },
   unreachable: { status: 'bad', word: 'Unreachable' },
   loginRefused: { status: 'warn', word: 'Login refused' },

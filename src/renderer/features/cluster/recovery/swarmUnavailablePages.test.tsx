@@ -220,7 +220,9 @@ describe('a locked manager', () => {
     await userEvent.paste(` ${key} `)
     await press('Unlock swarm')
     await waitFor(() =>
-      expect(runInputs(view)).toEqual([{ connectionId: 'c1', action: { kind: 'swarm.unlock', key } }]),
+      expect(runInputs(view)).toEqual([
+        { connectionId: 'c1', action: { kind: 'swarm.unlock', allManagers: true, key } },
+      ]),
     )
     await waitFor(() => expect(field).toHaveValue(''))
     expect(view.dumpCache()).not.toContain(key)
@@ -231,7 +233,9 @@ describe('a locked manager', () => {
     const view = show('swarm.locked', { 'swarm.hasKeptUnlockKey': () => true })
     await userEvent.click(await screen.findByRole('button', { name: 'Unlock with the saved key' }))
     await waitFor(() =>
-      expect(runInputs(view)).toEqual([{ connectionId: 'c1', action: { kind: 'swarm.unlock' } }]),
+      expect(runInputs(view)).toEqual([
+        { connectionId: 'c1', action: { kind: 'swarm.unlock', allManagers: true } },
+      ]),
     )
   })
 

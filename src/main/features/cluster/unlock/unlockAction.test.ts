@@ -130,7 +130,7 @@ describe('unlocking', () => {
     expect(accepted.follow.kind).toBe('steps')
     setTimeout(() => Object.assign(swarm, { state: 'active', manager: true }), 500)
     const seen = await follow(swarm, accepted)
-    expect(seen[0]?.detail).toBe('Unlocked; waiting for the swarm to elect a leader')
+    expect(seen.map(({ detail }) => detail)).toContain('Unlocked; waiting for the swarm to elect a leader')
     expect(seen.at(-1)?.state).toBe('converged')
     respond()
   })
