@@ -163,12 +163,13 @@ export async function createApp(deps: AppDeps): Promise<App> {
   lateBindings.metrics.set(metrics)
   const registries = createRegistriesFeature(core)
   const cluster = createClusterFeature(core)
+  const storage = createStorageFeature(core, { tools })
   const setup = createSetupFeature(core, {
     saveOverlayTest: (id, test) => lateBindings.nodes.get().saveOverlayTest(id, test),
     run,
+    identifyNode: storage.identifyNode,
     hostAccess: (id) => lateBindings.alwaysOn.get().hostAccess(id),
   })
-  const storage = createStorageFeature(core, { tools })
   const stacks = createStacksFeature(core, {
     logins: registries.logins,
     profiles: storage.profiles,

@@ -78,6 +78,7 @@ export const healthReason = z.object({
     'hostAccess',
     'engineBug',
     'mountMissing',
+    'nodeCloned',
   ]),
   /** Identifies the affected object if `link` is null. For a network share, this is the share's server or volume. */
   subject: z.string().optional(),
@@ -95,6 +96,8 @@ export const healthReason = z.object({
   action: z.object({ label: z.string(), action }).nullable(),
   /** Another way to resolve the problem. */
   alternative: z.object({ label: z.string(), action }).optional(),
+  /** Set if rejoining the server with the setup wizard can help. `address` is its new address, if known. */
+  rejoin: z.object({ address: z.string().nullable() }).optional(),
   link: z.object({ kind: z.enum(['node', 'service']), id: z.string(), name: z.string() }).nullable(),
 })
 export type HealthReason = z.infer<typeof healthReason>

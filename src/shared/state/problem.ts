@@ -12,6 +12,7 @@ export const problem = alert
     evidence: z.string().nullish(),
     action: healthReason.shape.action.optional(),
     alternative: healthReason.shape.alternative,
+    rejoin: healthReason.shape.rejoin,
     /** When a failed operation started. */
     startedAt: z.string().optional(),
     mutedUntil: alert.shape.mutedUntil,

@@ -16,6 +16,8 @@ import type { Exits } from './health/restarts.ts'
 import { recordDataHistory, type savedDataHistories } from './recordDataHistory.ts'
 import type { Host } from '../hosts/host.ts'
 import { filterLocalData } from '../hosts/filterLocalData.ts'
+import { createManagerAddressCheck } from './managerAddressCheck.ts'
+import { CloneDetector } from './cloneDetector.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { SwarmConnection, type OtherManagers } from './swarmConnection.ts'
 
@@ -33,6 +35,7 @@ interface HandleOptions extends Required<Pick<FeedOptions, 'isOneShot'>> {
 }
 
 const VOLUME_TIMEOUT_MS = 20_000
+const RECHECK_INTERVAL_MS = 30_000
 
 export class ClusterHandle {
   readonly link: SwarmConnection
@@ -41,8 +44,11 @@ export class ClusterHandle {
   readonly #closing = new AbortController()
   readonly #stopRecording: () => void
   readonly #stopDataHistory: () => void
-  /** True if the swarm has other nodes besides the connected manager, but none of them is ready. */
-  #isIsolated = false
+  #isOverSsh: boolean
+  readonly #cloneDetector = new CloneDetector()
+  #scannedNodes: ClusterState['nodes'] | null = null
+  /** An address can return and a clone can leave without any change to the cluster state. */
+  readonly #recheckTimer: NodeJS.Timeout
   #summaryCache: { readonly state: ClusterState; readonly summary: LiveSummary } | null = null
   /** The connection state shown in summaries. It stays `failed` during automatic retries. */
   #displayedState: LinkState | null = null
@@ -91,10 +97,22 @@ export class ClusterHandle {
       },
       log: deps.log,
     })
+    this.#isOverSsh = connection.endpoint.kind === 'ssh'
+    const checkAddress = createManagerAddressCheck({
+      find: () => others.goneAddress(this.#closing.signal),
+      report: (goneAddress) => this.feed.setCheckResults({ goneAddress }),
+      checksSingleNode: () => this.#isOverSsh && !isOneShot,
+    })
+    this.#recheckTimer = setInterval(() => {
+      const { goneAddress, clonedNodes } = this.feed.state
+      if (goneAddress && this.feed.fresh) checkAddress(this.feed.state, true)
+      if (clonedNodes?.length) this.#detectClones()
+    }, RECHECK_INTERVAL_MS).unref()
     let managers = ''
     this.feed.onChange(() => {
       const { info, nodes } = this.feed.state
-      if (this.feed.fresh && info !== null) this.#checkAddress((signal) => others.goneAddress(signal))
+      if (this.feed.fresh) checkAddress(this.feed.state)
+      if (nodes !== this.#scannedNodes) this.#detectClones()
       if (!this.feed.fresh || this.link.other !== null || info === null) return
       this.#savedNode = info.nodeId
       const current = [...nodes.values()].flatMap(({ id, manager }) => (manager === null ? [] : [id])).join()
@@ -125,23 +143,15 @@ export class ClusterHandle {
   /** Switches to a new endpoint without connecting. Resolves when the old connection is closed. */
   relink(endpoint: Endpoint, secrets: EndpointSecrets): Promise<void> {
     this.#savedNode = null
-    this.#isIsolated = false
+    this.#isOverSsh = endpoint.kind === 'ssh'
     this.#displayedState = null
     return this.link.relink(endpoint, secrets)
   }
 
-  /** If all other nodes are down, checks whether the cause is a change of the manager's IP address. */
-  #checkAddress(check: (signal: AbortSignal) => Promise<LostAddress | null>): void {
-    const { nodes, info } = this.feed.state
-    const others = [...nodes.values()].filter(({ id }) => id !== info?.nodeId)
-    const isIsolated = others.length > 0 && others.every(({ state }) => state !== 'ready')
-    if (isIsolated === this.#isIsolated) return
-    this.#isIsolated = isIsolated
-    if (!isIsolated) return this.feed.setCheckResults({ goneAddress: null })
-    check(this.#closing.signal).then(
-      (lostAddress) => this.feed.setCheckResults({ goneAddress: this.#isIsolated ? lostAddress : null }),
-      () => {},
-    )
+  #detectClones(): void {
+    const { nodes } = this.feed.state
+    this.#scannedNodes = nodes
+    this.feed.setCheckResults({ clonedNodes: this.#cloneDetector.update(nodes.values(), Date.now()) })
   }
 
   /** The summary is cached until the cluster state changes. */
@@ -156,6 +166,7 @@ export class ClusterHandle {
 
   async close(): Promise<void> {
     this.#closing.abort()
+    clearInterval(this.#recheckTimer)
     this.#stopRecording()
     this.#stopDataHistory()
     this.feed.close()

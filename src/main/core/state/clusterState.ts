@@ -3,7 +3,7 @@ import type { AppErrorData } from '../../../shared/errors.ts'
 import type { ClusterInfo } from '../../../shared/state/cluster.ts'
 import type { LinkState } from '../../../shared/model/connection.ts'
 import type { Network } from '../../../shared/model/swarm/network.ts'
-import type { BrokenRoute, OverlayTest } from '../../../shared/model/setup/networkTest.ts'
+import type { AdvertisedAddress, BrokenRoute, OverlayTest } from '../../../shared/model/setup/networkTest.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import type { MountedShare } from '../../../shared/model/data/networkShare.ts'
@@ -47,6 +47,9 @@ export interface ClusterState {
   readonly brokenRoutes?: readonly BrokenRoute[]
   /** The latest overlay test. Missing until the stored result has been read. */
   readonly overlayTest?: OverlayTest | null
+  /** Nodes that the latest network test found at a new address. */
+  readonly movedNodes?: readonly AdvertisedAddress[]
+  readonly clonedNodes?: readonly ClonedNode[]
   /** Nodes that this computer's always-on host cannot reach. */
   readonly hostAccessFailures?: readonly HostAccessFailure[]
   /** Network shares that services mount. Empty until the background check has found a share. */
@@ -63,6 +66,12 @@ export interface ClusterState {
   readonly backups?: ServiceBackups | null
   /** The IDs of the services whose backup is old and has no schedule. */
   readonly outdatedBackups?: readonly string[] | undefined
+}
+
+/** A node whose ID several servers use. */
+export interface ClonedNode {
+  readonly nodeId: string
+  readonly servers: ReadonlyArray<{ readonly address: string; readonly name: string }>
 }
 
 export interface HostAccessFailure {

@@ -8,7 +8,7 @@ import type {
   Endpoint,
   LinkState,
 } from '../../../shared/model/connection.ts'
-import type { BrokenRoute, OverlayTest } from '../../../shared/model/setup/networkTest.ts'
+import type { AdvertisedAddress, BrokenRoute, OverlayTest } from '../../../shared/model/setup/networkTest.ts'
 import type { MountedShare } from '../../../shared/model/data/networkShare.ts'
 import type { MonitoredSite } from '../../../shared/model/apps/site.ts'
 import type { LostAddress } from '../../../shared/model/swarm/swarm.ts'
@@ -217,8 +217,13 @@ export class Clusters {
     this.#open.get(id)?.feed.setCheckResults({ hostAccessFailures })
   }
 
-  setBrokenRoutes(id: string, routes: readonly BrokenRoute[], overlayTest: OverlayTest | null): void {
-    this.#open.get(id)?.feed.setCheckResults({ brokenRoutes: routes, overlayTest })
+  setBrokenRoutes(
+    id: string,
+    routes: readonly BrokenRoute[],
+    overlayTest: OverlayTest | null,
+    movedNodes: readonly AdvertisedAddress[],
+  ): void {
+    this.#open.get(id)?.feed.setCheckResults({ brokenRoutes: routes, overlayTest, movedNodes })
   }
 
   /**

@@ -8,6 +8,7 @@ import type { FindingKind } from './observation.ts'
 interface FindingsWithoutAlert {
   quorumTight: '“Node down” reports the missing manager.'
   addressGone: '“Node down” fires for the other nodes, and names this cause.'
+  nodeCloned: 'The alerts of the node’s services name this cause.'
   nodeLeft: 'A rule for nodeDown also fires for it.'
   diskFull: '“Disk filling” fires earlier.'
   nodeDraining: 'It is intentional.'

@@ -113,6 +113,7 @@ export function observeRecovery(
     case 'addressGone':
     case 'hostAccess':
     case 'nodeDraining':
+    case 'nodeCloned':
     case 'nodeLabels':
     case 'nodePaused':
     case 'rolledBack':

@@ -51,6 +51,17 @@ it.each([
   expect(await diagnose(async () => fakeHost({ engine: fake.engine }))).toMatch(expected)
 })
 
+it.each([
+  ['10.0.0.12', /now at 10.0.0.52, but still advertises 10.0.0.12/],
+  ['203.0.113.9', /not connected to the managers/],
+])('explains a down node at 10.0.0.52 that advertises %s', async (NodeAddr, expected) => {
+  const Swarm = { LocalNodeState: 'pending', NodeID: 'w1', NodeAddr }
+  const fake = await fakeEngine(bodiesByPath({ '/info': { Name: 'w1', Swarm } }))
+  onTestFinished(() => fake.close())
+  const run = () => ({ stdout: 'addr 2: eth0 inet 10.0.0.52/24 scope global eth0\n' })
+  expect(await diagnose(async () => fakeHost({ engine: fake.engine, run }))).toMatch(expected)
+})
+
 it('finds the node with the wrong clock, even if the local clock is wrong too', async () => {
   vi.setSystemTime(Date.now())
   const aheadBy = { a: 60_000, b: 60_100, c: 0 }

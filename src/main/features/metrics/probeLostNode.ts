@@ -2,13 +2,16 @@
 import { z } from 'zod'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { readMembership, type SwarmMembership } from '../../core/docker/swarmMembership.ts'
+import { hostOf } from '../../core/docker/savedSwarmAddresses.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { isRaftStateDamaged } from '../../core/state/damagedRaftState.ts'
+import { findNewAddress, isSameNetwork } from '../../core/hosts/lostAddress.ts'
+import { readServerAddresses } from '../../core/hosts/serverAddresses.ts'
 import { describeExpiredCertificate } from '../../core/state/expiredCertificate.ts'
 import type { ResourcePressure } from '../../core/state/health/resourcePressure.ts'
 
-export type LostNodeDiagnosis = Pick<ResourcePressure, 'probeResult' | 'hasLeft' | 'fix'>
+export type LostNodeDiagnosis = Pick<ResourcePressure, 'probeResult' | 'hasLeft' | 'fix' | 'managers'>
 type LostNode = Pick<SwarmNode, 'id' | 'hostname'>
 
 const NO_RESPONSE_CODES = new Set([
@@ -18,6 +21,7 @@ const NO_RESPONSE_CODES = new Set([
   'timeout',
   'link.lost',
 ])
+const rejoinIfMoved = { remedy: 'If the server has a new IP address, rejoin it.', rejoin: { address: null } }
 const otherMachineDetails = z.object({
   name: z.string(),
   nodeId: z.string(),
@@ -31,7 +35,15 @@ export async function probeLostNode(
   host: Host,
   signal: AbortSignal,
 ): Promise<LostNodeDiagnosis> {
-  return describeMembership(node, await readMembership(await host.engine(signal), signal))
+  const membership = await readMembership(await host.engine(signal), signal)
+  const { nodeId, nodeAddress: old } = membership
+  const now =
+    nodeId === node.id && old !== '' ? findNewAddress(old, await readServerAddresses(host, signal)) : null
+  if (now === null || !isSameNetwork(old, now)) return describeMembership(node, membership)
+  return {
+    probeResult: `it is now at ${now}, but still advertises ${old}`,
+    fix: { remedy: `Give ${node.hostname} its old address back, or rejoin it.`, rejoin: { address: now } },
+  }
 }
 
 export function describeProbeError(node: LostNode, thrown: unknown): LostNodeDiagnosis {
@@ -51,10 +63,15 @@ export function describeProbeError(node: LostNode, thrown: unknown): LostNodeDia
     return {
       probeResult: 'it is not responding to Swarmdeck either',
       fix: {
-        remedy: `Check the server’s power and network. If it is gone permanently, remove ${name} from the swarm.`,
+        remedy: `Check the server’s power and network. If it has a new IP address, rejoin it. If it is gone permanently, remove ${name} from the swarm.`,
+        rejoin: { address: null },
       },
     }
-  return { probeResult: 'Swarmdeck cannot connect to it to find the cause', fix: { remedy: message } }
+  const probeResult = 'Swarmdeck cannot connect to it to find the cause'
+  // DHCP may have given the address to another machine.
+  if (code === 'ssh.hostKeyChanged')
+    return { probeResult, fix: { ...rejoinIfMoved, remedy: `${message} ${rejoinIfMoved.remedy}` } }
+  return { probeResult, fix: { remedy: message } }
 }
 
 function describeMembership(
@@ -69,7 +86,7 @@ function describeMembership(
 ): LostNodeDiagnosis {
   // Docker reports no node ID unless its swarm component is running.
   if (nodeId ? nodeId !== id : name !== hostname)
-    return { probeResult: 'its address now belongs to a different node' }
+    return { probeResult: 'its address now belongs to a different node', fix: rejoinIfMoved }
   if (state === 'inactive')
     return { probeResult: 'its host is running, but has left the swarm', hasLeft: true }
   if (state === 'locked')
@@ -101,6 +118,7 @@ function describeMembership(
   const addresses = managers.flatMap((manager) => (manager.nodeId === id ? [] : manager.address)).sort()
   return {
     probeResult: 'Docker is running, but is not connected to the managers',
+    managers: addresses.map(hostOf),
     fix: {
       remedy: `Check that ${hostname} can reach ${addresses.join(', ') || 'the managers on 2377/tcp'}.`,
       ...(error !== '' && { evidence: error }),

@@ -37,7 +37,8 @@ export { findMeshProblem, summarizeMesh } from './network/overlay/summarizeMesh.
 export { applyPortRestriction } from './portRestriction/applyPortRestriction.ts'
 export { preparePromotion } from './network/preparePromotion.ts'
 export { probeServers, type ProbeServer } from './network/probeServers.ts'
-export { findStaleAddress, findStaleAddresses, assertNoStaleAddress } from './staleManagerAddress.ts'
+export { findStaleAddress } from '../../core/state/staleRaftAddress.ts'
+export { findStaleAddresses, assertNoStaleAddress } from './staleManagerAddress.ts'
 export { isAvailableManager, forcible, quorumOf } from './quorum.ts'
 export { changeNode } from './nodeRequests.ts'
 export { checkReachability } from './reachability.ts'
@@ -58,7 +59,7 @@ export function createNodesFeature(
     store: createNetworkTestStore(store.database),
     getState: (id) => clusters.snapshot(id),
     nodeConnections,
-    reportBrokenRoutes: (id, broken, overlay) => clusters.setBrokenRoutes(id, broken, overlay),
+    reportBrokenRoutes: (...results) => clusters.setBrokenRoutes(...results),
     log: deps.log,
   })
   const nameOf = (id: string): string => clusters.connection(id).name

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { manager, nodeOf } from '../../../testing/services/swarmFixtures.ts'
-import { findStaleAddress, assertNoStaleAddress } from './staleManagerAddress.ts'
+import { findStaleAddress } from '../../core/state/staleRaftAddress.ts'
+import { assertNoStaleAddress } from './staleManagerAddress.ts'
 
 const managerAt = (address: string) =>
   manager('node4', { manager: { leader: true, reachability: 'reachable', address } })

@@ -2,35 +2,16 @@
 // address, Docker still tells new managers to connect to the old address. Adding a manager would then break
 // the quorum. This module detects the stale address before a manager is added.
 import { AppError } from '../../../shared/errors.ts'
-import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { OldAddress } from '../../../shared/model/swarm/swarm.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { hostOf, portOf, joinHostPort } from '../../core/docker/savedSwarmAddresses.ts'
+import { hostOf } from '../../core/docker/savedSwarmAddresses.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { readMembership } from '../../core/docker/swarmMembership.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
+import { findStaleAddress } from '../../core/state/staleRaftAddress.ts'
 
-const placeholderHosts: ReadonlySet<string> = new Set(['', '0.0.0.0', '::', '127.0.0.1', '::1'])
 const NODE_TIMEOUT_MS = 5000
-
-/**
- * Compares a manager's address in Raft with its advertise address. Returns null if they match.
- * @param advertised Swarm.NodeAddr from that manager's own /info
- */
-export function findStaleAddress(
-  { id, hostname, manager }: Pick<SwarmNode, 'id' | 'hostname' | 'manager'>,
-  advertised: string,
-): OldAddress | null {
-  const raftAddress = manager?.address ?? ''
-  if (
-    placeholderHosts.has(hostOf(raftAddress)) ||
-    placeholderHosts.has(advertised) ||
-    hostOf(raftAddress) === advertised
-  )
-    return null
-  return { nodeId: id, name: hostname, told: raftAddress, now: joinHostPort(advertised, portOf(raftAddress)) }
-}
 
 /**
  * Finds the managers whose Raft address is outdated. Connects only to managers whose Raft address and node

@@ -12,13 +12,15 @@ import { setupActions } from './actions.ts'
 
 export { findUnusedName } from './setupDeps.ts'
 
-interface SetupFeatureDeps extends Required<Pick<SetupDeps, 'hostAccess' | 'saveOverlayTest'>> {
+interface SetupFeatureDeps extends Required<
+  Pick<SetupDeps, 'hostAccess' | 'saveOverlayTest' | 'identifyNode'>
+> {
   readonly run: RunAction
 }
 
 export function createSetupFeature(
   { deps, store, openHost, clusters, nodeConnections }: Core,
-  { run, hostAccess, saveOverlayTest }: SetupFeatureDeps,
+  { run, hostAccess, saveOverlayTest, identifyNode }: SetupFeatureDeps,
 ) {
   const setups = new SetupManager({
     table: setupTable(store.database, deps.log),
@@ -26,6 +28,7 @@ export function createSetupFeature(
     run,
     hostAccess,
     saveOverlayTest,
+    identifyNode,
     log: deps.log,
     openHost,
     probes: createProbes({ now: Date.now }),

@@ -10,6 +10,8 @@ import {
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { DEFAULT_DATA_PATH_PORT } from '../../../shared/model/swarm/swarm.ts'
 import { joinHostPort } from '../../core/docker/savedSwarmAddresses.ts'
+import { memberNodeId } from './check/existingSwarm.ts'
+import { LEAVE_REMEDY_ID } from './probe/findings/swarmMembership.ts'
 import { allowCommand, restrictCommands } from './firewallPlan.ts'
 import type { RunSpec, MachineSpec } from './setupDocument.ts'
 import { DEFAULT_POOL } from './addressPools.ts'
@@ -53,9 +55,14 @@ export function planSteps(
   // Different servers are fixed in parallel. Each server runs one fix at a time, because concurrent package
   // manager commands would conflict.
   const lastPrepareStepIds = new Map<string, string>()
+  // The nodes open their firewalls only after a server has left. Otherwise, it would reconnect with its old node ID.
+  const leaveStepIds = repairs.flatMap(({ id }) =>
+    id.endsWith(`/${LEAVE_REMEDY_ID}`) ? `prepare:${id}` : [],
+  )
   for (const { id, machineId, title, commands } of repairs.filter((each) => !isPortRestriction(each))) {
     const previousStepId = lastPrepareStepIds.get(machineId)
-    const needs = previousStepId === undefined ? [] : [previousStepId]
+    const firstNeeds = memberNodeId(machineId) === null ? [] : leaveStepIds
+    const needs = previousStepId === undefined ? firstNeeds : [previousStepId]
     lastPrepareStepIds.set(
       machineId,
       add({ id: `prepare:${id}`, kind: 'prepare', machineId, title, commands, needs }),

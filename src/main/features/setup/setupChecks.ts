@@ -1,6 +1,7 @@
 // Runs the pre-setup checks on a setup's servers, and collects the results for building the setup plan.
-import type { Setup } from '../../../shared/model/setup/setup.ts'
+import type { Finding, MachineCheck, Setup } from '../../../shared/model/setup/setup.ts'
 import type { Host } from '../../core/hosts/host.ts'
+import { checkManagerAddress, checkMember } from './check/checkAddresses.ts'
 import { MachineChecker } from './check/machineChecker.ts'
 import { readExistingSwarm, type ExistingSwarm } from './check/existingSwarm.ts'
 import type { CheckContext } from './check/multiServerChecker.ts'
@@ -97,10 +98,9 @@ export class SetupChecks {
       ({ about, severity }) => about === 'swarm' && severity === 'blocking',
     )
     if (swarmId === null || swarmFinding === undefined) return check
-    const [cluster] = this.#deps.clusters.findOtherConnections(
-      this.#state.document.connectionId ?? '',
-      swarmId,
-    )
+    const connectionId = this.#state.document.connectionId ?? ''
+    if (this.#deps.clusters.snapshot(connectionId)?.info?.swarmId === swarmId) return check
+    const [cluster] = this.#deps.clusters.findOtherConnections(connectionId, swarmId)
     if (cluster === undefined) return check
     const role = check.facts?.swarm.manager === true ? 'manager' : 'worker'
     const namedFinding = {
@@ -158,11 +158,36 @@ export class SetupChecks {
     const addedNodeIds = new Set(Object.values(spec?.nodeIds ?? {}))
     const memberHost = (nodeId: string, each: AbortSignal): Promise<Host> =>
       nodeConnections.host(connectionId, nodeId, each)
-    return readExistingSwarm(
+    const swarm = await readExistingSwarm(
       await clusters.engine(connectionId, signal),
       addedNodeIds,
       { memberHost, probes },
       signal,
     )
+    const { clonedNodes = [], movedNodes = [] } = clusters.snapshot(connectionId) ?? {}
+    const managerFinding = await checkManagerAddress(
+      swarm,
+      (id) => memberHost(id, signal),
+      this.#checkContext().managers.size > 0,
+      signal,
+    )
+    const checkServer = async ({ facts, ...check }: MachineCheck): Promise<Finding[]> => {
+      const node = swarm.nodes.find(({ id }) => id === facts?.swarm.nodeId)
+      if (node === undefined || (facts?.swarm.state !== 'active' && facts?.swarm.state !== 'pending'))
+        return []
+      const host = this.hosts.host(check.machineId)
+      if (node.state !== 'ready') await this.#deps.identifyNode?.(connectionId, node.id, host, signal)
+      return checkMember({ ...check, facts }, host, node, { ...swarm, clonedNodes, movedNodes }, signal)
+    }
+    const findings = await Promise.all(
+      this.checker.localChecks.map(
+        async (check) =>
+          [
+            check.machineId,
+            [...(await checkServer(check)), ...(managerFinding ? [managerFinding] : [])],
+          ] as const,
+      ),
+    )
+    return { ...swarm, findings: new Map(findings) }
   }
 }

@@ -5,7 +5,7 @@ import type { OverlayTest } from '../../../shared/model/setup/networkTest.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
 import type { HostAccess } from '../../core/actions/hostAccess.ts'
 import type { Log } from '../../core/deps.ts'
-import type { OpenHost } from '../../core/hosts/host.ts'
+import type { Host, OpenHost } from '../../core/hosts/host.ts'
 import type { NodeConnections } from '../../core/nodeConnections/nodeConnections.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { Secrets } from '../../core/store/secrets.ts'
@@ -38,6 +38,13 @@ export interface SetupDeps {
   /** Returns null unless this computer's always-on host watches the cluster. */
   readonly hostAccess?: (connectionId: string) => HostAccess | null
   readonly saveOverlayTest?: (connectionId: string, test: OverlayTest) => void
+  /** Records which server a down node is, so that it is recognized after it rejoins at another address. */
+  readonly identifyNode?: (
+    connectionId: string,
+    nodeId: string,
+    host: Host,
+    signal: AbortSignal,
+  ) => Promise<void>
   /** How long to wait for managers to elect a leader. Defaults to 45 s. */
   readonly electionMs?: number
   /** How long to wait for nodes to discover each other on the overlay network. Defaults to 75 s. */

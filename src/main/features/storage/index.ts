@@ -175,6 +175,7 @@ export function createStorageFeature(
   return {
     profiles,
     close: rejoins.stop,
+    identifyNode: rejoins.identify,
     actions: storageActions,
     tools: (
       connection: ActionTools['connection'],

@@ -16,6 +16,7 @@ import { PinButton } from '../dataPins/PinButton.tsx'
 import { GiveAccessButton } from './GiveAccessButton.tsx'
 import type { ListLine, ListRow } from './listRows.ts'
 import { MuteMenu } from './MuteMenu.tsx'
+import { RejoinButton } from './RejoinButton.tsx'
 import { useStableList } from './useStableList.ts'
 import classes from './Problems.module.css'
 import { UNTIL_RESOLVED } from '../../../shared/state/alert.ts'
@@ -153,6 +154,7 @@ function Line({ line, affected, onDismiss, onAction }: LineProps) {
           <ActionButton action={alternative.action} size="xs">{`${alternative.label}…`}</ActionButton>
         </div>
       )}
+      {line.rejoin && <RejoinButton {...line.rejoin} />}
       {page !== null && (
         <Button
           component={Link}

@@ -22,6 +22,7 @@ export interface ListLine {
   readonly evidence?: Problem['evidence']
   readonly action: HealthReason['action']
   readonly alternative?: HealthReason['alternative']
+  readonly rejoin?: HealthReason['rejoin']
   readonly page: { readonly label: string; readonly to: string } | null
   /** Shows a button that pins these services. */
   readonly pins?: ActionOf<'service.pin'>['pins']
@@ -153,6 +154,7 @@ function toLine(
     evidence: hasFix && kind !== 'failure' && kind !== 'alert' ? null : evidence,
     action: action && { ...action, label: action.label.replace(/…?$/, '…') },
     alternative,
+    rejoin: problem.rejoin,
     page:
       action !== null && (link?.kind === 'node' || alternative)
         ? null

@@ -4,10 +4,11 @@ import { useNavigate } from 'react-router'
 import { address } from '../../api/pageUrls.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { notifyError } from '../../ui/notice/notifyError.ts'
+import { saveHostInput } from './hostInputStorage.ts'
 
 export interface StartSetup {
   /** Pass a connection ID to add servers to an existing swarm. Failures are shown as a notification. */
-  readonly start: (connectionId?: string) => Promise<void>
+  readonly start: (connectionId?: string, hostInput?: string) => Promise<void>
   readonly busy: boolean
 }
 
@@ -16,10 +17,11 @@ export function useStartSetup(): StartSetup {
   const navigate = useNavigate()
   const [busy, setBusy] = useState(false)
   const start = useCallback(
-    async (connectionId?: string) => {
+    async (connectionId?: string, hostInput = '') => {
       setBusy(true)
       try {
         const { id } = await client.setup.create(connectionId === undefined ? {} : { connectionId })
+        saveHostInput(id, hostInput)
         await navigate(address.setup(id, 'machines'))
       } catch (error) {
         notifyError(error)

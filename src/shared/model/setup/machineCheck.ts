@@ -51,6 +51,7 @@ export const finding = z.object({
     'hostname',
     'clock',
     'address',
+    'managerAddress',
     'subnets',
     'packages',
     'mtu',

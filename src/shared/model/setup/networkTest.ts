@@ -12,6 +12,16 @@ export const networkNode = z.object({
 })
 export type NetworkNode = z.infer<typeof networkNode>
 
+const advertisedAddress = z.object({
+  nodeId: z.string(),
+  advertised: z.string(),
+  /** The address that the node connected from, before any `move`. */
+  source: z.string(),
+  /** Set if the server has left its advertised address. A move is unconfirmed if Swarmdeck cannot log in. */
+  move: z.object({ to: z.string(), isConfirmed: z.boolean() }).optional(),
+})
+export type AdvertisedAddress = z.infer<typeof advertisedAddress>
+
 /** A port on which traffic from one node does not reach another. */
 export const brokenRoute = reachProbe.extend({
   /** The firewall rule's location, such as `node3, table inet filter, chain input`. Empty if none was found. */
@@ -44,6 +54,8 @@ export const networkTest = z.object({
    */
   latencies: z.array(z.number().nullable()),
   broken: z.array(brokenRoute),
+  /** Includes nodes that are down, because they may return with another address. */
+  addresses: z.array(advertisedAddress).optional(),
 })
 export type NetworkTest = z.infer<typeof networkTest>
 

@@ -56,6 +56,8 @@ export function diffStates(before: ClusterState, after: ClusterState): ClusterCh
     'pressures',
     'brokenRoutes',
     'overlayTest',
+    'movedNodes',
+    'clonedNodes',
     'hostAccessFailures',
     'shares',
     'sites',

@@ -14,6 +14,8 @@ export type CheckResults = Pick<
   | 'pressures'
   | 'brokenRoutes'
   | 'overlayTest'
+  | 'movedNodes'
+  | 'clonedNodes'
   | 'hostAccessFailures'
   | 'shares'
   | 'hasAllShares'
@@ -32,6 +34,8 @@ export class SnapshotStore {
     goneAddress: null,
     pressures: [],
     brokenRoutes: [],
+    movedNodes: [],
+    clonedNodes: [],
     hostAccessFailures: [],
     shares: [],
     sites: undefined,

@@ -3,6 +3,7 @@
 import { majority } from '../../../../shared/swarm/majority.ts'
 import type { ClusterHealth, HealthReason } from '../../../../shared/state/cluster.ts'
 import { findDnsNameConflicts } from '../../../../shared/network/dnsNameConflicts.ts'
+import { addressFindings } from './addressFindings.ts'
 import { engineBugFindings } from './engineBugFindings.ts'
 import { finding, type Finding } from './finding.ts'
 import { nodeFindings } from './nodeFindings.ts'
@@ -35,7 +36,7 @@ function computeHealth(state: ClusterState): ClusterHealth {
   const quorum = quorumOf(state)
   const findings = [
     ...checkQuorum(quorum, state),
-    ...checkAdvertisedAddress(state),
+    ...addressFindings(state),
     ...checkPressures(state),
     ...networkFindings(state).map((description) => finding({ ...description, severity: 'critical' })),
     ...shareFindings(state).map(finding),
@@ -102,22 +103,6 @@ function checkQuorum(
       text: 'one more manager failure would break the quorum',
       because: count,
       remedy: `Bring ${missing} back online, or replace it: promote a worker, then demote the unreachable manager.`,
-    }),
-  ]
-}
-
-/** The address is checked only while all other nodes are down, so this finding is the cause of an outage. */
-function checkAdvertisedAddress({ goneAddress, info }: ClusterState): Finding[] {
-  if (!goneAddress) return []
-  const { name, old, now, commands } = goneAddress
-  const commandLine = commands.filter((line) => !line.startsWith('#')).join('; ')
-  return [
-    finding({
-      severity: 'critical',
-      kind: 'addressGone',
-      text: `${name} still advertises its old address, ${old}`,
-      remedy: `The other nodes still use that address. Give ${name} its old address back, or advertise ${now} instead by running: ${commandLine}. If you change the advertised address, the other nodes must leave the swarm and rejoin.`,
-      link: info === null ? null : { kind: 'node', id: info.nodeId, name },
     }),
   ]
 }

@@ -18,13 +18,19 @@ const MAX_NAMES = 3
 
 export function networkFindings({
   brokenRoutes = [],
+  movedNodes = [],
+  clonedNodes = [],
   nodes,
   services,
   tasks,
-}: Pick<ClusterState, 'brokenRoutes' | 'nodes' | 'services' | 'tasks'>): NetworkFinding[] {
-  // Ignore nodes that are not ready, because packet loss is expected there.
+}: Pick<
+  ClusterState,
+  'brokenRoutes' | 'movedNodes' | 'clonedNodes' | 'nodes' | 'services' | 'tasks'
+>): NetworkFinding[] {
+  const explained = new Set([...movedNodes, ...clonedNodes].map(({ nodeId }) => nodeId))
+  // Ignore nodes that have another finding, because packet loss is expected there.
   const routes = brokenRoutes.filter(({ from, to }) =>
-    [from, to].every((id) => nodes.get(id)?.state === 'ready'),
+    [from, to].every((id) => nodes.get(id)?.state === 'ready' && !explained.has(id)),
   )
   const count = (key: (route: BrokenRoute) => string) =>
     Map.groupBy(routes, (route) => `${route.label} ${key(route)}`)

@@ -1,6 +1,7 @@
 // Reports nodes that are down, drained or paused, or that run different Docker versions.
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { ClusterState } from '../clusterState.ts'
+import { areManagersUnknown } from '../staleRaftAddress.ts'
 import { finding, type Finding } from './finding.ts'
 import type { ResourcePressure } from './resourcePressure.ts'
 import { replaces } from '../../../../shared/swarm/nodeIdentity.ts'
@@ -18,7 +19,7 @@ export function nodeFindings(state: ClusterState): Finding[] {
       const successor = node.state === 'down' ? ready.find((each) => replaces(each, node)) : undefined
       return successor
         ? describeOldEntry(node, successor, state)
-        : checkNode(node, probes.get(node.id), state.goneAddress)
+        : checkNode(node, probes.get(node.id), state)
     }),
     ...ready.flatMap((node) => checkFormerLabels(node, state)),
     ...checkVersions(nodes),
@@ -115,12 +116,18 @@ function checkFormerLabels(node: SwarmNode, { dataFacts, asOf }: ClusterState): 
   ]
 }
 
+function checkKnownManagers(name: string, known: readonly string[], { nodes, info }: ClusterState) {
+  if (info === null || !areManagersUnknown(known, nodes.values(), info)) return null
+  return {
+    because: `it still connects to a manager’s old address, ${known.join(', ')}`,
+    remedy: `Rejoin ${name}.`,
+    rejoin: { address: null },
+  }
+}
+
 /** @param probe the diagnosis of an unreachable node, for example "SSH responds but Docker is not running" */
-function checkNode(
-  node: SwarmNode,
-  probe: ResourcePressure | undefined,
-  goneAddress: ClusterState['goneAddress'],
-): Finding[] {
+function checkNode(node: SwarmNode, probe: ResourcePressure | undefined, state: ClusterState): Finding[] {
+  const { goneAddress } = state
   const name = node.hostname === '' ? node.id.slice(0, 12) : node.hostname
   const link = { kind: 'node' as const, id: node.id, name }
   const because = node.message === '' ? null : node.message
@@ -162,11 +169,13 @@ function checkNode(
         because: probe?.probeResult ?? because,
         evidence: probe === undefined ? null : because,
         ...probe?.fix,
+        ...checkKnownManagers(name, probe?.managers ?? [], state),
         // Alerts are raised for the down nodes, so these findings must also name the cause.
         ...(goneAddress && {
           because: `the address of the manager ${goneAddress.name} has changed`,
           remedy: `Give ${goneAddress.name} its old address, ${goneAddress.old}, back. The Cluster page shows how to use the new address instead.`,
           action: null,
+          rejoin: undefined,
         }),
         link,
       }),

@@ -37,7 +37,9 @@ export interface ResourcePressure extends DiskDetails {
   /** True if an unreachable node is running Docker but is no longer in a swarm. */
   readonly hasLeft?: boolean
   /** How to bring an unreachable node back, if the diagnosis shows that. */
-  readonly fix?: Partial<Pick<HealthReason, 'remedy' | 'action' | 'evidence'>>
+  readonly fix?: Partial<Pick<HealthReason, 'remedy' | 'action' | 'evidence' | 'rejoin'>>
+  /** The manager addresses, without ports, that an unreachable node tries to connect to. */
+  readonly managers?: readonly string[]
   /** For `outOfMemory`: the memory limit at the last kill, if known. */
   readonly memoryLimit?: number | undefined
 }

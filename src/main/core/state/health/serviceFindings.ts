@@ -5,6 +5,7 @@ import { isTaskProblem, serviceSeverity } from '../../../../shared/services/serv
 import { memoize } from '../../../../shared/util/memoize.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { findStoppedStacks, isCoveredByStop } from '../../../../shared/model/swarm/stoppedService.ts'
+import { blameClone } from './addressFindings.ts'
 import { checkDataLocation } from './dataFindings.ts'
 import { diagnoseService } from './diagnoseService.ts'
 import { finding, type Finding } from './finding.ts'
@@ -17,6 +18,8 @@ export function serviceFindings(state: ClusterState): Finding[] {
   return listFindings(state.services, state.nodes).map((each) => {
     const service = state.services.get(each.link?.id ?? '')
     if (service === undefined || each.severity === 'ongoing' || !isTaskProblem(each)) return each
+    const clone = blameClone(service, state)
+    if (clone !== null) return { ...each, ...clone }
     const { lacks, final } = service.reason ?? {}
     // A rollback or a restart would run a job again.
     if (lacks === undefined && (isJob(service) || final === true)) return each

@@ -1,20 +1,14 @@
 // If a manager's IP address changes (DHCP, a moved VM), the manager keeps advertising the old address, and
 // other nodes cannot reach it. Docker does not notice, so this module compares the advertised address with
 // the host's interfaces.
-import { isIP } from 'node:net'
 import { AppError } from '../../../../shared/errors.ts'
 import type { LostAddress } from '../../../../shared/model/swarm/swarm.ts'
 import { forceNewCommand } from '../../../../shared/actions/cluster.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
-import { hostOf, portOf, joinHostPort } from '../../../core/docker/savedSwarmAddresses.ts'
-import { readServerAddresses } from '../../../core/hosts/serverAddresses.ts'
+import { portOf, joinHostPort } from '../../../core/docker/savedSwarmAddresses.ts'
+import { findLostAddress } from '../../../core/hosts/lostAddress.ts'
 import { readMembership } from '../../../core/docker/swarmMembership.ts'
-
-/** Exits with 0 if the port is open, or if neither bash nor nc is available to check. */
-const portCheckScript = (host: string, port: string): string =>
-  `if command -v bash >/dev/null; then timeout 3 bash -c 'exec 3<>/dev/tcp/${host}/${port}' 2>/dev/null
-  elif command -v nc >/dev/null; then nc -z -w 3 ${host} ${port} 2>/dev/null; fi`
 
 /**
  * Detects whether the manager advertises an address that its host no longer has. An address that still
@@ -29,15 +23,8 @@ export async function findStaleAddress(
   const { name, nodeId, nodeAddress, manager, managers } = await readMembership(engine, signal)
   const advertised =
     managers.find((each) => each.nodeId === nodeId)?.address ?? joinHostPort(nodeAddress, '2377')
-  if (!manager || isIP(nodeAddress) === 0) return null
-  const hostAddresses = await readServerAddresses(host, signal)
-  const [now] = hostAddresses
-  if (now === undefined || hostAddresses.includes(nodeAddress)) return null
-  const shell = await host.shell(signal)
-  const { code } = await shell.run(portCheckScript(nodeAddress, portOf(advertised)), { signal })
-  return code === 0
-    ? null
-    : { name, old: hostOf(advertised), now, commands: fixCommands(name, now, managers.length > 1) }
+  const lost = manager ? await findLostAddress(host, nodeAddress, portOf(advertised), signal) : null
+  return lost && { name, ...lost, commands: fixCommands(name, lost.now, managers.length > 1) }
 }
 
 const fixCommands = (name: string, now: string, hasOtherManagers: boolean): string[] =>

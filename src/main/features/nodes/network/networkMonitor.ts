@@ -7,6 +7,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { Remedy } from '../../../../shared/model/setup/machineCheck.ts'
 import {
   CONFIRM_AFTER_TESTS,
+  type AdvertisedAddress,
   type BrokenRoute,
   type NetworkState,
   type NetworkTest,
@@ -29,11 +30,12 @@ export interface NetworkMonitorDeps {
   /** Returns the cached cluster state, or null if the cluster's connection is not open. Does not connect. */
   readonly getState: (connectionId: string) => ClusterState | null
   readonly nodeConnections: Pick<NodeConnections, 'hostUnlessRefused'>
-  /** Reports the node-to-node routes that have failed repeatedly, and the latest overlay test. */
+  /** Reports the node-to-node routes that have failed repeatedly, the latest overlay test and the moved nodes. */
   readonly reportBrokenRoutes: (
     connectionId: string,
     broken: readonly BrokenRoute[],
     overlay: OverlayTest | null,
+    moved: readonly AdvertisedAddress[],
   ) => void
   readonly log: Log
 }
@@ -52,9 +54,9 @@ interface TrackedCluster {
   readonly stored: StoredNetworkState
   readonly seenAt: number
   readonly triedAt: number
-  /** The IDs and Docker versions of the ready nodes, joined into one string to detect changes. */
+  /** The IDs, addresses and Docker versions of the ready nodes, joined into one string to detect changes. */
   readonly members: string
-  /** When the ready nodes or their versions last changed. Null if a test has run since then. */
+  /** When the ready nodes last changed. Null if a test has run since then. */
   readonly changedAt: number | null
   readonly round: number
 }
@@ -150,6 +152,7 @@ export class NetworkMonitor {
       connectionId,
       stored.latest?.broken.filter(({ tests }) => tests >= CONFIRM_AFTER_TESTS) ?? [],
       stored.overlay,
+      listMovedNodes(stored.latest),
     )
   }
 
@@ -173,14 +176,16 @@ export class NetworkMonitor {
   }
 
   /**
-   * Returns a string that changes when the ready nodes or their Docker versions change. Returns null if the
+   * Returns a string that changes when the ready nodes, their addresses or versions change. Returns null if the
    * cluster is disconnected or has fewer than two ready nodes.
    */
   #membershipKey(connectionId: string): string | null {
     const state = this.#deps.getState(connectionId)
     if (!isLive(state)) return null
     const ready = [...state.nodes.values()].filter((node) => node.state === 'ready')
-    return ready.length < 2 ? null : ready.map(({ id, engineVersion }) => `${id} ${engineVersion}`).join()
+    return ready.length < 2
+      ? null
+      : ready.map((node) => `${node.id} ${getNodeAddress(node)} ${node.engineVersion}`).join()
   }
 
   /** Rejects if the test is aborted or its result cannot be stored. Resolves even if routes are broken. */
@@ -210,13 +215,15 @@ export class NetworkMonitor {
         manager: node.role === 'manager',
       }))
       .toSorted((one, other) => byName(one.name, other.name))
+    const { latest } = store.get(connectionId)
+    const addresses = latest?.addresses?.filter(({ nodeId }) => state?.nodes.has(nodeId))
     const options: NetworkTestOptions = {
       nodes,
       host: (nodeId, signal) => nodeConnections.hostUnlessRefused(connectionId, nodeId, signal),
       dataPathPort: state?.info?.dataPathPort || DEFAULT_DATA_PATH_PORT,
       hasEncryptedNetwork: [...(state?.networks.values() ?? [])].some(({ encrypted }) => encrypted),
       isFull,
-      previous: store.get(connectionId).latest,
+      previous: latest && { ...latest, addresses },
       round,
     }
     const signal = withTimeout(this.#closed.signal, TEST_TIMEOUT_MS)
@@ -229,6 +236,10 @@ export class NetworkMonitor {
   }
 }
 
+/** Only the nodes that took part in the test, which leaves out the old entry of a server that has rejoined. */
+const listMovedNodes = (test: NetworkTest | null): AdvertisedAddress[] =>
+  test?.addresses?.filter(({ nodeId, move }) => move && test.nodes.some(({ id }) => id === nodeId)) ?? []
+
 /**
  * Returns how soon broken routes should be tested again, or Infinity if there are none. A route is ignored
  * if the last test had no clear result for it.
@@ -238,7 +249,7 @@ function getRetestDelayMs(latest: NetworkTest | null): number {
   const inconclusive = new Set(selectInconclusive(latest, latest.broken))
   const broken = latest.broken.filter((route) => !inconclusive.has(route))
   if (broken.some(({ tests }) => tests < CONFIRM_AFTER_TESTS)) return CONFIRM_DELAY_MS
-  return broken.length > 0 ? BROKEN_INTERVAL_MS : Infinity
+  return broken.length > 0 || listMovedNodes(latest).length > 0 ? BROKEN_INTERVAL_MS : Infinity
 }
 
 export const isSimulated = ({ engineLabels }: Pick<SwarmNode, 'engineLabels'>): boolean =>

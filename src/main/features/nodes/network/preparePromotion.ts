@@ -1,16 +1,14 @@
 // Opens and tests the manager port before a promotion. A new manager that the other managers cannot reach
 // alternates between ready and down, and cannot be demoted.
-import { isIP } from 'node:net'
 import { AppError } from '../../../../shared/errors.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import { DEFAULT_DATA_PATH_PORT } from '../../../../shared/model/swarm/swarm.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { readMembership } from '../../../core/docker/swarmMembership.ts'
-import type { Host } from '../../../core/hosts/host.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import { forcible } from '../quorum.ts'
+import { readAdvertisedAddress } from './advertisedAddresses.ts'
 import { probeRoutes } from './probeRoutes.ts'
 import { startProbers } from './startProbers.ts'
 import {
@@ -88,12 +86,6 @@ export async function preparePromotion(
       details: forcible,
     },
   )
-}
-
-/** The node list shows the address that a worker connects from, which can differ from this address. */
-async function readAdvertisedAddress(host: Host, signal: AbortSignal): Promise<string | null> {
-  const { nodeAddress } = await readMembership(await host.engine(signal), signal)
-  return isIP(nodeAddress) === 0 ? null : nodeAddress
 }
 
 async function findBlockedManagers(

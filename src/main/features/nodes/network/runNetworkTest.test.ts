@@ -1,6 +1,7 @@
-import { beforeAll, expect, test } from 'vitest'
+import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import type { NetworkTest } from '../../../../shared/model/setup/networkTest.ts'
 import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
+import { bodiesByPath, fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 import type { Host, Shell } from '../../../core/hosts/host.ts'
 import { runNetworkTest } from './runNetworkTest.ts'
@@ -13,14 +14,19 @@ const never = new AbortController().signal
 async function runTest(
   packets: 'lost' | 'unable' | 'open',
   previous: NetworkTest | null,
+  n2: { advertised?: string; addresses?: string[]; isReachable?: boolean } = {},
 ): Promise<NetworkTest> {
   let received = 0
   const respond = (command: string): string => {
     if (command.startsWith('count')) return `Udp: InDatagrams NoPorts InErrors\nUdp: ${received} 0 0`
-    if (command.startsWith('connect') && packets === 'open') return 'open 127.0.0.1 500'
+    if (command.startsWith('connect') && packets === 'open')
+      return `open ${/\d+(\.\d+){3}/.exec(command)?.[0]} 500`
     if (packets === 'open') received += 50
     return packets === 'unable' ? 'unable' : 'sent'
   }
+  const fake = await fakeEngine(bodiesByPath({ '/info': { Swarm: { NodeAddr: n2.advertised } } }))
+  onTestFinished(() => fake.close())
+  const stdout = n2.addresses?.map((each) => `addr 2: eth0 inet ${each}/24 scope global\n`).join('') ?? ''
   const plain = fakeHost({ run: () => ({}) })
   const shell: Shell = {
     ...(await plain.shell(never)),
@@ -28,11 +34,17 @@ async function runTest(
       if (typeof input !== 'string')
         for await (const command of input)
           onOutput?.(`${respond(Buffer.from(command).toString())}\ndone\n`, 'stdout')
-      return { code: 0, stdout: '', stderr: '' }
+      return { code: 0, stdout, stderr: '' }
     },
   }
-  const host = async (): Promise<Host> => ({ ...plain, shell: async () => shell })
-  const nodes = ['n1', 'n2'].map((id) => ({ id, name: id, address: '127.0.0.1', manager: true }))
+  const host = async (id: string): Promise<Host> => {
+    if (id === 'n2' && n2.isReachable === false) throw new Error('unknown host key')
+    return { ...plain, shell: async () => shell, ...(id === 'n2' && { engine: async () => fake.engine }) }
+  }
+  const nodes = [
+    { id: 'n1', name: 'n1', address: '10.0.0.1', manager: true },
+    { id: 'n2', name: 'n2', address: n2.addresses?.[0] ?? '10.0.0.2', manager: true },
+  ]
   return runNetworkTest({ nodes, host, dataPathPort: 4789, isFull: false, previous, round: 0 }, never)
 }
 
@@ -42,4 +54,27 @@ test('a broken route stays broken until a test shows that it works', async () =>
   const unclear = await runTest('unable', first)
   expect(unclear).toMatchObject({ ways: { data: '-??-' }, broken: first.broken })
   expect((await runTest('open', unclear)).broken).toEqual([])
+})
+
+test.each([
+  ['has a new address', 'lost', '10.0.0.2', ['10.0.0.52'], true],
+  ['is reached at a floating address', 'open', '10.0.0.2', ['10.0.0.52'], undefined],
+  ['has a blocked second interface', 'lost', '10.0.0.2', ['10.0.0.52', '10.0.0.2'], undefined],
+  ['has a blocked public address behind NAT', 'lost', '203.0.113.9', ['10.0.0.52'], undefined],
+] as const)(
+  'tests the advertised address of a node that %s',
+  async (_, packets, advertised, has, isMoved) => {
+    const { nodes, addresses, broken } = await runTest(packets, null, { advertised, addresses: [...has] })
+    expect(nodes[1]?.address).toBe(advertised)
+    expect(addresses?.[0]?.move?.isConfirmed).toBe(isMoved)
+    expect(broken.some(({ reason }) => reason.includes('old address'))).toBe(isMoved === true)
+  },
+)
+
+test('suspects a node that has moved if it cannot be asked, until it advertises its new address', async () => {
+  const before = await runTest('open', null, { advertised: '10.0.0.2' })
+  const moved = await runTest('open', before, { addresses: ['10.0.0.52'], isReachable: false })
+  expect(moved.addresses?.[0]?.move).toEqual({ to: '10.0.0.52', isConfirmed: false })
+  const asked = await runTest('open', moved, { addresses: ['10.0.0.52'], advertised: '10.0.0.52' })
+  expect(asked.addresses?.[0]?.move).toBeUndefined()
 })

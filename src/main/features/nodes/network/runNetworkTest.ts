@@ -8,6 +8,7 @@ import {
 } from '../../../../shared/model/setup/networkTest.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import type { PacketLossCause } from './explainPacketLoss.ts'
+import { confirmMove, refreshAdvertisedAddress } from './advertisedAddresses.ts'
 import { diagnoseRoutes } from './diagnoseRoutes.ts'
 import { diagnoseEsp } from './diagnoseEsp.ts'
 import { espTraffic, swarmPorts, toTrafficLabel } from '../../firewall/index.ts'
@@ -44,18 +45,29 @@ type NamedRoute = NetworkRoute & { readonly name: ReachPort }
 /** Nodes that cannot be tested are listed in the result. Throws only if `signal` aborts. */
 export async function runNetworkTest(options: NetworkTestOptions, signal: AbortSignal): Promise<NetworkTest> {
   const startedAt = performance.now()
-  const { nodes, previous } = options
+  const { previous } = options
   const controller = new AbortController()
   const stopSignal = AbortSignal.any([signal, controller.signal])
   try {
     const started = await startProbers(
-      nodes.map(({ id }) => id),
+      options.nodes.map(({ id }) => id),
       options.host,
       stopSignal,
     )
     const { probers, failed: untested } = started
     const isLarge = probers.size > MAX_PEERS_PER_NODE + 1
-    const routes = planRoutes(options, probers)
+    const known = new Map(previous?.addresses?.map((each) => [each.nodeId, each]))
+    const addresses = new Map(known)
+    const nodes = await Promise.all(
+      options.nodes.map(async (node) => {
+        const tested = { ...node, host: started.hosts.get(node.id) }
+        const current = await refreshAdvertisedAddress(tested, known.get(node.id), options.isFull, signal)
+        if (current === null) addresses.delete(node.id)
+        else addresses.set(node.id, current)
+        return { ...node, address: current?.advertised ?? node.address }
+      }),
+    )
+    const routes = planRoutes({ ...options, nodes }, probers)
     const ports = await diagnoseRoutes(
       started,
       routes.filter(({ proto }) => proto !== 'esp'),
@@ -77,6 +89,21 @@ export async function runNetworkTest(options: NetworkTestOptions, signal: AbortS
     )
     const results = new Map([...ports.results, ...esp.results])
     const causes = new Map([...ports.causes, ...esp.causes])
+    for (const [id, inbound] of Map.groupBy(ports.results, ([{ to }]) => to)) {
+      const [current, host] = [addresses.get(id), started.hosts.get(id)]
+      if (current === undefined || host === undefined) continue
+      // If another node has taken the address, that node accepts the connections.
+      const isTaken = options.nodes.some((each) => each.id !== id && each.address === current.advertised)
+      if (!isTaken && !inbound.every(([route, { state }]) => causes.has(route) || state === 'unclear'))
+        continue
+      const checked = await confirmMove(current, known.get(id), host, signal)
+      addresses.set(id, checked)
+      if (checked.move?.isConfirmed !== true) continue
+      const name = nodes.find((each) => each.id === id)?.name ?? id
+      const reason = `${name} still advertises its old address, ${checked.advertised}. Give it that address back, or rejoin it.`
+      for (const [route, cause] of causes)
+        if (route.to === id) causes.set(route, { ...cause, reason, rule: '', place: '', remedies: [] })
+    }
     const test = {
       at: new Date().toISOString(),
       tookMs: Math.round(performance.now() - startedAt),
@@ -89,6 +116,7 @@ export async function runNetworkTest(options: NetworkTestOptions, signal: AbortS
         untested: untested.get(id) ?? '',
       })),
       ...buildMatrices(options, results, previous),
+      addresses: [...addresses.values()],
     }
     return { ...test, broken: listBrokenRoutes(test, previous, causes, results) }
   } finally {

@@ -1,5 +1,5 @@
 // Reads the existing swarm and its nodes, so that new servers can be tested against them.
-import type { MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
+import type { Finding, MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
 import { DEFAULT_DATA_PATH_PORT } from '../../../../shared/model/swarm/swarm.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
@@ -8,7 +8,7 @@ import { listNetworks } from '../../../core/state/read/networks.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import type { ComparisonContext, Probes } from '../probe/probes.ts'
 import type { PoolOptions } from '../addressPools.ts'
-import { getNodeAddress } from '../../../../shared/model/swarm/node.ts'
+import { getNodeAddress, type SwarmNode } from '../../../../shared/model/swarm/node.ts'
 
 /** A node that is already in the swarm. */
 export interface Member {
@@ -34,6 +34,16 @@ export interface ExistingSwarm extends Pick<ComparisonContext, 'encryptingVersio
    */
   readonly addresses: readonly string[]
   readonly members: readonly Member[]
+  /** Changed addresses and clones, by server ID. They override the other findings on the same topic. */
+  readonly findings?: ReadonlyMap<string, readonly Finding[]>
+}
+
+export interface SwarmAddresses extends Pick<ExistingSwarm, 'swarmId' | 'members'> {
+  readonly nodes: readonly SwarmNode[]
+  /** The connected manager and its advertised address. */
+  readonly connected: { readonly nodeId: string; readonly nodeAddress: string }
+  /** The nodes that this setup has added. */
+  readonly addedNodeIds: ReadonlySet<string>
 }
 
 /**
@@ -59,7 +69,7 @@ export async function readExistingSwarm(
     readonly probes: Pick<Probes, 'machine'>
   },
   signal: AbortSignal,
-): Promise<ExistingSwarm> {
+): Promise<ExistingSwarm & SwarmAddresses> {
   const [info, nodes, networks] = await Promise.all([
     readClusterInfo(engine, signal),
     listNodes(engine, signal),
@@ -83,6 +93,9 @@ export async function readExistingSwarm(
   )
   return {
     swarmId: info.swarmId,
+    nodes,
+    connected: info,
+    addedNodeIds: excludedNodeIds,
     dataPathPort: info.dataPathPort || DEFAULT_DATA_PATH_PORT,
     pools: { addressPools: info.defaultAddressPool, subnetSize: info.subnetSize || 24 },
     ...(networks.some(({ encrypted }) => encrypted) && {

@@ -138,7 +138,12 @@ export class MultiServerChecker {
     this.#names = new Map(machines.map(({ id, name }) => [id, name]))
     this.#isAlone = machines.length === 1
     this.#compare(checks)
-    if (machines.length < 2) return
+    const findings = [...(this.#existingSwarm?.findings?.values() ?? [])].flat()
+    // Every port of a manager that cannot be reached would be reported as blocked.
+    const isPointless = findings.some(
+      ({ about, severity }) => about === 'managerAddress' && severity === 'blocking',
+    )
+    if (machines.length < 2 || isPointless) return
     const onProbe = (probe: ReachProbe): void => {
       if (signal.aborted) return
       this.#probes = new Map([...this.#probes, [`${probe.from} ${probe.to} ${probe.port}`, probe]])
@@ -152,7 +157,7 @@ export class MultiServerChecker {
 
   #compare(checks: readonly MachineCheck[]): void {
     const current = this.#deps.context()
-    this.#findings = this.#deps.probes.compare(checks, {
+    const compared = this.#deps.probes.compare(checks, {
       targetSwarmId: this.#existingSwarm?.swarmId ?? current.partialSwarm?.swarmId ?? null,
       members: new Set([...(this.#existingSwarm?.nodeIds ?? []), ...(current.partialSwarm?.nodeIds ?? [])]),
       addressPools: current.options.addressPools,
@@ -161,6 +166,16 @@ export class MultiServerChecker {
       addresses: current.addresses,
       encryptingVersions: this.#existingSwarm?.encryptingVersions,
     })
+    this.#findings = new Map(
+      checks.map(({ machineId: id }) => {
+        const findings = compared.get(id) ?? []
+        const overrides = this.#existingSwarm?.findings?.get(id) ?? []
+        return [
+          id,
+          [...findings.filter(({ about }) => !overrides.some((each) => each.about === about)), ...overrides],
+        ]
+      }),
+    )
     if (this.#isAlone && this.#existingSwarm !== null) this.#addToAll(untestedFinding)
   }
 

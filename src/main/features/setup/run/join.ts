@@ -31,7 +31,7 @@ const POLL_INTERVAL_MS = 300
 
 /** Joins with a freshly read token, then polls until the node is ready and all managers are reachable. */
 export const join: StepHandler = {
-  timeoutMs: JOIN_TIMEOUT_MS + READY_TIMEOUT_MS + REJOIN_TIMEOUT_MS + LEADER_TIMEOUT_MS,
+  timeoutMs: JOIN_TIMEOUT_MS + 2 * READY_TIMEOUT_MS + REJOIN_TIMEOUT_MS + LEADER_TIMEOUT_MS,
   cancelable: false,
   joinsMachine: true,
   checkDone: async (context) => {
@@ -81,6 +81,7 @@ export const join: StepHandler = {
     recordNode(context, machine, nodeId)
     await waitUntilReady(context, machine, manager, nodeId)
     await context.tools.saveNodeConnection(machine, nodeId)
+    await waitForOldEntry(context, machine, manager, nodeId)
     return `${machine.name} joined as a ${machine.role}${messageSuffix}`
   },
 }
@@ -188,6 +189,27 @@ async function waitUntilReady(
     },
     context.signal,
   )
+}
+
+/** The old entry of a server that has just left stays ready for a few heartbeats, and would fail the network test. */
+async function waitForOldEntry(
+  { signal, report }: RunContext,
+  machine: MachineSpec,
+  manager: Engine,
+  nodeId: string,
+): Promise<void> {
+  await waitUntil({
+    read: () => listNodesWithRetry(manager, signal),
+    isDone: (nodes) =>
+      !nodes.some(
+        ({ id, state, hostname, address }) =>
+          id !== nodeId && state === 'ready' && hostname === machine.name && address === machine.address,
+      ),
+    onWait: () => report('Waiting until the server’s old entry is down'),
+    intervalMs: POLL_INTERVAL_MS,
+    timeoutMs: READY_TIMEOUT_MS,
+    signal,
+  })
 }
 
 /** Undoing a setup drains a node before removing it, so an interrupted undo can leave the node drained. */

@@ -8,6 +8,7 @@ import { listNodes } from '../../../core/state/read/nodes.ts'
 import { MTU_OPTION } from '../overlayOptions.ts'
 import { testResourceName } from '../plan.ts'
 import type { RunSpec, MachineSpec } from '../setupDocument.ts'
+import { assertRaftAddress } from './assertRaftAddress.ts'
 import { selectManager } from './selectManager.ts'
 import { removeNode, waitForNodes } from './nodeOperations.ts'
 import {
@@ -181,6 +182,7 @@ async function verifyOverlay(
   }
   const firstAttempt = await test(tools.gossipMs / 5)
   if (isConnected(firstAttempt)) return evaluate(firstAttempt)
+  await assertRaftAddress(plan.engine, signal)
   const restartHints: string[] = []
   const restarted: string[] = []
   for (const machine of findIsolatedMachines(firstAttempt.pairs, spec)) {

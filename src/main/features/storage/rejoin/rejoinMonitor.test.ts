@@ -89,6 +89,15 @@ async function openSwarm(source = 'data') {
       await start().checkRound('prod')
       return facts.formerNodes?.find(({ id }) => id === 'a')
     },
+    identify: (id: string) => {
+      NodeID = id
+      return start().identify(
+        'prod',
+        id,
+        stub({ engine: async () => fake.engine }),
+        AbortSignal.timeout(10_000),
+      )
+    },
     change: (...listed: SwarmNode[]) => {
       nodes = listed
       notify()
@@ -131,6 +140,13 @@ test('cannot decide about another address if the old node was never reached', as
   const { facts, see } = await openSwarm()
   await see(down, { ...second, address: '10.0.0.9' })
   expect(facts.rejoined?.size).toBe(0)
+})
+
+test('recognizes a server at another address if the wizard has identified it there', async () => {
+  const { see, identify } = await openSwarm()
+  await see(down)
+  await identify('a')
+  expect(await see(down, { ...second, address: '10.0.0.9' })).toMatchObject({ successor: 'b', hasData: true })
 })
 
 test('checks a server as soon as the node list changes', async () => {

@@ -5,6 +5,7 @@ import { isLive } from '../../../../shared/model/connection.ts'
 import { stableStringify } from '../../../../shared/util/json.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { Log } from '../../../core/deps.ts'
+import type { Host } from '../../../core/hosts/host.ts'
 import type { NodeConnections } from '../../../core/nodeConnections/nodeConnections.ts'
 import type { Clusters } from '../../../core/state/clusters.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
@@ -134,6 +135,13 @@ export function createRejoinMonitor({ clusters, nodeConnections, database, signa
   })
   return {
     stop,
+    /** For a server that was reached at another address than its node's. */
+    identify: async (connectionId: string, nodeId: string, host: Host, deadline: AbortSignal) => {
+      const record = update(connectionId)?.records.find(({ id }) => id === nodeId)
+      if (record === undefined || record.installationIds !== undefined) return
+      const installation = await readInstallation(host, nodeId, deadline).catch(logFailure)
+      if (installation) update(connectionId, { id: nodeId, installationIds: installation.ids })
+    },
     checkRound: (connectionId: string) => refresh(connectionId, MAX_READS_PER_ROUND).catch(logFailure),
   }
 }

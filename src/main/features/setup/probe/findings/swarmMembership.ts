@@ -85,13 +85,15 @@ export function swarmFinding(
   }
 }
 
-const leaveRemedy = (
+export const LEAVE_REMEDY_ID = 'swarm.leave'
+
+export const leaveRemedy = (
   target: RemedyTarget,
   { swarm, docker }: Pick<MachineFacts, 'swarm' | 'docker'>,
-  swarmLabel: string,
+  swarmLabel = 'the swarm',
 ) => {
   const remedy = rootRemedy(target, {
-    id: 'swarm.leave',
+    id: LEAVE_REMEDY_ID,
     label: 'Leave that swarm',
     commands: ['docker swarm leave --force'],
     note: `Tasks from ${swarmLabel} will stop on this server${swarm.manager ? '. If this server is the only manager, that swarm will be lost, along with its services, secrets and configs' : ''}. This cannot be undone; the server can only rejoin as a new node.`,
