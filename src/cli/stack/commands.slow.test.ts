@@ -247,9 +247,12 @@ test('leaves the recovery of interrupted operations to the app', async () => {
     expect(stack.members).toHaveLength(1)
     return stack
   }, 30_000)
-  // A connected app would start the service itself.
-  await client.connections.disconnect({ id: connectionId })
-  const database = openDatabase(join(host.home, 'data'))
+  // The command gets a copy of the data folder, because the running app would start the service itself.
+  mkdirSync(join(host.home, 'copy'))
+  const original = openDatabase(join(host.home, 'data'))
+  original.prepare('VACUUM INTO ?').run(join(host.home, 'copy', 'swarmdeck.db'))
+  original.close()
+  const database = openDatabase(join(host.home, 'copy'))
   onTestFinished(() => database.close())
   for (const { id, name } of members)
     createReplicaChangeStore(database).save(connectionId, { id, name, from: 2, to: 0 })
@@ -272,7 +275,7 @@ test('leaves the recovery of interrupted operations to the app', async () => {
     .run(move)
   // The CLI must not run crash recovery on the interrupted move. Recovery would start after one second, so
   // keep the command running for two.
-  await run(0, 'deploy --cluster prod --data data -c - other', undefined, {}, () => delay(2000, true))
+  await run(0, 'deploy --cluster prod --data copy -c - other', undefined, {}, () => delay(2000, true))
   expect(database.prepare('SELECT recovery FROM unfinished_operations').all()).toEqual([{ recovery: move }])
   expect(findRequests('/update').filter(({ url }) => url?.includes('/services/'))).toHaveLength(0)
   expect(createReplicaChangeStore(database).list()).toHaveLength(1)
