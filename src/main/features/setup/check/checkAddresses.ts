@@ -77,7 +77,7 @@ export async function checkMember(
   const { machineId, facts } = check
   const { nodeAddress: advertised, managers } = await readMembership(await host.engine(signal), signal)
   const addresses = listAddresses(facts)
-  const isReady = node.state === 'ready'
+  const isUp = node.state !== 'down'
   const offerLeave = (text: string, reason: string, label: string, note: string): Finding =>
     blocking('swarm', text, reason, [{ ...leaveRemedy({ machineId, root: facts.root }, facts), label, note }])
   const offerRejoin = (text: string): Finding =>
@@ -106,7 +106,7 @@ export async function checkMember(
     )
     const responds = await isPortOpen(host, advertised, GOSSIP_PORT, signal)
     const hasOriginal = isNearby && !isReassigned && (responds || node.address === advertised)
-    if (isReady && (original !== undefined || hasOriginal)) {
+    if (isUp && (original !== undefined || hasOriginal)) {
       const duplicates =
         original && compareMachines([check, toMemberCheck(original)], { targetSwarmId: swarm.swarmId })
       return [
@@ -122,7 +122,7 @@ export async function checkMember(
       ]
     }
     const hasMoved = swarm.movedNodes?.some(({ nodeId }) => nodeId === node.id) === true
-    if (isReassigned || (!responds && (isNearby || hasMoved || !isReady)))
+    if (isReassigned || (!responds && (isNearby || hasMoved || !isUp)))
       return [offerRejoin(`The server is now at ${now}, but still advertises ${advertised}`)]
   }
 
@@ -139,7 +139,7 @@ export async function checkMember(
     ]
 
   const known = managers.map(({ address }) => hostOf(address))
-  if (!isReady && areManagersUnknown(known, swarm.nodes, swarm.connected))
+  if (!isUp && areManagersUnknown(known, swarm.nodes, swarm.connected))
     return [offerRejoin(`The server still connects to a manager’s old address, ${known.join(', ')}`)]
   return []
 }

@@ -1,8 +1,9 @@
 import { expect, it } from 'vitest'
-import type { MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
+import type { Finding, MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
 import { swarmOptions } from '../../../../shared/model/setup/setup.ts'
 import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
 import { fakeProbes, healthyFacts } from '../../../../testing/setup/probesFixture.ts'
+import { stub } from '../../../../testing/stub.ts'
 import { MultiServerChecker } from './multiServerChecker.ts'
 
 const states: ReadonlyArray<MachineFacts['swarm']['state']> = ['inactive', 'pending', 'active']
@@ -77,6 +78,27 @@ it('warns but does not block if no existing node is reachable', async () => {
   await checker.start([{ machineId: 'm1', state: 'done', step: '', at: null, facts, findings: [] }])
   expect([checker.isAlone, checker.reach]).toEqual([true, []])
   expect(checker.findings('m1').at(-1)).toMatchObject({ about: 'reachability', severity: 'warning' })
+})
+
+it('does not test a server against its own node entry, or at all if the manager has lost its address', async () => {
+  const healthy = healthyFacts('m1', '10.0.0.1')
+  const facts = { ...healthy, swarm: { ...healthy.swarm, nodeId: 'own' } }
+  const listProbed = async (findings: Finding[]) => {
+    const probes = fakeProbes(async () => ({ facts: null, findings: [] }))
+    const members = ['node:own', 'node:other'].map((id) => ({ id, name: id }))
+    await new MultiServerChecker({
+      probes,
+      log: () => {},
+      host: () => fakeHost({}),
+      context: () => stub({ addresses: new Map([['m1', '10.0.0.1']]), managers: new Set(), options: {} }),
+      readExistingSwarm: async () =>
+        stub({ dataPathPort: 4789, nodeIds: [], members, findings: new Map([['m1', findings]]) }),
+      onChange: () => {},
+    }).start([{ machineId: 'm1', state: 'done', step: '', at: null, facts, findings: [] }])
+    return probes.lastProbed().map(({ id }) => id)
+  }
+  expect(await listProbed([])).toEqual(['m1', 'node:other'])
+  expect(await listProbed([stub({ about: 'managerAddress', severity: 'blocking' })])).toEqual([])
 })
 
 it('does not retest connectivity when only the address pools change', async () => {

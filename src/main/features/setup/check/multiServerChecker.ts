@@ -8,7 +8,7 @@ import type { Host } from '../../../core/hosts/host.ts'
 import type { Probes } from '../probe/probes.ts'
 import type { ProbeServer } from '../../nodes/index.ts'
 import type { RunSpec } from '../setupDocument.ts'
-import type { ExistingSwarm, Member } from './existingSwarm.ts'
+import { memberId, type ExistingSwarm, type Member } from './existingSwarm.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 
 export interface CheckContext {
@@ -189,9 +189,10 @@ export class MultiServerChecker {
       const host = this.#deps.host(id)
       return [{ id, name: facts.hostname, host, facts, address, manager: managers.has(id), member }]
     })
-    return newServers.length === 0
-      ? []
-      : [...newServers, ...this.members.map((each) => ({ ...each, member: true }))]
+    // A server that rejoins is not its own peer, and a clone's node entry may lead to either server.
+    const ownIds = new Set(newServers.map(({ facts }) => memberId(facts.swarm.nodeId ?? '')))
+    const peers = this.members.filter(({ id }) => !ownIds.has(id))
+    return newServers.length === 0 ? [] : [...newServers, ...peers.map((each) => ({ ...each, member: true }))]
   }
 
   #reportFailure(error: unknown): void {
