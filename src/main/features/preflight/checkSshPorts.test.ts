@@ -2,7 +2,7 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { checkProposal } from '../../../testing/actions/preflightFixture.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import { sampleNode } from '../../../testing/shared/samples.ts'
-import { sampleState } from '../../../testing/state/samples.ts'
+import { sampleService, sampleState } from '../../../testing/state/samples.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { checkSshPorts } from './checkSshPorts.ts'
 import { readSshPorts } from './readSshPorts.ts'
@@ -91,6 +91,13 @@ it.each<[string, object[], object[]?]>([
 ])('contacts no node for %s', async (_, after, before) => {
   const { problems, nodeHost } = await check({ node1: sshOn(22) }, after, before)
   expect([problems, nodeHost.mock.calls]).toEqual([[], []])
+})
+
+it('allows a port that moves from one service to another', async () => {
+  const old = sampleService({ ports: [{ published: 22, target: 22, protocol: 'tcp', mode: 'ingress' }] })
+  const services = [{ name: 'git', before: null, after: specWith(port(22)) }]
+  const context = { state: { ...state, services: new Map([[old.id, old]]) }, signal }
+  expect(await checkSshPorts(services, { ...context, nodeHost: async () => sshOn(22) })).toEqual([])
 })
 
 it.each([

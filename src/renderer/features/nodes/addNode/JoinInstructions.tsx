@@ -50,7 +50,11 @@ export function JoinInstructions({ role, allowedAddress, onBack, onClose, childr
   const { details, error, retry } = useSwarmDetails(connectionId)
   const nodes = useClusterSelect((state) => state.nodes)
   const [earlierIds] = useState(() => new Set(nodes.map(({ id }) => id)))
-  const joined = nodes.filter(({ id, state }) => state === 'ready' && !earlierIds.has(id))
+  // A manager is listed before it joins Raft, which fails if its own firewall blocks the other managers.
+  const joined = nodes.filter(
+    (node) =>
+      node.state === 'ready' && !earlierIds.has(node.id) && (node.role === 'worker' || node.manager !== null),
+  )
   const ufw = useQuery({
     queryKey: ['ufwCommand', connectionId, nodes.length],
     queryFn: ({ signal }) => client.nodes.ufwCommand({ connectionId }, { signal }),
