@@ -17,7 +17,9 @@ export interface LabInstance {
   readonly app: App
   readonly context: HandlerContext
   readonly logged: readonly string[]
-  /** Trusts the host keys of all running nodes, saves a connection to the given node, and returns its ID. */
+  /** Trusts each node's host key at its current address. */
+  trustHosts(): Promise<void>
+  /** Trusts the host keys, saves a connection to the given node, and returns its ID. */
   connect(node: string, user?: 'root' | 'admin'): Promise<string>
   preview(connectionId: string, input: ActionInput): ReturnType<App['handlers']['actions']['preview']>
   run(connectionId: string, input: ActionInput): Promise<Operation>
@@ -40,7 +42,7 @@ export async function startLabInstance(
   const app = await testApp({ dataDir: folder, homeDir: folder, ...deps })
   const { context, logged } = app
   const { connections, actions, swarm } = app.handlers
-  const trust = async (): Promise<void> => {
+  const trustHosts = async (): Promise<void> => {
     for (const node of (await lab.lab('status')).split('\n').map((line) => line.split('\t')[0] ?? '')) {
       if (node === '') continue
       const [type = '', base64 = ''] = readFileSync(join(lab.folder, node, 'host_key.pub'), 'utf8').split(' ')
@@ -74,8 +76,9 @@ export async function startLabInstance(
     app,
     context,
     logged,
+    trustHosts,
     connect: async (node, user) => {
-      await trust()
+      await trustHosts()
       const saved = (await connections.list(undefined, context)).find(({ name }) => name === node)
       const draft = { name: node, readOnly: false, endpoint: lab.ssh(node, user) }
       return (saved ?? (await connections.add(draft, context))).id
