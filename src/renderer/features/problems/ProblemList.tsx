@@ -151,7 +151,9 @@ function Line({ line, affected, onDismiss, onAction }: LineProps) {
       )}
       {alternative && (
         <div className={classes.line} role="presentation" onClick={onAction}>
-          <ActionButton action={alternative.action} size="xs">{`${alternative.label}…`}</ActionButton>
+          <ActionButton action={alternative.action} size="xs">
+            {alternative.label.replace(/…?$/, '…')}
+          </ActionButton>
         </div>
       )}
       {line.rejoin && <RejoinButton {...line.rejoin} />}

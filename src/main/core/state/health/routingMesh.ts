@@ -84,7 +84,7 @@ export function meshTestFindings({ overlayTest, nodes, services }: ClusterState)
       ...failure,
       severity: isUnused ? 'ongoing' : 'degraded',
       kind: 'meshMissing',
-      alternative: { label: 'Test again…', action: { kind: 'cluster.testOverlay', image } },
+      alternative: { label: 'Test overlay…', action: { kind: 'cluster.testOverlay', image } },
     }),
   )
 }

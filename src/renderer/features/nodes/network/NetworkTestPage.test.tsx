@@ -91,9 +91,9 @@ it('shows no details panel for a healthy network until a cell is clicked', async
 })
 
 it.each([
-  ['works', /Overlay and routing mesh work/],
-  ['untested', /Overlay works, routing mesh not tested on node2/],
-  ['lxcModule', /Routing mesh fails on node2/],
+  ['works', /and the routing mesh work/],
+  ['untested', /mesh was not tested on node2 because the kernel has no IPVS/],
+  ['lxcModule', /routing mesh fails on node2/],
 ] as const)('shows the routing mesh result: %s', async (outcome, text) => {
   const mesh = [
     meshResult('n1', 'works'),

@@ -190,7 +190,7 @@ function Result({ state, test }: ResultProps) {
         <Panel
           title="Connectivity"
           count={`${formatPlural(test.nodes.length, 'node')}, ${formatCount(test.probes)} probes in ${formatSeconds(test.tookMs / 1000)}`}
-          action={<OverlayTest latest={state.overlay} names={names} />}
+          action={<OverlayTestButton />}
         >
           <ConnectivityGrid
             label="Connectivity"
@@ -218,6 +218,7 @@ function Result({ state, test }: ResultProps) {
             {test.ways.gossipUdp === undefined && <span>Select “Test again” to test all ports.</span>}
           </p>
           <UntestedNodes test={test} />
+          {state.overlay !== null && <OverlayResult latest={state.overlay} names={names} />}
         </Panel>
         {cell !== undefined && <NodePairDetails key={selected} cell={cell} test={test} names={names} />}
       </div>
@@ -244,31 +245,33 @@ function UntestedNodes({ test }: { readonly test: NetworkTest }) {
   )
 }
 
-/** The latest overlay test result and the button that starts a new test. */
-function OverlayTest({
+function OverlayResult({
   latest,
   names,
 }: {
-  readonly latest: Latest | null
+  readonly latest: Latest
   readonly names: ReadonlyMap<string, string>
 }) {
-  const isDemo = useClusterSelect((state) => state.connection.demo)
-  const summary = latest && summarizeOverlayTest(latest, names)
+  const { status, text } = summarizeOverlayTest(latest, names)
   return (
-    <span className={classes.overlay}>
-      {latest !== null && summary !== null && (
-        <span className={typography.note} title={summary.detail}>
-          <StatusGlyph status={summary.status} size={13} /> {summary.text},{' '}
-          <RelativeTime at={latest.at} suffix="ago" />
-        </span>
-      )}
-      <ActionButton
-        size="xs"
-        action={{ kind: 'cluster.testOverlay' }}
-        disabledReason={isDemo ? 'Not available in the demo, because its containers are simulated' : null}
-      >
-        Test overlay…
-      </ActionButton>
-    </span>
+    <p className={classes.overlay}>
+      <StatusGlyph status={status} size={13} /> {text}{' '}
+      <span className={typography.note}>
+        Tested <RelativeTime at={latest.at} suffix="ago" />
+      </span>
+    </p>
+  )
+}
+
+function OverlayTestButton() {
+  const isDemo = useClusterSelect((state) => state.connection.demo)
+  return (
+    <ActionButton
+      size="xs"
+      action={{ kind: 'cluster.testOverlay' }}
+      disabledReason={isDemo ? 'Not available in the demo, because its containers are simulated' : null}
+    >
+      Test overlay…
+    </ActionButton>
   )
 }

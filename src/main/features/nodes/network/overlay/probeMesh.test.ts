@@ -74,6 +74,17 @@ it('does not blame the mesh if direct traffic fails', async () => {
   expect((await probe()).text).toMatch(/not tested because direct traffic failed$/)
 })
 
+it('does not blame a node if the backend has stopped', async () => {
+  const { machines, probe } = await createSwarm({}, { isForwardingOff: true })
+  const { text } = await probe((progress) => {
+    if (!progress.includes('virtual IP')) return
+    machines.onRequest = (request) => {
+      if (request.includes('POST /exec')) machines.machine('m1').swarm?.services.delete('srv-test-mesh')
+    }
+  })
+  expect(text).toMatch(/not tested because an error occurred/)
+})
+
 it('removes both services and the network after a cancel', async () => {
   const { machines, probe, controller } = await createSwarm({}, {})
   const probing = probe((text) => text.includes('virtual IP') && controller.abort(new Error('stopped')))
