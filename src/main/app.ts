@@ -113,7 +113,6 @@ export async function createApp(deps: AppDeps): Promise<App> {
     stacks: lateBinding<ReturnType<typeof createStacksFeature>>('stacks'),
     metrics: lateBinding<ReturnType<typeof createMetricsFeature>>('metrics'),
     images: lateBinding<ReturnType<typeof createImagesFeature>>('images'),
-    nodes: lateBinding<ReturnType<typeof createNodesFeature>>('nodes'),
     operations: lateBinding<ReturnType<typeof createOperationsFeature>>('operations'),
     automation: lateBinding<ReturnType<typeof createAutomationFeature>>('automation'),
     alwaysOn: lateBinding<ReturnType<typeof createAlwaysOnFeature>>('alwaysOn'),
@@ -164,12 +163,6 @@ export async function createApp(deps: AppDeps): Promise<App> {
   const registries = createRegistriesFeature(core)
   const cluster = createClusterFeature(core)
   const storage = createStorageFeature(core, { tools })
-  const setup = createSetupFeature(core, {
-    saveOverlayTest: (id, test) => lateBindings.nodes.get().saveOverlayTest(id, test),
-    run,
-    identifyNode: storage.identifyNode,
-    hostAccess: (id) => lateBindings.alwaysOn.get().hostAccess(id),
-  })
   const stacks = createStacksFeature(core, {
     logins: registries.logins,
     profiles: storage.profiles,
@@ -258,7 +251,12 @@ export async function createApp(deps: AppDeps): Promise<App> {
     watched: () =>
       background?.held === true ? [...metrics.watched()].filter((id) => !clusters.connection(id).demo) : [],
   })
-  lateBindings.nodes.set(nodes)
+  const setup = createSetupFeature(core, {
+    saveOverlayTest: nodes.saveOverlayTest,
+    run,
+    identifyNode: storage.identifyNode,
+    hostAccess: (id) => lateBindings.alwaysOn.get().hostAccess(id),
+  })
   const people = createPeopleFeature(core, {
     resolvers: {
       operation: operations.find,
