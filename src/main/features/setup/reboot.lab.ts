@@ -62,6 +62,18 @@ describe.skipIf(!canStartLab)('a new swarm after a power cut', { timeout: 600_00
     for (const node of names) await lab.lab('kill', node)
     await Promise.all(names.map((node) => lab.lab('start', node)))
   }
+  async function expectOverlayTraffic(): Promise<void> {
+    expect(await run('node1', 'docker node ls --format {{.Status}}')).toBe('Ready\n'.repeat(3))
+    const format = '{{.NetworkSettings.Networks.shared.IPAddress}}'
+    const addresses = await Promise.all(
+      nodes.map(async (node) => (await run(node, `docker inspect -f ${format} $(docker ps -q)`)).trim()),
+    )
+    const script = `for ip in ${addresses.join(' ')}; do wget -qO /dev/null http://$ip/index.html 2>&1 && echo ok || echo $ip; done`
+    const results = await Promise.all(
+      nodes.map((node) => run(node, `timeout 20 docker exec $(docker ps -q) sh -c '${script}'`)),
+    )
+    expect(results).toEqual(nodes.map(() => 'ok\n'.repeat(3)))
+  }
   async function setUp(names: readonly string[], managers: number): Promise<string> {
     const machines = labServers(lab, names, 'admin')
     const id = await labDraft(wizard, lab, names, managers, { machines }, connectionId)
@@ -106,18 +118,9 @@ describe.skipIf(!canStartLab)('a new swarm after a power cut', { timeout: 600_00
     const saved = await run('node1', 'cat /etc/iptables/rules.v4')
     expect(saved.replaceAll(/^.*swarmdeck-node.*\n/gm, '')).toBe(oracleRules)
 
+    await eventually(expectOverlayTraffic, BOOT_TIMEOUT_MS)
     await powerCycle(nodes)
-    await eventually(async () => {
-      const states = await run('node1', 'docker node ls --format {{.Status}}')
-      expect(states).toBe('Ready\n'.repeat(3))
-      const format = '{{.NetworkSettings.Networks.shared.IPAddress}}'
-      const addresses = await Promise.all(
-        nodes.map(async (node) => (await run(node, `docker inspect -f ${format} $(docker ps -q)`)).trim()),
-      )
-      for (const node of nodes)
-        for (const address of addresses)
-          await run(node, `docker exec $(docker ps -q) timeout 3 wget -qO- http://${address}/index.html`)
-    }, BOOT_TIMEOUT_MS)
+    await eventually(expectOverlayTraffic, BOOT_TIMEOUT_MS)
     const reachable = await Promise.all(
       nodes.map((node) => Promise.all([22, 2377, 7946].map((port) => isReachable(node, port)))),
     )
