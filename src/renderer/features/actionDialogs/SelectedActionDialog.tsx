@@ -48,7 +48,8 @@ export function SelectedActionDialog({ connectionId, actions, onTitle, onClose }
   }
   if (first.kind === 'volume.relocate' && first.volumes.some(({ location }) => location !== undefined))
     return <RelocateDialog {...common} action={first} />
-  if (first.kind === 'swarm.unlock') return <UnlockForm connectionId={connectionId} onAccepted={onClose} />
+  if (first.kind === 'swarm.unlock')
+    return <UnlockForm connectionId={connectionId} onAccepted={onClose} onCancel={onClose} />
   if (first.kind === 'node.update') return <UpdateNodesDialog {...common} action={first} />
   if (first.kind === 'cluster.restrictPorts') return <RestrictPortsDialog {...common} action={first} />
   if (first.kind === 'cluster.installSshKey') return <InstallKeyDialog {...common} action={first} />

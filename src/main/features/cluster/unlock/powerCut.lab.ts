@@ -136,7 +136,7 @@ describe.skipIf(!canStartLab)('a power cut, on the lab', { timeout: 900_000 }, (
       TIMEOUT_MS,
     )
     await eventually(
-      async () => void (await swarmdeck.preview(connectionId, { kind: 'swarm.backup', node })),
+      async () => void (await swarmdeck.preview(connectionId, { kind: 'swarm.backup', node, consent: true })),
       TIMEOUT_MS,
     )
     await expectConverged({ kind: 'swarm.backup', node, consent: true })

@@ -5,6 +5,7 @@ import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { keys } from '../../../api/queries.ts'
+import { useSwarmOperations } from '../../../api/useSwarmDetails.ts'
 import { CommandLine } from '../../../ui/CommandLine.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/notice/ErrorNotice.tsx'
@@ -16,11 +17,17 @@ import classes from './Recovery.module.css'
 interface UnlockFormProps {
   readonly connectionId: string
   readonly onAccepted: () => void
+  readonly onCancel?: () => void
 }
 
-export function UnlockForm({ connectionId, onAccepted }: UnlockFormProps) {
+export function UnlockForm({ connectionId, onAccepted, onCancel }: UnlockFormProps) {
   const client = useClient()
-  const blocked = useBlockedWithoutConnection(connectionId)
+  // A running unlock may restart Docker, which briefly locks a manager again.
+  const isUnlocking = useSwarmOperations(connectionId).some(
+    ({ action, state }) => action.kind === 'swarm.unlock' && state === 'running',
+  )
+  const blocked =
+    useBlockedWithoutConnection(connectionId) ?? (isUnlocking ? 'The managers are being unlocked' : null)
   const hasSavedKey = useQuery({
     queryKey: [...keys.swarm(connectionId), 'keptKey'],
     queryFn: ({ signal }) => client.swarm.hasKeptUnlockKey({ connectionId }, { signal }),
@@ -68,6 +75,9 @@ export function UnlockForm({ connectionId, onAccepted }: UnlockFormProps) {
         visibilityToggleButtonProps={{ 'aria-label': 'Show the key' }}
       />
       {form.failure !== null && <ErrorNotice error={form.failure} title="The swarm could not be unlocked." />}
+      <span className={typography.note}>
+        If unlocking breaks a manager’s overlay networks, Docker will restart on that manager.
+      </span>
       <CommandLine commands="docker swarm unlock" />
       <div className={classes.row}>
         <DisabledReason reason={blocked}>
@@ -80,6 +90,11 @@ export function UnlockForm({ connectionId, onAccepted }: UnlockFormProps) {
             Unlock swarm
           </Button>
         </DisabledReason>
+        {onCancel && (
+          <Button variant="default" onClick={onCancel}>
+            Cancel
+          </Button>
+        )}
       </div>
     </form>
   )

@@ -29,5 +29,5 @@ export const isUp = ({ state }: ManagerDiagnosis): boolean => state === 'connect
 export function describeQuorum({ managers, needed, up, quorum }: Recovery): string {
   const count = `${up} of ${formatPlural(managers.length, 'manager')}`
   if (quorum) return `The swarm has a leader. ${count} ${up === 1 ? 'is' : 'are'} reachable from Swarmdeck.`
-  return `${count} ${up === 1 ? 'is' : 'are'} up; ${needed} ${needed === 1 ? 'is' : 'are'} needed for quorum.`
+  return `${count} ${up === 1 || managers.length === 1 ? 'is' : 'are'} up; ${needed} ${needed === 1 ? 'is' : 'are'} needed for quorum.`
 }

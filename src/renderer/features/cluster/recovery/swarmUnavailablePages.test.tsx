@@ -239,6 +239,14 @@ describe('a locked manager', () => {
     )
   })
 
+  it('is not unlocked twice at the same time', async () => {
+    const view = show('swarm.locked', { 'swarm.hasKeptUnlockKey': () => true })
+    const button = () => screen.findByRole('button', { name: 'Unlock with the saved key' })
+    await button()
+    view.emitOperation(operation({ action: { kind: 'swarm.unlock' } }))
+    await waitFor(async () => expect(await button()).toHaveAccessibleDescription(/being unlocked/))
+  })
+
   it('reports an incorrect key and keeps the input', async () => {
     show('swarm.locked', {
       'swarm.hasKeptUnlockKey': () => false,
