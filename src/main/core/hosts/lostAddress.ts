@@ -1,5 +1,6 @@
 // Docker keeps advertising the address that a node joined with, even after the server's address has changed.
 import { isIP } from 'node:net'
+import { forceNewCommand } from '../../../shared/actions/cluster.ts'
 import { isWithin } from '../../../shared/network/addresses.ts'
 import type { LostAddress } from '../../../shared/model/swarm/swarm.ts'
 import type { Host } from './host.ts'
@@ -42,4 +43,31 @@ export async function findLostAddress(
   if (isIP(advertised) === 0) return null
   const now = findNewAddress(advertised, await readServerAddresses(host, signal))
   return now === null || (await isPortOpen(host, advertised, port, signal)) ? null : { old: advertised, now }
+}
+
+/** Empty for the only manager while autolock is on, because Docker's command can then destroy the swarm's state. */
+export function listAddressCommands(
+  name: string,
+  now: string,
+  { hasOtherManagers, autolock }: Readonly<Record<'hasOtherManagers' | 'autolock', boolean>>,
+): string[] {
+  if (!hasOtherManagers) return autolock ? [] : [`# on ${name}`, forceNewCommand(now)]
+  return [
+    '# on another manager',
+    `docker node demote ${name}`,
+    `# on ${name}: leave, then rejoin with --advertise-addr ${now}`,
+    'docker swarm leave --force',
+  ]
+}
+
+/** Several commands are not quoted, because they must run on different servers. */
+export function describeAddressFix({ name, now, commands }: LostAddress): string {
+  const [command, ...others] = commands.filter((line) => !line.startsWith('#'))
+  const change =
+    command === undefined
+      ? `turn autolock off. The Cluster page then shows how to advertise ${now} instead`
+      : others.length > 0
+        ? `follow the steps on the Cluster page to advertise ${now} instead`
+        : `run “${command}” on it`
+  return `Give ${name} its old address back, or ${change}.`
 }

@@ -96,7 +96,7 @@ describe.skipIf(!canStartLab)('changed addresses and clones', { timeout: 600_000
 
     await run(
       'node1',
-      /docker swarm init.*/.exec((await readHealth()).reasons[0]?.remedy ?? '')?.[0] ?? 'false',
+      /docker swarm init[^”]*/.exec((await readHealth()).reasons[0]?.remedy ?? '')?.[0] ?? 'false',
     )
     const listed = { kind: 'addressGone', text: `node1 is still listed at its old address, ${old}` }
     await expectProblems({ ...listed, action: null })

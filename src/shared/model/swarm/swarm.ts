@@ -86,7 +86,7 @@ export const lostAddress = z.object({
   old: z.string(),
   /** The best guess at the host's current address, without a port. */
   now: z.string(),
-  /** The commands that update the address. */
+  /** The commands that update the address. Empty if autolock must be turned off first. */
   commands: z.array(z.string()),
 })
 export type LostAddress = z.infer<typeof lostAddress>

@@ -3,6 +3,7 @@ import type { Service } from '../../../../shared/model/swarm/service.ts'
 import { getNodeAddress } from '../../../../shared/model/swarm/node.ts'
 import { findPinnedNodeReference } from '../../../../shared/swarm/lostNode.ts'
 import { hostOf } from '../../docker/savedSwarmAddresses.ts'
+import { describeAddressFix } from '../../hosts/lostAddress.ts'
 import type { ClonedNode, ClusterState } from '../clusterState.ts'
 import { findOldRaftAddress } from '../staleRaftAddress.ts'
 import { finding, type Finding } from './finding.ts'
@@ -17,9 +18,8 @@ export const addressFindings = (state: ClusterState): Finding[] => [
 /** The address is checked only while no other node is ready. */
 function checkAdvertisedAddress({ goneAddress, info, nodes }: ClusterState): Finding[] {
   if (!goneAddress) return []
-  const { name, old, now, commands } = goneAddress
-  const commandLine = commands.filter((line) => !line.startsWith('#')).join('; ')
-  const fix = `Give ${name} its old address back, or advertise ${now} instead by running: ${commandLine}`
+  const { name, old } = goneAddress
+  const fix = describeAddressFix(goneAddress)
   const isAlone = nodes.size === 1
   return [
     finding({
@@ -28,7 +28,7 @@ function checkAdvertisedAddress({ goneAddress, info, nodes }: ClusterState): Fin
       text: `${name} still advertises its old address, ${old}`,
       remedy: isAlone
         ? `No node can join. ${fix}`
-        : `The other nodes still use that address. ${fix}. If you change the advertised address, the other nodes must leave the swarm and rejoin.`,
+        : `The other nodes still use that address. ${fix} If you change the advertised address, the other nodes must leave the swarm and rejoin.`,
       link: info === null ? null : { kind: 'node', id: info.nodeId, name },
     }),
   ]

@@ -8,15 +8,24 @@ afterEach(() => fake?.close())
 const never = new AbortController().signal
 
 /** @param isPortOpen whether the advertised address responds */
-async function check(hostAddress: string, isPortOpen = false) {
+async function check(
+  hostAddress: string,
+  isPortOpen = false,
+  { autolock = false, others = [] as object[] } = {},
+) {
   const swarm = {
     NodeID: 'n1',
     NodeAddr: '10.0.0.11',
     LocalNodeState: 'active',
     ControlAvailable: true,
-    RemoteManagers: [{ NodeID: 'n1', Addr: '10.0.0.11:2377' }],
+    RemoteManagers: [{ NodeID: 'n1', Addr: '10.0.0.11:2377' }, ...others],
   }
-  fake = await fakeEngine(bodiesByPath({ '/info': { Name: 'node1', Swarm: swarm } }))
+  const settings = {
+    ID: 's1',
+    Version: { Index: 1 },
+    Spec: { EncryptionConfig: { AutoLockManagers: autolock } },
+  }
+  fake = await fakeEngine(bodiesByPath({ '/info': { Name: 'node1', Swarm: swarm }, '/swarm': settings }))
   const host = fakeHost({
     run: (script) =>
       script.includes('/dev/tcp')
@@ -37,6 +46,17 @@ it('reports a stale address with commands to fix it, and withholds the join comm
     commands: ['# on node1', 'docker swarm init --force-new-cluster --advertise-addr 10.0.0.61'],
   })
   expect(() => assertAddressCurrent(stale)).toThrow('node1 still advertises its previous address, 10.0.0.11')
+})
+
+it.each([
+  ['turn autolock off', { autolock: true }],
+  ['steps on the Cluster page', { others: [{ NodeID: 'n2', Addr: '10.0.0.12:2377' }] }],
+])('quotes no command that could destroy a manager’s state: %s', async (advice, more) => {
+  const stale = await check('10.0.0.61', false, more)
+  expect(stale?.commands.join()).not.toContain('--force-new-cluster')
+  expect(() => assertAddressCurrent(stale)).toThrow(
+    expect.objectContaining({ hint: expect.stringContaining(advice) }),
+  )
 })
 
 it.each([

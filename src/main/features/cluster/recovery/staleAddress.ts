@@ -3,12 +3,12 @@
 // the host's interfaces.
 import { AppError } from '../../../../shared/errors.ts'
 import type { LostAddress } from '../../../../shared/model/swarm/swarm.ts'
-import { forceNewCommand } from '../../../../shared/actions/cluster.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { portOf, joinHostPort } from '../../../core/docker/savedSwarmAddresses.ts'
-import { findLostAddress } from '../../../core/hosts/lostAddress.ts'
+import { describeAddressFix, findLostAddress, listAddressCommands } from '../../../core/hosts/lostAddress.ts'
 import { readMembership } from '../../../core/docker/swarmMembership.ts'
+import { readClusterInfo } from '../../../core/state/read/clusterInfo.ts'
 
 /**
  * Detects whether the manager advertises an address that its host no longer has. An address that still
@@ -24,29 +24,19 @@ export async function findStaleAddress(
   const advertised =
     managers.find((each) => each.nodeId === nodeId)?.address ?? joinHostPort(nodeAddress, '2377')
   const lost = manager ? await findLostAddress(host, nodeAddress, portOf(advertised), signal) : null
-  return lost && { name, ...lost, commands: fixCommands(name, lost.now, managers.length > 1) }
+  if (lost === null) return null
+  const hasOtherManagers = managers.length > 1
+  const autolock = !hasOtherManagers && (await readClusterInfo(engine, signal)).autolock
+  return { name, ...lost, commands: listAddressCommands(name, lost.now, { hasOtherManagers, autolock }) }
 }
-
-const fixCommands = (name: string, now: string, hasOtherManagers: boolean): string[] =>
-  hasOtherManagers
-    ? [
-        '# on another manager',
-        `docker node demote ${name}`,
-        `# on ${name}: leave, then rejoin with --advertise-addr ${now}`,
-        'docker swarm leave --force',
-      ]
-    : [`# on ${name}`, forceNewCommand(now)]
 
 /** Throws AppError `swarm.oldAddress` if the manager advertises a stale address, because the join command would not work. */
 export function assertAddressCurrent(stale: LostAddress | null): void {
   if (stale === null) return
-  const { name, old, now, commands } = stale
+  const { name, old, now } = stale
   throw new AppError(
     'swarm.oldAddress',
     `No node can join, because ${name} still advertises its previous address, ${old}.`,
-    {
-      hint: `Assign the old address to ${name} again, or update the advertised address: ${commands.filter((line) => !line.startsWith('#')).join('; ')}`,
-      details: { old, now },
-    },
+    { hint: describeAddressFix(stale), details: { old, now } },
   )
 }

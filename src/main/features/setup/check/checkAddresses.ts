@@ -1,15 +1,16 @@
 // Finds changed addresses and cloned servers before servers are added to an existing swarm.
-import { forceNewCommand } from '../../../../shared/actions/cluster.ts'
 import type { Finding, MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
 import { getNodeAddress, type SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { hostOf, portOf } from '../../../core/docker/savedSwarmAddresses.ts'
 import { readMembership } from '../../../core/docker/swarmMembership.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import {
+  describeAddressFix,
   findLostAddress,
   findNewAddress,
   isPortOpen,
   isSameNetwork,
+  listAddressCommands,
 } from '../../../core/hosts/lostAddress.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { areManagersUnknown, findOldRaftAddress } from '../../../core/state/staleRaftAddress.ts'
@@ -41,7 +42,9 @@ export async function checkManagerAddress(
   const port = portOf(manager.manager?.address ?? '')
   const lost = host && (await findLostAddress(host, connected.nodeAddress, port, signal))
   if (lost) {
-    const fix = `Give ${name} that address back, or run “${forceNewCommand(lost.now)}” on it. Then check again.`
+    const { autolock } = connected
+    const commands = listAddressCommands(name, lost.now, { hasOtherManagers: false, autolock })
+    const fix = `${describeAddressFix({ name, ...lost, commands })} Then check again.`
     return isSameNetwork(lost.old, lost.now)
       ? blocking(
           'managerAddress',

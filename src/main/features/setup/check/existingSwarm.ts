@@ -1,6 +1,7 @@
 // Reads the existing swarm and its nodes, so that new servers can be tested against them.
 import type { Finding, MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
 import { DEFAULT_DATA_PATH_PORT } from '../../../../shared/model/swarm/swarm.ts'
+import type { ClusterInfo } from '../../../../shared/state/cluster.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { readClusterInfo } from '../../../core/state/read/clusterInfo.ts'
@@ -41,7 +42,7 @@ export interface ExistingSwarm extends Pick<ComparisonContext, 'encryptingVersio
 export interface SwarmAddresses extends Pick<ExistingSwarm, 'swarmId' | 'members'> {
   readonly nodes: readonly SwarmNode[]
   /** The connected manager and its advertised address. */
-  readonly connected: { readonly nodeId: string; readonly nodeAddress: string }
+  readonly connected: Pick<ClusterInfo, 'nodeId' | 'nodeAddress' | 'autolock'>
   /** The nodes that this setup has added. */
   readonly addedNodeIds: ReadonlySet<string>
 }

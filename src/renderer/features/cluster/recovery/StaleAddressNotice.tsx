@@ -12,7 +12,11 @@ export function StaleAddressNotice({ stale: { name, old, now, commands } }: { re
         {name} the address {old} again, or update the swarm to use {now}. If you update the swarm, the other
         nodes must leave and rejoin.
       </p>
-      <CommandLine commands={commands} label="Commands to update the address" />
+      {commands.length === 0 ? (
+        <p>To update the swarm, first turn autolock off. You can turn it on again afterward.</p>
+      ) : (
+        <CommandLine commands={commands} label="Commands to update the address" />
+      )}
     </AttentionNotice>
   )
 }
