@@ -18,7 +18,7 @@ const swarmOf = (nodes: SwarmNode[], members: Member[], nodeAddress = '10.0.0.1'
   swarmId: 's',
   nodes: [manager, ...nodes],
   members,
-  connected: { nodeId: 'm1', nodeAddress },
+  connected: { nodeId: 'm1', nodeAddress, autolock: false },
   addedNodeIds: new Set<string>(),
 })
 
