@@ -38,7 +38,7 @@ test('rejoins a worker whose address has changed', { tag: '@lab' }, async ({ mac
   await expect(page).toHaveURL(/\/nodes$/, slow)
 
   await screen.go('Overview')
-  await expect(screen.main).not.toContainText('node2 is down', slow)
+  await expect(screen.title).toHaveText('No problems', slow)
   await screen.main.getByRole('button', { name: /\d ongoing/ }).click()
   await screen.main.getByRole('button', { name: 'Remove old entry…' }).click()
   await screen.dialog.getByRole('button', { name: /^Remove/, disabled: false }).click(slow)

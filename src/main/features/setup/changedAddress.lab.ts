@@ -100,6 +100,12 @@ describe.skipIf(!canStartLab)('changed addresses and clones', { timeout: 600_000
     )
     const listed = { kind: 'addressGone', text: `node1 is still listed at its old address, ${old}` }
     await expectProblems({ ...listed, action: null })
+    if (
+      listBlockers(await checkServer('node2')).includes('The manager node1 cannot create overlay networks')
+    ) {
+      await run('node1', 'service docker stop; service docker start')
+      await eventually(async () => expect(listBlockers(await checkServer('node2'))).toEqual([]))
+    }
     const setup = await checkServer('node2')
     expect(formatOperation(await runSetup(setup))).toContain(`still listed at its old address, ${old}`)
     await expectProblems({ ...listed, action: { action: { kind: 'swarm.renewAddress' } } })

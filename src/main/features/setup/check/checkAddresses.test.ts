@@ -79,6 +79,21 @@ describe('a server that is already a member', () => {
 })
 
 describe('the only manager', () => {
+  async function open(address: string, Peers = [{ IP: address }]) {
+    const ingress = {
+      Id: 'ingress',
+      Name: 'ingress',
+      Driver: 'overlay',
+      Scope: 'swarm',
+      Ingress: true,
+      Peers,
+    }
+    const fake = await fakeEngine(bodiesByPath({ '/networks': [ingress], '/networks/ingress': ingress }))
+    onTestFinished(() => fake.close())
+    const stdout = `addr 2: eth0 inet ${address}/24 scope global\n`
+    return fakeHost({ engine: fake.engine, run: () => ({ code: 1, stdout }) })
+  }
+
   it.each([
     ['is unchanged', '10.0.0.1', '10.0.0.1', [], false, undefined],
     ['has a new address', '10.0.0.51', '10.0.0.1', [], false, 'blocking'],
@@ -88,9 +103,16 @@ describe('the only manager', () => {
     ['has an old Raft address, and would get a manager', '10.0.0.51', '10.0.0.51', [], true, 'blocking'],
     ['can update its Raft address', '10.0.0.51', '10.0.0.51', [worker], false, 'blocking'],
   ])('%s', async (_, has, advertises, nodes, addsManager, severity) => {
-    const host = fakeHost({ run: () => ({ code: 1, stdout: `addr 2: eth0 inet ${has}/24 scope global\n` }) })
     const swarm = swarmOf(nodes, [], advertises)
-    expect((await checkManagerAddress(swarm, async () => host, addsManager, never))?.severity).toBe(severity)
+    expect((await checkManagerAddress(swarm, () => open(has), addsManager, never))?.severity).toBe(severity)
+  })
+
+  it('needs a restart before a worker joins if its overlay networking is broken', async () => {
+    const swarm = swarmOf([], [], '10.0.0.51')
+    expect(await checkManagerAddress(swarm, () => open('10.0.0.51', []), false, never)).toMatchObject({
+      severity: 'blocking',
+      text: 'The manager node1 cannot create overlay networks',
+    })
   })
 
   it('prevents a restart of a new worker while its Raft address is old', async () => {

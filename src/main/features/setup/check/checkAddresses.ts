@@ -13,6 +13,7 @@ import {
   listAddressCommands,
 } from '../../../core/hosts/lostAddress.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
+import { lacksOverlays } from '../../../core/state/overlayCheck.ts'
 import { areManagersUnknown, findOldRaftAddress } from '../../../core/state/staleRaftAddress.ts'
 import { compareMachines } from '../probe/compareServers.ts'
 import { blocking, warning } from '../probe/findings/finding.ts'
@@ -62,6 +63,13 @@ export async function checkManagerAddress(
   const text = `The manager ${name} is still listed at its old address, ${hostOf(stale.told)}`
   if (hasWorker)
     return blocking('managerAddress', text, 'Choose “Update address…” on the Cluster page, then check again.')
+  // After a worker has joined, a restart would make it connect to the old address.
+  if (host !== null && (await lacksOverlays(await host.engine(signal), signal, 0)))
+    return blocking(
+      'managerAddress',
+      `The manager ${name} cannot create overlay networks`,
+      `This Docker bug can follow a change of address. Restart Docker on ${name}, then check again.`,
+    )
   return (addsManager ? blocking : warning)(
     'managerAddress',
     text,
