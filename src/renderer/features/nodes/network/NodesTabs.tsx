@@ -11,9 +11,6 @@ export function NodesTabs() {
   const isBroken = useClusterSelect(
     ({ health }) => health?.reasons.some(({ kind }) => kind === 'networkBroken') ?? false,
   )
-  const isMeshBroken = useClusterSelect(
-    ({ health }) => health?.reasons.some(({ kind }) => kind === 'meshMissing') ?? false,
-  )
   return (
     <nav className={classes.tabs} aria-label="Node pages">
       <NavLink to={address.nodes(connectionId)} end>
@@ -21,7 +18,6 @@ export function NodesTabs() {
       </NavLink>
       <NavLink to={address.networkTest(connectionId)}>
         {isBroken && <StatusGlyph status="bad" size={13} label="Packet loss" />}
-        {!isBroken && isMeshBroken && <StatusGlyph status="warn" size={13} label="Routing mesh problem" />}
         Network test
       </NavLink>
     </nav>
