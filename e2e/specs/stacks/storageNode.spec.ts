@@ -68,5 +68,15 @@ test(
     await form.submit('Create files').click()
     await screen.operations.expectDone('Creating files')
     expect(await constraints('files')).toEqual(['node.hostname==node1'])
+
+    await cli.run('plain', image)
+    await screen.goTo('services/plain/edit')
+    await screen.button('Mounts').click()
+    await screen.button('Add mount').click()
+    await page.getByRole('textbox', { name: 'Volume', exact: true }).fill('uploads')
+    await page.getByLabel('Container path').fill('/data')
+    await expect(select('Storage node')).toHaveValue(/^node1/)
+    await page.getByLabel('Container path').press('Control+Enter')
+    await expect.poll(() => constraints('plain'), { timeout: 90_000 }).toEqual(['node.hostname==node1'])
   },
 )

@@ -34,6 +34,8 @@ test('a service stays with its data', { tag: '@lab' }, async ({ swarmdeck, machi
     await swarmdeck.save({ name: 'lab', endpoint: machines.ssh('node1') }),
   )
   let screen = await cluster.open()
+  const findProblem = (service: string) =>
+    screen.main.getByRole('listitem').filter({ hasText: `${service} started on` })
 
   await test.step('paste a command, and accept every default', async () => {
     const stack = new StackScreen(screen)
@@ -51,9 +53,11 @@ test('a service stays with its data', { tag: '@lab' }, async ({ swarmdeck, machi
   })
   const { node: storageNode, container } = await locate('notes_notes')
   const pin = `node.hostname==${storageNode}`
-  await cli.run('wiki', IMAGE, '--mount=source=pages,target=/data', `--constraint=${pin}`)
-  await waitUntilRunning(cli, 'wiki')
-  await cli('node1', 'service', 'update', '--quiet', `--constraint-rm=${pin}`, 'wiki')
+  for (const [name, volume] of Object.entries({ wiki: 'pages', blog: 'posts' })) {
+    await cli.run(name, IMAGE, `--mount=source=${volume},target=/data`, `--constraint=${pin}`)
+    await waitUntilRunning(cli, name)
+    await cli('node1', 'service', 'update', '--quiet', `--constraint-rm=${pin}`, name)
+  }
   await runIn('wiki', 'echo first >/data/file')
 
   await test.step('a crash', async () => {
@@ -65,7 +69,7 @@ test('a service stays with its data', { tag: '@lab' }, async ({ swarmdeck, machi
     await swarmdeck.restart()
     for (const node of NODES) await machines.lab('kill', node)
     for (const node of NODES) if (node !== storageNode) await machines.lab('start', node)
-    await expectOutput('wiki', 'ls /data', '')
+    for (const name of ['wiki', 'blog']) await expectOutput(name, 'ls /data', '')
     await runIn('wiki', 'echo second >/data/file')
     await machines.lab('start', storageNode)
     await expectNotes()
@@ -81,12 +85,25 @@ test('a service stays with its data', { tag: '@lab' }, async ({ swarmdeck, machi
     await screen.goTo('overview')
     const text = `wiki started on ${node} without its data`
     await expect.poll(() => webhook.messages.join(), SLOW).toContain(text)
-    await expect(screen.button(`Stay on ${node}…`)).toBeVisible()
-    await screen.button(`Return to ${storageNode}…`).click()
+    await findProblem('wiki')
+      .getByRole('button', { name: `Return to ${storageNode}…` })
+      .click()
     await new ActionDialog(screen.page).confirm('Return wiki')
     await expectOutput('wiki', 'cat /data/file', 'first')
     expect(await machines.exec(node, 'cat', '/var/lib/docker/volumes/pages/_data/file')).toBe('second\n')
     await expect.poll(() => webhook.messages.at(-1), SLOW).toMatch(new RegExp(`Resolved.*${text}`))
     expect(webhook.messages.join()).not.toContain('notes_notes started')
+  })
+
+  await test.step('another service stays on its new node, without a restart', async () => {
+    const before = await locate('blog')
+    await findProblem('blog')
+      .getByRole('button', { name: `Stay on ${before.node}…` })
+      .click()
+    await expect(screen.dialog).toContainText('No tasks will restart.')
+    await new ActionDialog(screen.page).confirm('Pin blog')
+    await expect(findProblem('blog')).toBeHidden(SLOW)
+    expect(await locate('blog')).toEqual(before)
+    await cli(storageNode, 'volume', 'inspect', 'posts')
   })
 })
