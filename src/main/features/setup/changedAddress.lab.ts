@@ -40,10 +40,15 @@ describe.skipIf(!canStartLab)('changed addresses and clones', { timeout: 600_000
       verifyImage: image,
     }
     await setup.change({ id, choices }, app.context)
-    await setup.check({ id }, app.context)
-    await eventually(async () =>
-      expect((await setup.get({ id }, app.context)).notReady?.details?.['isChecking']).not.toBe(true),
-    )
+    // The check cannot test connectivity while Swarmdeck reconnects after a restart of Docker.
+    await eventually(async () => {
+      await setup.check({ id }, app.context)
+      await eventually(async () =>
+        expect((await setup.get({ id }, app.context)).notReady?.details?.['isChecking']).not.toBe(true),
+      )
+      const { notReady, checks } = await setup.get({ id }, app.context)
+      expect(notReady?.field, JSON.stringify(checks[0]?.findings)).not.toBe('reach')
+    }, 60_000)
     return setup.get({ id }, app.context)
   }
   const listBlockers = ({ checks }: Setup) =>

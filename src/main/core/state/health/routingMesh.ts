@@ -1,7 +1,6 @@
 // Finds nodes on which virtual IPs or published ports do not work, and explains the causes.
 import type { MeshCause, MeshResult } from '../../../../shared/model/setup/networkTest.ts'
 import { defaultVerifyImage } from '../../../../shared/model/setup/setupChoices.ts'
-import { formatList } from '../../actions/previewText.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { finding, type Finding } from './finding.ts'
 
@@ -68,7 +67,8 @@ export const describeMeshFailures = (results: readonly MeshResult[]) =>
       ...(group.some(({ virtualIp }) => virtualIp === 'fails') ? ['virtual IPs'] : []),
       ...(group.some(({ publishedPort }) => publishedPort === 'fails') ? ['published ports'] : []),
     ]
-    const text = `${failed.join(' and ')} do not work on ${formatList(group.map(({ name }) => name))}`
+    const names = group.length > 3 ? `${group.length} nodes` : group.map(({ name }) => name).join(', ')
+    const text = `${failed.join(' and ')} do not work on ${names}`
     return [{ subject: cause, text, ...MESH_CAUSES[cause] }]
   })
 

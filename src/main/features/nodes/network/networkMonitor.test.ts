@@ -156,7 +156,7 @@ it('reports a broken routing mesh once per cause, unless no service needs it', (
     clusterHealth({ ...state, ...changes }).reasons.filter(({ kind }) => kind === 'meshMissing')
   expect(findProblems({})).toMatchObject([
     {
-      text: 'virtual IPs and published ports do not work on n1 and n2',
+      text: 'virtual IPs and published ports do not work on n1, n2',
       remedy: expect.stringContaining('Proxmox'),
     },
   ])

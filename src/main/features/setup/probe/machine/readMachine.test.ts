@@ -33,6 +33,7 @@ it('reads as root with the sudo password, keeps the user name and makes fixes ru
     .replace(/^login .*$/m, 'login root')
     .replace(/^root .*$/m, 'root root')
     .replace(/^filter .*$/m, 'filter readable')
+    .replace(/^docker .*podman.*$/im, '')
   const reading = await read(rootOutput)
   expect(reading.facts).toMatchObject({ login: 'cloud', root: 'sudo', firewall: 'none' })
   expect(root(reading)).toMatchObject({ severity: 'fine', text: 'cloud can use sudo with a password' })
