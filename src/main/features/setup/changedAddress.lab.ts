@@ -141,7 +141,13 @@ describe.skipIf(!canStartLab)('changed addresses and clones', { timeout: 600_000
     expect((await checkServer('node2')).repairs.map(({ id }) => id)).not.toContain('node2/swarm.leave')
     const setup = await checkServer('node3')
     expect(listBlockers(setup)).toContain(`This server is a clone of the node at ${lab.address('node2')}`)
-    await expectSetup(setup)
+    const { error } = await runSetup(setup)
+    if (error) {
+      expect(error.hint).toContain('restart Docker on the original')
+      await run('node2', 'service docker stop; service docker start')
+      await eventually(async () => expect(await run('node1', 'docker node ls')).not.toContain('Down'))
+      await expectSetup(setup)
+    }
     await expectProblems()
     expect(
       await run('node1', `docker node inspect ${nodeId} -f '{{.Description.Hostname}} {{.Status.State}}'`),

@@ -93,7 +93,7 @@ function describeClone(cloned: ClonedNode): Finding {
     kind: 'nodeCloned',
     text: `${name} has a clone`,
     because: `${servers} have the same node ID, and keep disconnecting each other`,
-    remedy: 'Shut the clone down, or rejoin it as a separate node.',
+    remedy: 'Shut the clone down, or rejoin it as a separate node. Then restart Docker on the original.',
     rejoin: { address: null },
     link: { kind: 'node', id: cloned.nodeId, name },
   })

@@ -125,7 +125,7 @@ export async function checkMember(
           `This server is a clone of the node at ${advertised}`,
           'Two servers with the same node ID keep disconnecting each other.',
           'Leave that swarm',
-          `The clone’s tasks will stop, and it joins as a separate node. The node at ${advertised} stays in the swarm, but its tasks may restart.`,
+          `The clone’s tasks will stop, and it joins as a separate node. The node at ${advertised} stays in the swarm, but may need a restart of Docker.`,
         ),
         ...(duplicates?.get(machineId) ?? []).filter(
           ({ about, severity }) => (about === 'identity' || about === 'hostname') && severity !== 'fine',

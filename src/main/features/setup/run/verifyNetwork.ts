@@ -183,7 +183,12 @@ async function verifyOverlay(
   const firstAttempt = await test(tools.gossipMs / 5)
   if (isConnected(firstAttempt)) return evaluate(firstAttempt)
   await assertRaftAddress(plan.engine, signal)
-  const restartHints: string[] = []
+  // A clone advertises its original's address, so the other nodes drop the original from their peers.
+  const failsBetweenMembers = firstAttempt.pairs.some(
+    (pair) =>
+      !isWorking(pair) && !Object.values(spec.nodeIds).some((id) => [pair.from, pair.to].includes(id)),
+  )
+  const restartHints = failsBetweenMembers ? ['If a node had a clone, restart Docker on the original'] : []
   const restarted: string[] = []
   for (const machine of findIsolatedMachines(firstAttempt.pairs, spec)) {
     const { name } = machine
