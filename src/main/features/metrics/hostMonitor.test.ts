@@ -52,10 +52,11 @@ it.each([
 })
 
 it.each([
-  ['10.0.0.12', /now at 10.0.0.52, but still advertises 10.0.0.12/],
-  ['203.0.113.9', /not connected to the managers/],
-])('explains a down node at 10.0.0.52 that advertises %s', async (NodeAddr, expected) => {
-  const Swarm = { LocalNodeState: 'pending', NodeID: 'w1', NodeAddr }
+  ['10.0.0.12', 'w1', /now at 10.0.0.52, but still advertises 10.0.0.12/],
+  ['10.0.0.12', '', /now at 10.0.0.52/],
+  ['203.0.113.9', 'w1', /not connected to the managers/],
+])('explains a down node at 10.0.0.52 that advertises %s as %j', async (NodeAddr, NodeID, expected) => {
+  const Swarm = { LocalNodeState: NodeID ? 'pending' : 'error', NodeID, NodeAddr }
   const fake = await fakeEngine(bodiesByPath({ '/info': { Name: 'w1', Swarm } }))
   onTestFinished(() => fake.close())
   const run = () => ({ stdout: 'addr 2: eth0 inet 10.0.0.52/24 scope global eth0\n' })

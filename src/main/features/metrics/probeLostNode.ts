@@ -36,9 +36,10 @@ export async function probeLostNode(
   signal: AbortSignal,
 ): Promise<LostNodeDiagnosis> {
   const membership = await readMembership(await host.engine(signal), signal)
-  const { nodeId, nodeAddress: old } = membership
-  const now =
-    nodeId === node.id && old !== '' ? findNewAddress(old, await readServerAddresses(host, signal)) : null
+  const { nodeId, name, nodeAddress: old } = membership
+  // A manager that cannot join Raft from its new address reports no node ID.
+  const isSameNode = nodeId === null ? name === node.hostname : nodeId === node.id
+  const now = isSameNode && old !== '' ? findNewAddress(old, await readServerAddresses(host, signal)) : null
   if (now === null || !isSameNetwork(old, now)) return describeMembership(node, membership)
   return {
     probeResult: `it is now at ${now}, but still advertises ${old}`,

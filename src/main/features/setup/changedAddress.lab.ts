@@ -180,6 +180,10 @@ describe.skipIf(!canStartLab)('changed addresses and clones', { timeout: 600_000
   it('names the old address of one of three managers', async () => {
     for (const node of ['node2', 'node3'])
       expect((await app.runToEnd({ kind: 'node.role', node, role: 'manager' })).state).toBe('converged')
+    // A new manager saves its Raft state shortly after the promotion.
+    await eventually(
+      async () => void (await run('node3', 'ls /var/lib/docker/swarm/raft/wal*/*.wal; docker node ls')),
+    )
     const old = lab.address('node3')
     await lab.lab('readdress', 'node3', '63')
     await trust('node3')
