@@ -229,7 +229,9 @@ export class Secrets {
   forgetByPrefix(prefix: string): void {
     for (const owner of this.#cache.keys()) if (owner.startsWith(prefix)) this.#cache.delete(owner)
     withStoreErrors('remove the secrets', () =>
-      this.#database.prepare('DELETE FROM secrets WHERE substr(owner, 1, length(?1)) = ?1').run(prefix),
+      this.#database
+        .prepare('DELETE FROM secrets WHERE substr(owner, 1, length(:prefix)) = :prefix')
+        .run({ prefix }),
     )
   }
 

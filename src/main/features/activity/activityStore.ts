@@ -122,10 +122,10 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
         .run(swarmId, now - retentionMs)
       database
         .prepare(
-          `DELETE FROM ${table} WHERE swarm_id = ?1 AND ${time} <
-             (SELECT ${time} FROM ${table} WHERE swarm_id = ?1 ORDER BY ${time} DESC LIMIT 1 OFFSET ?2)`,
+          `DELETE FROM ${table} WHERE swarm_id = :swarmId AND ${time} <
+             (SELECT ${time} FROM ${table} WHERE swarm_id = :swarmId ORDER BY ${time} DESC LIMIT 1 OFFSET :maxRows)`,
         )
-        .run(swarmId, maxRows)
+        .run({ swarmId, maxRows })
     }
   }
 
@@ -136,14 +136,14 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
   const downsampleExits = (swarmId: string, serviceId: string): void => {
     database
       .prepare(
-        `DELETE FROM task_exits WHERE swarm_id = ?1 AND task_id IN (
+        `DELETE FROM task_exits WHERE swarm_id = :swarmId AND task_id IN (
            SELECT task_id FROM (
              SELECT task_id, row_number() OVER (ORDER BY number DESC) AS place,
                row_number() OVER (PARTITION BY at / 3600000 ORDER BY number) AS place_in_hour
-             FROM task_exits WHERE swarm_id = ?1 AND service_id = ?2)
-           WHERE place > ?3 AND place_in_hour > 1)`,
+             FROM task_exits WHERE swarm_id = :swarmId AND service_id = :serviceId)
+           WHERE place > :limit AND place_in_hour > 1)`,
       )
-      .run(swarmId, serviceId, MAX_EXITS)
+      .run({ swarmId, serviceId, limit: MAX_EXITS })
   }
 
   const insertEvent = (swarmId: string, event: SwarmEvent, onConflict: 'IGNORE' | 'REPLACE'): boolean => {
@@ -167,10 +167,16 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
     const at = taskExit.at - clockSkewMs
     const { changes } = database
       .prepare(
-        `INSERT OR IGNORE INTO task_exits VALUES (?1, ?2, ?3, ?4, 1 + coalesce(
-           (SELECT max(number) FROM task_exits WHERE swarm_id = ?1 AND service_id = ?3), 0), ?5)`,
+        `INSERT OR IGNORE INTO task_exits VALUES (:swarmId, :taskId, :serviceId, :at, 1 + coalesce(
+           (SELECT max(number) FROM task_exits WHERE swarm_id = :swarmId AND service_id = :serviceId), 0), :document)`,
       )
-      .run(swarmId, taskExit.taskId, service.id, at, JSON.stringify(taskExit))
+      .run({
+        swarmId,
+        taskId: taskExit.taskId,
+        serviceId: service.id,
+        at,
+        document: JSON.stringify(taskExit),
+      })
     const lastRow = database
       .prepare(
         `SELECT document FROM activity WHERE swarm_id = ? AND actor_name = ? AND type = 'task'
@@ -299,10 +305,10 @@ export function createActivityStore(database: DatabaseSync): ActivityStore {
       withStoreErrors('record the activity', () => {
         const { changes } = database
           .prepare(
-            `UPDATE watched_times SET until = max(until, ?3) WHERE swarm_id = ?1 AND since =
-               (SELECT max(since) FROM watched_times WHERE swarm_id = ?1 AND since <= ?2 AND until >= ?2)`,
+            `UPDATE watched_times SET until = max(until, :until) WHERE swarm_id = :swarmId AND since =
+               (SELECT max(since) FROM watched_times WHERE swarm_id = :swarmId AND since <= :since AND until >= :since)`,
           )
-          .run(swarmId, since, until)
+          .run({ swarmId, since, until })
         if (changes === 0)
           database.prepare('INSERT OR REPLACE INTO watched_times VALUES (?, ?, ?)').run(swarmId, since, until)
       }),

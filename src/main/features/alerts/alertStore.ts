@@ -234,8 +234,9 @@ export function createAlertStore(database: DatabaseSync, firstId = 1): AlertStor
     listChangedSince: (time) =>
       alerts(
         read(
-          `(since > ?1 AND ended_at IS NULL AND document ->> 'heldUntil' IS NULL)
-           OR document ->> 'resolvedAt' > ?1 ORDER BY id`,
+          `(since > ? AND ended_at IS NULL AND document ->> 'heldUntil' IS NULL)
+           OR document ->> 'resolvedAt' > ? ORDER BY id`,
+          time,
           time,
         ),
       ),

@@ -192,9 +192,11 @@ export function createRuleStore(database: DatabaseSync, isAlive?: (pid: number) 
           )
           write(
             'delete old runs',
-            `DELETE FROM automation_runs WHERE rule_id = ?1 AND ended_at IS NOT NULL
-             AND id NOT IN (SELECT id FROM automation_runs WHERE rule_id = ?1 ORDER BY id DESC LIMIT ${MAX_RUNS_PER_RULE})
-             AND id IS NOT (SELECT id FROM automation_runs WHERE rule_id = ?1 AND ${HAS_RESULT} ORDER BY id DESC LIMIT 1)`,
+            `DELETE FROM automation_runs WHERE rule_id = ? AND ended_at IS NOT NULL
+             AND id NOT IN (SELECT id FROM automation_runs WHERE rule_id = ? ORDER BY id DESC LIMIT ${MAX_RUNS_PER_RULE})
+             AND id IS NOT (SELECT id FROM automation_runs WHERE rule_id = ? AND ${HAS_RESULT} ORDER BY id DESC LIMIT 1)`,
+            rule.id,
+            rule.id,
             rule.id,
           )
           database.exec('COMMIT')

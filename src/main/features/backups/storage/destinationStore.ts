@@ -141,9 +141,9 @@ export function createDestinationStore(database: DatabaseSync): DestinationStore
       withStoreErrors('read the list of backups', () =>
         database
           .prepare(
-            'SELECT path, version, document FROM backup_copies WHERE destination = ?1 AND substr(path, 1, length(?2)) = ?2',
+            'SELECT path, version, document FROM backup_copies WHERE destination = :destination AND substr(path, 1, length(:prefix)) = :prefix',
           )
-          .all(destination, folder === '' ? '' : `${folder}/`)
+          .all({ destination, prefix: folder === '' ? '' : `${folder}/` })
           .map((row) => {
             const { path, version, document } = backupRow.parse(row)
             const { fileProblem: problem, ...manifest } = backupDocument.parse(JSON.parse(document))

@@ -136,11 +136,11 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
   const dropOldest = (swarmId: string, stack: string): string[] =>
     database
       .prepare(
-        `DELETE FROM stack_revisions WHERE swarm_id = ?1 AND stack = ?2 AND number <=
-         (SELECT number FROM stack_revisions WHERE swarm_id = ?1 AND stack = ?2
-          ORDER BY number DESC LIMIT 1 OFFSET ?3) RETURNING id`,
+        `DELETE FROM stack_revisions WHERE swarm_id = :swarmId AND stack = :stack AND number <=
+         (SELECT number FROM stack_revisions WHERE swarm_id = :swarmId AND stack = :stack
+          ORDER BY number DESC LIMIT 1 OFFSET :limit) RETURNING id`,
       )
-      .all(swarmId, stack, MAX_REVISIONS_PER_STACK)
+      .all({ swarmId, stack, limit: MAX_REVISIONS_PER_STACK })
       .map(({ id }) => String(id))
   const listAll = (swarmId: string, stack: string): StoredRevision[] =>
     withStoreErrors('read the revisions', () =>
@@ -203,10 +203,10 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
         const { changes } = database
           .prepare(
             `INSERT INTO stack_revisions (id, swarm_id, stack, number, at, who, via, outcome, detail, document)
-             SELECT ?1, ?2, ?3, COALESCE(MAX(number) + 1, ?4), ?5, ?6, ?7, ?8, ?9, ?10
-             FROM stack_revisions WHERE swarm_id = ?2 AND stack = ?3 HAVING COALESCE(MAX(at), '') <= ?5`,
+             SELECT :id, :swarmId, :stack, COALESCE(MAX(number) + 1, :number), :at, :who, :via, :outcome, :detail, :text
+             FROM stack_revisions WHERE swarm_id = :swarmId AND stack = :stack HAVING COALESCE(MAX(at), '') <= :at`,
           )
-          .run(id, swarmId, stack, number, at, who, via, outcome, detail, text)
+          .run({ id, swarmId, stack, number, at, who, via, outcome, detail, text })
         return changes === 0 ? null : dropOldest(swarmId, stack)
       }),
     merge: (swarmId, stack, shared) =>
