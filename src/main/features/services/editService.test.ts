@@ -8,7 +8,7 @@ import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.
 import { listOf, recordOf, stableStringify, type Json } from '../../../shared/util/json.ts'
 import { serviceChange, type SettingField } from '../../../shared/services/serviceChange.ts'
 import { readSetting, withSetting } from '../../../shared/services/serviceSettings.ts'
-import { canonicalizeSpec } from './canonicalizeSpec.ts'
+import { canonicalizeSpec } from '../../core/compose/canonicalizeSpec.ts'
 import { MASKED_VALUE } from './serviceFields.ts'
 
 let fake: FakeEngine | undefined

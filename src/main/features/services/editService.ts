@@ -19,7 +19,7 @@ import { defineAction, type PreviewBody } from '../../core/actions/defineAction.
 import { imageOf, rawSpec, readService, replicasOf, type RawSpec } from '../../core/state/read/rawService.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
-import { canonicalizeSpec, restartsTasks } from './canonicalizeSpec.ts'
+import { canonicalizeSpec, restartsTasks } from '../../core/compose/canonicalizeSpec.ts'
 import { deleteLogs } from './deleteLogs.ts'
 import { diffFields } from './fieldDiff.ts'
 import { MASKED_VALUE, serviceFields } from './serviceFields.ts'

@@ -5,7 +5,7 @@ import { serviceActions } from './actions.ts'
 
 export { planHostFolders } from './planHostFolders.ts'
 export { constraintFor } from '../../../shared/swarm/nodeIdentity.ts'
-export { canonicalizeSpec, restartsTasks, type NetworkNames } from './canonicalizeSpec.ts'
+export { canonicalizeSpec, restartsTasks, type NetworkNames } from '../../core/compose/canonicalizeSpec.ts'
 export { updateServiceSpec, staleValueError, type SpecChange } from './updateServiceSpec.ts'
 export { createService, draftToSpec } from './createService.ts'
 export { locateData, readMountedTasks, type DataLocation, type MountedTask } from './dataLocation.ts'

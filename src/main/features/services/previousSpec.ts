@@ -8,7 +8,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { inspectTask } from '../../core/docker/api/services.ts'
 import { orNull } from '../../core/docker/notFound.ts'
 import { imageOf, rawSpec, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
-import { canonicalizeSpec } from './canonicalizeSpec.ts'
+import { canonicalizeSpec } from '../../core/compose/canonicalizeSpec.ts'
 
 const findTaskId = (spec: RawSpec): string | undefined =>
   findPreviousTaskId(spec.TaskTemplate.Placement?.Constraints ?? [])

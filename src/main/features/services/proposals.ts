@@ -4,7 +4,7 @@ import type { Proposal, ProposedService, SpecChange } from '../../core/actions/p
 import { rawService, readService, type RawService } from '../../core/state/read/rawService.ts'
 import { listRawServices } from '../../core/state/read/rawServices.ts'
 import type { Json } from '../../../shared/util/json.ts'
-import { canonicalizeSpec, restartsTasks } from './canonicalizeSpec.ts'
+import { canonicalizeSpec, restartsTasks } from '../../core/compose/canonicalizeSpec.ts'
 
 type Context = Pick<ActionContext, 'engine' | 'signal'>
 

@@ -1,6 +1,6 @@
 // Normalizes a service spec by removing empty values and Docker's defaults. This makes it possible to compare
 // a spec that was sent to Docker with the spec that Docker returns.
-import type { Json } from '../../core/compose/buildDeployRequests.ts'
+import type { Json } from './buildDeployRequests.ts'
 import {
   getPath,
   isRecord,
