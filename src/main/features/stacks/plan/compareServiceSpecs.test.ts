@@ -2,7 +2,7 @@
 // how the changes are displayed, and whether tasks restart.
 import { describe, expect, it } from 'vitest'
 import type { Json } from '../../../core/compose/buildDeployRequests.ts'
-import { canonicalizeSpec } from '../../services/canonicalizeSpec.ts'
+import { canonicalizeSpec } from '../../../core/compose/canonicalizeSpec.ts'
 import { digestsOf, findDrift, diffFields } from '../../services/fieldDiff.ts'
 import type { LiveService } from './readLiveSwarm.ts'
 import { withPath } from '../../../../shared/util/json.ts'

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { StackRevision } from '../../../../shared/model/swarm/stack.ts'
-import { canonicalizeSpec } from '../../services/canonicalizeSpec.ts'
+import { canonicalizeSpec } from '../../../core/compose/canonicalizeSpec.ts'
 import { digestsOf } from '../../services/fieldDiff.ts'
 import type { LiveSwarm } from '../plan/readLiveSwarm.ts'
 import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
