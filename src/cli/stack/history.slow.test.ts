@@ -20,7 +20,7 @@ async function setUp() {
 test('lists revisions, and rolls back by default, by number and by ID', async () => {
   const { run } = await setUp()
   expect(await run(1, 'history other')).toContain('other has no revisions')
-  expect(await run(1, 'rollback shop')).toContain('no successful revision before revision 1')
+  expect(await run(1, 'rollback shop')).toContain('no release before revision 1')
   await run(0, DEPLOY, tag('2'))
   expect(await run(0, 'history shop')).toMatch(/AUTHOR\n2 .* succeeded +2222222 +Pipeline\n1 /)
   expect(await run(1, 'rollback shop 9')).toContain('no revision 9')
@@ -29,6 +29,13 @@ test('lists revisions, and rolls back by default, by number and by ID', async ()
   expect(await run(0, 'rollback shop 2')).toContain('-> nginx:1.2')
   const { revisions } = JSON.parse(await run(0, 'history --json shop', { err: () => {} }))
   expect(await run(0, `rollback shop ${revisions[3].id}`)).toContain('-> nginx:1.1')
+})
+
+test('goes back one release after detached deploys', async () => {
+  const { run, write } = await setUp()
+  write('stack.yml', compose('{replicas: 1}'))
+  for (const each of ['2', '3', '3']) await run(0, `${DEPLOY} --detach`, tag(each))
+  expect(await run(0, 'rollback --detach shop')).toContain('-> nginx:1.2')
 })
 
 test('adds no revision if a run changes nothing', async () => {

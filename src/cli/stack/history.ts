@@ -33,7 +33,7 @@ export async function showHistory(session: Session, report: Report): Promise<num
   return 0
 }
 
-/** The default is the last successful revision before the newest, which also undoes a failed deploy. */
+/** The default is the release before the newest, which also undoes a failed deploy. */
 export async function findRollbackTarget(session: Session): Promise<StackRevision> {
   const { stack, revision } = session.options
   const revisions = await readRevisions(session)
@@ -48,8 +48,8 @@ export async function findRollbackTarget(session: Session): Promise<StackRevisio
       fail(`${stack} has no revision ${revision}.`)
     )
   return (
-    revisions.slice(1).find(({ outcome }) => outcome === 'converged') ??
-    fail(`${stack} has no successful revision before revision ${revisions[0]?.number}.`)
+    revisions.find(({ isPrevious }) => isPrevious) ??
+    fail(`${stack} has no release before revision ${revisions[0]?.number} that is known to have run.`)
   )
 }
 

@@ -122,7 +122,7 @@ describe('the read handlers', () => {
     const files = stackFileHandlers(
       { env: {} },
       {
-        revisions: { get: () => null, listNewer: () => [] },
+        revisions: { get: () => null },
         variables: { get: () => null, getKnown: () => ({}) },
       },
       { list: () => [] },

@@ -34,7 +34,13 @@ const unexpected = (what: string) => (): never => {
 export const localHistory: AllTools['stacks']['history'] = {
   sync: async () => {},
   publish: async () => [],
-  createLock: () => ({ tryAcquire: async () => null, assertHeld: async () => {}, release: async () => {} }),
+  createLock: () => ({
+    tryAcquire: async () => null,
+    assertHeld: async () => {},
+    listWarnings: () => [],
+    release: async () => {},
+  }),
+  deleteValues: async () => {},
   isEnabled: async () => false,
   setEnabled: unexpected('a change of the history setting'),
 }
@@ -45,8 +51,7 @@ export function toolsWith(overrides: Partial<AllTools>): AllTools {
     plans: new PendingPlans(),
     revisions: {
       list: unexpected('revisions'),
-      listAll: unexpected('revisions'),
-      listNewer: unexpected('revisions'),
+      listAll: () => [],
       merge: unexpected('a new revision'),
       newest: unexpected('revisions'),
       get: unexpected('a revision'),

@@ -96,9 +96,12 @@ export function planRotation(action: RotateAction, all: readonly SwarmObject[]):
     .sort((a, b) => Number(b.users.length > 0) - Number(a.users.length > 0) || byVersion(a, b))
   const affected = findAffectedServices(oldVersions, existing)
   const affectedNames = new Set(affected.map(({ name }) => name))
+  // A pipeline needs the version that came from its file, to tell an outdated file from a new value.
+  const fromFile = (each: SwarmObject): boolean => kind === 'secret' && action.keep > 0 && each.stack !== null
   // Keep old versions that a service outside this rotation still needs for a rollback.
   const pruned = oldVersions
     .slice(action.keep)
+    .filter((each) => !fromFile(each))
     .filter((each) => hasSameOrigin(each) && each.rollbacks.every((name) => affectedNames.has(name)))
   return {
     kind,

@@ -54,6 +54,11 @@ const rotate = (name: string, keep = 1): RotateAction => ({
 })
 const names = (objects: readonly { readonly name: string }[]) => objects.map(({ name }) => name)
 
+it('keeps the version that came from a stack’s file, unless no version is to be kept', () => {
+  const all = [secret('db', [], { stack: 'shop' }), rotated('db_v2', [user('web')])]
+  expect([1, 0].map((keep) => planRotation(rotate('db_v2', keep), all).pruned.length)).toEqual([0, 2])
+})
+
 describe('a rotation', () => {
   it('moves the services of all rotated versions, keeps the most recent old versions and removes the rest', () => {
     const plan = planRotation(rotate('db', 1), [

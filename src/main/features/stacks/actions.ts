@@ -33,7 +33,7 @@ const restore = defineAction<'stack.restore', StackActionTools>({
   run: (action, { engine, tools, signal }) => rollBackStack(engine, action, tools, signal),
 })
 
-const remove = defineAction<'stack.remove'>({
+const remove = defineAction<'stack.remove', StackActionTools>({
   preview: (action, { engine, tools, signal }) =>
     stackRemovalPreview(engine, () => tools.clusterState(signal), action, tools, signal),
   run: (action, { engine, tools, signal }) => removeStack(engine, action, tools, signal),
@@ -65,7 +65,7 @@ async function restorePreview(
   const { number } = targetRevision.revision
   return {
     title: `Roll back to revision ${number} of ${action.stack}?`,
-    intro: `${summarizePlan(pendingPlan.plan)}${targetRevision.document.secretFiles.length > 0 ? ' Secrets keep their current values.' : ''}`,
+    intro: summarizePlan(pendingPlan.plan),
     consequences: planConsequences(pendingPlan.plan),
     dataRisks: pendingPlan.plan.dataRisks,
     outageRisks: pendingPlan.plan.outageRisks,

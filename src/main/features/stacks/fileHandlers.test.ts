@@ -6,7 +6,7 @@ it('uses the last deploy’s variables in a build, with placeholders for secrets
   const handlers = stackFileHandlers(
     { env: {} },
     {
-      revisions: { listNewer: () => [], get: () => revisionFixture(3, { variables: ['TAG', 'NPM_TOKEN'] }) },
+      revisions: { get: () => revisionFixture(3, { variables: ['TAG', 'NPM_TOKEN'] }) },
       variables: { get: () => ({}), getKnown: () => ({ TAG: '2.14', NPM_TOKEN: 'hush' }) },
     },
     { list: () => [] },

@@ -427,6 +427,8 @@ export const stackRevision = z.object({
   commit: z.string().optional(),
   /** True if only the author has the files, because the record in the swarm is too large or unreadable. */
   filesUnavailable: z.boolean().optional(),
+  /** Marks the release before the newest, which is the default target of a rollback. Set only by `stacks.revisions`. */
+  isPrevious: z.boolean().optional(),
   via: z.enum(['desktop', 'browser', 'rest']),
   outcome: z.enum(['running', 'converged', 'rolledBack', 'failed', 'stopped', 'detached']),
   detail: z.string(),

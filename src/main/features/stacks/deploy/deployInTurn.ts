@@ -44,7 +44,7 @@ export async function deployInTurn(
         async *run(stepTools, each) {
           deploy = await start(await stepTools.engine(each), each, true)
           yield { detail: '' }
-          return { state: 'done', detail: deploy.warnings.join(' ') }
+          return { state: 'done', detail: [...deploy.warnings, ...lock.listWarnings()].join(' ') }
         },
       }
       const summary = { done: () => 'Started', describeState: () => 'Nothing was applied' }
@@ -89,7 +89,8 @@ export async function deployInTurn(
   }
 
   return {
-    ...(deploy ?? { target: { kind: 'stack', id: null, name: stack }, warnings: [], undo: null, action }),
+    ...(deploy ?? { target: { kind: 'stack', id: null, name: stack }, undo: null, action }),
+    warnings: [...(deploy?.warnings ?? []), ...lock.listWarnings()],
     follow: { kind: 'steps', run },
     version: () => deploy?.version?.(),
     onEnd: (state, detail) => {

@@ -66,7 +66,7 @@ async function refreshPlan(
       { hint: 'Create a new plan to see what the deploy would change now.', details: { planChanged: true } },
     )
   stacks.plans.drop(id)
-  return next
+  return { ...next, isUnreviewed: pending.isUnreviewed }
 }
 
 const listChanges = ({ plan }: PendingPlan): string =>
@@ -99,6 +99,7 @@ export async function startDeploy(
     pendingPlan,
     tools,
     live,
+    () => tools.clusterState(signal),
   )
   const historyWarnings = await tools.stacks.history.publish(tools.connection.id, plan.stack)
   return {

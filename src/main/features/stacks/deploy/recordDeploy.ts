@@ -50,17 +50,22 @@ export async function recordDeploy(
   pending: PendingPlan,
   { stacks, caller }: Pick<StackActionTools, 'stacks' | 'caller'>,
   live: LiveSwarm,
+  readState: () => Promise<ClusterState>,
 ): Promise<DeployRecorder> {
   const { plan, swarmId, source } = pending
   const { stack } = plan
   const history = stacks.revisions.list(swarmId, stack)
   const previousRevision = findLiveRevisions(history, live, stack).lastComplete
+  const isPreviousRunning =
+    previousRevision !== null &&
+    (previousRevision.revision.outcome === 'converged' || !isFailing(previousRevision, await readState()))
   const count = (...verbs: readonly string[]): number =>
     plan.items.filter(({ verb }) => verbs.includes(verb)).length
   const document: NewRevision['document'] = {
     source: withoutSecrets(source, pending.secretFiles),
     secretFiles: [...pending.secretFiles],
     variables: Object.keys(source.env),
+    replaces: isPreviousRunning ? previousRevision.revision.id : null,
     plan,
     digests: Object.fromEntries(
       Object.entries(pending.digests).map(([name, fields]) => [name, { ...fields }]),
@@ -103,7 +108,8 @@ export async function recordDeploy(
     newest !== undefined &&
     newest.revision.id === previousRevision?.revision.id &&
     newest.revision.outcome === 'converged' &&
-    isSameSource(history, document.source)
+    // A pipeline has only the record, which omits the comments and unused values of env files.
+    isSameSource(history, document.source, pending.isUnreviewed === true && newest.isImported === true)
   ) {
     // If the stored variables were lost, save the values that the user just reentered.
     if (stacks.variables.get(newest.revision.id, newest.document.variables) === null)
@@ -140,11 +146,20 @@ export async function recordDeploy(
   }
 }
 
+const isFailing = ({ revision, document }: StoredRevision, cluster: ClusterState): boolean =>
+  [...cluster.services.values()].some(
+    ({ stack, update }) => stack === revision.stack && update?.state === 'paused',
+  ) || isDeployStuck({ revision: { ...revision, outcome: 'running' }, document }, cluster, Date.now())
+
 /**
  * Whether `source` matches the files of the last deploy. The time of the Git fetch is ignored, except after a
  * rollback.
  */
-function isSameSource(history: readonly StoredRevision[], source: StackSource): boolean {
+function isSameSource(
+  history: readonly StoredRevision[],
+  source: StackSource,
+  isComposeOnly: boolean,
+): boolean {
   const sources = history.map(({ document }) => document.source)
   const [newest] = sources
   const ignoresReadAt = lastReadFromGit(sources) === newest?.git
@@ -153,7 +168,9 @@ function isSameSource(history: readonly StoredRevision[], source: StackSource): 
     stableStringify({
       ...rest,
       origin: null,
-      files: Object.fromEntries(files.map(({ path, text }) => [path, text])),
+      files: Object.fromEntries(
+        files.map(({ path, text }) => [path, isComposeOnly && !rest.compose.includes(path) ? '' : text]),
+      ),
       git: git && ignoresReadAt ? { ...git, readAt: null } : git,
     })
   return newest !== undefined && describe(newest) === describe(source)

@@ -218,7 +218,7 @@ export async function saveChangedFile(
 }
 
 export async function saveRevision(
-  { from: { document, revision }, swarmId, live, env, path, after: text }: PreparedChange,
+  { from: { document, revision }, swarmId, live, env, path, after: text, isRestore }: PreparedChange,
   { stacks, caller, connection, replicaJournal, onOperationEnd }: StackActionTools,
   services: Pick<RevisionDocument, 'digests' | 'images' | 'updated'>,
 ): Promise<Required<StackFileResult>> {
@@ -233,6 +233,7 @@ export async function saveRevision(
         ...services,
         source: { ...document.source, files },
         variables: Object.keys(env),
+        replaces: isRestore ? null : revision.id,
         plan: null,
         created: 0,
         removed: 0,

@@ -358,3 +358,15 @@ describe('other files', () => {
     ])
   })
 })
+
+it.each([
+  ['.env', ' # note'],
+  ['settings', ''],
+])('does not take the missing comments of a shared %s for an edit', async (path, comment) => {
+  const withFile = (text: string) => ({ 'compose.yml': 'services: {a: {env_file: settings}}', [path]: text })
+  const text = `# About A\nA=2${comment}\n`
+  expect(await merge(withFile(text.replace('2', '1')), withFile('A=1\n'), withFile(text))).toMatchObject({
+    text,
+    conflicts: [],
+  })
+})

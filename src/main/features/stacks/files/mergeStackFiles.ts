@@ -13,6 +13,7 @@ import { dotEnvOf } from '../../../core/compose/load/loadFiles.ts'
 import type { GitDeps } from '../../../core/git/runGit.ts'
 import { findSecretValues } from '../revisions/maskVariables.ts'
 import { redactDotEnv } from '../revisions/stripSecretsFromFiles.ts'
+import { withoutComments } from './envComments.ts'
 import { maskConflictValue } from './maskConflictValue.ts'
 import type { ResolveConflict, Side } from './mergeEntries.ts'
 import { mergeEnvFile } from './mergeEnvFile.ts'
@@ -61,6 +62,7 @@ export async function mergeStackFiles(
 ): Promise<MergedSource> {
   const { choices, variables } = options
   const secretValues = findSecretValues([{ ...ours, env: variables }, theirs])
+  const envFiles = listEnvFiles(ours)
   const files: StackFile[] = []
   const conflicts: MergeConflict[] = []
   for (const path of new Set([...theirs.files, ...ours.files].map((file) => file.path))) {
@@ -88,7 +90,7 @@ export async function mergeStackFiles(
       return chooseSide(choices, id)
     }
     const original = findBase(path)
-    const isEnvFile = /(?:^|[./])env(?:\.(?!ya?ml$)\w+)?$/.test(path)
+    const isEnvFile = /(?:^|[./])env(?:\.(?!ya?ml$)\w+)?$/.test(path) || envFiles.has(path)
     const base = original?.encoding === 'utf8' && isEnvFile ? redactLike(original, ours, variables) : original
     const forced = isCompose && other ? [...replaced, ...findIgnoredFiles(findBase, mine, other, theirs)] : []
     let merged: StackFile | undefined | null = null
@@ -125,17 +127,30 @@ function withLineEndings(text: string, model: string): string {
 }
 
 /**
- * A stored env file has only the names of some variables. This removes the same values from the base, so that their
- * removal does not count as an edit.
+ * A stored env file has only the names of some variables, and a shared one has no comments. This removes the same
+ * from the base, so that their removal does not count as an edit.
  */
 function redactLike(base: StackFile, ours: StackSource, variables: StackSource['env']): StackFile {
-  const lines = findFile(ours, base.path)?.text.split('\n') ?? []
+  const mine = findFile(ours, base.path)
+  const lines = mine?.text.split('\n') ?? []
   const names = new Set(lines.map((line) => line.replace(/^[\s#]*(?:export\s+)?/, '').trim()))
   const committed = dotEnvOf({ ...ours, files: [base] })
   const isRedacted = (name: string): boolean =>
     name !== '' && names.has(name) && [undefined, committed.get(name)].includes(variables[name])
-  return redactDotEnv(base, committed, isRedacted)
+  const strip = (file: StackFile) => withoutComments(file, posix.basename(file.path) !== '.env')
+  const isStripped = isSame(mine, mine && strip(mine))
+  return redactDotEnv(isStripped ? strip(base) : base, committed, isRedacted)
 }
+
+const listEnvFiles = (source: StackSource): Set<string> =>
+  new Set(
+    source.compose
+      .flatMap((path) =>
+        Object.values(recordOf(parseComposeRoot(findFile(source, path)?.text ?? '')['services'])),
+      )
+      .flatMap((service) => [getPath(service, 'env_file')].flat())
+      .map((path) => posix.normalize(textOf(path))),
+  )
 
 /** Swarmdeck gives a secret or config a versioned name when its file changes. That name is not the user's edit. */
 function isGeneratedEdit(key: string, ours: StackFile, theirs: string | null): boolean {

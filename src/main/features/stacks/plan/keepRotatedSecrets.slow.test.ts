@@ -46,7 +46,7 @@ async function setUp(secret: string) {
 describe('a pipeline', () => {
   test.each([
     [FROM_FILE, { stackFile: true }],
-    [FROM_FILE, { stackFile: false, keep: 0 }],
+    [FROM_FILE, { stackFile: false }],
     [external(), { stackFile: false }],
     [external(), { stackFile: true, keep: 0 }],
   ])('keeps %s after a rotation with %j', async (secret, options) => {
@@ -71,6 +71,25 @@ describe('a pipeline', () => {
     expect(await readUsed()).toBe('shop_key_v3')
     await deploy()
     expect(await readUsed()).toBe('shop_key')
+  })
+
+  test('tells a new value from the old one after two rotations', async () => {
+    const { deploy, rotate, readUsed } = await setUp(FROM_FILE)
+    await deploy()
+    await rotate()
+    await rotate({ secret: 'shop_key_v2' })
+    expect(await deploy()).toContain('keeps the rotated secret shop_key_v3')
+    await deploy(undefined, 'new')
+    expect(await readUsed()).toBe('shop_key_v4')
+  })
+
+  test('fails if the old version was deleted, until the file names a version', async () => {
+    const { pipeline, deploy, rotate, readUsed } = await setUp(FROM_FILE)
+    await deploy()
+    await rotate({ keep: 0 })
+    expect(await pipeline.run(1, 'deploy -c stack.yml shop')).toContain('set only “name: shop_key_v3”')
+    await deploy(compose('{file: key.txt, name: shop_key_v3}'), 'new')
+    expect(await readUsed()).toBe('shop_key_v3')
   })
 
   test('reverts its own change of the name, but not a colleague’s', async () => {

@@ -53,7 +53,8 @@ async function keep({
     changedKeys,
     hasValue: async ({ name }, data) => btoa(name) === data,
   })
-  return loadStack(result.source).file?.secrets
+  const refusal = result.findings.find(({ severity }) => severity === 'error')
+  return refusal?.code ?? loadStack(result.source).file?.secrets
 }
 
 const secrets = '{key: {file: value, name: key}}'
@@ -61,7 +62,6 @@ const secrets = '{key: {file: value, name: key}}'
 test.each([
   ['there is no history', {}],
   ['the file has the old value', { secrets }],
-  ['the old value cannot be compared', { secrets, isDeleted: true }],
   ['it was rotated with the Docker CLI', { isRotated: false, history: [deployed('ci', 'key')] }],
   ['only another author named it', { history: [deployed('ada', 'key_v3'), deployed('ci', 'key')] }],
   [
@@ -79,6 +79,10 @@ test.each([
   ['the other secret only has a similar name', { isRotated: false, target: 'other', changedKeys: [] }],
 ])('follows the files if %s', async (_, options) => {
   expect(await keep(options)).toEqual({ key: expect.not.objectContaining({ name: 'key_v3' }) })
+})
+
+test('refuses a file that cannot be compared, because its version was deleted', async () => {
+  expect(await keep({ secrets, isDeleted: true })).toBe('plan.secretUnknown')
 })
 
 test('changes only one of the declarations that share an anchor', async () => {

@@ -22,6 +22,7 @@ export interface SecretBaseline {
   readonly author?: string
   /** The keys of the secrets that changed since the deployed commit, if Git can tell. */
   readonly changedKeys?: readonly string[] | undefined
+  readonly isRollback?: boolean
 }
 
 interface RotationContext extends SecretBaseline {
@@ -64,12 +65,20 @@ export async function keepRotatedSecrets(original: StackSource, context: Rotatio
       context.live.secrets.map(({ name }) => name),
     )
     findings.push({
-      severity: 'warning',
-      code: 'plan.secretKept',
-      message: `This deploy keeps the rotated secret ${current.name} instead of going back to ${version.name}.`,
-      hint: version.isAssumed
-        ? `Swarmdeck cannot compare the file with ${version.name}. If the file has a new value, set “name: ${nextName}” for this secret.`
-        : `${hint} To go back instead, rotate the secret to the older version.`,
+      ...(version.isAssumed
+        ? {
+            // If the version exists, the connection is read-only and deploys nothing.
+            severity: context.live.secrets.some(({ name }) => name === version.name) ? 'warning' : 'error',
+            code: 'plan.secretUnknown',
+            message: `The file of the secret ${key} may be older than the rotated secret ${current.name}, and cannot be compared with ${version.name}.`,
+            hint: `${hint} If the file has a new value, set only “name: ${nextName}”.`,
+          }
+        : {
+            severity: 'warning',
+            code: 'plan.secretKept',
+            message: `This deploy keeps the rotated secret ${current.name} instead of going back to ${version.name}.`,
+            hint: `${hint} To go back instead, rotate the secret to the older version.`,
+          }),
       item: null,
       place: null,
     })
@@ -136,7 +145,7 @@ async function findRequestedVersion(
     if (isSame) return { name: secret.name }
     if (isSame === false) differing.add(secret.name)
   }
-  // The value of a deleted version looks like a new value. It may have leaked, so assume that the file is unchanged.
+  // The value of a deleted version looks like a new value. It may have leaked, so the user must decide.
   const previous =
     listRequests(context)
       .find((each) => each.author === author)
@@ -149,6 +158,8 @@ async function findRequestedVersion(
 /** Whether the files have changed to the older version, rather than never left it. */
 function isDeliberate(name: string, current: LiveObject, context: RotationContext): boolean {
   if (context.changedKeys) return false
+  // A rollback reverts a version that a deploy created.
+  if (context.isRollback && current.stack === context.stack && !isRotated(current)) return true
   const requests = listRequests(context).filter(({ names }) =>
     names.some((each) => versionOf(each).base === versionOf(name).base),
   )

@@ -26,7 +26,6 @@ import { matchesFingerprint } from '../revisions/secretFingerprints.ts'
 import { collectFingerprints, type StackTools } from '../stackTools.ts'
 import { readLiveSwarm } from './readLiveSwarm.ts'
 import { describeUnavailableFiles, type StackRevision } from '../../../../shared/model/swarm/stack.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
 import type { Connection } from '../../../../shared/model/connection.ts'
 import { isSecretValue } from './compareSecretValue.ts'
 import { keepRotatedSecrets, listUsedSecrets, type SecretBaseline } from './keepRotatedSecrets.ts'
@@ -40,8 +39,6 @@ export interface PlanRequest {
   readonly source: StackSource
   /** Variables from an earlier revision whose saved values are no longer available. */
   readonly lost?: LostVariables | null
-  /** Variables that got their value from a newer revision. */
-  readonly borrowed?: readonly string[]
   /** If set, rotated secrets stay in use unless the files have changed them. */
   readonly secretBaseline?: SecretBaseline | undefined
   /** See the contract of `stacks.plan`. Requires `connection`. */
@@ -184,7 +181,7 @@ export async function planSource(
       findings: [
         ...(kept?.findings ?? []),
         ...(pinned?.findings ?? []),
-        ...findHistoryGaps(newest, request.borrowed),
+        ...findHistoryGaps(newest, source),
         ...(request.rollbackTarget !== undefined ? [] : findOutdatedFiles(source, history, stacks)),
         ...problems.flatMap((problem) => (problem.severity === 'warning' ? [toFinding(problem)] : [])),
       ],
@@ -265,7 +262,7 @@ const toFinding = ({ code, message, hint, place }: ComposeProblem): PlanFinding 
   place,
 })
 
-function findHistoryGaps(newest: StackRevision | undefined, borrowed: readonly string[] = []): PlanFinding[] {
+function findHistoryGaps(newest: StackRevision | undefined, source: StackSource): PlanFinding[] {
   const warning = { severity: 'warning', item: null, place: null } as const
   const findings: PlanFinding[] = []
   if (newest?.filesUnavailable)
@@ -275,12 +272,12 @@ function findHistoryGaps(newest: StackRevision | undefined, borrowed: readonly s
       message: describeUnavailableFiles(newest),
       hint: 'This deploy may revert the changes of that revision.',
     })
-  if (borrowed.length > 0)
+  if (newest?.git !== undefined && source.git === undefined)
     findings.push({
       ...warning,
-      code: 'plan.newerValues',
-      message: `This deploy uses the newest ${borrowed.length === 1 ? 'value' : 'values'} of ${formatList(borrowed)}.`,
-      hint: 'The swarm does not keep the values of older revisions. To use another value, edit the files.',
+      code: 'plan.gitUnlinked',
+      message: `This deploy ends the link from ${newest.stack} to its Git repository, so new commits will not be deployed.`,
+      hint: `To keep the link, commit the change instead. To restore it later, roll back to revision ${newest.number}.`,
     })
   return findings
 }

@@ -29,6 +29,7 @@ import {
 import { describeAuthor } from '../deploy/recordDeploy.ts'
 import { getVisibleFiles, HIDDEN_VALUE, withVisibleVariables } from '../revisions/viewerSource.ts'
 import type { StackTools } from '../stackTools.ts'
+import { findPreviousRelease } from '../revisions/previousRelease.ts'
 import { findLiveRevisions } from '../revisions/runningRevisions.ts'
 import { isNewer, upgradeTemplate } from '../templates/upgradeTemplate.ts'
 import type { TemplateLibrary } from '../templates/templateLibrary.ts'
@@ -258,8 +259,13 @@ export function stackPlanHandlers({
         .filter(({ stack }) => !live.has(stack))
         .toSorted((a, b) => b.at.localeCompare(a.at))
     },
-    revisions: async ({ connectionId, stack }, { signal }) =>
-      (await readAllRevisions(connectionId, stack, signal)).map(({ revision }) => revision),
+    revisions: async ({ connectionId, stack }, { signal }) => {
+      const history = await readAllRevisions(connectionId, stack, signal)
+      const previous = findPreviousRelease(history)
+      return history.map((each) =>
+        each === previous ? { ...each.revision, isPrevious: true } : each.revision,
+      )
+    },
     async *watchRevisions({ connectionId, stack }, { signal }) {
       const changed = new WakeableTimer()
       const stopListening = sharedHistory.onChange((id, name) => {

@@ -15,6 +15,7 @@ import { engineName } from '../../../core/compose/convert/conversionContext.ts'
 import { usedObjects } from '../../../core/compose/convert/secretsAndConfigs.ts'
 import { loadInWorker } from '../../../core/compose/loadInWorker.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
+import { versionOfLabel } from '../../secrets/index.ts'
 import { hasSecretValue } from './compareSecretValue.ts'
 import type { LiveObject, LiveSwarm } from './readLiveSwarm.ts'
 
@@ -51,7 +52,11 @@ export async function versionConfigsAndSecrets(
             name === declaredName || (!claimedNames.has(name) && isLaterVersion(name, declaredName)),
         )
         .toSorted((a, b) => Number(usedNames.has(b.name)) - Number(usedNames.has(a.name)) || byVersion(a, b))
-      if (versions.length === 0) continue
+      // If a rotation deleted the first version, its name is not reused, because older revisions refer to it.
+      const isRotated = all.some(
+        ({ name, labels }) => usedNames.has(name) && labels[versionOfLabel] === declaredName,
+      )
+      if (versions.length === 0 && !isRotated) continue
       if (connection.readOnly && versions.some(({ data }) => data === null))
         throw new AppError(
           'connection.readOnly',

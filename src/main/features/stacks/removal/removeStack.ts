@@ -3,6 +3,7 @@
 // 2. Secrets and configs
 // 3. Networks, once the tasks have stopped
 // 4. The selected volumes
+// 5. The variables in the shared history
 // Objects that are still in use are skipped and reported at the end.
 import { AppError } from '../../../../shared/errors.ts'
 import type { ActionOf } from '../../../../shared/actions/index.ts'
@@ -17,9 +18,9 @@ import {
   type RemovalReport,
 } from './stackRemovalSteps.ts'
 import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
+import type { StackActionTools } from '../stackActionTools.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
-import { runSteps, type Step } from '../../../core/actions/steps.ts'
+import { retryRequest, runSteps, type Step } from '../../../core/actions/steps.ts'
 
 export type RemoveStackAction = ActionOf<'stack.remove'>
 
@@ -45,19 +46,31 @@ export async function loadRemovalPlan(
 export async function removeStack(
   engine: Engine,
   action: RemoveStackAction,
-  tools: ActionTools,
+  tools: StackActionTools,
   signal: AbortSignal,
 ): Promise<AcceptedAction> {
   const { stack } = action
   const removal = await loadRemovalPlan(engine, action, signal)
   const { services, secrets, configs, networks, usedByOthers } = removal
-  const { nodes } = await tools.clusterState(signal)
+  const { nodes, info } = await tools.clusterState(signal)
   const volumes = action.volumes.map(({ node, name }) => ({
     node,
     hostname: nodes.get(node)?.hostname ?? node,
     name,
   }))
   const report: RemovalReport = { removed: [], inUse: [] }
+  const valuesStep: Step = {
+    title: 'Delete the shared variables',
+    async *run(cluster, stop) {
+      const deleted = yield* retryRequest(cluster, stop, (_, each) =>
+        tools.stacks.history.deleteValues(tools.connection.id, stack, each),
+      )
+      return deleted === null ? { state: 'stopped' } : { state: 'done', detail: '' }
+    },
+  }
+  const swarmId = info?.swarmId ?? ''
+  await tools.stacks.history.sync(tools.connection.id, stack, signal)
+  const isShared = tools.stacks.revisions.listAll(swarmId, stack).some((each) => each.isShared)
   const steps: Step[] = [
     ...(services.length === 0 ? [] : [removeObjectsStep('service', services, usedByOthers, report)]),
     ...(secrets.length === 0 ? [] : [removeObjectsStep('secret', secrets, usedByOthers, report)]),
@@ -65,6 +78,7 @@ export async function removeStack(
     ...(services.length === 0 ? [] : [waitForTasksStep(stack, services)]),
     ...(networks.length === 0 ? [] : [removeNetworksStep(networks, usedByOthers, report)]),
     ...(volumes.length === 0 ? [] : [removeVolumesStep(volumes, tools, report)]),
+    ...(isShared ? [valuesStep] : []),
   ]
   const summary = {
     done: () => `${stack} was removed`,

@@ -11,7 +11,6 @@ import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
 
 const createStores = (values: Readonly<Record<string, string>> | null) => ({
   revisions: {
-    listNewer: () => [],
     get: (id: string) => (id === 'r3' ? revisionFixture(3, { variables: ['TAG', 'DB_PASSWORD'] }) : null),
   },
   variables: { get: () => values, getKnown: () => values ?? {} },

@@ -6,10 +6,9 @@ import type { StackCheck, StackSource } from '../../../../shared/model/swarm/sta
 import { dotEnvOf } from '../../../core/compose/load/loadFiles.ts'
 import type { RevisionTable, StoredRevision } from './revisionTable.ts'
 import type { VariableStore } from '../stackTools.ts'
-import { splitEnvFile } from './stripSecretsFromFiles.ts'
 
 export interface RevisionStores {
-  readonly revisions: Pick<RevisionTable, 'get' | 'listNewer'>
+  readonly revisions: Pick<RevisionTable, 'get'>
   readonly variables: Pick<VariableStore, 'get' | 'getKnown'>
 }
 
@@ -17,8 +16,6 @@ export interface SourceWithInheritedVariables {
   /** Includes the revision's variables if they are still available. */
   readonly source: StackSource
   readonly lost: LostVariables | null
-  /** Variables that got their value from a newer revision, because the swarm keeps only the newest values. */
-  readonly borrowed?: readonly string[]
 }
 
 /**
@@ -53,51 +50,14 @@ export function withInheritedVariables(
   const env = { ...Object.fromEntries(inherited), ...source.env }
   if (hasAllValues(stored, variables)) return { source: { ...rest, env }, lost: null }
 
-  const newer = revisions
-    .listNewer(id)
-    .map((each) => ({ ...each.document.source, env: variables.getKnown(each.revision.id) }))
-  const newerValues = new Map(
-    newer.toReversed().flatMap((each) => [...dotEnvOf(each), ...Object.entries(each.env)]),
-  )
-  const borrowed = new Set<string>()
-  const missing = new Set(names)
-  const files = rest.files.map((file) => {
-    const withheld = new Set(
-      Object.entries(document.withheld ?? {}).find(([path]) => path === file.path)?.[1],
-    )
-    if (withheld.size === 0) return file
-    const newerLines = new Map(
-      newer
-        .toReversed()
-        .flatMap((each) => each.files.filter(({ path }) => path === file.path))
-        .flatMap((each) => splitEnvFile(each, true))
-        .flatMap(({ name, text, isComment }) => (isComment ? [] : [[name, text] as const])),
-    )
-    // In an `env_file`, a name without a value gets the value of the variable.
-    const lines = file.text.split('\n').map((line) => {
-      const name = line.trim()
-      if (!withheld.has(name) || Object.hasOwn(source.env, name)) return line
-      if (newerLines.has(name)) borrowed.add(name)
-      else missing.add(name)
-      return newerLines.get(name) ?? line
-    })
-    return { ...file, text: lines.join('\n') }
+  // In an `env_file`, a name without a value gets the value of the variable.
+  const withheld = Object.entries(document.withheld ?? {}).flatMap(([path, withheldNames]) => {
+    const text = rest.files.find((file) => file.path === path)?.text ?? ''
+    const lines = new Set(text.split('\n').map((line) => line.trim()))
+    return withheldNames.filter((name) => lines.has(name) && !Object.hasOwn(source.env, name))
   })
-  const filledDotEnv = dotEnvOf({ ...rest, files })
-  for (const name of missing) {
-    const value = newerValues.get(name)
-    if (Object.hasOwn(env, name) || (borrowed.has(name) && filledDotEnv.has(name))) missing.delete(name)
-    else if (value !== undefined) {
-      env[name] = value
-      borrowed.add(name)
-      missing.delete(name)
-    }
-  }
-  return {
-    source: { ...rest, files, env },
-    lost: { revision: number, names: [...missing] },
-    ...(borrowed.size > 0 && { borrowed: [...borrowed] }),
-  }
+  const missing = new Set([...names.filter((name) => !Object.hasOwn(env, name)), ...withheld])
+  return { source: { ...rest, env }, lost: { revision: number, names: [...missing] } }
 }
 
 export const hasAllValues = (

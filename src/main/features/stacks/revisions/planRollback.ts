@@ -4,6 +4,7 @@ import type { StackPlan, StackSource } from '../../../../shared/model/swarm/stac
 import { hasAllValues, withInheritedVariables } from './inheritedVariables.ts'
 import type { PendingPlan } from '../plan/pendingPlans.ts'
 import { planSource, type PlanContext } from '../plan/planFromFiles.ts'
+import { recoverValues } from './recoverValues.ts'
 import type { StoredRevision } from './revisionTable.ts'
 import type { StackTools } from '../stackTools.ts'
 import { describeUnavailableFiles } from '../../../../shared/model/swarm/stack.ts'
@@ -53,7 +54,7 @@ export function getRevisionSource(
 }
 
 /**
- * Plans the rollback. Secrets keep their current values, because revisions do not store secret values.
+ * Plans the rollback. The revision's secrets must still exist, because their values are not stored.
  * Throws AppError `stack.revisionNotFound` if the revision does not exist. Planning errors are passed on.
  */
 export async function planRevision(
@@ -68,25 +69,33 @@ export async function planRevision(
     { ...document.source, kept: document.secretFiles, variablesOf: revision.id },
     context.stacks,
   )
+  const { revisions, variables, scaledByLoad } = context.stacks
+  const history = revisions.list(context.state.info?.swarmId ?? '', stack)
+  const recovered =
+    resolved.lost &&
+    (await recoverValues(
+      targetRevision,
+      resolved.source,
+      history.map((each) => ({ ...each.document.source, env: variables.getKnown(each.revision.id) })),
+      scaledByLoad(connectionId),
+      signal,
+    ))
   const createPlan = (prunes: boolean): Promise<PendingPlan> =>
     planSource(
       context,
       {
         connectionId,
         stack,
-        ...resolved,
+        ...(recovered ? { source: recovered } : resolved),
         prune: prunes,
         resolveImage: resolveImage ?? document.plan?.resolveImage ?? 'always',
-        secretBaseline: unreviewed ? {} : undefined,
+        secretBaseline: unreviewed ? { isRollback: true } : undefined,
         rollbackTarget: targetRevision,
       },
       signal,
     )
   const pendingPlan = await createPlan(prune ?? true)
-  const added = findServicesAddedSince(
-    targetRevision,
-    context.stacks.revisions.list(context.state.info?.swarmId ?? '', stack),
-  )
+  const added = findServicesAddedSince(targetRevision, history)
   if (prune !== undefined || pendingPlan.removed.every(({ name }) => added.has(name)))
     return { targetRevision, pendingPlan }
   // Plan again without pruning. At least one of the extra services was not added by a later revision (it may

@@ -21,6 +21,11 @@ export const revisionDocument = z.object({
   variables: z.array(z.string()),
   /** The names whose values were not in the swarm's record, by the path of their `env_file`. */
   withheld: z.record(z.string(), z.array(z.string())).optional(),
+  /**
+   * The ID of the revision that was running, or null if none was. It shows whether a detached deploy worked. Older
+   * releases did not record it.
+   */
+  replaces: z.string().nullable().optional(),
   plan: stackPlan.nullable(),
   digests: z.record(z.string(), z.record(z.string(), z.string())),
   /** Each service's deployed image, with its digest. Empty in revisions from older releases. */
@@ -53,8 +58,6 @@ export interface RevisionTable {
   list(swarmId: string, stack: string): StoredRevision[]
   /** Also includes revisions with `filesUnavailable`, whose documents are empty. */
   listAll(swarmId: string, stack: string): StoredRevision[]
-  /** The later revisions of the same stack, newest first. */
-  listNewer(id: string): StoredRevision[]
   /** The newest revision of each stack. */
   newest(swarmId: string): NewestRevision[]
   get(id: string): StoredRevision | null
@@ -154,14 +157,6 @@ export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) =>
   return {
     list: (swarmId, stack) => listAll(swarmId, stack).filter(({ revision }) => !revision.filesUnavailable),
     listAll,
-    listNewer: (id) =>
-      findRevisionOwners(database, id).flatMap(({ swarmId, stack }) => {
-        const all = listAll(swarmId, stack)
-        return all.slice(
-          0,
-          all.findIndex(({ revision }) => revision.id === id),
-        )
-      }),
     newest: (swarmId) =>
       withStoreErrors('read the revisions', () =>
         database

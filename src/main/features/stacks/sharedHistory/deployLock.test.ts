@@ -1,10 +1,11 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { startDemoEngine } from '../../../../demo/engine.ts'
 import { localHistory, toolsWith } from '../../../../testing/actions/actionDepsFixture.ts'
-import { engineAt, fakeEngine } from '../../../../testing/engine/fakeEngine.ts'
+import { engineAt } from '../../../../testing/engine/fakeEngine.ts'
 import { mockClock } from '../../../../testing/fastClock.ts'
 import { createRawObject } from '../../../core/docker/api/objects.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
+import { toAppError } from '../../../core/docker/toAppError.ts'
 import { deployInTurn } from '../deploy/deployInTurn.ts'
 import { DeployLock } from './deployLock.ts'
 
@@ -25,14 +26,40 @@ async function start() {
 
 test('a stack has one holder, for as long as it renews the lock', async () => {
   const { ada, lockOf, skip } = await start()
+  const bob = lockOf('bob')
   expect(await ada.tryAcquire(signal)).toBeNull()
   expect(await lockOf('bob', 'Shop').tryAcquire(signal)).toBeNull()
   skip(35_000)
   await ada.assertHeld()
   skip(35_000)
-  expect(await lockOf('bob').tryAcquire(signal)).toBe('ada')
+  expect(await bob.tryAcquire(signal)).toBe('ada')
   await ada.release(signal)
-  expect(await lockOf('bob').tryAcquire(signal)).toBeNull()
+  expect(await bob.tryAcquire(signal)).toBeNull()
+})
+
+test('waiting deploys run in the order of their requests, whichever polls first', async () => {
+  const { ada, lockOf, skip } = await start()
+  const [bob, cy] = [lockOf('bob'), lockOf('cy')]
+  for (const each of [ada, bob, cy]) await each.tryAcquire(signal)
+  skip(30_000)
+  await bob.tryAcquire(signal)
+  await ada.release(signal)
+  skip(30_000)
+  expect(await cy.tryAcquire(signal)).toBe('bob')
+  expect(await lockOf('dee').tryAcquire(signal)).toBe('bob')
+  expect(await bob.tryAcquire(signal)).toBeNull()
+  await bob.release(signal)
+  expect(await cy.tryAcquire(signal)).toBeNull()
+})
+
+test('a waiting deploy that slept does not overwrite a later one', async () => {
+  const { ada, lockOf, skip } = await start()
+  const [bob, cy] = [lockOf('bob'), lockOf('cy')]
+  for (const each of [ada, bob]) await each.tryAcquire(signal)
+  skip(50_000)
+  expect(await cy.tryAcquire(signal)).toBeNull()
+  await cy.release(signal)
+  await expect(bob.tryAcquire(signal)).rejects.toThrow('Another deploy of shop')
 })
 
 test('a lock that is renewed at the last moment is not taken over', async () => {
@@ -51,6 +78,7 @@ test('a deploy that slept through a takeover changes nothing more, and leaves th
   const createLock = () => ({
     tryAcquire: () => ada.tryAcquire(signal),
     assertHeld: () => ada.assertHeld(),
+    listWarnings: () => [],
     release: () => ada.release(signal),
   })
   const tools = toolsWith({ stacks: { ...toolsWith({}).stacks, history: { ...localHistory, createLock } } })
@@ -81,8 +109,12 @@ test('a deploy that slept through a takeover changes nothing more, and leaves th
   expect(await lockOf('cy').tryAcquire(signal)).toBe('bob')
 })
 
-test('a proxy that forbids new configs blocks no deploy', async () => {
-  const fake = await fakeEngine(() => ({ status: 403, body: { message: 'Forbidden' } }))
-  onTestFinished(() => fake.close())
-  expect(await new DeployLock(async () => fake.engine, 'shop', 'ada').tryAcquire(signal)).toBeNull()
+test('if a proxy forbids new configs, a deploy waits for others and then runs with a warning', async () => {
+  const { ada, lockOf } = await start()
+  const bob = lockOf('bob', 'shop', () => Promise.reject(toAppError({ statusCode: 403 }, 'Config')))
+  await ada.tryAcquire(signal)
+  expect(await bob.tryAcquire(signal)).toBe('ada')
+  await ada.release(signal)
+  expect(await bob.tryAcquire(signal)).toBeNull()
+  expect([...ada.listWarnings(), ...bob.listWarnings()]).toEqual([expect.stringContaining('will not wait')])
 })

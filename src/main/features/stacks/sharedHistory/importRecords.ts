@@ -3,6 +3,7 @@ import { toShareableAddress } from '../../../core/git/gitAddress.ts'
 import type { StackStores } from '../revisions/revisionImportExport.ts'
 import { revisionDocument, type RevisionDocument, type StoredRevision } from '../revisions/revisionTable.ts'
 import { recordContent, sharedValues, unpack, type SharedValues, type SwarmRecord } from './recordFormat.ts'
+import { restorePrivateLines } from './restorePrivateLines.ts'
 
 export interface StackRecords {
   readonly swarmId: string
@@ -25,6 +26,7 @@ const unreported = { outcome: 'detached', detail: 'Its author has not reported t
 export async function importRecords(
   { swarmId, stack, records, values, isLocked, nowMs }: StackRecords,
   { revisions, variables }: StackStores,
+  signal: AbortSignal,
 ): Promise<boolean> {
   const local = revisions.listAll(swarmId, stack)
   const incoming: StoredRevision[] = []
@@ -44,7 +46,9 @@ export async function importRecords(
         ) ?? content?.values
       // Store the variables first, because a rule may deploy the revision as soon as it exists.
       if (shared !== undefined) await variables.saveShared(id, shared.env)
-      document ??= content && shared && toLocalDocument(content.document, shared, local)
+      const received = content && shared && toLocalDocument(content.document, shared, local)
+      const earlier = [...incoming.toReversed(), ...local].flatMap((each) => each.document.source.files)
+      document ??= received && shared && (await restorePrivateLines(received, shared, earlier, signal))
     }
     const isActive = document?.plan ? isLocked : nowMs - config.updatedAtMs < ABANDONED_AFTER_MS
     const isAbandoned = labels.outcome === 'running' && !isActive

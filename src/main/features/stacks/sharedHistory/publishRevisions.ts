@@ -49,11 +49,9 @@ export async function publishRevisions(
     const create = (prefix: string, data: Buffer | undefined) =>
       createInternalConfig(engine, { name: toConfigName(prefix, revision), labels, data }, signal)
     const data = content ? pack(content.record) : undefined
-    if (stored === latest[0]) {
-      isComplete = data !== undefined
-      // The values go first, because a reader imports a record's files only once.
-      await create(VALUES_PREFIX, content && data ? pack(content.values) : undefined)
-    }
+    if (stored === latest[0]) isComplete = data !== undefined
+    // The values go first, because a reader imports a record's files only once.
+    await create(VALUES_PREFIX, content && data ? pack(content.values) : undefined)
     await create(RECORD_PREFIX, data)
   }
   const indexOf = (id: string): number => history.findIndex(({ revision }) => revision.id === id)
@@ -61,7 +59,9 @@ export async function publishRevisions(
     ...records.filter(({ id }) => !latest.some(({ revision }) => revision.id === id)),
     // Recent values of an unknown revision belong to a record that is being written.
     ...values.filter(({ id, config }) =>
-      indexOf(id) === -1 ? nowMs - config.updatedAtMs > ABANDONED_AFTER_MS : indexOf(id) > 0,
+      indexOf(id) === -1
+        ? nowMs - config.updatedAtMs > ABANDONED_AFTER_MS
+        : indexOf(id) >= MAX_RECORDS_PER_STACK,
     ),
   ]
   await Promise.all(outdated.map(({ config }) => removeInternalConfig(engine, config.id, signal)))

@@ -23,8 +23,8 @@ const MAX_DETAIL_CHARS = 1000
 export const toKey = (name: string): string => createHash('sha256').update(name).digest('hex').slice(0, 16)
 
 /**
- * A record holds a revision. Configs are immutable, so the newest revision's values are in a second config, which the
- * next revision deletes.
+ * A record holds a revision. Configs are immutable, so its values are in a second config, which can be deleted when the
+ * stack is removed. Older releases delete the values of all but the newest revision.
  */
 export const RECORD_PREFIX = 'rev-'
 export const VALUES_PREFIX = 'env-'

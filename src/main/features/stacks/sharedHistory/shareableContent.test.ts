@@ -38,13 +38,14 @@ services:
     env_file: [a.env]
     environment: {URL: "\${URL}", MODE: fixed, GIVEN: "\${GIVEN}", FLAG: "\${FLAG}"}
     configs: [site]
+    stop_grace_period: \${GRACE}
     deploy: {resources: {limits: {memory: "\${MEMORY}"}}}
   api: {image: api, env_file: [b.env]}
 configs: {site: {file: site.conf}}`,
       '.env': format(
-        'PASSWORD=hidden1\n# PASSWORD=hidden2\nexport PASSWORD="shown1"\nURL=db://${PASSWORD}@db\nUNUSED="hidden3\nhidden4"\nGIVEN=hidden5\nX=hidden6\nFLAG=${X:+shown5}\n# old password = hidden9\n',
+        'PASSWORD=hidden1\n# PASSWORD=hidden2\nexport PASSWORD="shown1 # a" # was hidden\nURL=db://${PASSWORD}@db # hidden\nUNUSED="hidden3\nhidden4"\nGIVEN=hidden5\nX=hidden6\nFLAG=${X:+shown5}\n# old password = hidden9\n',
       ),
-      'a.env': format('MODE=hidden7\nKEY=shown2\n'),
+      'a.env': format('# It was hidden\nMODE=hidden7\nKEY=shown2\n'),
       'b.env': format('KEY="shown3\nOTHER=shown6"\n'),
       'site.conf': 'listen=80',
     },
@@ -56,6 +57,7 @@ configs: {site: {file: site.conf}}`,
         PIN_SECRET: '4711',
         ARGS: 'serve --fast',
         PORTS: '8080:80',
+        GRACE: '1m30s',
         MEMORY: '512M',
       },
     },
@@ -65,9 +67,11 @@ configs: {site: {file: site.conf}}`,
 })
 
 test('shares a .env file that is also an env_file', async () => {
-  const text = '# Mode: see the wiki\nA=shown1\nB="shown2"\n'
+  const text = 'A=shown1\nB="shown2"\n'
   const compose = 'services: {web: {image: web, env_file: .env, hostname: "${B}"}}'
-  expect((await share({ 'compose.yml': compose, '.env': text })).envFiles).toMatchObject([{ text }])
+  expect((await share({ 'compose.yml': compose, '.env': `# hidden\n${text}` })).envFiles).toMatchObject([
+    { text },
+  ])
 })
 
 test.each(['https://ada:hidden@git.test/a', 'https://hidden@git.test/a', 'ssh://git:hidden@git.test/a'])(

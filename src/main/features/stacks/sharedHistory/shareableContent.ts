@@ -8,6 +8,7 @@ import { cleanPath } from '../../../core/compose/load/paths.ts'
 import { Files } from '../../../core/compose/load/stackFileLookup.ts'
 import { loadInWorker } from '../../../core/compose/loadInWorker.ts'
 import { toShareableAddress } from '../../../core/git/gitAddress.ts'
+import { withoutComments, withoutTrailingComment } from '../files/envComments.ts'
 import { toStackRequests } from '../revisions/compareRevisions.ts'
 import type { RevisionDocument, StoredRevision } from '../revisions/revisionTable.ts'
 import { splitEnvFile } from '../revisions/stripSecretsFromFiles.ts'
@@ -18,7 +19,7 @@ import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 type ValueTest = (name: string, value: string) => boolean
 
 /**
- * Returns the record, and the values that are shared only while the revision is the newest. Returns null if the
+ * Returns the record, and the values that are shared only while the stack exists. Returns null if the
  * files cannot be loaded, because their values then cannot be classified.
  */
 export async function toShareableContent(
@@ -38,7 +39,7 @@ export async function toShareableContent(
     isShown(value) ||
     (!mayBeSecret(name, value) &&
       value.split(/[\s:/"']+/).every((part) => SETTING_PATTERN.test(part) || isShown(part)))
-  // The record names its images anyway. Without these values, a rollback would get the newest tag.
+  // The record names its images anyway.
   const isInImage: ValueTest = (name, value) =>
     !mayBeSecret(name, value) &&
     Object.values(document.images).some(
@@ -75,20 +76,17 @@ function selectValues(
     services.flatMap((each) => Object.entries(each.environment ?? {}).map((entry) => entry.join('='))),
   )
   const referencedInDotEnv = new Set(
-    [...(dotEnv?.text ?? '').matchAll(/\$\{?(\w+)/g)].map(([, name]) => name),
+    [...(dotEnv ? withoutComments(dotEnv, false).text : '').matchAll(/\$\{?(\w+)/g)].map(([, name]) => name),
   )
   const isUsed = (name: string): boolean => read.variables.has(name) || referencedInDotEnv.has(name)
   const withheld = new Map(Object.entries(document.withheld ?? {}).map(([path, names]) => [path, [...names]]))
   const envFiles = originals.map((original): StackFile => {
     const { path } = original
     const isEnvFile = read.byOthers.has(cleanPath(path))
-    const statements = splitEnvFile(original, isEnvFile)
-    const effective = new Map(
-      statements.flatMap((each) => (each.isComment ? [] : [[each.name, each] as const])),
-    )
+    const statements = splitEnvFile(withoutComments(original, isEnvFile), isEnvFile)
+    const effective = new Map(statements.map((each) => [each.name, each]))
     const lines = statements.map((statement) => {
       const { name, prefix, rawValue, text } = statement
-      if (statement.isComment) return withoutCommentedValue(text)
       if (name === '') return text
       if (effective.get(name) !== statement) return prefix
       if (isEnvFile && environment.has(text.trimStart().replace(/\r$/, ''))) {
@@ -99,7 +97,9 @@ function selectValues(
       }
       const value =
         original === dotEnv && !Object.hasOwn(source.env, name) ? dotEnvValues.get(name) : undefined
-      return value !== undefined && isUsed(name) && isShared(name, value) ? text : prefix
+      return value !== undefined && isUsed(name) && isShared(name, value)
+        ? withoutTrailingComment(statement)
+        : prefix
     })
     return { path, encoding: 'utf8', text: lines.join('\n') }
   })
@@ -119,13 +119,6 @@ function selectValues(
     variables: [...new Set([...given, ...removed.map(([name]) => name)])],
     withheld: Object.fromEntries(withheld),
   }
-}
-
-/** People keep old passwords in the comments of env files. */
-function withoutCommentedValue(comment: string): string {
-  const end = comment.search(mayBeSecret(comment, comment) ? /[=:]/ : /=/)
-  const name = comment.slice(0, end).trimEnd()
-  return end !== -1 && /\w/.test(name) ? name : comment
 }
 
 function withoutValues(document: RevisionDocument, files: StackFile[]): RevisionDocument {

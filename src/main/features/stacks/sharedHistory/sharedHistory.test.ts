@@ -55,7 +55,17 @@ async function start() {
     z
       .object({ Image: z.string(), Env: z.array(z.string()) })
       .parse((await engine.docker.getService('shop_web').inspect()).Spec.TaskTemplate.ContainerSpec)
-  return { engine, connect, list, forge, readWeb, ada: await connect('ada') }
+  const listPasswords = async () =>
+    (await list(''))
+      .flatMap(({ data }) =>
+        data.length > 1
+          ? (gunzipSync(data)
+              .toString()
+              .match(/password-\d/g) ?? [])
+          : [],
+      )
+      .toSorted()
+  return { engine, connect, list, listPasswords, forge, readWeb, ada: await connect('ada') }
 }
 type Installation = Awaited<ReturnType<typeof start>>['ada']
 const summarize = async (each: Installation) =>
@@ -83,29 +93,84 @@ test('simultaneous edits of two services are both saved', async () => {
   expect(await ada.redeploy()).toEqual([])
 })
 
-test('the swarm keeps five revisions, and only the newest values', async () => {
-  const { ada, connect, list, readWeb } = await start()
-  const online = await connect('bob')
-  await online.revisions()
-  for (const n of [1, 2, 3, 4, 5, 6]) {
-    await ada.deploy(version(n))
-    await sleep(500)
-  }
-  const stored = (await list('')).map(({ data }) => gunzipSync(data)).join()
-  expect(stored.match(/(?:password|key)-\d/g)?.sort()).toEqual(['key-6', 'password-6'])
+const rollBack = async (each: Installation, number: number) => {
+  const revision = (await each.revisions()).find((other) => other.number === number)?.id ?? ''
+  return each.run({ kind: 'stack.restore', stack: 'shop', revision })
+}
+
+test('the swarm keeps five revisions, each with its values', async () => {
+  const { ada, connect, listPasswords, readWeb } = await start()
+  for (const n of [1, 2, 3, 4, 5, 6]) await ada.deploy(version(n))
+  expect(await listPasswords()).toEqual([2, 3, 4, 5, 6].map((n) => `password-${n}`))
 
   const late = await connect('cy')
-  const revisions = await late.revisions()
-  expect(revisions.map(({ number }) => number)).toEqual([6, 5, 4, 3, 2])
-  const restore = { kind: 'stack.restore', stack: 'shop', revision: revisions[3]?.id ?? '' } as const
-  expect(JSON.stringify((await late.run(restore)).log)).toContain('newest values of API_KEY and DB_PASSWORD')
+  expect((await late.revisions()).map(({ number }) => number)).toEqual([6, 5, 4, 3, 2])
+  await rollBack(late, 3)
   expect(await readWeb()).toMatchObject({
     Image: expect.stringContaining('web:3.0'),
-    Env: ['API_KEY=key-6', 'DB_PASSWORD=password-6'],
+    Env: ['API_KEY=key-3', 'DB_PASSWORD=password-3'],
   })
   expect(await late.redeploy()).toEqual([])
-  await online.run(restore)
-  expect((await readWeb()).Env).toEqual(['API_KEY=key-3', 'DB_PASSWORD=password-3'])
+})
+
+test('a record without values rolls back only if its hashes confirm the values of another revision', async () => {
+  const { ada, connect, list, engine, readWeb } = await start()
+  await ada.deploy(version(1))
+  await ada.deploy(version(2))
+  for (const { id } of await list('env-')) await removeInternalConfig(engine, id, signal)
+  await ada.deploy({ ...version(2), env: { TAG: '3.0', DB_PASSWORD: 'password-2' } })
+  await ada.deploy(version(4))
+  const bob = await connect('bob')
+  await expect(rollBack(bob, 1)).rejects.toThrow('no longer available: DB_PASSWORD, API_KEY')
+  expect((await readWeb()).Image).toContain('web:4.0')
+  await rollBack(bob, 2)
+  expect(await readWeb()).toMatchObject({
+    Image: expect.stringContaining('web:2.0'),
+    Env: ['API_KEY=key-2', 'DB_PASSWORD=password-2'],
+  })
+})
+
+test('a colleague’s deploy keeps the author’s comments and unused values, without deploying them', async () => {
+  const { ada, connect } = await start()
+  const dotEnv = '# LOG=debug\nMAIL=smtp\nWORKERS=4\n\nMODE=fast # or safe\n# The end\n'
+  const source = version(1, `${compose}    hostname: \${MODE}\n`)
+  await ada.deploy({ ...source, files: [...source.files, { path: '.env', text: dotEnv }] })
+  const bob = await connect('bob')
+  const edit = async (from: string, to: string) => {
+    const { source: saved } = await bob.saved()
+    await bob.deploy({
+      ...saved,
+      files: saved.files.map(({ path, text }) => ({ path, text: text.replace(from, to) })),
+    })
+    expect(await ada.redeploy()).toEqual([])
+    return (await ada.saved()).source.files.find(({ path }) => path === '.env')?.text
+  }
+  expect(await edit('fast', 'slow')).toBe(dotEnv.replace('fast', 'slow'))
+  expect(await edit('${MODE}', '${MODE}-${WORKERS:-1}')).toContain('MAIL=smtp\n# WORKERS=4\nWORKERS\n')
+})
+
+test('a pipeline run without changes adds no revision, although its env file has comments', async () => {
+  const { ada, connect } = await start()
+  const source = stackSource.parse(version(1))
+  source.files[1]!.text += '# A comment\n'
+  await ada.deploy(source)
+  const { app, connectionId, run } = await connect('ci')
+  const { id } = await app.handlers.stacks.plan(
+    { connectionId, stack: 'shop', source, prune: false, resolveImage: 'always', unreviewed: true },
+    app.context,
+  )
+  await run({ kind: 'stack.deploy', stack: 'shop', plan: id })
+  expect(await summarize(ada)).toEqual(['1 ada'])
+})
+
+test('a reviewed plan needs a new confirmation if only its fields have changed', async () => {
+  const { ada } = await start()
+  await ada.deploy(version(1))
+  const { id } = await ada.plan(version(2))
+  await ada.deploy(version(3))
+  await expect(ada.run({ kind: 'stack.deploy', stack: 'shop', plan: id })).rejects.toMatchObject({
+    details: { planChanged: true },
+  })
 })
 
 test('asks for values that nobody has', async () => {
@@ -183,6 +248,7 @@ test('a stack follows its local repository after a colleague’s edit', async ()
   expect((await readWeb()).Image).toContain('web:2.0')
   expect(await ada.savedText()).toContain('team: blue')
   expect((await ada.revisions())[0]).toMatchObject({ number: 3, commit })
+  expect((await ada.plan(version(3))).findings).toMatchObject([{ code: 'plan.gitUnlinked' }])
 })
 
 test('a running revision without a lock has lost its deployer', async () => {
@@ -192,20 +258,38 @@ test('a running revision without a lock has lost its deployer', async () => {
   expect((await ada.revisions())[0]?.outcome).toBe('detached')
 })
 
-test('a removed stack can be restored by others for 30 days', async () => {
-  const { ada, connect, list, engine } = await start()
+test('removing a stack deletes its values at once, and its records after 30 days', async () => {
+  const { ada, connect, list, listPasswords, engine } = await start()
   await ada.deploy(version(1))
   await ada.run({ kind: 'stack.remove', stack: 'shop' })
+  expect(await listPasswords()).toEqual([])
   const { app, connectionId } = await connect('bob')
   expect(await app.handlers.stacks.removed({ connectionId }, app.context)).toMatchObject([{ stack: 'shop' }])
   const countOn = async (day: number, ...liveStacks: string[]) => {
-    await expireRecords(engine, new Set(liveStacks), Date.now() + day * 86_400_000, signal)
+    await expireRecords(engine, new Set(liveStacks), Date.now() + day * 86_400_000, async () => {}, signal)
     return (await list('')).length
   }
   expect([await countOn(0), await countOn(40, 'shop'), await countOn(50), await countOn(79)]).toEqual([
     2, 2, 2, 2,
   ])
   expect(await countOn(81)).toBe(0)
+  expect((await rollBack(ada, 1)).state).toBe('converged')
+})
+
+test('the values of a stack without services are imported and deleted, unless its deploy has just started', async () => {
+  const { ada, listPasswords, engine } = await start()
+  await ada.deploy(version(1))
+  const imported: string[] = []
+  const expireAfter = (ms: number) =>
+    expireRecords(
+      engine,
+      new Set(),
+      Date.now() + ms,
+      async () => void imported.push(...(await listPasswords())),
+      signal,
+    )
+  expect([await expireAfter(0), await listPasswords()]).toEqual([false, ['password-1']])
+  expect([await expireAfter(3_600_000), await listPasswords(), imported]).toEqual([true, [], ['password-1']])
 })
 
 test.each([true, false])(

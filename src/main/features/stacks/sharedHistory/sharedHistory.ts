@@ -12,7 +12,7 @@ import type { Log } from '../../../core/deps.ts'
 import type { ClusterFeed } from '../../../core/state/clusterFeed.ts'
 import type { StackStores } from '../revisions/revisionImportExport.ts'
 import { DeployLock, isLockExpired, LOCK_PREFIX } from './deployLock.ts'
-import { expireRecords } from './expireRecords.ts'
+import { deleteValues, expireRecords } from './expireRecords.ts'
 import { importRecords, type StackRecords } from './importRecords.ts'
 import { publishRevisions } from './publishRevisions.ts'
 import {
@@ -38,6 +38,8 @@ export interface SharedHistory {
   ): Promise<void>
   /** Writes the stack's newest local revisions to the swarm. Never throws: it returns warnings for the user. */
   publish(connectionId: string, stack: string): Promise<string[]>
+  /** Deletes a removed stack's values from the swarm. This installation keeps its copy. */
+  deleteValues(connectionId: string, stack: string, signal: AbortSignal): Promise<void>
   /** `release` waits for the stack's pending writes, and never throws. */
   createLock(connectionId: string, stack: string, holder: string): StackLock
   isEnabled(connectionId: string, signal: AbortSignal): Promise<boolean>
@@ -45,7 +47,9 @@ export interface SharedHistory {
   setEnabled(connectionId: string, isEnabled: boolean, signal: AbortSignal): Promise<void>
 }
 
-export type StackLock = Pick<DeployLock, 'tryAcquire' | 'assertHeld'> & { release(): Promise<void> }
+export type StackLock = Pick<DeployLock, 'tryAcquire' | 'assertHeld' | 'listWarnings'> & {
+  release(): Promise<void>
+}
 
 interface SharedHistoryDeps extends Pick<Core, 'clusters' | 'work'> {
   readonly stores: StackStores
@@ -61,6 +65,8 @@ interface FollowedCluster {
   /** Stacks whose last write failed. */
   readonly unpublished: Set<string>
   expiredAtMs: number
+  /** The stacks that had services at the last maintenance. */
+  liveStacks: ReadonlySet<string | null>
 }
 
 const TIMEOUT_MS = 30_000
@@ -118,12 +124,22 @@ export class SwarmHistory implements SharedHistory {
     }
   }
 
+  async deleteValues(connectionId: string, stack: string, signal: AbortSignal): Promise<void> {
+    this.#followed.get(connectionId)?.unpublished.delete(stack)
+    await this.#enqueue(connectionId, toKey(stack), async () => {
+      const found = await this.#import(connectionId, toKey(stack), stack, signal)
+      const engine = await this.#deps.clusters.engine(connectionId, signal)
+      if (found !== null) await deleteValues(engine, found.values, found.nowMs, signal)
+    })
+  }
+
   createLock(connectionId: string, stack: string, holder: string): StackLock {
     const lock = new DeployLock((signal) => this.#deps.clusters.engine(connectionId, signal), stack, holder)
     const enqueue = <T>(run: () => Promise<T>) => this.#enqueue(connectionId, toKey(stack), run)
     return {
       tryAcquire: (signal) => enqueue(() => lock.tryAcquire(signal)),
       assertHeld: () => lock.assertHeld(),
+      listWarnings: () => lock.listWarnings(),
       // A lock that cannot be removed expires.
       release: () => enqueue(() => lock.release(withTimeout(undefined, TIMEOUT_MS))).catch(() => {}),
     }
@@ -171,13 +187,14 @@ export class SwarmHistory implements SharedHistory {
     return () => this.#listeners.delete(listener)
   }
 
-  /** Imports records as they are written, while their values are still in the swarm. Returns a function that stops. */
+  /** Imports records as they are written. Returns a function that stops. */
   follow(connectionId: string, feed: Pick<ClusterFeed, 'onInternalConfig'>): () => void {
     const followed: FollowedCluster = {
       current: new Set(),
       stacks: null,
       unpublished: new Set(),
       expiredAtMs: 0,
+      liveStacks: new Set(),
     }
     this.#followed.set(connectionId, followed)
     const timers = new Map<string, NodeJS.Timeout>()
@@ -208,7 +225,7 @@ export class SwarmHistory implements SharedHistory {
     }
   }
 
-  /** Repeats failed writes, and deletes expired records once a day. */
+  /** Repeats failed writes, and cleans up after removed stacks. */
   async maintain(signal: AbortSignal): Promise<void> {
     const { clusters } = this.#deps
     for (const [id, followed] of this.#followed) {
@@ -216,10 +233,16 @@ export class SwarmHistory implements SharedHistory {
       const { feed, connection } = clusters.get(id)
       if (connection.readOnly || !feed.fresh) continue
       await Promise.all([...followed.unpublished].map((stack) => this.publish(id, stack)))
+      const liveStacks = new Set([...feed.state.services.values()].map(({ stack }) => stack))
+      if ([...followed.liveStacks].some((stack) => !liveStacks.has(stack))) followed.expiredAtMs = 0
+      followed.liveStacks = liveStacks
       if (Date.now() - followed.expiredAtMs < EXPIRY_INTERVAL_MS) continue
       followed.expiredAtMs = Date.now()
-      const liveStacks = new Set([...feed.state.services.values()].map(({ stack }) => stack))
-      await expireRecords(await clusters.engine(id, signal), liveStacks, feed.now(), signal)
+      const importStack = (stack: string) => this.sync(id, stack, signal)
+      if (
+        !(await expireRecords(await clusters.engine(id, signal), liveStacks, feed.now(), importStack, signal))
+      )
+        followed.expiredAtMs = 0
     }
   }
 
@@ -251,7 +274,7 @@ export class SwarmHistory implements SharedHistory {
       const nowMs = feed.now()
       const isLocked = configs.some((each) => each.name === LOCK_PREFIX + key && !isLockExpired(each, nowMs))
       const found = { swarmId, stack, records, values: parseRecords(configs, VALUES_PREFIX), isLocked, nowMs }
-      if (await importRecords(found, stores)) this.#notify(connectionId, stack)
+      if (await importRecords(found, stores, signal)) this.#notify(connectionId, stack)
       // No event reports that the author of a running revision has died.
       const isRunning = ({ id, outcome }: SwarmRecord): boolean =>
         outcome === 'running' && stores.revisions.get(id)?.revision.outcome === 'running'

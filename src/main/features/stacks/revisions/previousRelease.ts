@@ -1,0 +1,41 @@
+// Finds the revision that a rollback returns to by default.
+import type { StoredRevision } from './revisionTable.ts'
+
+/**
+ * Returns the last revision that ran before the newest release. Returns undefined if there is none, or if it is
+ * unknown whether that revision ran.
+ * @param history newest first
+ */
+export function findPreviousRelease(history: readonly StoredRevision[]): StoredRevision | undefined {
+  let [current] = history
+  for (const [index, candidate] of history.entries()) {
+    const next = history[index - 1]
+    if (next === undefined || current === undefined || hasFailed(candidate)) continue
+    if (!hasFailed(current) && isSameRelease(current, candidate)) current = candidate
+    else if (candidate.revision.outcome === 'converged' || next.document.replaces === candidate.revision.id)
+      return candidate
+    else if (next.document.replaces === undefined) return undefined
+  }
+  return undefined
+}
+
+const hasFailed = ({ revision }: StoredRevision): boolean =>
+  ['failed', 'rolledBack'].includes(revision.outcome)
+
+/** A repeated deploy and the rotation of a secret are not releases. */
+function isSameRelease(newer: StoredRevision, older: StoredRevision): boolean {
+  if (newer.revision.filesUnavailable) return false
+  const { plan, updated } = newer.document
+  const isRotation = plan === null || updated === 0
+  const describe = ({ document }: StoredRevision): string =>
+    Object.entries(document.digests)
+      .flatMap(([service, fields]) =>
+        Object.entries(fields).flatMap(([field, digest]) => {
+          if (field === 'force_update') return []
+          return isRotation && field.startsWith('secrets.') ? service : `${service} ${field} ${digest}`
+        }),
+      )
+      .toSorted()
+      .join()
+  return describe(newer) === describe(older)
+}
