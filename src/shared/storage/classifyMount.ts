@@ -124,7 +124,18 @@ export function classifyMount(
   return isShared ? 'shared' : 'local'
 }
 
-const isSystemOnNode = ({ kind, realPath, fileSystem }: HostPathInfo): boolean =>
+const SYSTEM_LOGS =
+  /^\/var\/log\/(?:(?:apt|audit|containers|installer|journal|pods|private)(?:\/|$)|(?:(?:auth|daemon|dpkg|kern|mail|ufw)\.log|[bw]tmp|cron|dmesg|lastlog|messages|secure|syslog)(?:$|[.-]\d))/
+
+/** Whether the mount's files may be opened. That includes a service's logs, although they do not count as data. */
+export function isBrowsable(mount: MountFacts, onNode?: HostPathInfo): boolean {
+  const path = hostPathOf(mount)
+  if (path === null) return classifyMount(mount) !== 'system'
+  const isRefused = (each: string) => (isLogFolder(each) ? SYSTEM_LOGS.test(each) : isSystemPath(each))
+  return !isRefused(path) && (onNode === undefined || !isSystemOnNode(onNode, isRefused))
+}
+
+const isSystemOnNode = ({ kind, realPath, fileSystem }: HostPathInfo, isRefused = isSystemPath): boolean =>
   kind === 'special' ||
-  isSystemPath(realPath) ||
+  isRefused(realPath) ||
   (kind !== 'missing' && MEMORY_FILE_SYSTEM.test(fileSystem ?? ''))

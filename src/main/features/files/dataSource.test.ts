@@ -10,7 +10,12 @@ const share = { type: 'nfs', o: 'addr=127.0.0.1', device: ':/data' }
 /** @param stat the node's report on the host path */
 async function find(
   kind: 'volume' | 'bind',
-  { stat = `${FOLDER}|`, onNode, inSpec = {} }: { stat?: string; onNode?: object; inSpec?: object },
+  {
+    stat = `${FOLDER}|`,
+    keys = FOLDER,
+    onNode,
+    inSpec = {},
+  }: { stat?: string; keys?: string; onNode?: object; inSpec?: object },
 ) {
   const raw = rawService('web', 1)
   const Mounts = [
@@ -26,7 +31,7 @@ async function find(
   })
   const fake = await fakeEngine((request) => respond(request) ?? errorResponse(404, 'not found'))
   onTestFinished(() => fake.close())
-  const host = fakeHost({ engine: fake.engine, run: () => ({ stdout: `path 0 ${stat}\npath 1 ${FOLDER}|` }) })
+  const host = fakeHost({ engine: fake.engine, run: () => ({ stdout: `path 0 ${stat}\npath 1 ${keys}|` }) })
   const location = { kind, volume: 'data', service: 'web', target: '/data', node: 'id' }
   return findDataSource(
     { manager: fake.engine, host, node: 'node1', readOnly: true },
@@ -68,4 +73,24 @@ test('mounts a share from a spec without creating the named volume', async () =>
     VolumeOptions: { NoCopy: true, DriverConfig: { Options: { ...share, o: 'addr=127.0.0.1,ro' } } },
   })
   expect(mount).not.toHaveProperty('Source')
+})
+
+test('opens the log folder of a service, but not the logs of the system', async () => {
+  const open = (device: string, realPath = device) =>
+    find('volume', {
+      onNode: { type: 'none', o: 'bind', device },
+      stat: `${FOLDER}|${realPath}`,
+      keys: 'No such file',
+    })
+  expect(await open('/var/log/myapp')).toMatchObject({ name: 'data' })
+  for (const path of ['/var/log', '/var/log/journal/a', '/var/log/auth.log.1', '/etc'])
+    await expect(open('/var/log/myapp', path)).rejects.toThrow('system files')
+})
+
+test('lists the other names under which the data can be locked', async () => {
+  const stat = `${FOLDER}|/opt/real`
+  const onNode = { type: 'none', o: 'bind', device: '/srv/data' }
+  expect((await find('bind', { stat })).aliases).toEqual(['/opt/real'])
+  expect((await find('volume', { stat, onNode })).aliases).toEqual(['/opt/real'])
+  expect((await find('volume', { onNode: share })).aliases).toEqual(['127.0.0.1:/data'])
 })

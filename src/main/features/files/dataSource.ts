@@ -1,7 +1,7 @@
 // Finds the mount for a volume or a service's bind mount, and refuses anything that belongs to the system.
 import { AppError } from '../../../shared/errors.ts'
 import { baseNameOf, type FileLocation } from '../../../shared/model/containers/containerFile.ts'
-import { classifyMount, isSystemPath } from '../../../shared/storage/classifyMount.ts'
+import { isBrowsable, isSystemPath } from '../../../shared/storage/classifyMount.ts'
 import { boundFolderOf, cleanPath, isWithin } from '../../../shared/storage/hostPaths.ts'
 import { shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
 import { FILE_HELPER_LABEL } from '../../core/containers/fileHelpers.ts'
@@ -114,7 +114,7 @@ async function checkHostPath({ host, node }: SourceContext, path: string, signal
   const info = found.get(path) ?? { kind: 'unknown', realPath: path, fileSystem: null }
   const { kind, realPath } = info
   if (
-    classifyMount({ type: 'bind', source: path, target: '' }, {}, info) === 'system' ||
+    !isBrowsable({ type: 'bind', source: path, target: '' }, info) ||
     (dockerRoot && (isWithin(realPath, dockerRoot) || isWithin(dockerRoot, realPath))) ||
     (isSystemPath(`${realPath}/.ssh`) && found.get(keys)?.kind !== 'missing')
   )

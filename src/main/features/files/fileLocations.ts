@@ -8,6 +8,7 @@ import { inspectContainer } from '../../core/docker/api/containers.ts'
 import { orNull } from '../../core/docker/notFound.ts'
 import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { explainMissingContainer, findTaskContainer } from '../tasks/index.ts'
+import { assertMayChange, type FileChange } from './changeAccess.ts'
 import { findDataSource } from './dataSource.ts'
 import {
   HELPER_ROOT,
@@ -53,6 +54,27 @@ export function createFileLocations(
   }
 
   async function open(
+    ref: LocationRef,
+    use: 'read' | FileChange,
+    context: HandlerContext,
+  ): Promise<OpenLocation> {
+    const opened = await openContainer(ref, use === 'read' ? 'read' : 'write', context)
+    const { signal, caller } = context
+    const scope = caller.access?.stacks
+    if (use === 'read' || !scope) return opened
+    try {
+      const { connectionId, location } = ref
+      const manager = await clusters.engine(connectionId, signal)
+      const openHost = (node: string) => nodeConnections.host(connectionId, node, signal)
+      await assertMayChange({ scope, manager, openHost, location, container: opened.container }, use, signal)
+      return opened
+    } catch (error) {
+      await opened.release()
+      throw error
+    }
+  }
+
+  async function openContainer(
     { connectionId, location }: LocationRef,
     mode: AccessMode,
     { signal, caller }: HandlerContext,

@@ -128,6 +128,16 @@ for (const shell of ['dash', 'busybox sh'])
       expect(sh('ls -A')).toBe('')
     })
 
+    test('explains a folder link that works only in the service’s container', async () => {
+      const { list, read } = createVolume(
+        shell,
+        'mkdir -p releases/1; ln -s /mount-target/releases/1 current',
+      )
+      for (const call of [() => list('/current'), () => list('/current/a'), () => read('/current/a/b')])
+        await expect(call()).rejects.toThrow('uses a link')
+      await expect(list('/releases/2/a')).rejects.toThrow('does not exist')
+    })
+
     test('does not follow links out of the root', async () => {
       const volume = createVolume(
         shell,

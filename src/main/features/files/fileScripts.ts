@@ -13,10 +13,17 @@ root=$1 path=$1$2; shift 2
 need() { for program; do command -v "$program" >/dev/null || exit 127; done; }
 exists() { [ -e "$1" ] || [ -L "$1" ]; }
 confine() { case $1/ in "$root"/*) ;; *) exit ${FILE_EXIT.outside};; esac; }
-enter() { stat "$1/." >/dev/null && cd -P "$1/" || exit; confine "$PWD"; }
+unreachable() {
+  while [ ! -e "$1" ]; do
+    [ ! -L "$1" ] || exit ${FILE_EXIT.outside}
+    case $1 in */*) set -- "\${1%/*}";; *) break;; esac
+  done
+  exit 1
+}
+enter() { stat "$1/." >/dev/null || unreachable "$1"; cd -P "$1/" || exit; confine "$PWD"; }
 enter_parent() { enter "\${path%/*}"; name=./\${path##*/}; }
 resolve() {
-  stat -L "$1" >/dev/null || { [ -L "$1" ] && exit ${FILE_EXIT.outside}; exit 1; }
+  stat -L "$1" >/dev/null || unreachable "$1"
   real=$(readlink -f "$1" && echo x) || exit; real=\${real%??}; confine "$real"
 }
 regular() { [ -f "$1" ] || exit ${FILE_EXIT.notRegular}; }

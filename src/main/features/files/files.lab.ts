@@ -6,6 +6,7 @@ import { eventually } from '../../../testing/lab/eventually.ts'
 import { dockerOn, formatOperation, labApp, type LabApp } from '../../../testing/lab/labApp.ts'
 import { hasLab, labScript } from '../../../testing/lab/labMachines.ts'
 import { filesAt } from '../../../testing/storage/filesAt.ts'
+import { stub } from '../../../testing/stub.ts'
 import * as fileHelpers from '../../core/containers/fileHelpers.ts'
 import * as helperImage from '../../core/images/helperImage.ts'
 
@@ -71,6 +72,33 @@ describe.skipIf(!hasLab)('files without a task', () => {
     await bind('/conf').edit('/conf', '2')
     expect(sh(`cd ${folder}; cat site/a conf`)).toBe('one\n2')
     await expect(bind('/link').list('/')).rejects.toThrow('system files')
+  })
+
+  it('keeps a stack’s token out of the folder of another service', async () => {
+    sh(`cd ${folder}; ln -s site relative; ln -s /all/site absolute; ln -s site/a file; ln -s . self; cp site/a before
+      mkdir -p /var/log/blog
+      docker service create -q --name blog_web --label com.docker.stack.namespace=blog --constraint node.id==${node} \
+        --stop-grace-period 100ms --mount type=bind,src=$PWD/self,dst=/all --mount type=bind,src=/var/log/blog,dst=/logs,ro ${image}`)
+    onTestFinished(() => void sh('docker service rm blog_web; rmdir /var/log/blog'))
+    const caller = { ...lab.context.caller, access: { stacks: { names: new Set(['blog']) } } }
+    const scoped = stub<LabApp>({ ...lab, context: { ...lab.context, caller } })
+    const all = filesAt(scoped, { kind: 'bind', service: 'blog_web', target: '/all', node })
+    const logs = filesAt(scoped, { kind: 'bind', service: 'blog_web', target: '/logs', node })
+    const task = filesAt(scoped, { kind: 'task', task: sh('docker service ps -q --no-trunc blog_web') })
+    expect(await logs.list('/')).toEqual([])
+    for (const change of [
+      () => logs.createFolder('/', 'a'),
+      () => all.remove('/site'),
+      () => all.remove('/relative/a'),
+      () => all.edit('/file', 'new'),
+      () => task.upload('/all', 'absolute/a', Buffer.from('new')),
+    ])
+      await expect(change()).rejects.toMatchObject({ code: 'access.denied' })
+    await expect(all.list('/absolute')).rejects.toThrow('uses a link')
+    await all.upload('/', 'own/new/a', Buffer.from('new'))
+    await task.remove('/all/own')
+    await all.remove('/relative')
+    sh(`cd ${folder}; cmp site/a before`)
   })
 
   it('keeps a mounted file and an ordinary file if the disk is full', async () => {

@@ -6,6 +6,8 @@ import { filesAt } from '../../../testing/storage/filesAt.ts'
 import { stub } from '../../../testing/stub.ts'
 import * as containers from '../../core/docker/api/containers.ts'
 import { listVolumeContainers, scratchLabels } from '../storage/index.ts'
+import * as dataSources from './dataSource.ts'
+import * as foreignData from './foreignData.ts'
 
 let app: TestApp
 let connectionId = ''
@@ -74,11 +76,39 @@ test('refuses a volume whose label on the node names another stack', async () =>
   await expect(volume.list('/')).rejects.toThrow('in your stacks')
 })
 
-test('refuses changes during a restore', async () => {
+test('checks every change by a stack’s token for the data of other stacks', async () => {
+  const caller = stub<HandlerContext['caller']>({
+    ...app.context.caller,
+    access: { stacks: { names: new Set(['auth']) } },
+  })
+  const volume = await open('auth_db', 'auth_db-data', { ...app.context, caller })
+  await volume.createFolder('/', 'own')
+  await volume.list('/')
+  vi.spyOn(foreignData, 'findForeignData').mockResolvedValue([[['config.yml'], ['wiki']]])
+  const deleted = vi.spyOn(containers, 'deleteContainer')
+  const changes = [
+    () => volume.edit('/config.yml', ''),
+    () => volume.remove('/config.yml'),
+    () => volume.rename('/config.yml', 'a'),
+    () => volume.rename('/own', 'wiki'),
+    () => volume.createFolder('/', 'wiki'),
+    () => volume.upload('/', 'wiki/a', Buffer.from('a')),
+  ]
+  for (const change of changes) await expect(change()).rejects.toMatchObject({ code: 'access.denied' })
+  expect(deleted.mock.calls.length).toBeGreaterThanOrEqual(changes.length)
+  await volume.remove('/own')
+})
+
+test.each(['auth_db-data', '/srv/alias'])('refuses changes during a restore of %s', async (locked) => {
+  const { findDataSource } = dataSources
+  vi.spyOn(dataSources, 'findDataSource').mockImplementation(async (...args) => ({
+    ...(await findDataSource(...args)),
+    aliases: ['/srv/alias'],
+  }))
   const lock = {
     Id: 'lock',
     Created: Date.now() / 1000,
-    Labels: { 'swarmdeck.restore-lock': 'auth_db-data', ...scratchLabels() },
+    Labels: { 'swarmdeck.restore-lock': locked, ...scratchLabels() },
   }
   vi.spyOn(containers, 'listContainers').mockResolvedValue([lock])
   await expect((await open('auth_db', 'auth_db-data')).remove('/dist')).rejects.toThrow('is restoring')

@@ -5,10 +5,10 @@ import { firstSegmentOf, normalizePath } from '../../../shared/model/containers/
 import type { Core } from '../../core/core.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import { startTransfer, trackDownload, type TransferDeps } from '../../core/downloads/trackTransfer.ts'
+import type { FileChange } from './changeAccess.ts'
 import { findDatabaseWarning } from './databaseWarning.ts'
 import { download } from './download.ts'
 import type { FileLocations, LocationRef, OpenLocation } from './fileLocations.ts'
-import type { AccessMode } from './helperContainer.ts'
 import { listFolder } from './listFolder.ts'
 import { noShellError, runFileScript, type FileContainer } from './runFileScript.ts'
 import { readText, saveText } from './textFile.ts'
@@ -41,11 +41,11 @@ export function filesHandlers(deps: FilesDeps): Handlers['files'] {
 
   async function withLocation<T>(
     ref: LocationRef,
-    mode: AccessMode,
+    use: 'read' | FileChange,
     context: HandlerContext,
     run: (opened: OpenLocation) => Promise<T>,
   ): Promise<T> {
-    const opened = await locations.open(ref, mode, context)
+    const opened = await locations.open(ref, use, context)
     try {
       return await run(opened)
     } catch (error) {
@@ -66,7 +66,9 @@ export function filesHandlers(deps: FilesDeps): Handlers['files'] {
       throw new AppError('input.invalid', `You cannot ${VERBS[what]} the root folder.`, {
         hint: 'Choose a file or folder in it.',
       })
-    return withLocation(input, what === 'viewFile' ? 'read' : 'write', context, async (opened) => {
+    const paths = input.name === undefined ? [path] : [path, normalizePath(`${path}/../${input.name}`)]
+    const change = { paths, followsLink: what === 'editFile' }
+    return withLocation(input, what === 'viewFile' ? 'read' : change, context, async (opened) => {
       const text = `${VERBS[what]} ${path}${input.name === undefined ? '' : ` to ${input.name}`}`
       const title = `${what === 'viewFile' ? 'Reading' : 'Changing'} ${path} in ${opened.container.name}`
       const end = startTransfer(deps, title, toEntry(input, opened, what, text), context.caller)
@@ -140,7 +142,8 @@ export function filesHandlers(deps: FilesDeps): Handlers['files'] {
       }
     },
     upload: async ({ folder, files, replace, ...ref }, context) => {
-      const opened = await locations.open(ref, 'write', context)
+      const paths = files.map(({ name }) => normalizePath(`${folder}/${name}`))
+      const opened = await locations.open(ref, { paths }, context)
       const { container, release } = opened
       let endTransfer = (_error: AppError | null): void => {}
       const options = { folder: normalizePath(folder), files, replace }

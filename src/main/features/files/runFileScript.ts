@@ -143,7 +143,12 @@ function explainExit(container: FileContainer, { script, path }: ScriptCall, { c
   if (code === FILE_EXIT.exists)
     return new AppError('object.name', 'A file or folder with this name already exists.', { field: 'name' })
   if (code === FILE_EXIT.outside)
-    return refuse(`uses a link that is broken or leads out of ${name}`, 'Open the link’s target directly.')
+    return refuse(
+      `uses a link that is broken or leads out of ${name}`,
+      container.root
+        ? 'A link with an absolute path works only in a task’s files. Open it there, or open its target directly.'
+        : 'Open the link’s target directly.',
+    )
   if (code === FILE_EXIT.notRegular)
     return refuse('is a folder, device, socket or pipe', 'Choose a regular file.')
   if (code === FILE_EXIT.mounted)

@@ -1,4 +1,4 @@
-import { classifyMount } from '../../../shared/storage/classifyMount.ts'
+import { isBrowsable } from '../../../shared/storage/classifyMount.ts'
 import { serviceSpecRecord } from '../../api/serviceSpecSchema.ts'
 
 /**
@@ -13,4 +13,4 @@ export const findBrowsableMounts = (raw: unknown) =>
       target: Target ?? '',
       options: VolumeOptions?.DriverConfig?.Options ?? {},
     }))
-    .filter((mount) => mount.source !== '' && mount.type !== 'cluster' && classifyMount(mount) !== 'system')
+    .filter((mount) => mount.source !== '' && mount.type !== 'cluster' && isBrowsable(mount))
