@@ -66,22 +66,18 @@ const textOf = (file: StackFile): string => Buffer.from(bytesOf(file)).toString(
 /**
  * Replaces `NAME=secret` with `NAME` in `.env`, so that the stored file contains no secret. The file remains
  * valid, because Compose reads a name without a value from the environment.
- * @param replacement the text to put after `NAME`
  */
 export function redactDotEnv(
   file: StackFile,
   values: ReadonlyMap<string, string>,
   isSecret: (name: string, value: string) => boolean,
-  replacement = '',
 ): StackFile {
   const statements = splitEnvFile(file).map(({ text, prefix, name, rawValue }) => {
     const unquotedValue = rawValue
       .trim()
       .replace(/^(["'])(.*)\1$/s, '$2')
       .trimEnd()
-    return isSecret(name, unquotedValue) || isSecret(name, values.get(name)?.trimEnd() ?? '')
-      ? prefix + replacement
-      : text
+    return isSecret(name, unquotedValue) || isSecret(name, values.get(name)?.trimEnd() ?? '') ? prefix : text
   })
   return { ...file, encoding: 'utf8', text: statements.join('\n') }
 }

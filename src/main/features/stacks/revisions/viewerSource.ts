@@ -6,35 +6,40 @@ import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import type { Caller } from '../../../../shared/contract/index.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { extractPasswords, maskOptions } from '../../../../shared/storage/volumeOptions.ts'
+import { bytesOf } from '../../../core/compose/load/decodeText.ts'
 import { dotEnvOf } from '../../../core/compose/load/loadFiles.ts'
+import { cleanPath } from '../../../core/compose/load/paths.ts'
 import { Files } from '../../../core/compose/load/stackFileLookup.ts'
+import { loadStack } from '../../../core/compose/loadStack.ts'
 import { maskSharePasswords } from '../../../core/state/maskSharePasswords.ts'
-import { loadStackRequests } from './compareRevisions.ts'
+import { toStackRequests } from './compareRevisions.ts'
 import { withInheritedVariables, type RevisionStores } from './inheritedVariables.ts'
 import { findSecretValues } from './maskVariables.ts'
 import type { StoredRevision } from './revisionTable.ts'
-import { redactDotEnv } from './stripSecretsFromFiles.ts'
+import { formatDotEnvValue, toViewerEnvFile } from './viewerEnvFile.ts'
 
 /** Valid in names and image tags, so that it causes no validation errors there. */
 export const HIDDEN_VALUE = 'hidden-from-viewers'
 
 /** Flags, modes, counts, sizes and durations. Docker stores them in another form, and a placeholder would be invalid. */
 export const SETTING_PATTERN =
-  /^(?:true|false|yes|no|on|off|r[ow]|(?:replicated|global)(?:-job)?|\d{1,5}(?:\.\d{1,3})?(?:[kmg]i?b?|ms|[sh])?)?$/i
+  /^(?:true|false|yes|no|on|off|r[ow]|(?:replicated|global)(?:-job)?|\d{1,5}(?:\.\d{1,3})?(?:[kmg]i?b?|ms|[sh])?|(?:\d{1,3}(?:ms|[smh])){2,3})?$/i
 
 const isViewer = ({ access }: Caller): boolean => access?.role === 'viewer'
 
-/** Returns a test for values that look secret, or that a viewer cannot read in the revision's services. */
-function createHiddenTest({ revision, document }: StoredRevision, { variables }: RevisionStores) {
+/** `isHidden` is true for values that look secret, or that a viewer cannot read in the revision's services. */
+function loadRevision({ revision, document }: StoredRevision, { variables }: RevisionStores) {
   const env = { ...variables.getKnown(revision.id) }
   const source = { ...document.source, env, kept: document.secretFiles }
   const secrets = findSecretValues([source])
-  const specs = loadStackRequests(source, revision.stack)?.services.map(({ spec }) => spec)
+  const { file } = loadStack(source)
+  const specs = file && toStackRequests(file, revision.stack).services.map(({ spec }) => spec)
   const visibleText = JSON.stringify(maskSharePasswords(specs ?? []))
-  return (name: string, value: string): boolean =>
+  const isHidden = (name: string, value: string): boolean =>
     secrets.includes(value) ||
     (!SETTING_PATTERN.test(value) &&
       (mayBeSecret(name, value) || !visibleText.includes(JSON.stringify(value).slice(1, -1))))
+  return { file, env, isHidden }
 }
 
 /** Adds the inherited variables to the files that a caller sent. */
@@ -46,14 +51,14 @@ export function withVisibleVariables(
   const resolved = withInheritedVariables(source, stores).source
   const stored = isViewer(caller) ? stores.revisions.get(source.variablesOf ?? '') : null
   if (stored === null) return resolved
-  const isHidden = createHiddenTest(stored, stores)
+  const { isHidden } = loadRevision(stored, stores)
   const inherited = Object.entries(resolved.env).map(
     ([name, value]) => [name, isHidden(name, value) ? HIDDEN_VALUE : value] as const,
   )
   return { ...resolved, env: { ...Object.fromEntries(inherited), ...source.env } }
 }
 
-/** Returns a revision's files. For viewers, hides values in `.env` and share passwords in the Compose files. */
+/** Returns a revision's files. For viewers, hides values in env files and share passwords in the Compose files. */
 export function getVisibleFiles(
   stored: StoredRevision,
   stores: RevisionStores,
@@ -62,13 +67,33 @@ export function getVisibleFiles(
   const { source } = stored.document
   if (!isViewer(caller)) return source.files
   const { dotEnv } = new Files(source, null)
-  return source.files.map((file) =>
-    file === dotEnv
-      ? redactDotEnv(file, dotEnvOf(source), createHiddenTest(stored, stores), `=${HIDDEN_VALUE}`)
-      : source.compose.includes(file.path)
-        ? { ...file, text: hideSharePasswords(file.text) }
-        : file,
+  const { file: loaded, env, isHidden } = loadRevision(stored, stores)
+  const values = dotEnvOf({ ...source, env })
+  const configs = Object.values(loaded?.configs ?? {}).flatMap(({ data }) =>
+    data ? [Buffer.from(data)] : [],
   )
+  const environment = new Set(
+    loaded?.services.flatMap((each) =>
+      Object.entries(each.environment ?? {}).map((entry) => entry.join('=')),
+    ),
+  )
+  const showIfInService = (name: string, text: string) => (environment.has(`${name}=${text}`) ? text : null)
+  const showVariable = (name: string, text: string): string | null => {
+    const value = values.get(name)
+    if (value === undefined || isHidden(name, value)) return null
+    const isUsed = loaded?.read.variables.has(name) && (env[name] ?? value) === value
+    return showIfInService(name, text) ?? (isUsed ? formatDotEnvValue(value) : null)
+  }
+  return source.files.map((file) => {
+    if (source.compose.map(cleanPath).includes(cleanPath(file.path)))
+      return { ...file, text: hideSharePasswords(file.text) }
+    const isLiteral = file !== dotEnv
+    if (isLiteral && configs.some((data) => data.equals(bytesOf(file)))) return file
+    const show = isLiteral ? showIfInService : showVariable
+    // In `.env`, a placeholder would count as an edit, and replace the saved variable.
+    const hide = (name: string) => (!isLiteral && Object.hasOwn(env, name) ? '' : `=${HIDDEN_VALUE}`)
+    return toViewerEnvFile(file, { isLiteral, show, hide })
+  })
 }
 
 function hideSharePasswords(text: string): string {
