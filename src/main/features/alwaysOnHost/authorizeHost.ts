@@ -17,8 +17,10 @@ type KeyOwner = Pick<RemoteHost, 'key' | 'name'>
 type Destination = Pick<BackupDestination, 'name' | 'place'>
 
 /** An account whose authorized keys are edited. */
-interface Login {
+export interface Login {
   readonly where: string
+  /** The address behind an SSH alias. */
+  readonly address?: string
   use(task: (host: Host) => Promise<unknown>, signal: AbortSignal): Promise<unknown>
 }
 
@@ -126,7 +128,10 @@ async function listClusterLogins(
   return [...(await listSavedLogins(id, endpoint, deps)), ...nodes]
 }
 
-const listDestinationLogins = async ({ name, place }: Destination, deps: AccessDeps): Promise<Login[]> =>
+export const listDestinationLogins = async (
+  { name, place }: Destination,
+  deps: AccessDeps,
+): Promise<Login[]> =>
   place.kind === 'ssh' ? listSavedLogins(owners.destination(name), place.endpoint, deps) : []
 
 const listSavedLogins = (owner: string, endpoint: Endpoint, deps: AccessDeps): Promise<Login[]> =>
@@ -140,7 +145,7 @@ async function listRouteLogins(
 ): Promise<Login[]> {
   if (endpoint.kind !== 'ssh') return []
   const route = await resolveSshRoute(endpoint, transportDeps)
-  return route.flatMap(({ hop, index }, at) => {
+  return route.flatMap(({ hop, host: address, index }, at) => {
     if (!usesKeyAuth(hop.auth)) return []
     // Leave out jump hosts that come from the SSH config, because Swarmdeck adds them again when it connects.
     const previousHops = route.slice(0, at).filter((each) => each.index <= endpoint.jump.length)
@@ -154,6 +159,6 @@ async function listRouteLogins(
         await host.close()
       }
     }
-    return [{ where: hop.host, use }]
+    return [{ where: hop.host, address, use }]
   })
 }

@@ -77,7 +77,10 @@ function Destinations({ connectionId, onChanged, onClose }: DestinationsProps) {
                 destination={each}
                 onEdit={() => setEditedDestination(each)}
                 onRemove={() => {
-                  client.backups.removeDestination({ name: each.name }).then(handleChange).catch(notifyError)
+                  client.backups
+                    .removeDestination({ name: each.name })
+                    .finally(handleChange)
+                    .catch(notifyError)
                 }}
               />
             ))}

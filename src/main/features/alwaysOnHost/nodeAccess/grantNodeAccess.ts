@@ -23,7 +23,10 @@ const MAX_PARALLEL_NODES = 6
 const NEW_NODE_TIMEOUT_MS = 30_000
 
 /** Reads the state of the host's connections to the nodes, without causing a login. */
-export const readHostLinks = async ({ remote, remoteId }: WatchedCluster): Promise<NodeConnectionInfo[]> =>
+export const readHostLinks = async ({
+  remote,
+  remoteId,
+}: Omit<WatchedCluster, 'connectionId'>): Promise<NodeConnectionInfo[]> =>
   firstOf(remote.client.nodes.watchLinks({ connectionId: remoteId }))
 
 /**

@@ -1,4 +1,4 @@
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { AppError, type ErrorCode } from '../../../../shared/errors.ts'
 import type { SshEndpoint } from '../../../../shared/model/connection.ts'
 import { localDeps } from '../../../../testing/docker/hostFixture.ts'
@@ -8,6 +8,8 @@ import { never, ssh } from '../../../../testing/docker/threeNodesFixture.ts'
 import { stub } from '../../../../testing/stub.ts'
 import { runToEnd } from '../../../core/actions/steps.ts'
 import { parseHostKey } from '../../../core/ssh/hostKeys.ts'
+import * as hostAccess from '../grantHostAccess.ts'
+import { routeDestinations } from '../routing/destinations.ts'
 import { createAccessSteps } from './accessSteps.ts'
 import { checkNodeAccess } from './checkNodeAccess.ts'
 import { grantNodeAccess, type WatchedCluster } from './grantNodeAccess.ts'
@@ -24,8 +26,11 @@ const failed = (code: ErrorCode, details = {}) => ({
 const at = (host: string, more = {}) => ssh({ host, user: 'ops', auth: { kind: 'auto' }, ...more })
 const nodesIn = (state: string) => new Map([['n2', { state }]])
 
-function createHost(state: object, { manager = at('manager.invalid'), backups = 'nas.invalid' } = {}) {
-  const link = { nodeId: 'n2', state, own: null }
+function createHost(
+  state: object,
+  { manager = at('manager.invalid'), backups = 'nas.invalid', hostname = 'node3', key = KEY } = {},
+) {
+  const link = { nodeId: 'n2', hostname, state, own: null }
   const testLink = vi.fn<() => Promise<object[]>>(async () => [link])
   const setLink = vi.fn<(input: { endpoint: SshEndpoint }) => Promise<object>>(async () => ({ state: ready }))
   const trustHostKey = vi.fn<() => void>(() => void (link.state = ready))
@@ -34,13 +39,16 @@ function createHost(state: object, { manager = at('manager.invalid'), backups = 
       testLink,
       setLink,
       async *watchLinks() {
-        yield [link]
+        yield hostname === '' ? [] : [link]
       },
     },
     connections: { trustHostKey, list: async () => [{ id: 'r', name: 'prod', endpoint: manager }] },
-    backups: { destinations: async () => [{ name: 'vault', place: { kind: 'ssh', endpoint: at(backups) } }] },
+    backups: {
+      removeDestination: async () => {},
+      destinations: async () => [{ name: 'vault', place: { kind: 'ssh', endpoint: at(backups) } }],
+    },
   }
-  const cluster = stub<WatchedCluster>({ remote: { name: 'server', key: KEY, client } })
+  const cluster = stub<WatchedCluster>({ remote: { name: 'server', key, client } })
   return { cluster, testLink, setLink, trustHostKey }
 }
 
@@ -127,6 +135,72 @@ describe('revoking access', { tags: 'linux' }, () => {
     const node = createNode(both)
     node.run(formatRevokeCommand('server', key))
     expect(node.read(FILE)).toBe(OTHER_KEY)
+  })
+})
+
+describe('the server of a backup destination', { tags: 'linux' }, () => {
+  const both = `${OTHER_KEY}${KEY}\n`
+  const on = (host: string) => ({ name: 'old', place: { kind: 'ssh', endpoint: at(host) } })
+
+  function open(uses = {}) {
+    const node = createNode(both)
+    const { remote } = createHost(ready, uses).cluster
+    const removeDestination = vi.fn<() => void>()
+    const { backups } = routeDestinations(
+      stub({
+        core: {
+          transportDeps: { ...localDeps(node.root), env: { PATH: node.root } },
+          store: { secrets: { forEndpoint: () => ({ hops: [] }) } },
+          openHost: () => node,
+        },
+        link: { name: 'server', use: (task: (host: object) => unknown) => task(remote) },
+        local: { backups: { removeDestination, saveDestination: (draft: object) => draft } },
+      }),
+      stub({
+        read: async () => [{ name: 'old', local: on('old.invalid'), remote: on('old.invalid') }],
+        copyToHost: () => Promise.reject(new AppError('ssh.unreachable', 'No route.')),
+      }),
+    )
+    return {
+      removeDestination,
+      readKeys: () => node.read(FILE),
+      remove: () => backups?.removeDestination?.({ name: 'old' }, stub({ signal: never })),
+      save: (draft: object) => backups?.saveDestination?.(stub(draft), stub({ signal: never })),
+    }
+  }
+
+  it.each([
+    ['loses the key with the destination', {}, OTHER_KEY],
+    ['keeps the key for another destination', { backups: 'alias.invalid' }, both],
+    ['keeps the key if it is a node', { hostname: 'node2' }, both],
+    ['keeps a person’s key', { key: KEY.replace('swarmdeck@', 'ana@') }, both],
+  ])('%s', async (_, uses, expected) => {
+    const { remove, readKeys } = open(uses)
+    await remove()
+    expect(readKeys()).toBe(expected)
+  })
+
+  it('keeps the key and reports that if a cluster’s nodes are unknown', async () => {
+    const { remove, readKeys, removeDestination } = open({ hostname: '' })
+    await expect(remove()).rejects.toThrow('SSH key was not removed from old.invalid')
+    expect(removeDestination).toHaveBeenCalledOnce()
+    expect(readKeys()).toBe(both)
+  })
+
+  it('loses the key if the host refuses the new destination', async () => {
+    const { save, readKeys } = open()
+    await expect(save({ ...on('old.invalid'), isNew: true, hostOf: 'a' })).rejects.toThrow('No route')
+    expect(readKeys()).toBe(OTHER_KEY)
+  })
+
+  it('loses the key if the destination moves to another server', async () => {
+    const added = vi.spyOn(hostAccess, 'addDestination').mockResolvedValue()
+    onTestFinished(() => added.mockRestore())
+    const { save, readKeys } = open()
+    await save(on('old.invalid'))
+    expect(readKeys()).toBe(both)
+    await save(on('nas.invalid'))
+    expect(readKeys()).toBe(OTHER_KEY)
   })
 })
 

@@ -1,4 +1,5 @@
-// Removes the always-on host's SSH key from a server that leaves the swarm.
+// Removes the always-on host's SSH key from a server that it no longer needs.
+import { AppError } from '../../../../shared/errors.ts'
 import type { Endpoint } from '../../../../shared/model/connection.ts'
 import { isLoopbackOrUnspecified } from '../../../../shared/network/addresses.ts'
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
@@ -24,15 +25,19 @@ export function formatRevokeCommand(hostName: string, key: string | null): strin
   return `sed -i ${shellQuote(script)} ~/.ssh/authorized_keys`
 }
 
-/** Returns a sentence about the result. Throws if the key should be removed, but was not. */
+/**
+ * Returns a sentence about the result. Throws if the key should be removed, but was not.
+ * @param mayBeNode true if the server can still be a node of a cluster
+ */
 export async function revokeNodeAccess(
-  cluster: WatchedCluster,
+  cluster: Pick<WatchedCluster, 'remote'>,
   server: LeavingServer,
   signal: AbortSignal,
+  { mayBeNode = false } = {},
 ): Promise<string> {
   const { key, name } = cluster.remote
   if (key === null) return `${name} has no SSH key`
-  const { uses, addresses } = await listUses(cluster, server)
+  const { uses, addresses } = await listUses(cluster, server, mayBeNode)
   const describe = (names: readonly string[]): string | null => {
     const use = uses.find(({ host }) => names.includes(host))
     return use === undefined ? null : `The key stays, because ${name} needs this server for ${use.purpose}`
@@ -50,22 +55,29 @@ export async function revokeNodeAccess(
 }
 
 /** Lists the servers that the host logs in to for other purposes, and the known addresses of `server`. */
-async function listUses(cluster: WatchedCluster, server: LeavingServer) {
+async function listUses(cluster: Pick<WatchedCluster, 'remote'>, server: LeavingServer, mayBeNode: boolean) {
   const { client, name: hostName } = cluster.remote
   const uses: Array<{ host: string; purpose: string }> = []
   const addresses = [server.address]
   const add = (endpoint: Endpoint, purpose: string): void => {
     for (const { host, auth } of hopsOf(endpoint)) {
       const isSelf = host === 'localhost' || isLoopbackOrUnspecified(host)
-      if (usesKeyAuth(auth) && (!isSelf || server.name === hostName))
-        uses.push({ host: isSelf ? server.address : host, purpose })
+      const self = server.name === hostName ? server.address : hostName
+      if (usesKeyAuth(auth)) uses.push({ host: isSelf ? self : host, purpose })
     }
   }
   for (const { name, place } of await client.backups.destinations({}))
     if (place.kind === 'ssh') add(place.endpoint, `the backup destination “${name}”`)
   for (const { id, name, endpoint } of await client.connections.list()) {
     add(endpoint, `its connection to ${name}`)
-    for (const { nodeId, hostname, own } of await readHostLinks({ ...cluster, remoteId: id })) {
+    const links = await readHostLinks({ ...cluster, remoteId: id })
+    if (mayBeNode && endpoint.kind === 'ssh' && links.length === 0)
+      throw new AppError(
+        'connection.notConnected',
+        `${hostName} cannot check whether it is a node of ${name}.`,
+      )
+    for (const { nodeId, hostname, own } of links) {
+      if (mayBeNode) uses.push({ host: hostname, purpose: `its connection to ${hostname}` })
       if (own?.kind !== 'ssh') continue
       if (nodeId === server.nodeId) addresses.push(own.host)
       else add(own, `its connection to ${hostname}`)

@@ -1,8 +1,11 @@
 // Lists, saves and removes backup destinations on both sides. A bucket or SSH host is also saved on this computer, so
 // that its backups can be restored if the host is lost.
 import { AppError } from '../../../../shared/errors.ts'
+import type { BackupDestination } from '../../../../shared/model/data/backupDestination.ts'
 import { asAppError } from '../../../../shared/rpc/dispatch.ts'
+import { listDestinationLogins } from '../authorizeHost.ts'
 import { addDestination, withHostKeyTrust } from '../grantHostAccess.ts'
+import { revokeDestinationAccess } from '../nodeAccess/revokeDestinationAccess.ts'
 import { isInterruption } from '../remoteHost.ts'
 import { toWindowName } from './destinationDirectory.ts'
 import type { DestinationRouter } from './destinationRouter.ts'
@@ -12,6 +15,9 @@ import type { Routes, RoutingDeps } from './route.ts'
 export function routeDestinations({ core, link, local }: RoutingDeps, router: DestinationRouter): Routes {
   const find = async (name: string, signal: AbortSignal) =>
     link.name === null ? undefined : (await router.read(signal)).find((each) => each.name === name)
+  /** Call it before the destination changes, because the logins need its saved credentials. */
+  const listLogins = async (destination: Pick<BackupDestination, 'name' | 'place'> | undefined) =>
+    destination === undefined ? [] : listDestinationLogins(destination, core)
   return {
     backups: {
       destinations: async (input, context) => {
@@ -38,13 +44,17 @@ export function routeDestinations({ core, link, local }: RoutingDeps, router: De
               const saved = await withHostKeyTrust(save, remote, core)
               return { ...saved, name: toWindowName(await router.read(signal), saved.name, remote.name) }
             }
+            const previous = await listLogins(entry?.remote && entry.local)
             const destination = await local.backups.saveDestination(draft, context)
+            const logins = await listLogins(destination)
             try {
               if (remoteName === undefined) await router.copyToHost([destination.name], signal)
               else await addDestination({ destination, state: 'found', remoteName }, remote, core, signal)
             } catch (cause) {
               if (draft.isNew) await local.backups.removeDestination({ name: destination.name }, context)
               if (isInterruption(cause)) throw cause
+              // The reason for the refusal matters more than a failed cleanup.
+              await revokeDestinationAccess(remote, logins, 'removed', signal).catch(() => {})
               throw new AppError(
                 'backup.destinationRefused',
                 `This computer can use the destination, but ${remote.name} cannot: ${asAppError(cause, remote.name).message}`,
@@ -56,6 +66,8 @@ export function routeDestinations({ core, link, local }: RoutingDeps, router: De
                 },
               )
             }
+            const replaced = previous.filter((old) => !logins.some(({ address }) => address === old.address))
+            await revokeDestinationAccess(remote, replaced, 'saved', signal)
             return destination
           },
           { signal },
@@ -64,10 +76,19 @@ export function routeDestinations({ core, link, local }: RoutingDeps, router: De
       removeDestination: async ({ name }, context) => {
         const entry = await find(name, context.signal)
         const remote = entry?.remote
+        const logins = await listLogins(remote && entry?.local)
         if (remote !== undefined)
           await link.use(({ client }) => client.backups.removeDestination({ name: remote.name }), context)
-        if (remote === undefined || entry?.local !== undefined)
-          await local.backups.removeDestination({ name }, context)
+        try {
+          if (logins.length > 0)
+            await link.use(
+              (host) => revokeDestinationAccess(host, logins, 'removed', context.signal),
+              context,
+            )
+        } finally {
+          if (remote === undefined || entry?.local !== undefined)
+            await local.backups.removeDestination({ name }, context)
+        }
       },
     },
   }
