@@ -185,3 +185,16 @@ test('a preview environment inherits the middlewares of its app', async () => {
   const { labels } = await planDeploy(fake.engine, deployAction(input), createTools([parent]), signal)
   expect(labels).toMatchObject({ 'traefik.http.routers.returns.middlewares': 'office-only@file' })
 })
+
+test.each([false, true])('a preview gets its app’s build secrets unless it is a fork: %s', async (isFork) => {
+  fake = await fakeEngine(() => ({ body: [] }))
+  const tools = createTools([serviceOf('shop')])
+  const secrets = { NPM_TOKEN: 'private' }
+  const buildSecrets = { ...tools.buildSecrets, get: (app: string) => (app === 'shop' ? secrets : {}) }
+  const input = {
+    preview: { of: 'shop', branch: 'search', pullRequest: null, isFork },
+    address: { domains: [] },
+  }
+  const plan = await planDeploy(fake.engine, deployAction(input), { ...tools, buildSecrets }, signal)
+  expect(plan.storedSecrets).toEqual(isFork ? {} : secrets)
+})

@@ -65,6 +65,11 @@ test('avoids a name that the original already mounts', () => {
   expect(container?.Mounts.map(({ Source }) => Source)).toEqual(['test_data-2', 'test_test_data'])
 })
 
+test('replaces a bind mount of a volume’s folder', () => {
+  const { container } = duplicate({ volumes: ['/var/lib/docker/volumes/shop_data/_data:/a'] })
+  expect(container?.Mounts).toMatchObject([{ Type: 'volume', Source: expect.stringMatching(/^test_/) }])
+})
+
 test('replaces the host paths that the original writes to, and reports the others', () => {
   const { container, notes } = duplicate({
     volumes: [
