@@ -59,7 +59,8 @@ const resources = z
 
 export const updateConfig = z.looseObject({
   Parallelism: z.number().nullish(),
-  Delay: numberOrZero,
+  // A default of 0 would count as a manual change.
+  Delay: z.number().nullish(),
   FailureAction: text,
   Monitor: z.number().nullish(),
   MaxFailureRatio: numberOrZero,

@@ -41,6 +41,7 @@ import {
   type Fields,
 } from '../../services/index.ts'
 import { loadStackRequests } from '../revisions/compareRevisions.ts'
+import { withLatestRequest } from '../plan/keepRotatedSecrets.ts'
 import { isApplied } from '../revisions/appliedRevision.ts'
 import { getRevisionSource } from '../revisions/planRollback.ts'
 import { addRevision, settleRevision } from '../deploy/recordDeploy.ts'
@@ -223,6 +224,9 @@ export async function saveRevision(
   services: Pick<RevisionDocument, 'digests' | 'images' | 'updated'>,
 ): Promise<Required<StackFileResult>> {
   const files = document.source.files.map((file) => (file.path === path ? { ...file, text } : file))
+  const source = isRestore
+    ? withLatestRequest(document.source, stacks.revisions.list(swarmId, revision.stack))
+    : document.source
   const added = await addRevision(
     stacks,
     swarmId,
@@ -231,7 +235,7 @@ export async function saveRevision(
       document: {
         ...document,
         ...services,
-        source: { ...document.source, files },
+        source: { ...source, files },
         variables: Object.keys(env),
         replaces: isRestore ? null : revision.id,
         plan: null,

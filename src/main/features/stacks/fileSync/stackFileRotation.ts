@@ -63,7 +63,6 @@ export async function prepareFileRotation(
         )
   const keys = edits.map(({ key }) => key)
   if (keys.length === 0) return null
-  assertDeployed(from, saved)
   const declares = (text: string): boolean =>
     keys.every((key) => getPath(parseComposeRoot(text), section, key) !== undefined)
   const { path = '', text = '' } =
@@ -92,6 +91,15 @@ export async function prepareFileRotation(
     return new Map(requests.services.map(({ name, spec }) => [name, digestSpec(spec, saved.live)]))
   }
   const [before, next] = [digestFiles(source), digestFiles(edited)]
+  const fields = new Map(
+    [...next].map(([name, digests]) => [name, findChangedFields(before.get(name), digests)]),
+  )
+  // The services may already have switched, which must not make a detached deploy look unfinished.
+  const running = digestServices(saved)
+  const hasOtherChanges = Object.entries(from.document.digests).some(([name, digests]) =>
+    findChangedFields(digests, running[name]).some((field) => !fields.get(name)?.includes(field)),
+  )
+  if (hasOtherChanges) assertDeployed(from, saved)
   const excerptOf = (yaml: string): string =>
     stringify(
       {
@@ -108,7 +116,7 @@ export async function prepareFileRotation(
     path,
     now: text,
     after,
-    fields: new Map([...next].map(([name, digests]) => [name, findChangedFields(before.get(name), digests)])),
+    fields,
     excerpt: { path, now: excerptOf(text), after: excerptOf(after) },
   }
 }

@@ -174,7 +174,16 @@ function isDeliberate(name: string, current: LiveObject, context: RotationContex
 }
 
 /** Omits failed deploys, so that a retry makes the same decision. */
-const listRequests = ({ history }: RotationContext) =>
+const listDeployedSources = (history: readonly StoredRevision[]): StackSource[] =>
   history.flatMap(({ revision, document }) =>
-    ['failed', 'rolledBack'].includes(revision.outcome) ? [] : (document.source.requestedSecrets ?? []),
+    ['failed', 'rolledBack'].includes(revision.outcome) ? [] : document.source,
   )
+
+const listRequests = ({ history }: RotationContext) =>
+  listDeployedSources(history).flatMap(({ requestedSecrets }) => requestedSecrets ?? [])
+
+/** If a rollback restored a pipeline's earlier request, the pipeline's unchanged files would look changed. */
+export const withLatestRequest = (source: StackSource, history: readonly StoredRevision[]): StackSource => ({
+  ...source,
+  requestedSecrets: listDeployedSources(history)[0]?.requestedSecrets,
+})

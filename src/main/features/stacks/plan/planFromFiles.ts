@@ -28,7 +28,12 @@ import { readLiveSwarm } from './readLiveSwarm.ts'
 import { describeUnavailableFiles, type StackRevision } from '../../../../shared/model/swarm/stack.ts'
 import type { Connection } from '../../../../shared/model/connection.ts'
 import { isSecretValue } from './compareSecretValue.ts'
-import { keepRotatedSecrets, listUsedSecrets, type SecretBaseline } from './keepRotatedSecrets.ts'
+import {
+  keepRotatedSecrets,
+  listUsedSecrets,
+  withLatestRequest,
+  type SecretBaseline,
+} from './keepRotatedSecrets.ts'
 import { versionConfigsAndSecrets } from './versionConfigsAndSecrets.ts'
 import { lookUpImages, type LookedUpImage } from './lookUpImages.ts'
 import { pinStack } from '../storageNode/pinStack.ts'
@@ -148,7 +153,10 @@ export async function planSource(
   const author = secretBaseline?.author
   // Strip secret values from the source files. They remain only in the plan's Docker requests.
   const source = toStoredSource(
-    { ...edited, ...(author !== undefined && names.length > 0 && { requestedSecrets: { author, names } }) },
+    {
+      ...(request.rollbackTarget ? withLatestRequest(edited, history) : edited),
+      ...(author !== undefined && names.length > 0 && { requestedSecrets: { author, names } }),
+    },
     file,
   )
   const secretsWithoutValue = new Set(
