@@ -52,7 +52,8 @@ function listClasses(css: string): Set<string> {
   return new Set(selectors.join().match(/(?<=\.)[a-z_][\w-]*/gi))
 }
 
-if (import.meta.main) {
+// Node.js 24.0 has no `import.meta.main`.
+if (process.argv[1] === import.meta.filename) {
   const problems = findMissingClasses(join(import.meta.dirname, '../src/renderer'))
   for (const problem of problems) console.error(`src/renderer/${problem}`)
   if (problems.length > 0) process.exitCode = 1

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { runInstead } from '../src/main/core/platform/endWithParent.mjs'
 
-/** The first version that supports node:sqlite and TypeScript without flags. */
+/** The first version that supports node:sqlite and TypeScript without flags. Node.js 23 lacks parts of node:sqlite. */
 const needed = [22, 18]
 export const root = fileURLToPath(new URL('..', import.meta.url))
 
@@ -23,7 +23,7 @@ export async function requireNode() {
     if (isEnough(version)) process.exit(await runInstead(own, process.argv.slice(1)).catch(() => 1))
   }
   process.stderr.write(
-    `Swarmdeck needs Node ${needed.join('.')} or newer, but this is ${process.versions.node}. Install it with your package manager or from nodejs.org` +
+    `Swarmdeck needs Node ${needed.join('.')} or newer (except 23), but this is ${process.versions.node}. Install it with your package manager or from nodejs.org` +
       ` (on Linux x64 and arm64, \`npm ci\` installs it).\n`,
   )
   process.exit(1)
@@ -32,5 +32,5 @@ export async function requireNode() {
 /** @param version A version without a `v`, such as 24.1.0. */
 export function isEnough(version) {
   const [major = 0, minor = 0] = version.split('.').map(Number)
-  return major > needed[0] || (major === needed[0] && minor >= needed[1])
+  return major >= 24 || (major === needed[0] && minor >= needed[1])
 }

@@ -26,8 +26,12 @@ export function run(
   options: RunOptions = {},
 ): Promise<ProcessResult> {
   const { show = false, onOutput, timeout, ...spawnOptions } = options
-  // A separate process group lets `stop` kill the children too.
-  const child = spawn(command, args, { ...spawnOptions, stdio: ['ignore', 'pipe', 'pipe'], detached: true })
+  // A separate process group lets `stop` kill the children too. On Windows, they would open console windows.
+  const child = spawn(command, args, {
+    ...spawnOptions,
+    stdio: ['ignore', 'pipe', 'pipe'],
+    detached: process.platform !== 'win32',
+  })
   running.add(child)
   let output = ''
   let stdout = ''

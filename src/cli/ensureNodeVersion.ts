@@ -14,9 +14,10 @@ const packages: Readonly<Record<string, string>> = nodePackages.optionalDependen
 export async function ensureNode(
   requirement: string,
   env: NodeJS.ProcessEnv = process.env,
+  requestedVersion?: string,
 ): Promise<string | null> {
   const name = `node-${process.platform}-${process.arch}`
-  const version = packages[name]
+  const version = packages[name] && (requestedVersion ?? packages[name])
   if (version === undefined) return fail(`${requirement}. Install a newer version from https://nodejs.org.`)
   const cache = join(env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'swarmdeck')
   const folder = join(cache, `node-${version}`)

@@ -4,9 +4,7 @@
 // version check. Other modules load on demand, so that `--help` starts quickly.
 import { resolve } from 'node:path'
 import { parseCommand, usage } from './arguments.ts'
-
-/** The first Node version whose SQLite module supports a busy timeout. */
-const MIN_NODE_VERSION = [22, 16] as const
+import { isNodeSupported, MIN_NODE_VERSION } from './supportedNode.ts'
 
 const loadProcessTools = () => import('../main/core/platform/endWithParent.mjs')
 
@@ -96,18 +94,13 @@ async function serve(args: readonly string[]): Promise<void> {
 
 /** If this Node is too old, reruns the command in a child process with a newer one. */
 async function runOnSupportedNode(args: readonly string[], work: () => Promise<void>): Promise<void> {
-  if (!isNodeTooOld()) return work()
+  if (isNodeSupported(process.versions.node)) return work()
   const { ensureNode } = await import('./ensureNodeVersion.ts')
   const { runInstead } = await loadProcessTools()
   const node = await ensureNode(
-    `Swarmdeck needs Node.js ${MIN_NODE_VERSION.join('.')} or newer, but you are running ${process.versions.node}`,
+    `Swarmdeck needs Node.js ${MIN_NODE_VERSION.join('.')} or newer (except 23), but you are running ${process.versions.node}`,
   )
   process.exitCode = node === null ? 1 : await runInstead(node, [process.argv[1] ?? '', ...args])
-}
-
-function isNodeTooOld(): boolean {
-  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number)
-  return major < MIN_NODE_VERSION[0] || (major === MIN_NODE_VERSION[0] && minor < MIN_NODE_VERSION[1])
 }
 
 /** Node 22 warns on every start that SQLite is experimental. */
