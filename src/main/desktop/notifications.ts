@@ -1,6 +1,7 @@
 // System notifications for alerts.
-import { BrowserWindow, Notification } from 'electron'
+import { app, BrowserWindow, Notification } from 'electron'
 import type { Log } from '../core/deps.ts'
+import { getNotificationHint } from './notificationHint.ts'
 import type { Windows } from './windows.ts'
 
 interface Notice {
@@ -21,10 +22,7 @@ export function createNotifier(windows: Windows, log: Log): (notice: Notice, onC
     log('warn', 'The system refused a notification', { reason })
     if (isFailureReported) return
     isFailureReported = true
-    const hint =
-      process.platform === 'darwin'
-        ? 'Allow notifications in System Settings ▸ Notifications ▸ Swarmdeck, or add a channel under Automation ▸ Alerts.'
-        : 'Allow notifications in your system settings, or add a channel under Automation ▸ Alerts.'
+    const hint = getNotificationHint(process.platform, app.isPackaged)
     windows.sendQuietly({ kind: 'notificationRefused', title, body, reason, hint })
   }
 

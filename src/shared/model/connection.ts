@@ -8,7 +8,7 @@ import { hostName as host, sshUser as user, portNumber as port } from '../text/s
 export const sshAuth = z.discriminatedUnion('kind', [
   /** Like the ssh command: tries the agent, then the key files from ~/.ssh/config or the default ones. */
   z.object({ kind: z.literal('auto') }),
-  /** Only the agent (SSH_AUTH_SOCK, or Pageant / the OpenSSH pipe on Windows). */
+  /** Only the agent (SSH_AUTH_SOCK, or the OpenSSH pipe on Windows). */
   z.object({ kind: z.literal('agent') }),
   /** A private key file, with a passphrase if it is encrypted. The main process expands `~`. */
   z.object({

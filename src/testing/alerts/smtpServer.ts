@@ -22,7 +22,8 @@ export const emailEndpoint: EndpointOf<'email'> = {
 
 export function createCertificate(folder: string, name = 'IP:127.0.0.1') {
   const [keyPath, certPath] = [join(folder, 'smtp.key'), join(folder, 'smtp.crt')]
-  const request = `req -x509 -nodes -days 2 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=mail -addext subjectAltName=${name}`
+  // By default, LibreSSL on macOS writes explicit curve parameters, which Node.js rejects.
+  const request = `req -x509 -nodes -days 2 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -pkeyopt ec_param_enc:named_curve -subj /CN=mail -addext subjectAltName=${name}`
   execFileSync('openssl', [...request.split(' '), '-keyout', keyPath, '-out', certPath], { stdio: 'ignore' })
   return { keyPath, certPath, key: readFileSync(keyPath, 'utf8'), cert: readFileSync(certPath, 'utf8') }
 }

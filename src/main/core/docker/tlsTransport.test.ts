@@ -28,14 +28,13 @@ const hasOpenssl = (() => {
   }
 })()
 
+// The keys are RSA, because LibreSSL on macOS writes EC keys with explicit parameters, which Node.js rejects.
 function createCa(name: string): void {
   openssl(
     'req',
     '-x509',
     '-newkey',
-    'ec',
-    '-pkeyopt',
-    'ec_paramgen_curve:P-256',
+    'rsa:2048',
     '-nodes',
     '-days',
     '2',
@@ -51,9 +50,7 @@ function createCertificate(name: string, ca: string, names: string): void {
   openssl(
     'req',
     '-newkey',
-    'ec',
-    '-pkeyopt',
-    'ec_paramgen_curve:P-256',
+    'rsa:2048',
     '-nodes',
     '-subj',
     `/CN=${name}`,

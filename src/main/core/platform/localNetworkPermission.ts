@@ -3,7 +3,7 @@
 import { isInRange, isLanAddress } from '../../../shared/network/addresses.ts'
 
 const HINT =
-  'macOS may be blocking access to the local network. Turn on Swarmdeck in System Settings ▸ Privacy & Security ▸ Local Network, then try again. If access is already allowed, check the address and the VPN.'
+  'macOS may be blocking access to the local network. In System Settings ▸ Privacy & Security ▸ Local Network, turn on Swarmdeck, or the terminal or editor that started it. Then try again. If access is already allowed, check the address and the VPN.'
 
 /** Returns a hint if a missing macOS Local Network permission may have caused this socket error. */
 export const localNetworkHint = (error: unknown, platform: NodeJS.Platform): string | undefined =>

@@ -1,5 +1,4 @@
 // Finds the user's SSH agent and lists its keys.
-import { access } from 'node:fs/promises'
 import ssh2, {
   type BaseAgent,
   type IdentityCallback,
@@ -32,7 +31,7 @@ const windowsPipe = '\\\\.\\pipe\\openssh-ssh-agent'
 /**
  * Requests the agent's keys.
  * @param identityAgent a socket path, `DEFAULT_AGENT`, or null for no agent. `DEFAULT_AGENT` uses
- * SSH_AUTH_SOCK. If that is not set on Windows, it falls back to the OpenSSH agent's pipe and then to Pageant.
+ * SSH_AUTH_SOCK. If that is not set on Windows, it falls back to the OpenSSH agent's pipe.
  */
 export async function findAgent(
   identityAgent: string | null,
@@ -40,7 +39,7 @@ export async function findAgent(
   wait: AgentWait,
 ): Promise<FoundAgent | NoAgent> {
   if (identityAgent === null) return { agent: null, reason: 'IdentityAgent is set to none in the SSH config' }
-  const address = identityAgent === DEFAULT_AGENT ? await findAgentAddress(deps) : identityAgent
+  const address = identityAgent === DEFAULT_AGENT ? findAgentAddress(deps) : identityAgent
   if (address === null) return { agent: null, reason: 'SSH_AUTH_SOCK is not set' }
   const agent = ssh2.createAgent(address)
   const listing = new Promise<FoundAgent | NoAgent>((resolve) => {
@@ -126,12 +125,5 @@ export class AgentKey extends ssh2.BaseAgent<ParsedKey> {
   }
 }
 
-async function findAgentAddress(deps: Pick<TransportDeps, 'env' | 'platform'>): Promise<string | null> {
-  const socketPath = deps.env['SSH_AUTH_SOCK']
-  if (socketPath) return socketPath
-  if (deps.platform !== 'win32') return null
-  return access(windowsPipe).then(
-    () => windowsPipe,
-    () => 'pageant',
-  )
-}
+const findAgentAddress = ({ env, platform }: Pick<TransportDeps, 'env' | 'platform'>): string | null =>
+  env['SSH_AUTH_SOCK'] || (platform === 'win32' ? windowsPipe : null)

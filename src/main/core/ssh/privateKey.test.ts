@@ -44,6 +44,13 @@ describe('a private key', () => {
     for (const path of [join(folder, 'none'), folder, file(plain.public), file('hello'), file('')])
       expect(await code(path)).toMatchObject({ code: 'ssh.keyUnreadable' })
   })
+  it.each(['3: ssh-rsa', '2: ssh-ed25519'])('explains how to convert the PuTTY format %s', async (format) => {
+    const path = file(`PuTTY-User-Key-File-${format}\r\nEncryption: none\r\n`)
+    await expect(openPrivateKey(path, null, 0)).rejects.toMatchObject({
+      code: 'ssh.keyUnreadable',
+      hint: expect.stringContaining('Export OpenSSH key'),
+    })
+  })
   it('is unsupported if it is a security key, and unreadable if it is a public key or certificate', async () => {
     const body = Buffer.from(
       `openssh-key-v1\0…aes256-ctr…bcrypt…\0\0\0\x1ask-ssh-ed25519@openssh.com…`,

@@ -6,7 +6,7 @@ import { lowerFirst } from '../../../shared/text/strings.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 
 /**
- * Reads and decrypts a private key (OpenSSH, PEM or PuTTY format).
+ * Reads and decrypts a private key (OpenSSH, PEM, or RSA and DSA in version 2 of the PuTTY format).
  * @param path absolute path of the file
  * @param hop which host the key is for: 0 is the target, and jump hosts are numbered from 1. Errors report it
  * as `details.hop`.
@@ -47,6 +47,16 @@ export async function openPrivateKey(
       details: { path, hop, wrong: true },
       hint: 'Enter the correct passphrase, or add the key to your SSH agent.',
     })
+  // Not `ssh.keyUnsupported`, which falls back to the system's ssh. OpenSSH cannot read this format either.
+  if (data.includes('PuTTY-User-Key-File-'))
+    throw new AppError(
+      'ssh.keyUnreadable',
+      `The key ${path} is in a PuTTY format that Swarmdeck cannot read.`,
+      {
+        details: { path, hop },
+        hint: 'Load the key in PuTTYgen, and choose Conversions > Export OpenSSH key. Then use the exported file.',
+      },
+    )
   const code =
     /^Unsupported/i.test(parsed.message) && data.includes('PRIVATE KEY')
       ? 'ssh.keyUnsupported'

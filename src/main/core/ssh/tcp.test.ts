@@ -24,7 +24,7 @@ test.each([blocked, blockedTwice])(
     expect(await connectWithError(error, 'darwin')).toMatchObject({
       code: 'ssh.unreachable',
       retryable: true,
-      hint: expect.stringContaining('Privacy & Security ▸ Local Network'),
+      hint: expect.stringMatching(/Privacy & Security ▸ Local Network.*terminal or editor/),
     })
   },
 )

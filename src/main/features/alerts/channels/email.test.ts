@@ -1,5 +1,5 @@
 import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import os, { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import tls from 'node:tls'
 import type { SMTPServerOptions } from 'smtp-server'
@@ -51,6 +51,19 @@ describe('email', needs('openssl', isOnPath('openssl')), () => {
         withHint('matches the port'),
       )
     })
+  })
+
+  it('greets with the domain of the From address if the host name has no domain', async () => {
+    vi.spyOn(os, 'hostname').mockReturnValue('laptop')
+    let greeting = ''
+    const { send } = await start({
+      onMailFrom: (_, session, done) => {
+        greeting = session.hostNameAppearsAs
+        done(null)
+      },
+    })
+    await send()
+    expect(greeting).toBe('lab.test')
   })
 
   it('sends no password to a server without STARTTLS', async () => {

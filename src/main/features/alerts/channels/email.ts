@@ -1,4 +1,6 @@
+import os from 'node:os'
 import tls from 'node:tls'
+import { domainToASCII } from 'node:url'
 import type { NodemailerError } from 'nodemailer'
 import type { AppError } from '../../../../shared/errors.ts'
 import type { EndpointOf } from '../../../../shared/state/channelEndpoint.ts'
@@ -18,6 +20,8 @@ export async function sendEmail(
   const { title, body } = splitTitle(message)
   const { createTransport } = await import('nodemailer')
   const transport = createTransport({
+    // Without a qualified host name, nodemailer greets with [127.0.0.1], which Google's relay often refuses.
+    ...(!os.hostname().includes('.') && { name: domainToASCII(from.slice(from.lastIndexOf('@') + 1)) }),
     host: server,
     port,
     secure: security === 'tls',
@@ -80,7 +84,7 @@ function explainFailure(error: NodemailerError, endpoint: EmailEndpoint): AppErr
   if (code === 'EAUTH')
     return reject(
       'the login',
-      'Check the user name and password. Gmail, iCloud and many others require an app password, which you create in the account’s security settings.',
+      'Check the user name and password. Gmail, iCloud and many others require an app password, which you create in the account’s security settings. Outlook.com and most Microsoft 365 accounts require OAuth, which Swarmdeck does not support.',
     )
   if (responseCode === 530)
     return reject('the message', 'Edit the channel, and turn on encryption and the login.')
