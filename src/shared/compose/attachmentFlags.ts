@@ -4,7 +4,7 @@ import { looksLikeFile } from '../storage/looksLikeFile.ts'
 import { type FlagConverter, isTrue, type ServiceBuilder, splitPair, toNumber } from './serviceBuilder.ts'
 
 /** Matches a colon, except in `${PORT:-80}` and `[::1]`. */
-const COLON = /:(?![^{]*\})(?![^[]*\])/
+const COLON = /:(?![^{]{0,255}\})(?![^[]{0,255}\])/
 
 /** Reads a value such as `type=bind,"source=/a,b"`, and tracks which options were not read. */
 function parseOptions(text: string) {
@@ -13,7 +13,7 @@ function parseOptions(text: string) {
   )
   const takeAll = (...keys: string[]): string[] => {
     const found = unread.filter(([key]) => keys.includes(key.toLowerCase()))
-    unread = unread.filter((pair) => !found.includes(pair))
+    unread = unread.filter(([key]) => !keys.includes(key.toLowerCase()))
     return found.map(([, value]) => value ?? '')
   }
   return {
@@ -36,6 +36,8 @@ function toBytes(size: string | undefined) {
 }
 
 export const convertPort: FlagConverter = (value, service) => {
+  if (service.usesHostNetwork && !value.includes('mode=host'))
+    return 'On the host network, the container listens directly on the node’s ports.'
   if (value.includes('=')) {
     const { take, describeUnread } = parseOptions(value)
     const port = {
@@ -48,7 +50,7 @@ export const convertPort: FlagConverter = (value, service) => {
     return service.add('ports', port)
   }
   const parts = value.split(COLON)
-  const address = parts.slice(0, -2).join(':') || (/\d+(\.\d+){3}/.exec(value)?.[0] ?? '')
+  const address = parts.slice(0, -2).join(':') || (/\d{1,3}(\.\d{1,3}){3}/.exec(value)?.[0] ?? '')
   if (!['', '0.0.0.0', '[::]'].includes(address))
     return `Not published, because Swarm would open the port on every address, not only on ${address}.`
   return service.add('ports', parts.slice(-2).filter(Boolean).join(':'))

@@ -65,7 +65,7 @@ const converters: Readonly<Record<string, FlagConverter>> = {
   },
   'stop-signal': set('stop_signal'),
   'stop-grace-period': set('stop_grace_period'),
-  'stop-timeout': set('stop_grace_period', (seconds) => `${seconds}s`),
+  'stop-timeout': set('stop_grace_period', (time) => (/[a-z]$/i.test(time) ? time : `${time}s`)),
   // In a swarm, Traefik reads the labels of services.
   label: (value, service) =>
     service.add(service.isService || value.startsWith('traefik.') ? 'deploy.labels' : 'labels', value),

@@ -1,10 +1,12 @@
 // Converts pasted `docker run` and `docker service create` commands to a Compose file.
 import { Document } from 'yaml'
 import { AppError } from '../errors.ts'
+import { applyAssignments } from './applyAssignments.ts'
 import { flagConverters } from './commandFlags.ts'
-import { type DockerCommand, isDockerCommand, parseDockerCommand } from './parseDockerCommand.ts'
+import { type DockerCommand, isDockerCommand } from './parseDockerCommand.ts'
 import { parseShellScript } from './parseShellScript.ts'
-import { ServiceBuilder, toKey } from './serviceBuilder.ts'
+import { type ComposeTree, ServiceBuilder, toKey } from './serviceBuilder.ts'
+import { createUniqueNamer } from './uniqueNames.ts'
 import { createVolumeNamer } from './volumeNames.ts'
 
 export interface SkippedFlag {
@@ -41,24 +43,23 @@ export function convertCommand(text: string): ConvertedCommand | { readonly erro
 }
 
 function convertScript(commands: readonly (readonly string[])[]): ConvertedCommand {
-  // Docker reads YAML 1.1, in which an unquoted `yes` or `22:22` is not a string.
-  const document = new Document({}, { compat: 'yaml-1.1' })
-  const nameVolume = createVolumeNamer(commands.flatMap((words) => parseDockerCommand(words)?.flags ?? []))
-  const names: string[] = []
-  const skipped = commands.flatMap((words) => {
-    const command = parseDockerCommand(words)
+  const statements = applyAssignments(commands)
+  const tree: ComposeTree = new Map()
+  const nameVolume = createVolumeNamer(statements.flatMap(({ command }) => command?.flags ?? []))
+  const reserveName = createUniqueNamer()
+  let name = ''
+  const skipped = statements.flatMap(({ words, command }) => {
     if (command === null) return { flag: summarize(words), reason: 'This command is not run.' }
-    const suggested = suggestName(command)
-    let name = suggested
-    for (let count = 2; names.includes(name); count++) name = `${suggested}${count}`
-    names.push(name)
-    return addService(new ServiceBuilder(document, name, command, nameVolume), command)
+    name = reserveName(suggestName(command))
+    return addService(new ServiceBuilder(tree, name, command, nameVolume), command)
   })
+  // Docker reads YAML 1.1, in which an unquoted `yes` or `22:22` is not a string.
+  const document = new Document(tree, { compat: 'yaml-1.1', aliasDuplicateObjects: false })
   if (skipped.length > 0) {
     const lines = skipped.map(({ flag, reason }) => `   ${`${flag}: ${reason}`.replace(/[\s\u0085]+/g, ' ')}`)
     document.commentBefore = [' Not converted:', ...lines].join('\n')
   }
-  return { name: names.at(-1) ?? '', compose: document.toString({ lineWidth: 0, nullStr: '' }), skipped }
+  return { name, compose: document.toString({ lineWidth: 0, nullStr: '' }), skipped }
 }
 
 /** Omits the arguments, which may contain a password. */

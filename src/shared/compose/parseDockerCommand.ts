@@ -63,7 +63,7 @@ export interface DockerCommand {
 }
 
 const START =
-  /^(?:sudo (?:-[ug] \S+ |-\S+ )*)?((?:\w+=\S* )*)(?:\S*\/)?(?:docker|podman)(?:\.exe)? ((?:-\S+ (?:[^-\s]\S* )??)*?)((?:container )?run|service create) /
+  /^(?:sudo (?:-[ug] [^-\s]\S* |-\S+ )*)?((?:\w+=\S* )*)(?:\S*\/)?(?:docker|podman)(?:\.exe)? ((?:-\S+ (?:[^-\s]\S* )??)*?)((?:container )?run|service create) /
 
 const matchStart = (words: readonly string[]) =>
   START.exec(words.map((word) => `${word.replace(/\s/g, '_')} `).join(''))
@@ -75,18 +75,19 @@ export function parseDockerCommand(words: readonly string[]): DockerCommand | nu
   const match = matchStart(words)
   if (match === null) return null
   const [start, assignments = '', globalFlags = '', verb] = match
-  const rest = words.slice(start.split(' ').length - 1)
+  // Reversed, because removing the first item of a long array is slow.
+  const rest = words.slice(start.split(' ').length - 1).reverse()
   const flags: DockerFlag[] = []
-  while (/^[-–—]./.test(rest[0] ?? '')) {
+  while (/^[-–—]./.test(rest.at(-1) ?? '')) {
     // Blogs turn two hyphens into a dash.
-    const word = (rest.shift() ?? '').replace(/^[–—](?=.$)/, '-').replace(/^[–—]/, '--')
+    const word = (rest.pop() ?? '').replace(/^[–—](?=.$)/, '-').replace(/^[–—]/, '--')
     if (word === '--') break
     flags.push(takeFlag(word, rest))
   }
-  const [image, ...args] = rest
+  const [image, ...args] = rest.reverse()
   if (image === undefined)
     throw invalid('The command has no image. If it spans several lines, end each line with a backslash.')
-  if (!/^[a-z\d][\w.:/@-]*$/i.test(image.replace(/\$\{[^}]*\}|(?<=:)<[^>]*>/g, 'x')))
+  if (!/^[a-z\d][\w.:/@-]*$/i.test(image.replace(/\$\{[^}]{0,255}\}|(?<=:)<[^>]{0,255}>/g, 'x')))
     throw invalid(
       `The word after ${flags.length > 0 ? `the flag --${flags.at(-1)?.name}` : verb} is not an image name. Replace placeholders, and quote values that contain spaces.`,
     )
@@ -96,23 +97,25 @@ export function parseDockerCommand(words: readonly string[]): DockerCommand | nu
 
 const invalid = (message: string) => new AppError('input.invalid', message)
 
-/** Takes the flag's value from `rest`, or returns the remainder of combined short flags to it. */
+/** Takes the flag's value from the end of `rest`, or returns the remainder of combined short flags to it. */
 function takeFlag(word: string, rest: string[]): DockerFlag {
-  const [, flag = '', attached = ''] = /^(--[^=]*|-.)(.*)$/s.exec(word) ?? []
+  const flag = /^(--[^=]*|-.)/s.exec(word)?.[0] ?? ''
+  const attached = word.slice(flag.length)
   const name = ALIASES.get(flag) ?? flag.replace(/^--/, '')
   if (attached.startsWith('=')) return { name, value: attached.slice(1), text: word }
   if (VALUE_FLAGS.has(name)) {
-    const value = attached || rest.shift()
+    const value = attached || rest.pop()
     if (value === undefined) throw invalid(`${flag} needs a value.`)
     return { name, value, text: `${flag} ${value}` }
   }
   if (!SWITCHES.has(name)) {
-    const [next = '', afterNext] = rest
+    const [next = '', afterNext] = rest.slice(-2).reverse()
     if (attached !== '' || (!next.startsWith('-') && afterNext !== undefined))
       throw invalid(
         `${flag} is not a known flag, so it is unclear which word is the image. Remove it, or write ${flag}=VALUE.`,
       )
   }
-  if (attached !== '') rest.unshift(`-${attached}`)
+  if (/^[diPqt]{10}/.test(attached)) throw invalid(`Too many flags are combined after ${flag}.`)
+  if (attached !== '') rest.push(`-${attached}`)
   return { name, value: 'true', text: flag }
 }

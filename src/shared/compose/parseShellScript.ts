@@ -1,8 +1,9 @@
 // Splits pasted sh, PowerShell or cmd text into commands and words. Nothing is run or expanded. The words use
 // Compose's interpolation syntax: a variable is `${NAME}`, and a literal dollar sign is `$$`.
+// Searches for a closing character are bounded, so that unbalanced text takes linear time too.
 
 const WINDOWS_SYNTAX = /\s[`^][ \t]*\n|\s[`^] +-|^PS\b.*>|\$env:|[\s"=]([a-z]:|\.|\$\{?pwd\}?|%cd%)\\\w/im
-const PROMPT = /^(PS\b[^>\n]*>|[A-Z]:\\[^>\n]*>|\[?[\w.-]+@[^\n$#]*[$#](?= )|[$%>❯](?= ))/
+const PROMPT = /^(PS\b[^>\n]{0,300}>|[A-Z]:\\[^>\n]{0,300}>|\[?[\w.-]+@[^\n$#]{0,300}[$#](?= )|[$%>❯](?= ))/
 /** A single-line field turns the line break after a continuation into a space. */
 const CONTINUATION = /^[\\`^]([^\S\n]*(#.*)?(\n\s*(#.*\n\s*)*(> )?|$)|[^\S\n]+)/
 const CLOSING_QUOTES: Readonly<Record<string, string>> = { '"': '"', "'": "'", '“': '”', '‘': '’' }
@@ -31,7 +32,7 @@ export function parseShellScript(script: string): ShellScript {
     const variable = take(/^\$(env:)?[a-z_]\w*/i)
     if (variable !== null) return `\${${variable.replace(/^\$(env:)?/i, '')}}`
     const command = take(/^\$\(([^()]|\([^()]*\))*\)/) ?? (isWindows ? null : take(/^`[^`]*`/))
-    return command === null ? take(/^\$\{[^}]*\}/) : toRequiredVariable(command)
+    return command === null ? take(/^\$\{[^}]{0,1000}\}/) : toRequiredVariable(command)
   }
   const takeUnquoted = (): string => {
     if (take(isWindows ? /^`[ \t]*\n/ : /^\\[ \t]*\n/)) return ''
@@ -45,7 +46,7 @@ export function parseShellScript(script: string): ShellScript {
     if (words.length === 0 && take(PROMPT)) continue
     // A line that starts with a flag belongs to the previous line, whose backslash is missing.
     if (take(/^\n\s*(?=-)/) ?? take(/^[\d&]?>>? *[^\s;]+/)) continue
-    if (take(/^[\n;&|]/)) {
+    if (take(/^(\n\s*|[;&|])/)) {
       if (words.length > 0) commands.push((words = []))
       continue
     }

@@ -1,5 +1,4 @@
 // Writes one service of a new Compose file. Paths are relative to the service, and use dots as separators.
-import { type Document, isScalar, isSeq } from 'yaml'
 import type { DockerCommand } from './parseDockerCommand.ts'
 
 /** Returns a reason if the flag, or a part of it, was not converted. */
@@ -8,45 +7,57 @@ export type FlagConverter = (value: string, service: ServiceBuilder) => string |
 /** Returns an unused volume name. The same path and owner get the same name again. */
 export type NameVolume = (path: string, owner: string) => string
 
+/** Holds maps and sets, because a YAML document searches all its entries for each new one. */
+export type ComposeTree = Map<string, unknown>
+
 export class ServiceBuilder {
-  readonly #document: Document
+  readonly #tree: ComposeTree
   readonly #name: string
   readonly #nameVolume: NameVolume
   /** True for `docker service create`, and false for `docker run`. */
   readonly isService: boolean
   readonly hasOneReplica: boolean
+  readonly usesHostNetwork: boolean
 
-  constructor(document: Document, name: string, { isService, flags }: DockerCommand, nameVolume: NameVolume) {
-    this.#document = document
+  constructor(tree: ComposeTree, name: string, { isService, flags }: DockerCommand, nameVolume: NameVolume) {
+    this.#tree = tree
     this.#name = name
     this.isService = isService
     this.#nameVolume = nameVolume
     this.hasOneReplica = !flags.some((flag) => flag.name === 'replicas' && flag.value !== '1')
+    this.usesHostNetwork = flags.some((flag) => flag.name === 'network' && /^(name=)?host$/.test(flag.value))
   }
 
-  #resolve(path: string | readonly string[]): string[] {
-    return ['services', this.#name, ...(typeof path === 'string' ? path.split('.') : path)]
+  /** Returns the mapping at `keys`, and creates it if needed. */
+  #open(keys: readonly string[]): ComposeTree {
+    return keys.reduce((parent, key) => {
+      const value = parent.get(key) ?? {}
+      const child: ComposeTree = value instanceof Map ? value : new Map(Object.entries(value))
+      parent.set(key, child)
+      return child
+    }, this.#tree)
+  }
+
+  #update(path: string | readonly string[], change: (value: unknown) => unknown): void {
+    const keys = ['services', this.#name, ...(typeof path === 'string' ? path.split('.') : path)]
+    const key = keys.pop() ?? ''
+    const parent = this.#open(keys)
+    parent.set(key, change(parent.get(key)))
   }
 
   set(path: string | readonly string[], value: unknown): void {
-    this.#document.setIn(this.#resolve(path), this.#document.createNode(value))
+    this.#update(path, () => value)
   }
 
   add(path: string | readonly string[], value: unknown): void {
-    const list = this.#document.getIn(this.#resolve(path))
-    if (!isSeq(list)) this.set(path, [value])
-    else if (!list.items.some((item) => isScalar(item) && item.value === value))
-      list.add(this.#document.createNode(value))
+    this.#update(path, (list) => (list instanceof Set ? list : new Set()).add(value))
   }
 
   /** Declares a top-level object and returns its key. Compose does not substitute variables in keys. */
   declare(section: string, name: string, definition: object): string {
     const key = section === 'volumes' ? toVolumeKey(name) : toKey(name)
-    if (!this.#document.hasIn([section, key]))
-      this.#document.setIn(
-        [section, key],
-        this.#document.createNode(name.includes('{') ? { ...definition, name } : definition),
-      )
+    const declared = this.#open([section])
+    if (!declared.has(key)) declared.set(key, name.includes('{') ? { ...definition, name } : definition)
     return key
   }
 
@@ -62,7 +73,8 @@ export const toKey = (name: string): string => name.match(/[a-z\d][\w.-]*/gi)?.j
 export const toVolumeKey = (name: string): string => (name.length === 1 ? `${name}-data` : toKey(name))
 
 /** Text that is not a number stays as it is, so that the editor shows the problem or substitutes the variable. */
-export const toNumber = (text: string | undefined) => (/^-?\d*\.?\d+$/.test(text ?? '') ? Number(text) : text)
+export const toNumber = (text: string | undefined) =>
+  /^-?(\d*\.)?\d+$/.test(text ?? '') ? Number(text) : text
 
 export const isTrue = (text: string | undefined): boolean => /^(1|t|true|)$/i.test(text ?? 'false')
 

@@ -16,6 +16,7 @@ import {
   type LineCounter,
   type Node,
 } from 'yaml'
+import { MAX_FILE_CHARS } from '../compose/sizeLimits.ts'
 import type { ComposeLocation, StackFile } from '../model/swarm/stack.ts'
 import { parseYamlDocument } from './yamlDocument.ts'
 import { keyOf, plainScalar } from './yamlNodes.ts'
@@ -159,7 +160,7 @@ export function createYamlReader(files: ReadonlyMap<string, StackFile>): (path: 
   const cache = new Map<string, YamlFile>()
   return (path) => {
     const file = files.get(path)
-    if (file === undefined || file.encoding !== 'utf8') return null
+    if (file === undefined || file.encoding !== 'utf8' || file.text.length > MAX_FILE_CHARS) return null
     const yaml = cache.get(path) ?? new YamlFile(path, file.text)
     cache.set(path, yaml)
     return yaml.root === null ? null : yaml

@@ -18,6 +18,7 @@ function convert(command: string, env = {}) {
   return {
     ...result,
     Spec,
+    problems,
     container: Spec.TaskTemplate.ContainerSpec,
     flags: result.skipped.map(({ flag }) => flag),
   }
@@ -165,5 +166,47 @@ test('converts the long syntax of service create', () => {
 test('writes one service for each command', () => {
   expect(parse(convert('docker run app:1; docker run app:2').compose)).toEqual({
     services: { app: { image: 'app:1' }, app2: { image: 'app:2' } },
+  })
+})
+
+test('publishes no port on the host network', () => {
+  const { Spec, flags } = convert('docker run -p 8123:80 --net=host app')
+  expect(Spec.EndpointSpec?.Ports).toEqual([])
+  expect(flags).toEqual(['-p 8123:80'])
+})
+
+test.each(['10', '10s'])('reads the stop timeout %s', (time) => {
+  expect(convert(`docker run --stop-timeout=${time} app`).compose).toContain('stop_grace_period: 10s\n')
+})
+
+test.each([
+  ['/a:/a:Z', true],
+  ['/a:/a:z,ro', true],
+  ['/a:/z', false],
+  ['data:/a:Z', false],
+])('reports an ignored SELinux label for %s: %s', (mount, isReported) => {
+  const { problems } = convert(`docker run -v ${mount} app`)
+  expect(problems.some(({ code }) => code === 'compose.selinuxLabel')).toBe(isReported)
+})
+
+test('applies earlier assignments, and lists the unused ones', () => {
+  const { container, flags } = convert(`V=1
+export TAG=$V.2 KEY='a $b' UNUSED=x
+docker run -e KEY -e "A=$KEY" -e 'B=\${V}' app:\${TAG:-latest}
+V=3`)
+  expect(container).toMatchObject({ Image: 'app:1.2', Env: ['A=a $b', 'B=${V}', 'KEY=a $b'] })
+  expect(flags).toEqual(['UNUSED= …', 'V= …'])
+})
+
+test.each(['A="x y"', 'A=1; A=$(date)', 'A=1; unset A', 'if x; then\nA=1\nfi'])(
+  'keeps the variable after %j',
+  (script) => {
+    expect(convert(`${script}\ndocker run app $A`, { A: 'entered' }).container?.Args).toEqual(['entered'])
+  },
+)
+
+test('limits the size of expanded variables', () => {
+  expect(convertCommand(`A=x;${'A=$A$A;'.repeat(20)}docker run app`)).toEqual({
+    error: expect.stringContaining('too long'),
   })
 })

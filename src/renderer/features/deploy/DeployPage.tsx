@@ -5,6 +5,7 @@ import { IconSearch } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useRef, useState, type DragEvent, type KeyboardEvent } from 'react'
 import { Link, useSearchParams } from 'react-router'
+import { MAX_FILE_CHARS } from '../../../shared/compose/sizeLimits.ts'
 import type { GitLocation } from '../../../shared/model/swarm/stack.ts'
 import { useApi } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/clusterHooks.ts'
@@ -57,6 +58,8 @@ function Deploy({ connectionId }: { readonly connectionId: string }) {
   const find = (selector: string) => page.current?.querySelector<HTMLElement>(selector)
 
   const input = useMemo(() => recognizeInput(text), [text])
+  // An oversized paste never enters the field, because its layout would freeze the window.
+  const shownText = text.length > MAX_FILE_CHARS ? '' : text
   const isSearch = input.kind === 'search' || (input.kind === 'image' && /^[\w.-]+$/.test(text.trim()))
   const query = isSearch ? text : ''
   const matches = searchTemplates(data?.templates ?? [], query)
@@ -126,8 +129,14 @@ function Deploy({ connectionId }: { readonly connectionId: string }) {
               autoFocus
               aria-label="Search or paste"
               placeholder="Search templates, or paste an image, a Git URL, a Compose file or a docker run command"
-              rows={text.split('\n', MAX_FIELD_ROWS).length}
-              value={text}
+              rows={shownText.split('\n', MAX_FIELD_ROWS).length}
+              value={shownText}
+              onPaste={(event) => {
+                const pasted = event.clipboardData.getData('text')
+                if (pasted.length <= MAX_FILE_CHARS) return
+                event.preventDefault()
+                setText(pasted)
+              }}
               onChange={(event) => {
                 setText(event.currentTarget.value)
                 setGitStack(null)

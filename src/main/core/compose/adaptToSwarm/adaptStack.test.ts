@@ -150,3 +150,8 @@ it('moves the services of a version 1 file under the services key', () => {
     logging: { driver: 'syslog', options: { 'syslog-address': 'tcp://logs:514' } },
   })
 })
+
+it('does not parse a file that the loader refuses as too large', () => {
+  const text = 'services: { web: { image: web, restart: always } }\n#'.padEnd(1_000_001, 'x')
+  expect(adapt(text).adaptations).toEqual([])
+})

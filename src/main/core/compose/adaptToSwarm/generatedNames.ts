@@ -2,10 +2,12 @@
 import type { YAMLMap } from 'yaml'
 import { hasKey, mapIn } from '../../../../shared/yaml/yamlNodes.ts'
 
+const PATH_PREFIX = /^(?:[a-z]:)?[./~]*/i
+
 /** Derives a valid config or volume name: `./conf/nginx.conf` → `conf_nginx_conf`. */
 export const nameFromPath = (path: string): string =>
   path
-    .replace(/^[./~]+/, '')
+    .replace(PATH_PREFIX, '')
     .replaceAll(/[^A-Za-z0-9]+/g, '_')
     .replaceAll(/^_+|_+$/g, '')
     .slice(0, 40) || 'data'
@@ -26,7 +28,7 @@ export function uniqueName(
  * entered an absolute path, and a path under /srv/STACK otherwise.
  */
 export const pathOnNodes = (stack: string, path: string, enteredPath: string): string =>
-  enteredPath.startsWith('/') ? enteredPath : `/srv/${stack}/${path.replace(/^[./~]+/, '')}`
+  enteredPath.startsWith('/') ? enteredPath : `/srv/${stack}/${path.replace(PATH_PREFIX, '')}`
 
 /**
  * The label on a volume that replaces a bind-mounted project folder. Its value is the folder to copy into the

@@ -1,6 +1,7 @@
 // Paths in an included or extended file are relative to that file's folder. After merging, all paths are
 // relative to the first file's folder, so they must be rebased.
 import { isMap, isSeq, type YAMLMap } from 'yaml'
+import { hasDriveLetter, normalizeMountSource } from '../load/paths.ts'
 import type { RuleContext } from './ruleContext.ts'
 import { splitMount } from './service/parseMount.ts'
 import { pairOf, seqIn, textIn, textOf, plainScalar } from '../../../../shared/yaml/yamlNodes.ts'
@@ -13,7 +14,7 @@ export function foldersOf({ file, stack }: RuleContext): readonly [from: string,
 
 /** Converts a path relative to `from` into a path relative to `to`. */
 export function rebasePath(path: string, from: string, to: string): string {
-  if (path.startsWith('/') || path.startsWith('~')) return path
+  if (path.startsWith('/') || path.startsWith('~') || hasDriveLetter(path)) return path
   const baseSegments = to === '' ? [] : to.split('/')
   const targetSegments = joinPath(from, path).split('/')
   let commonLength = 0
@@ -35,7 +36,10 @@ export function rebaseService(node: YAMLMap, from: string, to: string): void {
   const convertPath = (path: string): string => rebasePath(path, from, to)
   for (const key of ['env_file', 'label_file']) mapStrings(node, key, 'path', convertPath)
   const mounts = seqIn(node, 'volumes')
-  if (mounts !== null) mounts.items = mounts.items.map((item) => rebaseMount(item, convertPath))
+  if (mounts !== null)
+    mounts.items = mounts.items.map((item) =>
+      rebaseMount(item, (path) => convertPath(normalizeMountSource(path))),
+    )
   mapStrings(node, 'build', 'context', (context) =>
     isRepositoryUrl(context) ? context : convertPath(context),
   )
@@ -74,7 +78,7 @@ function rebaseMount(item: unknown, convertPath: (path: string) => string): unkn
   const text = textOf(item)
   if (text === null) return item
   const [source = '', ...rest] = splitMount(text)
-  const isRelative = rest.length > 0 && /^\.{1,2}(\/|$)/.test(source)
+  const isRelative = rest.length > 0 && /^\.{1,2}([/\\]|$)/.test(source)
   return isRelative ? plainScalar([convertPath(source), ...rest].join(':')) : item
 }
 

@@ -1,11 +1,9 @@
 // Decodes a file as UTF-8 and strips the byte order mark. Stack files may also be UTF-16.
+import { MAX_FILE_CHARS } from '../../../../shared/compose/sizeLimits.ts'
 import type { StackFile } from '../../../../shared/model/swarm/stack.ts'
 import { decodeUtf16 } from '../../../../shared/text/utf16.ts'
 import type { Problems } from './problems.ts'
 import { SourceText } from './yamlTree.ts'
-
-/** Parsing a larger file would block the process. Real stack files are much smaller. */
-const MAX_FILE_CHARS = 1_000_000
 
 export const bytesOf = (file: StackFile): Uint8Array =>
   file.encoding === 'base64' ? Buffer.from(file.text, 'base64') : Buffer.from(file.text, 'utf8')

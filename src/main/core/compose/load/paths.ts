@@ -24,3 +24,9 @@ export const folderOf = (path: string): string => {
 
 export const resolveInFolder = (folder: string, path: string): string =>
   cleanPath(path.startsWith('/') ? path : `${folder}/${path}`)
+
+export const hasDriveLetter = (path: string): boolean => /^[a-z]:[\\/]/i.test(path)
+
+/** Converts a source that was written on Windows, such as `.\html` or `C:\site`, to forward slashes. */
+export const normalizeMountSource = (source: string): string =>
+  /^(?:\.\.?|~|[a-z]:)\\/i.test(source) ? source.replaceAll('\\', '/') : source

@@ -101,7 +101,17 @@ function parseShortMount(reader: ValueReader, tree: Tree, path: Path): ComposeMo
   const spec = textOf(tree)
   if (spec === undefined) return null
   const parsed = parseMount(spec)
-  if (!('problem' in parsed)) return parsed
+  if (!('problem' in parsed)) {
+    if (parsed.type === 'bind' && /:(?:\w+,)*z(?:,\w+)*$/i.test(spec))
+      reader.problems.note(
+        'selinuxLabel',
+        path,
+        tree.span,
+        'Swarm ignores the mount options z and Z.',
+        'If a node enforces SELinux, label the folder on that node: chcon -R -t container_file_t FOLDER',
+      )
+    return parsed
+  }
   reader.problems.error(
     'mount',
     path,

@@ -104,3 +104,12 @@ it('does not warn about valid settings', () => {
     ),
   ).toEqual([])
 })
+
+it.each([
+  ['host', '"81:80"', 1],
+  ['host', '{target: 80, mode: host}', 0],
+  ['proxy', '"81:80"', 0],
+])('checks the network %s with the port %s', (name, port, count) => {
+  const networks = `networks: {outer: {external: true, name: ${name}}}`
+  expect(warningsFor(`networks: [outer]\n    ports: [${port}]`, networks)).toHaveLength(count)
+})

@@ -30,6 +30,7 @@ export function warnAboutDaemonRejections(
       checkName(service),
       checkImage(service),
       checkDeploy(service),
+      checkHostNetwork(service, file),
       checkMounts(service),
       checkTemplates(service),
     ]
@@ -61,6 +62,21 @@ const usesNetwork =
   (network: string) =>
   ({ networks = {} }: ComposeService): boolean =>
     Object.hasOwn(networks, network) || (network === 'default' && Object.keys(networks).length === 0)
+
+function* checkHostNetwork(
+  { name, networks = {}, ports = [] }: ComposeService,
+  file: ComposeFile,
+): Generator<Rejection> {
+  const isOnHost = Object.keys(networks).some(
+    (key) => file.networks[key]?.external === true && (file.networks[key].name ?? key) === 'host',
+  )
+  if (!isOnHost || ports.every(({ mode }) => mode === 'host')) return
+  yield [
+    ['ports'],
+    `${name} cannot start: the routing mesh cannot publish ports on the host network.`,
+    'Remove “ports”. The container listens directly on the node’s ports.',
+  ]
+}
 
 function* checkName({ name }: ComposeService): Generator<Rejection> {
   if (/^[\w-]*[a-z\d]$/i.test(name)) return

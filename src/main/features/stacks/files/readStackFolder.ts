@@ -4,6 +4,7 @@ import { homedir } from 'node:os'
 import { basename, dirname, join, resolve, sep } from 'node:path'
 import { AppError } from '../../../../shared/errors.ts'
 import type { StackFile, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { isFileManagerFile } from '../../../../shared/text/fileManagerFiles.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import { decodeUtf16Yaml } from '../../../../shared/text/utf16.ts'
 import { expandPath, isInsideFolder, relativePosixPath } from '../../../core/platform/paths.ts'
@@ -114,7 +115,7 @@ async function findComposeFiles(folder: string, root: string | null): Promise<st
     const override = overridesOf(main).find((name) => names.includes(name))
     return override === undefined ? [main] : [main, override]
   }
-  const yaml = names.filter((name) => yamlExtension.test(name))
+  const yaml = names.filter((name) => yamlExtension.test(name) && !isFileManagerFile(name))
   if (yaml.length === 1 && yaml[0] !== undefined) return [yaml[0]]
   if (root !== null) throw await composeFileNotFoundError(relativePosixPath(root, folder), root)
   throw invalidPathError(
@@ -220,7 +221,9 @@ class StackFileReader {
 
   async #readMountedFolder(path: string, fullPath: string): Promise<void> {
     const all = await readdir(fullPath, { recursive: true, withFileTypes: true }).catch(() => [])
-    const entries = all.filter((each) => !`${each.parentPath}${sep}`.includes(`${sep}.git${sep}`))
+    const entries = all.filter(
+      (each) => !isFileManagerFile(each.name) && !`${each.parentPath}${sep}`.includes(`${sep}.git${sep}`),
+    )
     const files = entries.filter(
       (each) => each.isFile() && !this.#index.textLinks.has(join(each.parentPath, each.name)),
     )

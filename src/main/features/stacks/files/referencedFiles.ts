@@ -1,6 +1,7 @@
 // Finds the files that a Compose file references, so that an import can include them.
 import { parseDocument } from 'yaml'
 import { isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
+import { normalizeMountSource } from '../../../core/compose/load/paths.ts'
 
 export interface ReferencedFiles {
   /** Files that the Compose loader may need: env files, configs, secrets, label files and credential specs. */
@@ -20,7 +21,7 @@ export function findReferencedFiles(text: string): ReferencedFiles {
   const add = (to: Set<string>, value: unknown): void => {
     if (typeof value !== 'string' || value === '' || value.includes('$') || value.includes('\0')) return
     if (isAbsoluteLocalPath(value) || value.startsWith('~')) return
-    to.add(value)
+    to.add(to === mounts ? normalizeMountSource(value) : value)
   }
   const addPaths = (to: Set<string>, value: unknown): void => {
     for (const each of toArray(value)) add(to, isRecord(each) ? each['path'] : each)

@@ -362,3 +362,16 @@ describe('importing a Git repository', () => {
     expect(paths(await read(folder))).toEqual(['compose.yaml'])
   })
 })
+
+it.each(['./conf', '.\\conf'])(
+  'reads the mount %s without the files of Finder and Explorer',
+  async (source) => {
+    const names = ['a.yml', '.DS_Store', '._a.yml', 'Thumbs.db', 'sub/desktop.ini']
+    const folder = folderWith({
+      'compose.yml': `services: { web: { volumes: ['${source}:/conf'] } }`,
+      ...Object.fromEntries(names.map((name) => [`conf/${name}`, 'x'])),
+    })
+    const { files } = await readStackFolder(folder, signal)
+    expect(files.map(({ path }) => path)).toEqual(['compose.yml', 'conf/a.yml'])
+  },
+)

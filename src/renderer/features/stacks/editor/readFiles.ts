@@ -1,6 +1,7 @@
 // Reads the files that the user selects or drops, and builds a `StackSource` from them.
 import { AppError } from '../../../../shared/errors.ts'
 import type { StackFile, StackSource } from '../../../../shared/model/swarm/stack.ts'
+import { isFileManagerFile } from '../../../../shared/text/fileManagerFiles.ts'
 import { decodeUtf16Yaml } from '../../../../shared/text/utf16.ts'
 import { isYaml } from '../../codeEditor/sourceEdits.ts'
 
@@ -97,7 +98,7 @@ export function selectionFromFiles(list: Iterable<File>): Selection {
   })
   return {
     files: all
-      .filter(({ names }) => !names.some((name) => IGNORED_FOLDER_PATTERN.test(name)))
+      .filter(({ names }) => !names.some(isIgnored))
       .map(({ file, names }) => ({ file, path: names.join('/') })),
     folderName: all[0]?.folderName ?? '',
   }
@@ -115,10 +116,10 @@ export async function selectionFromDrop(data: DataTransfer): Promise<Selection> 
   return { files: found.flat(), folderName: folder?.name ?? '' }
 }
 
-const IGNORED_FOLDER_PATTERN = /^(\.git|node_modules)$/
+const isIgnored = (name: string): boolean => /^(\.git|node_modules)$/.test(name) || isFileManagerFile(name)
 
 async function filesUnder(entry: FileSystemEntry, folder: string): Promise<readonly ChosenFile[]> {
-  if (IGNORED_FOLDER_PATTERN.test(entry.name)) return []
+  if (isIgnored(entry.name)) return []
   const path = `${folder}${entry.name}`
   if (isFile(entry)) {
     const file = await new Promise<File>((resolve, reject) => entry.file(resolve, reject))

@@ -1,6 +1,7 @@
 // Adapts volumes and bind mounts. Project files exist on only one host, but tasks can run on any node.
 import { isSeq, type YAMLMap, isMap } from 'yaml'
 import { parseBytes } from '../../../../../shared/text/units.ts'
+import { hasDriveLetter } from '../../load/paths.ts'
 import { expandVariables, type RuleContext, definitionsOf } from '../ruleContext.ts'
 import {
   dropKey,
@@ -73,8 +74,10 @@ function adaptMount(context: RuleContext, item: unknown, index: number): readonl
   const isSizeConverted = isMap(item) ? adaptTmpfsSize(context, item, index) : false
   if (isSizeConverted) return [item]
   const mount = resolveMount(context, item)
-  if (mount === null || !isRelative(mount.source)) return [item]
-  return adaptRelativeBind(context, item, index, mount)
+  if (mount === null) return [item]
+  // A Windows container has a Windows target, and its node may have the folder.
+  const isDesktopFolder = hasDriveLetter(mount.source) && mount.target.startsWith('/')
+  return isRelative(mount.source) || isDesktopFolder ? adaptRelativeBind(context, item, index, mount) : [item]
 }
 
 /** Converts a size such as `64m` to bytes, as stack files require. Returns true if the size was converted. */

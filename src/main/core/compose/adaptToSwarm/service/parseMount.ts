@@ -1,5 +1,6 @@
 // Parses a service mount in the short or long syntax.
 import { isMap } from 'yaml'
+import { normalizeMountSource } from '../../load/paths.ts'
 import { expandVariables, expandPath, type RuleContext } from '../ruleContext.ts'
 import { textIn, textOf } from '../../../../../shared/yaml/yamlNodes.ts'
 
@@ -14,7 +15,7 @@ export interface Mount {
 /** Like `parseMount`, but interpolates variables in the source. */
 export function resolveMount(context: RuleContext, item: unknown): Mount | null {
   const mount = parseMount(context, item)
-  return mount === null ? null : { ...mount, source: expandPath(context, mount.source) }
+  return mount === null ? null : { ...mount, source: normalizeMountSource(expandPath(context, mount.source)) }
 }
 
 /** Returns null for a mount without a source, and for a long-syntax mount that is not a bind mount. */
@@ -36,8 +37,9 @@ export function parseMount(context: RuleContext, item: unknown): Mount | null {
   return { source, target, options: flags, readOnly: flags.includes('ro') }
 }
 
-/** Splits on colons, except inside `${A:-b}`. */
-export const splitMount = (text: string): readonly string[] => text.split(/:(?![^{]*\})/)
+/** Splits on colons, except inside `${A:-b}` and after the drive letter of the source. */
+export const splitMount = (text: string): readonly string[] =>
+  text.split(/:(?![^{]*\})(?!(?<=^[a-z]:)(?:\\|\/[^:]*:\/))/i)
 
 /** The path in the container, without a trailing slash. */
 export function targetOf(item: unknown): string {

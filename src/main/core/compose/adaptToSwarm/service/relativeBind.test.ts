@@ -4,7 +4,7 @@ import { adapt, dataOf, sourceOf } from '../../../../../testing/compose/swarmAda
 
 type Files = Readonly<Record<string, string>>
 const adaptMount = (keys: string, mount: string, files: Files = {}, choices: AdaptChoices = {}) => {
-  const text = `services:\n  web: { ${keys}, volumes: ["${mount}"] }\n`
+  const text = `services:\n  web: { ${keys}, volumes: [${JSON.stringify(mount)}] }\n`
   const adapted = adapt(sourceOf({ 'compose.yml': text, ...files }), choices)
   const adaptation = adapted.adaptations.find(({ key }) => key === 'volumes')
   const { volumes, configs, secrets } = dataOf(adapted).services.web
@@ -121,4 +121,19 @@ it('converts a small folder of read-only files to configs by default', () => {
   const { db } = dataOf(adapt(source)).services
   expect(db.configs).toEqual([{ source: 'checks_ok_sh', target: '/checks/ok.sh', mode: 555 }])
   expect(db.volumes).toEqual(['own:/config', 'data:/data'])
+})
+
+describe('a mount that was written on Windows', () => {
+  it.each(['.\\site\\html', '${PWD}\\site\\html\\'])('finds the files of %s', (source) => {
+    const { uses } = adaptMount('image: web', `${source}:/html:ro`, { 'site/html/a.txt': 'a' })
+    expect(uses.configs).toMatchObject([{ target: '/html/a.txt' }])
+  })
+  it.each([
+    ['C:\\site:/html', 'site:/html'],
+    ['c:/site:/html:ro', 'site:/html:ro'],
+    ['C:\\site\\a.conf:/a.conf', expect.stringMatching(/^\/srv\/\w+\/site\/a.conf:\/a.conf$/)],
+    ['C:\\site:C:\\html', 'C:\\site:C:\\html'],
+  ])('adapts %s', (mount, expected) => {
+    expect(adaptMount('build: .', mount).uses.volumes).toEqual([expected])
+  })
 })

@@ -2,6 +2,7 @@
 import { isMap } from 'yaml'
 import { mayBeSecret } from '../../../../../shared/access/mayBeSecret.ts'
 import type { StackFile } from '../../../../../shared/model/swarm/stack.ts'
+import { hasDriveLetter } from '../../load/paths.ts'
 import { toProjectPath } from '../referencedFiles.ts'
 import { folderLabel, nameFromPath, uniqueName, pathOnNodes } from '../generatedNames.ts'
 import { foldersOf, rebasePath } from '../relativePaths.ts'
@@ -93,7 +94,7 @@ export function adaptRelativeBind(
   const projectPath = toProjectPath(context, path)
   const mountedFiles = filesIn(context, projectPath)
   const isOneFile = mountedFiles.some((file) => file.path === projectPath)
-  const inBuild = path.startsWith('~') ? null : pathInBuild(context, projectPath)
+  const inBuild = path.startsWith('~') || hasDriveLetter(source) ? null : pathInBuild(context, projectPath)
   const isCode =
     inBuild !== null &&
     ![inBuild, target].some((each) => nonCodePattern.test(each)) &&
@@ -139,7 +140,9 @@ export function adaptRelativeBind(
     reason: (selected) =>
       selected.way === 'out'
         ? 'The image is built from these files. Mounting them would hide the newer files in a rebuilt image.'
-        : 'This path is relative to the Compose file and exists on only one host, but tasks can run on any node.',
+        : hasDriveLetter(source)
+          ? 'Linux nodes do not have this Windows path.'
+          : 'This path is relative to the Compose file and exists on only one host, but tasks can run on any node.',
     hint: (selected) => {
       const savedShare = findSavedShare(context, selected.way)
       return savedShare === null
