@@ -77,3 +77,12 @@ it('takes a repository back from the app form without putting it in a URL', asyn
   await screen.findByText('Stack file in Git')
   expect(screen.getByLabelText('Repository')).toHaveValue('https://t0ken@git.test/acme/shop.git')
 })
+
+it('refuses an oversized paste before it enters the field', () => {
+  renderCluster(<DeployPage />)
+  const field = screen.getByLabelText('Search or paste')
+  const isInserted = fireEvent.paste(field, { clipboardData: { getData: () => 'x'.repeat(1_000_001) } })
+  expect(isInserted).toBe(false)
+  expect(field).toHaveValue('')
+  expect(screen.getByText(/too long/)).toBeVisible()
+})
