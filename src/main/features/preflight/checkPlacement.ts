@@ -25,13 +25,16 @@ export const checkPlacement = forEachService(async (service, facts) => {
   const [problem] = findUnschedulable([{ name, spec: after }], nodes)
   if (problem === undefined) return null
   const mismatch = describePlatformMismatch(service, nodes)
-  if (mismatch === null) return problem
+  const cause = mismatch ?? describeMissingPlugin(service, nodes)
+  if (cause === null) return problem
   const replacesTasks =
     restarts && replicaCount(after) !== 0 && (await facts.readRunningTasks(service)).length > 0
   return {
     ...problem,
-    ...mismatch,
-    harm: replacesTasks ? { kind: 'outage', code: 'image.unresolved' } : undefined,
+    ...cause,
+    harm: replacesTasks
+      ? { kind: 'outage', code: mismatch === null ? 'engine.conflict' : 'image.unresolved' }
+      : undefined,
   }
 })
 
@@ -51,6 +54,14 @@ function describePlatformMismatch(
       ? 'Choose one of these nodes as the build node.'
       : `Build the image with --platform ${needed.join(',')} and push it, or choose another tag.`,
   }
+}
+
+/** For a service that no node can run. Returns null unless a log or volume plugin would fix that. */
+function describeMissingPlugin({ name, after }: ProposedService, nodes: readonly SwarmNode[]) {
+  const { plugins } = summarizeSpec(after).needs
+  const withPlugins = nodes.map((node) => ({ ...node, plugins }))
+  if (findEligibleNodes(name, after, withPlugins).length === 0) return null
+  return { hint: 'Install the plugin on the nodes (docker plugin install), or choose another driver.' }
 }
 
 /** A start-first update hangs if the old task holds a port or resources that the new task needs. */

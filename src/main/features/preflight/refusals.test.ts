@@ -315,6 +315,20 @@ it.each<[string, string, string, ServiceOptions, Partial<ProposedService>?]>([
   expect(await findRefused(propose(before, { image: 'web:2' }, more), { lookUpImage })).toBe(expected)
 })
 
+it.each<[string, string, string, ServiceOptions]>([
+  ['no node has', 'everyone', 'loki', {}],
+  ['one node has', 'nobody', 'gelf', {}],
+  ['only an excluded node has', 'everyone', 'gelf', pinned],
+  ['no node has, for a stopped service,', 'nobody', 'loki', { replicas: 0 }],
+])('a log driver that %s refuses %s', async (_, expected, Name, before) => {
+  for (const node of [swarm.node1, swarm.node2, swarm.node3]) {
+    const Plugins = [{ Type: 'Log', Name: node === swarm.node3 ? 'gelf' : 'json-file' }]
+    Object.assign(node.raw.Description, { Engine: { Plugins } })
+  }
+  const TaskTemplate = { ...specOf('db', before).TaskTemplate, LogDriver: { Name } }
+  expect(await findRefused(propose(before, { spec: { TaskTemplate } }))).toBe(expected)
+})
+
 it.each([
   [['node.hostname == x'], 'Change the constraint'],
   [['node.hostname == x', 'node.labels.disk == ssd'], 'Change the constraint'],

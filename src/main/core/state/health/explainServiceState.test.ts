@@ -51,6 +51,13 @@ describe('scheduler errors', () => {
     ['no suitable node (something new on 1 node)', 'No node can take the task'],
     ['no suitable node', 'No node can take the task'],
   ])('%s', (engine, expected) => expect(describeSchedulingError(engine, service)).toBe(expected))
+
+  it('names the missing plugin', () => {
+    const needs = { ...service.needs, plugins: [{ type: 'Log' as const, name: 'loki' }] }
+    expect(
+      describeSchedulingError('no suitable node (missing plugin on 3 nodes)', { ...service, needs }),
+    ).toBe('No node has the log plugin loki')
+  })
 })
 
 describe('why a service is unhealthy', () => {

@@ -1,6 +1,8 @@
 // Explains "no suitable node (…)" errors. Each filter in SwarmKit's scheduler has its own message.
 import type { Service } from '../../../../shared/model/swarm/service.ts'
 
+type ScheduledService = Pick<Service, 'constraints' | 'ports'> & Partial<Pick<Service, 'needs'>>
+
 interface RejectionReason {
   /** The number of nodes that the scheduler rejected for this reason. Null if Docker gives no count. */
   readonly nodes: number | null
@@ -18,10 +20,7 @@ interface RejectionReason {
  * @param error Docker's message, such as
  * `no suitable node (scheduling constraints not satisfied on 3 nodes; 1 node not available for new tasks)`
  */
-export function describeSchedulingError(
-  error: string,
-  service: Pick<Service, 'constraints' | 'ports'>,
-): string {
+export function describeSchedulingError(error: string, service: ScheduledService): string {
   const inside = /no suitable node \((.*)\)/s.exec(error)?.[1]
   if (inside === undefined) return 'No node can take the task'
   const obstacles = inside.split(/;\s*/).map((part) => parseObstacle(part.trim(), service))
@@ -36,10 +35,7 @@ export function describeSchedulingError(
   return `No node is suitable: ${clauses.join(', ')}`
 }
 
-function parseObstacle(
-  part: string,
-  service: Pick<Service, 'constraints' | 'ports'>,
-): RejectionReason | null {
+function parseObstacle(part: string, service: ScheduledService): RejectionReason | null {
   const count = /(\d+) nodes?\b/.exec(part)?.[1]
   const nodes = count === undefined ? null : Number(count)
   const obstacle = (standalone: string, singular: string, plural: string): RejectionReason => ({
@@ -75,7 +71,15 @@ function parseObstacle(
     )
   }
   if (part.includes('missing plugin')) {
-    return obstacle('No node has the required plugin', 'lacks a required plugin', 'lack a required plugin')
+    // Docker does not report which plugin is missing.
+    const names =
+      service.needs?.plugins.map(({ type, name }) => `the ${type.toLowerCase()} plugin ${name}`) ?? []
+    const anyPlugin = names.join(' or ') || 'a required plugin'
+    return obstacle(
+      `No node has ${names.join(' and ') || 'the required plugin'}`,
+      `lacks ${anyPlugin}`,
+      `lack ${anyPlugin}`,
+    )
   }
   if (part.includes('unsupported platform')) {
     return obstacle(
