@@ -6,6 +6,7 @@ import { isDirty } from './isTaskDirty.ts'
 import { createTask, releaseTask, startTask, stopTask } from './taskLifecycle.ts'
 
 const DEFAULT_MONITOR_MS = 5000
+const RELEASE_POLL_MS = 100
 
 export type RolloutEnd = { readonly kind: 'completed' } | { readonly kind: 'failed'; readonly taskId: string }
 
@@ -62,6 +63,13 @@ export class Rollout {
 
   cancel(): void {
     this.#isDone = true
+    // As in swarmkit, a new task that waits for an old task to stop still starts.
+    const release = (): void => {
+      this.#releaseReplacements()
+      if ([...this.#inProgress.values()].some(({ task }) => task.desired === 'ready'))
+        this.#cluster.clock.after(RELEASE_POLL_MS, release)
+    }
+    if (this.#inProgress.size > 0) this.#cluster.clock.after(RELEASE_POLL_MS, release)
   }
 
   taskChanged(task: DemoTask): void {

@@ -50,6 +50,8 @@ export type FollowPlan =
       readonly rollback: boolean
       /** The service version that the update replaced. Polls that return it, or an older one, are stale. */
       readonly replacedVersion?: number
+      /** Defaults to the specs that the operation sent. */
+      readonly requestedSpecs?: Engine['requestedSpecs']
       /** Set if the service already had the requested spec. This text is then the result of a success. */
       readonly unchanged?: string
     }

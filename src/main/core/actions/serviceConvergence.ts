@@ -20,8 +20,9 @@ import { describeDownNodes, explainTaskFailure, onNodes, describeTaskProblem } f
 /** The result of one poll: the service, and its tasks that use the current spec. */
 export interface ServiceSnapshot {
   readonly service: Pick<Service, 'mode' | 'restart' | 'constraints' | 'ports' | 'update'>
-  /** The raw spec. It is compared between polls to detect that someone else has changed the service. */
   readonly spec: unknown
+  /** Whether someone else has replaced the requested spec. Without a request, any change between polls counts. */
+  readonly isReplaced?: boolean | undefined
   readonly tasks: readonly Task[]
   /** All tasks of the service, regardless of their spec. Loaded only if the update is paused or rolling back. */
   readonly tried: readonly Task[]
@@ -147,7 +148,7 @@ export class ServiceConvergence {
   #evaluate(snapshot: ServiceSnapshot, counts: TaskCounts): PollStatus {
     const { state, message } = snapshot.service.update
     const isAutoRollback = state.startsWith('rollback') && !this.#rollback && !MANUAL_ROLLBACK.test(message)
-    if (!isAutoRollback && !isDeepStrictEqual(this.#spec, snapshot.spec)) {
+    if (!isAutoRollback && (snapshot.isReplaced ?? !isDeepStrictEqual(this.#spec, snapshot.spec))) {
       return finalStatus('superseded', counts, 'Someone else changed the service in the meantime')
     }
     switch (state) {

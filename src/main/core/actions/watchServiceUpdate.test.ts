@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
+import { trackRequestedSpec } from './requestedSpec.ts'
 import { followUnchanged, watchServiceUpdate } from './watchServiceUpdate.ts'
 
 test('ignores an outdated spec from a new leader, but reports a newer one as a concurrent change', async () => {
@@ -40,6 +41,20 @@ test('does not take the result of the previous update from an outdated first pol
   expect(await poll()).toBe('running')
   service = stoppedService(11, 'completed')
   expect(await poll()).toBe('converged')
+})
+
+test('compares the first current poll with the request, and lets a second watcher accept the other change', async () => {
+  let service = stoppedService(10, 'completed')
+  const fake = await fakeEngine(({ path }) => ({ body: path === '/tasks' ? [] : service }))
+  onTestFinished(() => fake.close())
+  const requested = trackRequestedSpec({ ...service.Spec, Labels: { a: '1' } }, service.Spec, 10)
+  const engine = { ...fake.engine, requestedSpecs: new Map([['web', requested]]) }
+  const poll = async () =>
+    (await watchServiceUpdate('web', false).poll(engine, new Map(), new AbortController().signal)).state
+
+  expect(await poll()).toBe('running')
+  service = stoppedService(12, 'completed')
+  expect([await poll(), await poll()]).toEqual(['superseded', 'converged'])
 })
 
 test.for([

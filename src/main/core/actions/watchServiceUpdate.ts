@@ -1,6 +1,6 @@
 // Polls a service and its up-to-date tasks until the change has converged or the job has finished.
 import { stripVTControlCharacters } from 'node:util'
-import { getPath, numberOf } from '../../../shared/util/json.ts'
+import { getPath, numberOf, recordOf } from '../../../shared/util/json.ts'
 import {
   isJob,
   isRunOnce,
@@ -9,7 +9,7 @@ import {
   type Service,
 } from '../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
-import type { Engine } from '../docker/engine.ts'
+import type { Engine, RequestedSpec } from '../docker/engine.ts'
 import { isNotFound } from '../docker/notFound.ts'
 import { normalizeService } from '../state/records/serviceRecord.ts'
 import type { TaskNames } from '../state/records/taskRecord.ts'
@@ -18,6 +18,7 @@ import { listRawServices } from '../state/read/rawServices.ts'
 import { noHistory } from '../state/read/services.ts'
 import type { FollowPlan } from './acceptedAction.ts'
 import { JobRun, readJobOutput } from './watchJobRun.ts'
+import { trackRequestedSpec } from './requestedSpec.ts'
 import { readTasks } from './readTasks.ts'
 import { isPausedOrRolledBack, ServiceConvergence } from './serviceConvergence.ts'
 import type { ProgressPoller, Nodes } from './progressPoller.ts'
@@ -52,7 +53,7 @@ type ServiceReader = (
 
 interface WatchOptions extends Pick<
   Extract<FollowPlan, { kind: 'serviceConverges' }>,
-  'replacedVersion' | 'unchanged'
+  'replacedVersion' | 'unchanged' | 'requestedSpecs'
 > {
   readonly read?: ServiceReader
   /** If true, treat the service as a job, regardless of its mode. */
@@ -74,12 +75,14 @@ export function watchServiceUpdate(
     withEvidence = false,
     replacedVersion = -1,
     unchanged,
+    requestedSpecs,
   }: WatchOptions = {},
 ): ProgressPoller {
   const convergence = new ServiceConvergence(rollback, unchanged)
   const job = new JobRun()
   // `ServiceConvergence` and `JobRun` enforce their own timeouts, so disable the generic timeout.
   const timeoutMs = Infinity
+  let requested: RequestedSpec | undefined
   let latestVersion = replacedVersion + 1
   return {
     resume: () => {
@@ -93,16 +96,21 @@ export function watchServiceUpdate(
         return { state: 'superseded', progress: null, detail, log: [detail] }
       }
       const { raw, service } = reading
+      const requests = requestedSpecs ?? engine.requestedSpecs
+      requested ??= requests?.get(service.name)
       // A newly elected leader can briefly return an older version of the service. Skip that version, because
       // its spec would look like a success, or like a change by someone else.
-      if (raw.Version.Index < latestVersion)
+      if (raw.Version.Index < latestVersion || raw.Version.Index <= (requested?.replacedVersion ?? -1))
         return { state: 'running', progress: null, detail: 'Waiting for the manager to catch up', log: [] }
       latestVersion = raw.Version.Index
+      const isReplaced = requested?.isReplaced(raw)
+      // If the caller accepts the other change and watches again, it waits for that change.
+      if (isReplaced) requests?.delete(service.name)
       const [tasks, tried] = await Promise.all([
         history.correctTasks(service, reading.tasks),
         history.correctTasks(service, reading.tried),
       ])
-      const snapshot = { service, tasks, tried, spec: raw.Spec, nodes, nowMs: Date.now() }
+      const snapshot = { service, tasks, tried, spec: raw.Spec, isReplaced, nodes, nowMs: Date.now() }
       const toEvidence = (lines: readonly string[]) =>
         withEvidence &&
         lines.length > 0 && { evidence: lines.map((line) => `${service.name} | ${line}`).join('\n') }
@@ -110,6 +118,10 @@ export function watchServiceUpdate(
         if (skipJob)
           return { state: 'converged', progress: null, detail: 'The job is running again', log: [] }
         const run = job.check({ ...snapshot, iteration: iterationOf(raw['JobStatus']) })
+        if (run.state === 'converged' && isReplaced) {
+          const detail = 'The job was changed or rolled back in the meantime'
+          return { ...run, state: 'superseded', detail, log: [detail] }
+        }
         if (run.state !== 'converged' && run.state !== 'failed') return { ...run, timeoutMs }
         const output = await readJobOutput(engine, tasks, run.state === 'failed', signal)
         return { ...run, log: [...run.log, ...output], ...(run.state === 'failed' && toEvidence(output)) }
@@ -160,6 +172,7 @@ export function followUnchanged(
 ): Extract<FollowPlan, { kind: 'nothing' | 'serviceConverges' }> {
   const service = normalizeService(raw)
   const { state } = service.update
+  const spec = recordOf(getPath(raw, 'Spec'))
   if (runsToCompletion(service) || (isUnattended && !isUpdateInProgress(state)))
     return { kind: 'nothing', detail }
   // The service already has the requested spec. If Docker is rolling back to that spec, wait for the rollback
@@ -169,6 +182,7 @@ export function followUnchanged(
     serviceId: service.id,
     rollback: state.startsWith('rollback'),
     unchanged: detail,
+    requestedSpecs: new Map([[service.name, trackRequestedSpec(spec, spec)]]),
   }
 }
 

@@ -1,4 +1,5 @@
 import type Dockerode from 'dockerode'
+import type { Json } from '../../../shared/util/json.ts'
 
 export interface Engine {
   readonly docker: Dockerode
@@ -11,6 +12,14 @@ export interface Engine {
   readonly hasCapacity?: (count: number) => boolean
   /** Called before each request that changes something. It may replace the request, or throw to refuse it. */
   readonly intercept?: (request: EngineRequest, signal: AbortSignal) => Promise<EngineRequest>
+  /** The last spec that the current operation sent for each service, by service name. */
+  readonly requestedSpecs?: Map<string, RequestedSpec>
+}
+
+export interface RequestedSpec {
+  /** The service version that the request replaced. Polls that return it, or an older one, are stale. */
+  readonly replacedVersion: number
+  isReplaced(service: { readonly Spec: Json; readonly PreviousSpec?: Json | null | undefined }): boolean
 }
 
 export interface EngineRequest {

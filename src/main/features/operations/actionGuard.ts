@@ -143,7 +143,9 @@ export function createActionGuard({ actions, store, journal }: ActionGuardDeps):
       follow:
         follow.kind === 'steps'
           ? { ...follow, run: (steps, signal) => follow.run(guardSteps(steps), signal) }
-          : follow,
+          : follow.kind === 'serviceConverges'
+            ? { requestedSpecs: writes.requestedSpecs, ...follow }
+            : follow,
       warnings: [...new Set([...accepted.warnings, ...warnings])],
       verify: async (steps, signal) => {
         await accepted.verify?.(steps, signal)

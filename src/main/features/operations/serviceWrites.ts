@@ -1,11 +1,13 @@
 // Intercepts the requests with which one operation creates and updates services. It checks each write that
-// the action did not propose, and keeps services on the nodes that have their data.
+// the action did not propose, keeps services on the nodes that have their data, and records the requested specs.
 import { isDeepStrictEqual } from 'node:util'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { PinJournal } from '../../core/actions/actionTools.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import type { PreflightPass, Proposal } from '../../core/actions/proposal.ts'
-import type { Engine, EngineRequest } from '../../core/docker/engine.ts'
+import { trackRequestedSpec } from '../../core/actions/requestedSpec.ts'
+import { recordOf, textOf } from '../../../shared/util/json.ts'
+import type { Engine, EngineRequest, RequestedSpec } from '../../core/docker/engine.ts'
 import { updateService } from '../../core/docker/api/services.ts'
 import {
   rawSpec,
@@ -37,6 +39,7 @@ interface PlannedPin {
 export class ServiceWrites {
   /** The IDs of the services that have received a temporary placement constraint. */
   readonly pinned = new Set<string>()
+  readonly requestedSpecs = new Map<string, RequestedSpec>()
   readonly #journal: PinJournal
   readonly #check: (proposal: Proposal, context: Context) => Promise<PreflightResult>
   readonly #checked = new Set<string | null>()
@@ -75,7 +78,31 @@ export class ServiceWrites {
 
   guard(engine: Engine): Engine {
     if (engine === UNUSED_ENGINE) return engine
-    return { ...engine, intercept: (request, signal) => this.#intercept(request, { engine, signal }) }
+    return {
+      ...engine,
+      requestedSpecs: this.requestedSpecs,
+      intercept: async (sent, signal) => {
+        const request = await this.#intercept(sent, { engine, signal })
+        await this.#record(request, { engine, signal })
+        return request
+      },
+    }
+  }
+
+  /** Runs before the request is sent, because its response can be lost. */
+  async #record(request: EngineRequest, { engine, signal }: Context): Promise<void> {
+    const body = recordOf(request.body)
+    if (request.path === '/services/create')
+      this.requestedSpecs.set(textOf(body['Name']), trackRequestedSpec(body, null))
+    const reference = findUpdatedService(request)
+    if (reference === undefined) return
+    const { Spec: before, PreviousSpec: previous } = await readService(
+      engine,
+      decodeURIComponent(reference),
+      signal,
+    )
+    const spec = (request.query?.['rollback'] === undefined ? null : previous) ?? body
+    this.requestedSpecs.set(before.Name, trackRequestedSpec(spec, before, Number(request.query?.['version'])))
   }
 
   async #runCheck(proposal: Proposal, context: Context): Promise<PreflightResult> {

@@ -23,6 +23,7 @@ import { createService, removeService } from '../../../core/docker/api/services.
 import { orNull } from '../../../core/docker/notFound.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import {
+  imageOf,
   readService,
   replicasOf,
   type RawService,
@@ -118,9 +119,16 @@ export async function* runCanary(
   }
   const service = { id, name: canaryName(app) }
   const next = { service, image: version.image, check, isNew: existing === null }
-  const startResult = yield* watchAppRollout(next, stepTools, tools, stopSignal)
-  // Another change, such as a new traffic split, interrupted the rollout. That is not a failure.
-  if (startResult.state === 'superseded') return { state: 'runs', finding: null }
+  let startResult = yield* watchAppRollout(next, stepTools, tools, stopSignal)
+  // Another change, such as a new traffic split, is not a failure if it keeps the version.
+  while (startResult.state === 'superseded') {
+    const current = await orNull(readService(await stepTools.engine(stopSignal), id, stopSignal))
+    if (current === null || imageOf(current.Spec) !== imageOf(body))
+      throw new AppError('engine.conflict', `${service.name}: ${startResult.detail}.`, {
+        hint: 'Check which version the app runs, and deploy again if needed.',
+      })
+    startResult = yield* watchAppRollout(next, stepTools, tools, stopSignal)
+  }
   if (startResult.state !== 'runs' && existing === null)
     await removeNewVersion(await stepTools.engine(AbortSignal.timeout(TRAEFIK_REFRESH_MS)), id)
   return startResult

@@ -22,6 +22,7 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import { createVolumeWithFiles } from '../../storage/index.ts'
 import { applyObject, createNetwork, removeObject } from './applyObjects.ts'
 import { applyService } from './applyService.ts'
+import { confirmSpecs } from './confirmSpecs.ts'
 import type { NetworkNames } from '../../services/index.ts'
 import type { PendingPlan, DesiredObject, DesiredService } from '../plan/pendingPlans.ts'
 import { getCredentialSource } from './serviceRegistryCredentials.ts'
@@ -225,7 +226,7 @@ export function runDeploySteps(
     },
     describeState: () => requests.summarize(),
   }
-  return runSteps(steps, summary, tools, signal)
+  return confirmSpecs(runSteps(steps, summary, tools, signal), pendingPlan.services, tools, signal)
 }
 
 type ServiceResults = Map<string, Pick<PollStatus, 'state' | 'detail' | 'exitCode'>>
