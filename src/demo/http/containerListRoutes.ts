@@ -45,6 +45,7 @@ export const hostRoutes: readonly Route[] = [
       return {
         json: {
           ...found,
+          Image: found.ImageID,
           State: {
             Status: found.State,
             Running: found.State === 'running' || found.State === 'paused',

@@ -20,6 +20,7 @@ import type { ServiceContext } from './servicePreviewContext.ts'
 import { describeRollingUpdate } from './describeRollingUpdate.ts'
 import { summarizeSpec } from './specSummary.ts'
 import { checkAutoRollback } from './checkAutoRollback.ts'
+import { compareLocalBuilds } from './compareLocalBuilds.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { classifyPullFailure } from '../../core/images/pullFailure.ts'
 
@@ -91,7 +92,7 @@ export function imagePreview(action: ImageAction, context: ServiceContext): Prev
       consequence(
         'idle',
         `The service currently runs ${withoutDigest(current)}.`,
-        'The tag will be resolved to a digest, so every node will run the same image.',
+        'If a registry has the tag, it will be resolved to a digest, so every node will run the same image.',
       ),
       ...(action.withRegistryAuth
         ? [
@@ -130,7 +131,7 @@ function describeRestart(action: ImageAction, context: ServiceContext, isSameTag
   if (first === undefined || (!isSameTag && toFamiliarImage(action.image) !== current)) return restart
   if (parseImage(current).digest === null) {
     const detail =
-      'Run this update once to record the digest. Until then, an automation rule cannot detect a new build of this tag.'
+      'Run this update once to record the digest. Until then, an automation rule cannot detect a new build of this tag. A local image gets no digest, and its tasks keep running if they already have the newest build.'
     return [...restart, consequence('idle', 'The service was deployed without a digest.', detail)]
   }
   // Docker starts a job again after any update, even one that changes nothing.
@@ -204,7 +205,10 @@ export const image = defineAction<'service.image'>({
         service,
         followUnchanged(service, `${service.Spec.Name} already runs the newest image`, false),
       )
-    return sendUpdate(action, prepared, context)
+    const change = { id: service.ID, current: imageOf(service.Spec), requested: resolved }
+    const builds = await compareLocalBuilds([change], { engine, nodeHost: tools.nodeHost }, signal)
+    // If a node cannot be checked, only a restart ensures that its newest build runs.
+    return sendUpdate(action, prepared, context, builds.has(service.ID))
   },
 })
 
@@ -264,10 +268,12 @@ const sendUpdate = (
   action: ImageAction,
   prepared: PreparedImage,
   context: ActionContext,
+  forcesUpdate = false,
 ): Promise<AcceptedAction> =>
   updateServiceAndStackFile(context, action, {
     apply: (spec) => applyImage(spec, action),
     image: prepared,
+    forcesUpdate,
     undo: (before, after) => createUndoAction(before, after, action),
     toRecordedAction: (before) => ({ ...action, service: before.Name, from: imageOf(before) }),
   })

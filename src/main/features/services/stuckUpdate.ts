@@ -21,6 +21,11 @@ export function restartStuckUpdate<Spec extends Json>(
   if (!switchesToStopFirst(before, after)) return after
   const occupied = new Set(tasks.filter(({ phase }) => phase === 'running').map(getSlotKey))
   if (!tasks.some((task) => task.phase === 'pending' && occupied.has(getSlotKey(task)))) return after
+  return forceUpdate(before, after)
+}
+
+/** Makes Docker replace every task, even if nothing else changes. */
+export function forceUpdate<Spec extends Json>(before: Json, after: Spec): Spec {
   const ForceUpdate = numberOf(getPath(before, 'TaskTemplate', 'ForceUpdate')) + 1
   return { ...after, TaskTemplate: { ...recordOf(after['TaskTemplate']), ForceUpdate } }
 }

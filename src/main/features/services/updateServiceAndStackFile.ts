@@ -10,7 +10,7 @@ import { previewServiceAction, type ServiceContext } from './servicePreviewConte
 import { recordOf, stableStringify } from '../../../shared/util/json.ts'
 import { STACK_IMAGE_LABEL } from '../../../shared/util/dockerLabels.ts'
 import type { PreparedImage } from './changeImage.ts'
-import { restartStuckUpdate, switchesToStopFirst } from './stuckUpdate.ts'
+import { forceUpdate, restartStuckUpdate, switchesToStopFirst } from './stuckUpdate.ts'
 import { toSpecChange } from './proposals.ts'
 
 type ChangeAction = ActionOf<'service.scale' | 'service.image' | 'service.edit'>
@@ -27,6 +27,7 @@ interface Change {
   readonly toRecordedAction: (before: RawSpec) => Action
   /** Set if the action changes the image. */
   readonly image?: PreparedImage | null
+  readonly forcesUpdate?: boolean
   /** Runs once the change has passed every check. */
   readonly beforeUpdate?: (serviceId: string) => Promise<void>
 }
@@ -66,7 +67,10 @@ export async function updateServiceAndStackFile(
         ({ serviceId }) => serviceId === service.ID,
       )
     : []
-  const buildRequest = (spec: RawSpec): RawSpec => restartStuckUpdate(spec, buildSpec(spec), tasks)
+  const buildRequest = (spec: RawSpec): RawSpec =>
+    change.forcesUpdate
+      ? forceUpdate(spec, buildSpec(spec))
+      : restartStuckUpdate(spec, buildSpec(spec), tasks)
   const proposed = { ...toSpecChange(service, buildRequest(service.Spec)), lookup: image?.resolved }
   await context.tools.preflight({ services: [proposed] }, context)
   const updateFile = await context.tools.stackFile.prepareWrite(context, action, apply)

@@ -28,8 +28,16 @@ import {
   findModeChanges,
   findLongNames,
   findSharedNames,
+  findUncheckedBuilds,
 } from './planChecks.ts'
-import { getAssignedPorts, findPortConflicts, planHostFolders, publishedPorts } from '../../services/index.ts'
+import {
+  compareLocalBuilds,
+  type LocalBuilds,
+  getAssignedPorts,
+  findPortConflicts,
+  planHostFolders,
+  publishedPorts,
+} from '../../services/index.ts'
 import type { PendingPlan } from './pendingPlans.ts'
 import { findMovedTags, findRevisionImages, withImages } from '../revisions/revisionImages.ts'
 import { getPath, textOf } from '../../../../shared/util/json.ts'
@@ -153,17 +161,27 @@ export async function createDeployPlan(
     for (const image of new Set(requests.services.map(({ spec }) => imageIn(spec))))
       if (!resolvedImages.get(image)?.isLoginRefused && (await logins(image)) !== null)
         imagesToRenew.add(image)
-  const services = planServices(
-    requests,
-    live,
-    resolvedImages,
-    getDeployedDigests(liveRevisions),
-    resolveModeFor,
-    state,
-    options.isSameSecret,
-    options.isUnattended,
-    imagesToRenew,
+  const planWith = (builds?: LocalBuilds) =>
+    planServices(
+      requests,
+      live,
+      resolvedImages,
+      getDeployedDigests(liveRevisions),
+      resolveModeFor,
+      state,
+      options.isSameSecret,
+      options.isUnattended,
+      imagesToRenew,
+      builds,
+    )
+  const draft = planWith()
+  // A rollback must not restart a service only to start a newer build.
+  const imageChanges = (rollbackTarget === undefined ? draft.desired : []).flatMap(
+    ({ live: existing, spec }) =>
+      existing === null ? [] : { id: existing.id, current: imageIn(existing.spec), requested: imageIn(spec) },
   )
+  const builds = await compareLocalBuilds(imageChanges, deps, signal)
+  const services = builds.size === 0 ? draft : planWith(builds)
   const { desired: desiredServices } = services
 
   const names = new Set(requests.services.map(({ name }) => name))
@@ -240,6 +258,7 @@ export async function createDeployPlan(
       holders: inspection.holders,
     }),
     ...findSharedNames(desiredServices, stack, live),
+    ...findUncheckedBuilds(services, builds),
     ...passwords.findings,
     ...findCronjobLabels(desiredServices, state),
     ...volumePlan.findings.filter(

@@ -1,7 +1,7 @@
 // Checks a deploy plan for problems with names, service modes and drift. The
 // preflight has the checks that also apply outside a stack.
 import { findSchedulers, isTrueLabel } from '../../../../shared/state/cronjob.ts'
-import type { PlanFinding } from '../../../../shared/model/swarm/stack.ts'
+import type { PlanFinding, PlanItem } from '../../../../shared/model/swarm/stack.ts'
 import type { StackRequests } from '../../../core/compose/buildDeployRequests.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { type NamedService, findDnsNameConflicts } from '../../../../shared/network/dnsNameConflicts.ts'
@@ -9,6 +9,7 @@ import { type LiveSwarm, networkNames } from './readLiveSwarm.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { DesiredService } from './pendingPlans.ts'
 import { getPath, listOf, recordOf, textOf, type Json } from '../../../../shared/util/json.ts'
+import type { LocalBuilds } from '../../services/index.ts'
 import type { LiveRevisions } from '../revisions/runningRevisions.ts'
 
 const createFinding = (
@@ -125,6 +126,25 @@ export function findSharedNames(
       ),
     ]
   })
+}
+
+/** Restarting such a service to be safe would restart it on every deploy. */
+export function findUncheckedBuilds(
+  { desired, items }: { readonly desired: readonly DesiredService[]; readonly items: readonly PlanItem[] },
+  builds: LocalBuilds,
+): PlanFinding[] {
+  return desired
+    .filter(({ live, lookup }) => builds.get(live?.id ?? '') === 'unknown' && lookup?.failure !== undefined)
+    .filter(({ name }) => !items.some((item) => item.name === name && item.restarts))
+    .map(({ name, image }) =>
+      createFinding(
+        'warning',
+        'plan.buildUnchecked',
+        name,
+        `${name} will keep its current build of ${image}, because Swarmdeck cannot reach all of its nodes to check for a new build.`,
+        'If you rebuilt the image, restart the service or use a new tag.',
+      ),
+    )
 }
 
 export function findDrift({ services }: LiveRevisions): PlanFinding[] {

@@ -11,6 +11,8 @@ import {
   digestsOf,
   diffFields,
   findEligibleNodes,
+  forceUpdate,
+  type LocalBuilds,
   restartsTasks,
   restartStuckUpdate,
   serviceFields,
@@ -42,6 +44,7 @@ export function planServices(
   hasCredentials: (id: string, credentials: string) => boolean | null,
   isUnattended = false,
   imagesToRenew: ReadonlySet<string> = new Set(),
+  builds: LocalBuilds = new Map(),
 ): { readonly items: PlanItem[]; readonly desired: DesiredService[]; readonly digests: FieldDigests } {
   const liveTasks = Map.groupBy(
     [...state.tasks.values()].filter(
@@ -64,8 +67,13 @@ export function planServices(
       ? (imageLookups.get(image) ?? null)
       : null
     const { body } = serviceRequest(toDockerService(existing), requested, resolveImage, imageLookup)
+    const isRebuilt = existing !== null && builds.get(existing.id) === 'rebuilt'
     const spec =
-      existing === null ? body : restartStuckUpdate(existing.spec, body, liveTasks.get(existing.id) ?? [])
+      existing === null
+        ? body
+        : isRebuilt
+          ? forceUpdate(existing.spec, body)
+          : restartStuckUpdate(existing.spec, body, liveTasks.get(existing.id) ?? [])
     const context = {
       networks: networkNames(live.networks),
       tasks,
@@ -96,7 +104,8 @@ export function planServices(
       keepsLogin: !mustRenew && keepsCredentials(existing, imageOf(spec), imageLookup),
       lookup: imageLookup,
     }
-    return { change, desired }
+    const note = isRebuilt ? `${image} has a new build. ${change.item.note}` : change.item.note
+    return { change: { ...change, item: { ...change.item, note } }, desired }
   })
   return {
     items: planned.map(({ change }) => change.item),
