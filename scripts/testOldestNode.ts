@@ -7,7 +7,15 @@ import { runInstead } from '../src/main/core/platform/endWithParent.mjs'
 import { buildOrExit } from './ensureBuilt.ts'
 import { root } from './nodeVersion.mjs'
 
-const FILTERS = ['e2e/shell/deploy', 'core/store/', 'Store.test.ts', 'stacks/revisions/']
+const FILTERS = [
+  'e2e/shell/deploy',
+  'core/store/',
+  'activityStore',
+  'alertStore',
+  'historyStore',
+  'replicaChangeStore',
+  'revisions/revision',
+]
 
 const version = process.argv[2] ?? `${MIN_NODE_VERSION.join('.')}.0`
 const node = await ensureNode(`These tests need Node.js ${version}`, process.env, version)
