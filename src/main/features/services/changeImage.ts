@@ -206,7 +206,7 @@ export const image = defineAction<'service.image'>({
         followUnchanged(service, `${service.Spec.Name} already runs the newest image`, false),
       )
     const change = { id: service.ID, current: imageOf(service.Spec), requested: resolved }
-    const builds = await compareLocalBuilds([change], { engine, nodeHost: tools.nodeHost }, signal)
+    const builds = await compareLocalBuilds([change], { ...tools, engine }, signal)
     // If a node cannot be checked, only a restart ensures that its newest build runs.
     return sendUpdate(action, prepared, context, builds.has(service.ID))
   },
