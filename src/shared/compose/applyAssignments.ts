@@ -24,7 +24,7 @@ export function applyAssignments(lines: readonly (readonly string[])[]): Stateme
   const variables = new Map<string, { value: string; statement: Statement }>()
   const applied = new Set<Statement>()
   let addedChars = 0
-  const use = (name: string): string | undefined => {
+  const lookUp = (name: string): string | undefined => {
     const variable = variables.get(name)
     if (variable === undefined) return undefined
     applied.add(variable.statement)
@@ -38,10 +38,10 @@ export function applyAssignments(lines: readonly (readonly string[])[]): Stateme
       const value = variables.get(name)?.value ?? ''
       // Depending on its quotes, a whole word such as `$OPTIONS` may become several words or none.
       const isAmbiguous = written === word && !/^\S+$/.test(value)
-      return isAmbiguous || (colon === ':' && value === '') ? written : (use(name) ?? written)
+      return isAmbiguous || (colon === ':' && value === '') ? written : (lookUp(name) ?? written)
     })
   const fillEnv = (flag: DockerFlag): DockerFlag => {
-    const value = flag.name === 'env' ? use(flag.value) : undefined
+    const value = flag.name === 'env' ? lookUp(flag.value) : undefined
     return value === undefined ? flag : { ...flag, value: `${flag.value}=${value}` }
   }
   const assign = (word: string): Statement => {
