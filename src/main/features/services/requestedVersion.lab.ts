@@ -59,6 +59,7 @@ describe.skipIf(!hasLab)('the requested version', { timeout: 300_000 }, () => {
       await change()
       expect(readRunning()).toBe(running)
     }
+    expect(await pipeline.run(1, `rollback local --host-key ${hostKey}`)).toContain('was rebuilt since')
   })
 
   it('tolerates scaling, but not another image or a missing log driver', async () => {

@@ -301,6 +301,8 @@ export const planItem = z.object({
   verb: z.enum(['create', 'update', 'replace', 'leave', 'remove']),
   /** False if the change applies without restarting tasks. */
   restarts: z.boolean(),
+  /** The service keeps its image reference, which has no digest, but starts a new build of it. */
+  isRebuilt: z.boolean().optional(),
   /** The number of tasks that will start or restart. */
   tasks: z.number().int(),
   fields: z.array(planField),

@@ -20,6 +20,7 @@ import { assertNoLostVariables, type LostVariables } from '../revisions/inherite
 import type { PendingPlan } from './pendingPlans.ts'
 import { stableStringify } from '../../../../shared/util/json.ts'
 import { createDeployPlan } from './createDeployPlan.ts'
+import { findReplacedBuilds } from '../revisions/revisionImages.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
 import { toStoredSource } from '../revisions/stripSecretsFromFiles.ts'
 import { matchesFingerprint } from '../revisions/secretFingerprints.ts'
@@ -190,7 +191,9 @@ export async function planSource(
         ...(kept?.findings ?? []),
         ...(pinned?.findings ?? []),
         ...findHistoryGaps(newest, source),
-        ...(request.rollbackTarget !== undefined ? [] : findOutdatedFiles(source, history, stacks)),
+        ...(request.rollbackTarget !== undefined
+          ? findReplacedBuilds(request.rollbackTarget, history)
+          : findOutdatedFiles(source, history, stacks)),
         ...problems.flatMap((problem) => (problem.severity === 'warning' ? [toFinding(problem)] : [])),
       ],
     },

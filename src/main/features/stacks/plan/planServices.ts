@@ -104,8 +104,8 @@ export function planServices(
       keepsLogin: !mustRenew && keepsCredentials(existing, imageOf(spec), imageLookup),
       lookup: imageLookup,
     }
-    const note = isRebuilt ? `${image} has a new build. ${change.item.note}` : change.item.note
-    return { change: { ...change, item: { ...change.item, note } }, desired }
+    const rebuild = isRebuilt && { isRebuilt, note: `${image} has a new build. ${change.item.note}` }
+    return { change: { ...change, item: { ...change.item, ...rebuild } }, desired }
   })
   return {
     items: planned.map(({ change }) => change.item),

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
 import { findPreviousRelease } from './previousRelease.ts'
+import { findReplacedBuilds } from './revisionImages.ts'
 import type { Outcome } from './revisionTable.ts'
 
 const release = (
@@ -30,4 +31,16 @@ test.each([
   ['skips a rotation', [release(3, 'b', 'converged', 'r2', 'key_v2'), release(2, 'b')], 1],
 ])('a rollback %s', (_, newer, expected) => {
   expect(findPreviousRelease([...newer, release(1, 'a')])?.revision.number).toBe(expected)
+})
+
+test('a rebuilt local image is a release that cannot be rolled back', () => {
+  const images = { web: 'app:latest' }
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+  const plan = { items: [{ name: 'web', isRebuilt: true }] } as never
+  const history = [revisionFixture(2, { images, plan }), revisionFixture(1, { images })]
+  expect(findPreviousRelease(history)).toBe(history[1])
+  expect(history.map((each) => findReplacedBuilds(each, history))).toMatchObject([
+    [],
+    [{ severity: 'error' }],
+  ])
 })

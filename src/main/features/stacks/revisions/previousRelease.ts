@@ -24,8 +24,8 @@ const hasFailed = ({ revision }: StoredRevision): boolean =>
 
 /** A repeated deploy and the rotation of a secret are not releases. */
 function isSameRelease(newer: StoredRevision, older: StoredRevision): boolean {
-  if (newer.revision.filesUnavailable) return false
   const { plan, updated } = newer.document
+  if (newer.revision.filesUnavailable || plan?.items.some(({ isRebuilt }) => isRebuilt)) return false
   const isRotation = plan === null || updated === 0
   const describe = ({ document }: StoredRevision): string =>
     Object.entries(document.digests)

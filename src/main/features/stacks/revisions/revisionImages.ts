@@ -49,6 +49,31 @@ export const withImages = (requests: StackRequests, images: ReadonlyMap<string, 
   }),
 })
 
+/** An image without a digest cannot be started again once a later deploy has found a new build under its tag. */
+export function findReplacedBuilds(
+  target: StoredRevision,
+  history: readonly StoredRevision[],
+): PlanFinding[] {
+  const { number } = target.revision
+  const rebuilt = new Set(
+    history
+      .filter(({ revision }) => revision.number > number)
+      .flatMap(({ document: { plan, images } }) =>
+        (plan?.items ?? []).flatMap(({ name, isRebuilt }) => (isRebuilt ? images[name] : [])),
+      ),
+  )
+  return Object.entries(target.document.images)
+    .filter(([, image]) => rebuilt.has(image))
+    .map(([name, image]) => ({
+      severity: 'error',
+      code: 'plan.buildReplaced',
+      message: `${name} cannot return to the build of revision ${number}, because ${image} was rebuilt since.`,
+      hint: 'Build the earlier version again, and deploy the files of that revision. For future rollbacks, give each build its own tag.',
+      item: name,
+      place: null,
+    }))
+}
+
 /**
  * Finds image tags that may have been moved to another image since the revision was deployed.
  * @param digests hashes of the field values in the new plan
