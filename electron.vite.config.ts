@@ -10,7 +10,7 @@ import react from '@vitejs/plugin-react'
 import { defineConfig } from 'electron-vite'
 import type { Plugin } from 'vite'
 import { fingerprint } from './scripts/ensureBuilt.ts'
-import { manualPlugin } from './scripts/renderManual.ts'
+import { manualPlugin } from './scripts/manual/renderManual.ts'
 
 const fromRoot = (path: string) => resolve(import.meta.dirname, path)
 

@@ -6,7 +6,7 @@
 // BENCH_STEPS=1 prints the duration of each step of an operation.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { installMissing } from '../scripts/debianPackages.ts'
+import { installMissing } from '../scripts/lab/debianPackages.ts'
 import { ensureBuilt } from '../scripts/ensureBuilt.ts'
 import { errorMessage } from '../src/shared/util/errorMessage.ts'
 import { findLab } from './helpers/findLab.ts'

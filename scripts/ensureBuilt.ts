@@ -91,9 +91,9 @@ export function fingerprint(folder: string): string {
     'README.md',
     'CONTRIBUTING.md',
     'LICENSE',
-    'scripts/renderManual.ts',
-    'scripts/manualSearch.ts',
-    'scripts/manual.css',
+    'scripts/manual/renderManual.ts',
+    'scripts/manual/manualSearch.ts',
+    'scripts/manual/manual.css',
     ...filesIn(folder, 'docs'),
   ]) {
     if (!existsSync(join(folder, file))) continue

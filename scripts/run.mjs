@@ -1,5 +1,5 @@
-// The entry point of the npm scripts. For example, `node scripts/run.mjs test --only e2e` runs scripts/test.ts
-// with the arguments `--only e2e`. This file is plain JavaScript, because it must also work before the
+// The entry point of the npm scripts. For example, `node scripts/run.mjs start serve` runs scripts/start.ts
+// with the argument `serve`. This file is plain JavaScript, because it must also work before the
 // dependencies are installed, and on a Node.js version that cannot run TypeScript.
 import { setUp } from './setUp.mjs'
 

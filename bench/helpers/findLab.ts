@@ -1,7 +1,7 @@
 // Provides a lab (a local test swarm) for a benchmark. Reuses a running lab if SWARMDECK_LAB and
 // SWARMDECK_LAB_NET are both set, and otherwise starts a new lab.
-import { installMissing } from '../../scripts/debianPackages.ts'
-import { startLab, whyNoLab } from '../../scripts/labControl.ts'
+import { installMissing } from '../../scripts/lab/debianPackages.ts'
+import { startLab, whyNoLab } from '../../scripts/lab/labControl.ts'
 
 export interface BenchLab {
   readonly folder: string

@@ -3,7 +3,7 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { join, posix } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { RunningLab } from '../../scripts/labControl.ts'
+import type { RunningLab } from '../../scripts/lab/labControl.ts'
 import { run } from '../../scripts/processes.ts'
 import {
   CHECK_SQLITE,

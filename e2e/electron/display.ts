@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
-import type { RequiredPackages } from '../../scripts/debianPackages.ts'
+import type { RequiredPackages } from '../../scripts/lab/debianPackages.ts'
 import { stop } from '../fixtures/browserHost.ts'
 
 export interface Display {

@@ -1,8 +1,8 @@
 // Obtains Electron for tests and benchmarks, with the system packages that it needs.
 import { chmodSync, existsSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { obtainCondaPackage } from '../../scripts/condaForge.ts'
-import { installMissing, type RequiredPackages } from '../../scripts/debianPackages.ts'
+import { obtainCondaPackage } from '../../scripts/lab/condaForge.ts'
+import { installMissing, type RequiredPackages } from '../../scripts/lab/debianPackages.ts'
 import { ensureElectron } from '../../src/cli/electronBinary.ts'
 import { errorMessage } from '../../src/shared/util/errorMessage.ts'
 import { displayPackages, needsVirtualDisplay } from './display.ts'

@@ -40,7 +40,7 @@ import { createNetworksFeature } from './features/networks/index.ts'
 import { createNodesFeature } from './features/nodes/index.ts'
 import { createNodeUpdatesFeature } from './features/nodeUpdates/index.ts'
 import { createOperationsFeature } from './features/operations/index.ts'
-import { createPeopleFeature, type TokenStore } from './features/accessTokens/index.ts'
+import { createAccessTokensFeature, type TokenStore } from './features/accessTokens/index.ts'
 import { createProblemsFeature } from './features/problems/index.ts'
 import { createRebuildFeature } from './features/clusterRebuild/index.ts'
 import { createRegistriesFeature } from './features/registries/index.ts'
@@ -50,7 +50,7 @@ import { createSettingsFeature } from './features/settings/index.ts'
 import { createSetupFeature } from './features/setup/index.ts'
 import { createSiteChecksFeature } from './features/siteChecks/index.ts'
 import { createStacksFeature } from './features/stacks/index.ts'
-import { createStandaloneFeature } from './features/composeProjects/index.ts'
+import { createComposeProjectsFeature } from './features/composeProjects/index.ts'
 import { createShareLocationsFeature } from './features/shareLocations/index.ts'
 import { createMoveFeature, createStorageFeature } from './features/storage/index.ts'
 import { createFilesFeature } from './features/files/index.ts'
@@ -257,7 +257,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     identifyNode: storage.identifyNode,
     hostAccess: (id) => lateBindings.alwaysOn.get().hostAccess(id),
   })
-  const people = createPeopleFeature(core, {
+  const people = createAccessTokensFeature(core, {
     resolvers: {
       operation: operations.find,
       rule: automation.find,
@@ -339,7 +339,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     createNetworksFeature(core),
     createLogsFeature(core),
     createExposureFeature(core, { operations: () => operations.operations.list() }),
-    createStandaloneFeature(core),
+    createComposeProjectsFeature(core),
     createDatabasesFeature(),
     createRebuildFeature(core, {
       tools: previewTools,

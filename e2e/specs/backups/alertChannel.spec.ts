@@ -1,7 +1,7 @@
 // From “Set up backups” to a message about a failed backup, on a server that needs sudo.
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { isOnPath } from '../../../scripts/debianPackages.ts'
+import { isOnPath } from '../../../scripts/lab/debianPackages.ts'
 import { startNtfy } from '../../../src/testing/alerts/realServers.ts'
 import { createCertificate, startSmtpServer } from '../../../src/testing/alerts/smtpServer.ts'
 import { waitUntilRunning } from '../../fixtures/docker.ts'

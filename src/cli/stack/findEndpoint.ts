@@ -1,7 +1,7 @@
 // Selects the Docker host with the same precedence as the Docker CLI: flags, DOCKER_HOST, DOCKER_CONTEXT,
 // then the current context.
 import { join } from 'node:path'
-import { readDockerContexts, readDockerHost } from '../../main/core/docker/dockerContexts.ts'
+import { readDockerContexts, readDockerHost } from '../../main/core/docker/connection/dockerContexts.ts'
 import { readTextFile } from '../../main/core/platform/textFiles.ts'
 import { tryParseJson } from '../../main/core/platform/tryParseJson.ts'
 import { AppError } from '../../shared/errors.ts'

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
-import { obtainCondaPackage } from '../../../scripts/condaForge.ts'
+import { obtainCondaPackage } from '../../../scripts/lab/condaForge.ts'
 import { freePorts } from '../backups/s3Fixture.ts'
 import { eventually } from '../lab/eventually.ts'
 

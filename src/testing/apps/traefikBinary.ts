@@ -1,7 +1,7 @@
 // Provides a real Traefik for tests. It is installed from conda-forge, unless TRAEFIK_PATH names a binary.
 import { join } from 'node:path'
-import { obtainCondaPackage } from '../../../scripts/condaForge.ts'
-import { isOnPath } from '../../../scripts/debianPackages.ts'
+import { obtainCondaPackage } from '../../../scripts/lab/condaForge.ts'
+import { isOnPath } from '../../../scripts/lab/debianPackages.ts'
 
 const configuredBinary = process.env['TRAEFIK_PATH'] ?? ''
 export const hasTraefik = configuredBinary !== '' || isOnPath('micromamba')

@@ -4,7 +4,7 @@ import { createReadStream, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { promisify } from 'node:util'
-import { isOnPath } from '../../../scripts/debianPackages.ts'
+import { isOnPath } from '../../../scripts/lab/debianPackages.ts'
 import { obtainRestic, type Restic } from './resticImage.ts'
 import { type S3Server, startS3Server } from './s3Fixture.ts'
 

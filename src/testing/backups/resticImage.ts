@@ -12,7 +12,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { obtainCondaPackage } from '../../../scripts/condaForge.ts'
+import { obtainCondaPackage } from '../../../scripts/lab/condaForge.ts'
 
 const VERSION = '0.18.1'
 const BUSYBOX = '/bin/busybox'

@@ -23,7 +23,7 @@ import { ConnectionDialogs } from '../../renderer/features/connections/Connectio
 import { cssVariablesResolver } from '../../renderer/theme/cssVariables.ts'
 import { theme } from '../../renderer/theme/theme.ts'
 import { SharedTooltip } from '../../renderer/theme/SharedTooltip.tsx'
-import { DialogProvider } from '../../renderer/features/actionDialogs/DialogProvider.tsx'
+import { DialogProvider } from '../../renderer/features/appShell/DialogProvider.tsx'
 
 export interface Call {
   readonly name: string

@@ -4,7 +4,7 @@ import { abortable } from '../../../shared/rpc/flowControl.ts'
 import { requestJson, type ReadRequest } from './readRequests.ts'
 import type { Engine } from './engine.ts'
 import { list, parseRecord, numberOrZero } from './fieldSchemas.ts'
-import { compareApi } from './negotiateApiVersion.ts'
+import { compareApi } from './connection/negotiateApiVersion.ts'
 import { retry } from '../jobs/waitUntil.ts'
 
 export type DiskUsageType = 'image' | 'container' | 'volume' | 'build-cache'

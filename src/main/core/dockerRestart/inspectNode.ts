@@ -4,7 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Shell } from '../hosts/host.ts'
 import type { EngineService } from './dockerServiceCommands.ts'
 import { inspectScript } from './inspectScript.ts'
-import { parseSavedAddresses, type SavedAddresses } from '../docker/savedSwarmAddresses.ts'
+import { parseSavedAddresses, type SavedAddresses } from '../docker/membership/savedSwarmAddresses.ts'
 
 export interface RaftNodeInfo {
   /** Docker's data directory (DockerRootDir). */

@@ -2,7 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
-import type { EngineLink } from '../docker/engineTransport.ts'
+import type { EngineLink } from '../docker/transport/engineTransport.ts'
 import { LazyResource } from './lazyResource.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 

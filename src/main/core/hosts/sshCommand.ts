@@ -1,7 +1,7 @@
 // Starts a script over an SSH channel.
 import { AppError } from '../../../shared/errors.ts'
 import type { Channel } from '../ssh/hopClient.ts'
-import type { SshLink } from '../docker/sshTransport.ts'
+import type { SshLink } from '../docker/transport/sshTransport.ts'
 import { formatCommandLine, type ShellCommand } from './shellCommand.ts'
 import type { RunningCommand } from './createShell.ts'
 import { isSessionLimitError } from '../ssh/sessionGroup.ts'

@@ -1,7 +1,7 @@
 import type { TerminalSize } from '../../../shared/model/containers/terminal.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
-import type { SshLink } from '../docker/sshTransport.ts'
+import type { SshLink } from '../docker/transport/sshTransport.ts'
 import type { HostTerminal } from './host.ts'
 import { isSessionLimitError } from '../ssh/sessionGroup.ts'
 

@@ -12,7 +12,7 @@ import { type EndpointSecrets, hopsOf, splitEndpoint } from '../store/endpointSe
 import { hostAddress } from '../hosts/address.ts'
 import type { Host, OpenHost } from '../hosts/host.ts'
 import { Semaphore } from '../jobs/semaphore.ts'
-import { readMembership, type SwarmMembership } from '../docker/swarmMembership.ts'
+import { readMembership, type SwarmMembership } from '../docker/membership/swarmMembership.ts'
 import type { Secrets } from '../store/secrets.ts'
 import { inspectNode } from './inspectNode.ts'
 import { KnownNodes } from './knownNodes.ts'

@@ -4,7 +4,7 @@ import { duplexPair } from 'node:stream'
 import { demoNodeHeader } from '../../../shared/swarm/demoNode.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { requestJson } from '../docker/readRequests.ts'
-import { withHeader } from '../docker/dockerClient.ts'
+import { withHeader } from '../docker/transport/dockerClient.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { Host } from '../hosts/host.ts'
 

@@ -9,7 +9,7 @@ import { toSocketPath } from '../../../shared/text/localPath.ts'
 import { keyPair } from '../../../testing/docker/keyPairFixture.ts'
 import { endpointAt, startSshServer } from '../../../testing/docker/sshServerFixture.ts'
 import { FakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
-import { testConnection } from '../docker/testConnection.ts'
+import { testConnection } from '../docker/connection/testConnection.ts'
 import type { Attempt } from '../dockerEndpoints/transportDeps.ts'
 
 let home = ''

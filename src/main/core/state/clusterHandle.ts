@@ -3,7 +3,7 @@
 import type { Endpoint, LinkState } from '../../../shared/model/connection.ts'
 import { isOffline } from '../../../shared/state/connectionStatus.ts'
 import type { LostAddress } from '../../../shared/model/swarm/swarm.ts'
-import { EngineConnection } from '../docker/connection.ts'
+import { EngineConnection } from '../docker/connection/connection.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'

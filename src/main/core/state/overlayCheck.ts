@@ -7,7 +7,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
-import { readMembership } from '../docker/swarmMembership.ts'
+import { readMembership } from '../docker/membership/swarmMembership.ts'
 import { listNetworks } from './read/networks.ts'
 import { list, parseRecord } from '../docker/fieldSchemas.ts'
 import { inspectNetworkById } from '../docker/api/networks.ts'

@@ -39,16 +39,16 @@ interface TokenRules {
   readonly disableOrphaned: (caller: Caller) => void
 }
 
-interface PeopleFeatureDeps {
+interface AccessTokensFeatureDeps {
   readonly resolvers: ResourceResolvers
   readonly volumes: StackScopeDeps['volumes']
   readonly rules: TokenRules
   readonly findSourceOwners: FindSourceOwners
 }
 
-export function createPeopleFeature(
+export function createAccessTokensFeature(
   { deps, store, clusters }: Core,
-  { resolvers, volumes, rules, findSourceOwners }: PeopleFeatureDeps,
+  { resolvers, volumes, rules, findSourceOwners }: AccessTokensFeatureDeps,
 ) {
   const find: FindRequirement = (kind, ids) => {
     const found = ids.flatMap((id) => resolvers[kind](String(id)) ?? [])

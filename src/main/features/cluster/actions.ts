@@ -1,8 +1,8 @@
 // Actions on the swarm itself. They cannot assume that the cluster state is available, because the node may
 // be locked, have no quorum or not be in a swarm.
 import { rotateUnlockKey, setAutolock } from './keys/autolockAction.ts'
-import { backupPreview } from './backups/backupPreview.ts'
-import { backUp } from './backups/backupSwarm.ts'
+import { backupPreview } from './raftBackups/backupPreview.ts'
+import { backUp } from './raftBackups/backupSwarm.ts'
 import { defineSwarmAction } from './defineSwarmAction.ts'
 import { forceNew } from './recovery/forceNewCluster.ts'
 import { forceNewClusterPreview } from './recovery/forceNewClusterPreview.ts'

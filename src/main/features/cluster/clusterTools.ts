@@ -1,8 +1,8 @@
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { KnownNode } from '../../core/nodeConnections/nodeConnections.ts'
-import type { Backups } from './backups/raftBackupStore.ts'
-import type { BackupKeys, UnlockKeys } from './backups/unlockKeyStore.ts'
+import type { Backups } from './raftBackups/raftBackupStore.ts'
+import type { BackupKeys, UnlockKeys } from './raftBackups/unlockKeyStore.ts'
 
 export interface ClusterTools extends ActionTools {
   readonly unlockKeys: UnlockKeys

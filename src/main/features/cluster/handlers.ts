@@ -7,7 +7,7 @@ import { watchCertificates } from '../../core/nodeConnections/watchCertificates.
 import { assertAddressCurrent } from './recovery/staleAddress.ts'
 import { readRecovery } from './recovery/diagnoseQuorum.ts'
 import { readServerAddresses } from '../../core/hosts/serverAddresses.ts'
-import { backupHandlers, type BackupHandlerDeps } from './backups/backupHandlers.ts'
+import { backupHandlers, type BackupHandlerDeps } from './raftBackups/backupHandlers.ts'
 import { findKeySwarm, tryReadConnected } from './keys/findKeySwarm.ts'
 import { forgetKey, saveCurrentKey, readUnlockKey } from './keys/unlockKey.ts'
 import { joinTokenOf, readSwarmRole, readSwarmDetails } from './swarmDetails.ts'

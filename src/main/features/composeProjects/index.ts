@@ -8,7 +8,7 @@ import type { ProjectBundle } from './projectBundle.ts'
 import type { ProjectTools } from './projectTools.ts'
 import { standaloneActions } from './actions.ts'
 
-export function createStandaloneFeature({ clusters, nodeConnections }: Core) {
+export function createComposeProjectsFeature({ clusters, nodeConnections }: Core) {
   const projects = new ExpiringStore<ProjectBundle>({ label: 'project' })
   return {
     actions: bindTools(standaloneActions, (tools): ProjectTools => ({

@@ -1,8 +1,8 @@
 // Finds out why a node is down by connecting to it and reading its own `docker info`.
 import { z } from 'zod'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { readMembership, type SwarmMembership } from '../../core/docker/swarmMembership.ts'
-import { hostOf } from '../../core/docker/savedSwarmAddresses.ts'
+import { readMembership, type SwarmMembership } from '../../core/docker/membership/swarmMembership.ts'
+import { hostOf } from '../../core/docker/membership/savedSwarmAddresses.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { isRaftStateDamaged } from '../../core/state/damagedRaftState.ts'

@@ -3,7 +3,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { BrokenRoute, NetworkTest } from '../../../shared/model/setup/networkTest.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { runToEnd } from '../../core/actions/steps.ts'
-import type { SwarmMembership } from '../../core/docker/swarmMembership.ts'
+import type { SwarmMembership } from '../../core/docker/membership/swarmMembership.ts'
 import { getNode, listNodes } from '../../core/state/read/nodes.ts'
 import {
   createOverlayRepair,

@@ -13,8 +13,8 @@ import {
 } from '../../../shared/swarm/placement.ts'
 import { pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import type { DrainContext, PlacementIndex, ServiceMove } from './drainPlan.ts'
-import { quorumOf, faultToleranceOf } from './quorum.ts'
+import type { DrainContext, PlacementIndex, ServiceMove } from './drain/drainPlan.ts'
+import { quorumOf, faultToleranceOf } from './roles/quorum.ts'
 import { capitalize } from '../../../shared/text/strings.ts'
 import { isDatabase, publishesDatabasePort } from '../../../shared/databases/databasePorts.ts'
 

@@ -9,17 +9,17 @@ import { nodeActions } from './actions.ts'
 
 export { BROKEN_ROUTES_LABEL, isUpdateLabel, RESTORE_LABEL, withoutUpdateLabels } from './updateLabels.ts'
 export { queryNodes, type NodeQueryResults } from './queryNodes.ts'
-export { readDrainContext } from './drainContext.ts'
-export { drainNode } from './drainNode.ts'
+export { readDrainContext } from './drain/drainContext.ts'
+export { drainNode } from './drain/drainNode.ts'
 export {
   buildPlacementIndex,
   planDrain,
   planMoves,
   type DrainContext,
   type ServiceMove,
-} from './drainPlan.ts'
+} from './drain/drainPlan.ts'
 export { isSimulated } from './network/networkMonitor.ts'
-export { changeRoleWithRetry } from './changeRole.ts'
+export { changeRoleWithRetry } from './roles/changeRole.ts'
 export { removeTestServices, verifyLabel } from './network/overlay/overlayTestService.ts'
 export {
   isConnected,
@@ -38,12 +38,12 @@ export { applyPortRestriction } from './portRestriction/applyPortRestriction.ts'
 export { preparePromotion } from './network/preparePromotion.ts'
 export { probeServers, type ProbeServer } from './network/probeServers.ts'
 export { findStaleAddress } from '../../core/state/staleRaftAddress.ts'
-export { findStaleAddresses, assertNoStaleAddress } from './staleManagerAddress.ts'
-export { isAvailableManager, forcible, quorumOf } from './quorum.ts'
+export { findStaleAddresses, assertNoStaleAddress } from './roles/staleManagerAddress.ts'
+export { isAvailableManager, forcible, quorumOf } from './roles/quorum.ts'
 export { changeNode } from './nodeRequests.ts'
 export { checkReachability } from './reachability.ts'
-export { describeRoleEffects } from './roleEffects.ts'
-export { waitForManagers, waitForNewManagers } from './waitForManagers.ts'
+export { describeRoleEffects } from './roles/roleEffects.ts'
+export { waitForManagers, waitForNewManagers } from './roles/waitForManagers.ts'
 export { getSinglePointsOfFailure } from './singlePointsOfFailure.ts'
 
 interface NodesFeatureDeps {

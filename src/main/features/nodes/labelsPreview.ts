@@ -4,7 +4,7 @@ import { labelChanges } from '../../../shared/swarm/labelChanges.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { labelKeyOf, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import type { NodeContext } from './availabilityPreview.ts'
+import type { NodeContext } from './drain/availabilityPreview.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
 import { liveTasks } from '../services/index.ts'
 

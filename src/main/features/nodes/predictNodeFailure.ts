@@ -5,8 +5,8 @@ import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { hostPortsOf } from '../../../shared/swarm/placement.ts'
 import { pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { SliceableWork } from '../../core/jobs/runInSlices.ts'
-import { buildPlacementIndex, planMoves, type DrainContext, type ServiceMove } from './drainPlan.ts'
-import { quorumOf } from './quorum.ts'
+import { buildPlacementIndex, planMoves, type DrainContext, type ServiceMove } from './drain/drainPlan.ts'
+import { quorumOf } from './roles/quorum.ts'
 import {
   type FailureAnalysisState,
   nameOf,

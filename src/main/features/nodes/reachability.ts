@@ -2,7 +2,7 @@
 // swarm, cannot be sent through a manager.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { readMembership } from '../../core/docker/swarmMembership.ts'
+import { readMembership } from '../../core/docker/membership/swarmMembership.ts'
 import { isNotFound } from '../../core/docker/notFound.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { pause } from '../../../shared/util/pause.ts'

@@ -10,8 +10,8 @@ import {
   planSingleNodeMoves,
   type DrainContext,
   type PlacementIndex,
-} from './drainPlan.ts'
-import { quorumOf } from './quorum.ts'
+} from './drain/drainPlan.ts'
+import { quorumOf } from './roles/quorum.ts'
 import { capitalize } from '../../../shared/text/strings.ts'
 import {
   type FailureAnalysisState,

@@ -9,7 +9,7 @@ import {
 } from '../../../shared/model/setup/setup.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { DEFAULT_DATA_PATH_PORT } from '../../../shared/model/swarm/swarm.ts'
-import { joinHostPort } from '../../core/docker/savedSwarmAddresses.ts'
+import { joinHostPort } from '../../core/docker/membership/savedSwarmAddresses.ts'
 import { memberNodeId } from './check/existingSwarm.ts'
 import { LEAVE_REMEDY_ID } from './probe/findings/swarmMembership.ts'
 import { allowCommand, restrictCommands } from './firewallPlan.ts'

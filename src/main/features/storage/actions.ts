@@ -1,12 +1,12 @@
 import { defineAction } from '../../core/actions/defineAction.ts'
-import { createVolumes, previewCreate } from './createVolume.ts'
-import { migrateVolume } from './migrateVolume.ts'
-import { previewMigration } from './migrationPreview.ts'
-import { previewMount, previewUnmount } from './mountPreview.ts'
-import { mountVolume, unmountVolume } from './mountVolume.ts'
+import { createVolumes, previewCreate } from './volumes/createVolume.ts'
+import { migrateVolume } from './migration/migrateVolume.ts'
+import { previewMigration } from './migration/migrationPreview.ts'
+import { previewMount, previewUnmount } from './mounts/mountPreview.ts'
+import { mountVolume, unmountVolume } from './mounts/mountVolume.ts'
 import { previewPins } from './pinServices/pinPreview.ts'
 import { pinServices } from './pinServices/pinServices.ts'
-import { previewRemove, removeVolumes } from './removeVolumes.ts'
+import { previewRemove, removeVolumes } from './volumes/removeVolumes.ts'
 
 const create = defineAction<'volume.create'>({
   preview: async (action, { tools, signal }) =>

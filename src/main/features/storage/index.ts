@@ -2,12 +2,12 @@
 import type { ActionTools, GetTools } from '../../core/actions/actionTools.ts'
 import type { Core } from '../../core/core.ts'
 import { inspectHostPaths } from '../../core/hosts/inspectHostPaths.ts'
-import { checkNewMount } from './checkNewMount.ts'
-import { createMountFolder } from './createMountFolder.ts'
+import { checkNewMount } from './mounts/checkNewMount.ts'
+import { createMountFolder } from './mounts/createMountFolder.ts'
 import { volumesHandlers } from './handlers.ts'
 import { checkShareMounts } from '../../core/state/health/shareMounts.ts'
-import { createShareProfileStore } from './shareProfiles.ts'
-import { ShareHealthMonitor } from './shareHealthMonitor.ts'
+import { createShareProfileStore } from './shares/shareProfiles.ts'
+import { ShareHealthMonitor } from './shares/shareHealthMonitor.ts'
 import { createRejoinMonitor } from './rejoin/rejoinMonitor.ts'
 import { storageActions } from './actions.ts'
 
@@ -17,11 +17,11 @@ export {
   containerRunner,
   isServerDown,
   type RunScript,
-} from './checkShareMount.ts'
+} from './mounts/checkShareMount.ts'
 export { mountPoint, parseOwner, PRINT_OWNER } from './shareTest/testScript.ts'
-export { createVolumeWithFiles, type FillVolumeOptions } from './createVolumeWithFiles.ts'
-export { withStackFiles } from './migrationPreview.ts'
-export { mountAt, mountedSpec, mountsOf, withMounts, type RawMount } from './mountVolume.ts'
+export { createVolumeWithFiles, type FillVolumeOptions } from './volumes/createVolumeWithFiles.ts'
+export { withStackFiles } from './migration/migrationPreview.ts'
+export { mountAt, mountedSpec, mountsOf, withMounts, type RawMount } from './mounts/mountVolume.ts'
 export { createMoveFeature } from './moveService/moveFeature.ts'
 export { moveNeedsPin, type VolumeRelocation } from './moveService/moveJournalEntry.ts'
 export { quoteBytes } from './moveService/syncScripts.ts'
@@ -91,9 +91,20 @@ export {
   type Squash,
 } from './replaceData/squashedShare.ts'
 export { assertNotCopying, assertNotRestoring, LOCK_SCRIPT, RestoreLock } from './replaceData/restoreLock.ts'
-export { findOverlapping, hostMounts, listBoundVolumes, readDataMounts, usesPath } from './hostMounts.ts'
-export { findMountOptions, resolveVolumeOptions } from './resolveVolumeOptions.ts'
-export { movedSpec, moveServiceStep, type PrepareFileSave, type VolumeMove } from './switchVolume.ts'
+export {
+  findOverlapping,
+  hostMounts,
+  listBoundVolumes,
+  readDataMounts,
+  usesPath,
+} from './mounts/hostMounts.ts'
+export { findMountOptions, resolveVolumeOptions } from './volumes/resolveVolumeOptions.ts'
+export {
+  movedSpec,
+  moveServiceStep,
+  type PrepareFileSave,
+  type VolumeMove,
+} from './migration/switchVolume.ts'
 export {
   checkPin,
   constraintsOf,
@@ -104,15 +115,15 @@ export {
   removePinCommand,
   withConstraints,
 } from './temporaryConstraints.ts'
-export { listNodeContainers, listNodeVolumes, type EngineContainer } from './nodeVolumes.ts'
-export { passwordFingerprint } from './passwordFingerprint.ts'
+export { listNodeContainers, listNodeVolumes, type EngineContainer } from './volumes/nodeVolumes.ts'
+export { passwordFingerprint } from './shares/passwordFingerprint.ts'
 export { createPinStore, type PinStore } from './serviceLocationStore.ts'
-export { readVolumes, type ReadVolumesDeps } from './readVolumes.ts'
-export { describeLeftoverVolume } from './leftoverVolume.ts'
-export { assertNotMounted } from './removeVolumes.ts'
-export { groupByVolume, parseMounts, volumeMounts, type ServiceMounts } from './serviceMounts.ts'
-export { getVolumeLocation, compareLocations, type DriverConfig } from './volumeLocation.ts'
-export type { ShareProfiles } from './shareProfiles.ts'
+export { readVolumes, type ReadVolumesDeps } from './volumes/readVolumes.ts'
+export { describeLeftoverVolume } from './volumes/leftoverVolume.ts'
+export { assertNotMounted } from './volumes/removeVolumes.ts'
+export { groupByVolume, parseMounts, volumeMounts, type ServiceMounts } from './mounts/serviceMounts.ts'
+export { getVolumeLocation, compareLocations, type DriverConfig } from './volumes/volumeLocation.ts'
+export type { ShareProfiles } from './shares/shareProfiles.ts'
 export {
   returnToNode,
   scaledTo,
@@ -122,7 +133,12 @@ export {
   suspendRecovery,
   type StoppedService,
 } from './stopServices.ts'
-export { resolveNodes, readVolumeUsage, type VolumeInstance, type VolumeUsage } from './volumeUsage.ts'
+export {
+  resolveNodes,
+  readVolumeUsage,
+  type VolumeInstance,
+  type VolumeUsage,
+} from './volumes/volumeUsage.ts'
 export {
   createVolume,
   listVolumeContainers,
@@ -131,7 +147,7 @@ export {
   type GetManager,
   type VolumeContainer,
   type VolumeSpec,
-} from './volumeApi.ts'
+} from './volumes/volumeApi.ts'
 
 interface StorageFeatureDeps {
   readonly tools: GetTools

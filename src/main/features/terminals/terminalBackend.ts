@@ -16,7 +16,7 @@ import {
   getStartArgs,
   type ShellInfo,
 } from './shellScripts.ts'
-import { SESSION_LIMIT_HINT } from '../../core/docker/transportAgent.ts'
+import { SESSION_LIMIT_HINT } from '../../core/docker/transport/transportAgent.ts'
 
 export interface Pty {
   /**

@@ -24,7 +24,7 @@ import { Sidebar } from './Sidebar.tsx'
 import { useGlobalShortcuts } from './useGlobalShortcuts.tsx'
 import { BackendLostBanner } from '../connections/BackendLostBanner.tsx'
 import classes from './Frame.module.css'
-import { DialogProvider } from '../actionDialogs/DialogProvider.tsx'
+import { DialogProvider } from './DialogProvider.tsx'
 
 export function Frame() {
   const connectionId = useMatch('/c/:connectionId/*')?.params.connectionId ?? null

@@ -15,7 +15,7 @@ import { createLiveApi } from '../../api/liveApi.ts'
 import { liveValue } from '../../api/liveValue.ts'
 import type { TransportStatus } from '../../api/transportStatus.ts'
 import { ActionDialog } from '../actions/useActionDialog.tsx'
-import { DialogProvider } from '../actionDialogs/DialogProvider.tsx'
+import { DialogProvider } from '../appShell/DialogProvider.tsx'
 
 const preview = (overrides: Partial<ActionPreview> = {}): ActionPreview => ({
   title: 'Drain node3?',

@@ -9,7 +9,7 @@ import { ApiProvider } from '../../api/ApiProvider.tsx'
 import { createLiveApi } from '../../api/liveApi.ts'
 import { liveValue } from '../../api/liveValue.ts'
 import type { TransportStatus } from '../../api/transportStatus.ts'
-import { SelectedActionDialog } from '../actionDialogs/SelectedActionDialog.tsx'
+import { SelectedActionDialog } from '../appShell/SelectedActionDialog.tsx'
 
 afterEach(cleanup)
 

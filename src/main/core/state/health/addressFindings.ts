@@ -2,7 +2,7 @@
 import type { Service } from '../../../../shared/model/swarm/service.ts'
 import { getNodeAddress } from '../../../../shared/model/swarm/node.ts'
 import { findPinnedNodeReference } from '../../../../shared/swarm/lostNode.ts'
-import { hostOf } from '../../docker/savedSwarmAddresses.ts'
+import { hostOf } from '../../docker/membership/savedSwarmAddresses.ts'
 import { describeAddressFix } from '../../hosts/lostAddress.ts'
 import type { ClonedNode, ClusterState } from '../clusterState.ts'
 import { findOldRaftAddress } from '../staleRaftAddress.ts'

@@ -3,7 +3,7 @@ import { databaseStorage } from '../../../../shared/databases/databaseStorage.ts
 import { AppError } from '../../../../shared/errors.ts'
 import { nodeOf } from '../../../../testing/services/swarmFixtures.ts'
 import { bindOptions } from '../../../../shared/storage/hostPaths.ts'
-import { groupByVolume } from '../../storage/serviceMounts.ts'
+import { groupByVolume } from '../../storage/mounts/serviceMounts.ts'
 import { findCurrentVolume, findDatabaseVolume, findVolumeInUse } from './restoreTarget.ts'
 
 const outcome = (result: string | AppError): string => (result instanceof AppError ? result.code : result)

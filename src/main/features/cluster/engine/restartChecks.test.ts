@@ -3,7 +3,7 @@ import { fakeSwarm } from '../../../../testing/engine/fakeSwarm.ts'
 import { rawNode } from '../../../../testing/engine/swarmObjects.ts'
 import { sampleState } from '../../../../testing/state/samples.ts'
 import { runToEnd } from '../../../core/actions/steps.ts'
-import type { SwarmMembership } from '../../../core/docker/swarmMembership.ts'
+import type { SwarmMembership } from '../../../core/docker/membership/swarmMembership.ts'
 import { createRejoinCheck, waitForReadyNode } from './restartChecks.ts'
 
 afterEach(() => void vi.useRealTimers())

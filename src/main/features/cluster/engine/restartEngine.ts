@@ -9,7 +9,7 @@ import {
   requireDockerService,
   type RaftNodeInfo,
 } from '../../../core/dockerRestart/inspectNode.ts'
-import { readMembership } from '../../../core/docker/swarmMembership.ts'
+import { readMembership } from '../../../core/docker/membership/swarmMembership.ts'
 import { consequence } from '../../../core/actions/previewText.ts'
 import type { StepProgress, Outcome, Step } from '../../../core/actions/steps.ts'
 import { previewStandaloneContainers } from './standaloneContainers.ts'

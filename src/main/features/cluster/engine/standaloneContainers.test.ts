@@ -6,7 +6,7 @@ import type { FakeRequest } from '../../../../testing/engine/fakeEngine.ts'
 import { fakeSwarm, type FakeSwarm } from '../../../../testing/engine/fakeSwarm.ts'
 import { managerNode } from '../../../../testing/engine/swarmObjects.ts'
 import { previewStandaloneContainers } from './standaloneContainers.ts'
-import { backupPreview } from '../backups/backupPreview.ts'
+import { backupPreview } from '../raftBackups/backupPreview.ts'
 
 const signal = new AbortController().signal
 const containers = [

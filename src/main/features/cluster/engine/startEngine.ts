@@ -9,7 +9,7 @@ import {
 } from '../../../core/dockerRestart/dockerServiceCommands.ts'
 import { findEngine } from '../../../core/dockerRestart/inspectScript.ts'
 import { inspectRaftNode } from '../../../core/dockerRestart/inspectNode.ts'
-import type { SwarmMembership } from '../../../core/docker/swarmMembership.ts'
+import type { SwarmMembership } from '../../../core/docker/membership/swarmMembership.ts'
 import { createDamagedStateError, isRaftStateDamaged } from '../../../core/state/damagedRaftState.ts'
 import { isWaitingForQuorum } from '../../../core/state/records/clusterRecord.ts'
 import { consequence } from '../../../core/actions/previewText.ts'

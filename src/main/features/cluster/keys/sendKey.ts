@@ -3,7 +3,7 @@
 // pending.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { readMembership } from '../../../core/docker/swarmMembership.ts'
+import { readMembership } from '../../../core/docker/membership/swarmMembership.ts'
 import { toSwarmError } from '../../../core/docker/swarmError.ts'
 import { getDockerMessage } from '../../../core/docker/toAppError.ts'
 import { unlockManager } from '../../../core/docker/api/system.ts'

@@ -2,8 +2,8 @@
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import type { UnlockKeys } from '../backups/unlockKeyStore.ts'
-import { readMembership } from '../../../core/docker/swarmMembership.ts'
+import type { UnlockKeys } from '../raftBackups/unlockKeyStore.ts'
+import { readMembership } from '../../../core/docker/membership/swarmMembership.ts'
 import { parseRecord, text } from '../../../core/docker/fieldSchemas.ts'
 import { inspectUnlockKey } from '../../../core/docker/api/system.ts'
 

@@ -10,8 +10,8 @@ import {
   createJoinTimeoutError,
   readMembership,
   type SwarmMembership,
-} from '../../../core/docker/swarmMembership.ts'
-import { toJoinError } from '../../../core/docker/membershipError.ts'
+} from '../../../core/docker/membership/swarmMembership.ts'
+import { toJoinError } from '../../../core/docker/membership/membershipError.ts'
 import type { AcceptedAction, StepStatus, StepTools } from '../../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { assertNotRedacted, withoutSecrets } from '../../../core/docker/redactSecrets.ts'

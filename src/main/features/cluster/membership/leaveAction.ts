@@ -4,7 +4,11 @@ import { AppError, assertNever } from '../../../../shared/errors.ts'
 import type { ActionOf } from '../../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { leaveSwarm, readMembership, type SwarmMembership } from '../../../core/docker/swarmMembership.ts'
+import {
+  leaveSwarm,
+  readMembership,
+  type SwarmMembership,
+} from '../../../core/docker/membership/swarmMembership.ts'
 import { isRaftStateDamaged } from '../../../core/state/damagedRaftState.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import type { AcceptedAction } from '../../../core/actions/acceptedAction.ts'

@@ -7,7 +7,7 @@ import {
   adaptAddresses,
   parseSavedAddresses,
   type SavedAddresses,
-} from '../../../core/docker/savedSwarmAddresses.ts'
+} from '../../../core/docker/membership/savedSwarmAddresses.ts'
 import { isKeyEncrypted, decryptNodeKey } from './decryptNodeKey.ts'
 import type { WorkDir } from '../../../core/dockerRestart/workDir.ts'
 

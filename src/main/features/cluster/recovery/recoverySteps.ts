@@ -9,7 +9,7 @@ import { commandLine } from '../../../../shared/actions/index.ts'
 import { assertNever } from '../../../../shared/errors.ts'
 import { majority } from '../../../../shared/swarm/majority.ts'
 import { shellLine } from '../../../../shared/text/shellQuote.ts'
-import { hostOf, withPort } from '../../../core/docker/savedSwarmAddresses.ts'
+import { hostOf, withPort } from '../../../core/docker/membership/savedSwarmAddresses.ts'
 import {
   otherManagers,
   joinSentences,

@@ -5,9 +5,9 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { LostAddress } from '../../../../shared/model/swarm/swarm.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
-import { portOf, joinHostPort } from '../../../core/docker/savedSwarmAddresses.ts'
+import { portOf, joinHostPort } from '../../../core/docker/membership/savedSwarmAddresses.ts'
 import { describeAddressFix, findLostAddress, listAddressCommands } from '../../../core/hosts/lostAddress.ts'
-import { readMembership } from '../../../core/docker/swarmMembership.ts'
+import { readMembership } from '../../../core/docker/membership/swarmMembership.ts'
 import { readClusterInfo } from '../../../core/state/read/clusterInfo.ts'
 
 /**

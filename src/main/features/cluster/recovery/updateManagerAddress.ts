@@ -19,9 +19,9 @@ import {
 } from '../../../core/actions/steps.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
-import { readMembership } from '../../../core/docker/swarmMembership.ts'
+import { readMembership } from '../../../core/docker/membership/swarmMembership.ts'
 import { getNode } from '../../../core/state/read/nodes.ts'
-import { hostOf } from '../../../core/docker/savedSwarmAddresses.ts'
+import { hostOf } from '../../../core/docker/membership/savedSwarmAddresses.ts'
 import { changeRoleWithRetry, preparePromotion, describeRoleEffects } from '../../nodes/index.ts'
 import {
   removeRedirectScript,

@@ -6,11 +6,11 @@ import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import { pluralize } from '../../../core/actions/previewText.ts'
 import type { StepProgress, StepsSummary, Step } from '../../../core/actions/steps.ts'
 import type { Shell } from '../../../core/hosts/host.ts'
-import type { SwarmMembership } from '../../../core/docker/swarmMembership.ts'
-import { chooseAdvertiseAddress, hostOf } from '../../../core/docker/savedSwarmAddresses.ts'
+import type { SwarmMembership } from '../../../core/docker/membership/swarmMembership.ts'
+import { chooseAdvertiseAddress, hostOf } from '../../../core/docker/membership/savedSwarmAddresses.ts'
 import { inspectWithRetry, stopOnAbort, waitForMembership } from '../engine/restartChecks.ts'
 import { onlyManagerTitle, outsideSwarmDetail, replacedDetail } from '../journaledStepText.ts'
-import { findRunningSwarm } from '../backups/findBackupSourceSwarm.ts'
+import { findRunningSwarm } from '../raftBackups/findBackupSourceSwarm.ts'
 import {
   startNewCluster,
   describeOldAddressFix,

@@ -2,7 +2,7 @@
 import { AppError } from '../../../../shared/errors.ts'
 import type { ActionOf } from '../../../../shared/actions/index.ts'
 import { assertNotRedacted } from '../../../core/docker/redactSecrets.ts'
-import type { SwarmMembership } from '../../../core/docker/swarmMembership.ts'
+import type { SwarmMembership } from '../../../core/docker/membership/swarmMembership.ts'
 import type { KnownNode } from '../../../core/nodeConnections/nodeConnections.ts'
 import type { ClusterTools } from '../clusterTools.ts'
 import {

@@ -3,7 +3,7 @@
 import { isIP } from 'node:net'
 import type { AdvertisedAddress } from '../../../../shared/model/setup/networkTest.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
-import { readMembership } from '../../../core/docker/swarmMembership.ts'
+import { readMembership } from '../../../core/docker/membership/swarmMembership.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { isSameNetwork } from '../../../core/hosts/lostAddress.ts'
 import { readServerAddresses } from '../../../core/hosts/serverAddresses.ts'

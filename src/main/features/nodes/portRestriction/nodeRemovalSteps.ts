@@ -6,7 +6,7 @@ import { retryRequest, type Step } from '../../../core/actions/steps.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import type { NodeReachability } from '../reachability.ts'
-import type { NodeOperationStatus } from '../drainNode.ts'
+import type { NodeOperationStatus } from '../drain/drainNode.ts'
 import {
   describeFailures,
   getKnownAddresses,

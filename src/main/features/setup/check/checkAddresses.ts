@@ -1,8 +1,8 @@
 // Finds changed addresses and cloned servers before servers are added to an existing swarm.
 import type { Finding, MachineCheck, MachineFacts } from '../../../../shared/model/setup/setup.ts'
 import { getNodeAddress, type SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { hostOf, portOf } from '../../../core/docker/savedSwarmAddresses.ts'
-import { readMembership } from '../../../core/docker/swarmMembership.ts'
+import { hostOf, portOf } from '../../../core/docker/membership/savedSwarmAddresses.ts'
+import { readMembership } from '../../../core/docker/membership/swarmMembership.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import {
   describeAddressFix,

@@ -1,7 +1,7 @@
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { hostOf } from '../../../core/docker/savedSwarmAddresses.ts'
-import { readMembership } from '../../../core/docker/swarmMembership.ts'
+import { hostOf } from '../../../core/docker/membership/savedSwarmAddresses.ts'
+import { readMembership } from '../../../core/docker/membership/swarmMembership.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import { findOldRaftAddress } from '../../../core/state/staleRaftAddress.ts'
 

@@ -12,7 +12,7 @@ import {
   readUnlockKey,
   waitForMembership,
 } from '../../cluster/index.ts'
-import type { SwarmMembership } from '../../../core/docker/swarmMembership.ts'
+import type { SwarmMembership } from '../../../core/docker/membership/swarmMembership.ts'
 import { retryIfStalled, isLeaderless } from '../../../core/state/leaderElection.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { identifyLockedSwarm } from './identifyLockedSwarm.ts'

@@ -7,7 +7,7 @@ import {
   leaveSwarm,
   readMembership,
   type SwarmMembership,
-} from '../../../core/docker/swarmMembership.ts'
+} from '../../../core/docker/membership/swarmMembership.ts'
 import { changeNode } from '../../nodes/index.ts'
 import type { MachineSpec, RunSpec } from '../setupDocument.ts'
 import { readJoinParams, type JoinParams } from './joinParams.ts'

@@ -3,7 +3,7 @@
 import { AppError } from '../../../../shared/errors.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { readMembership, type SwarmMembership } from '../../../core/docker/swarmMembership.ts'
+import { readMembership, type SwarmMembership } from '../../../core/docker/membership/swarmMembership.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import { findStaleAddress, assertNoStaleAddress } from '../../nodes/index.ts'
 import type { MachineSpec } from '../setupDocument.ts'

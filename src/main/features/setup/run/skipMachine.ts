@@ -2,7 +2,7 @@
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { isLeaderless } from '../../../core/state/leaderElection.ts'
-import { readMembership } from '../../../core/docker/swarmMembership.ts'
+import { readMembership } from '../../../core/docker/membership/swarmMembership.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { recoverPartialJoin, findNodeEntries } from './recoverPartialJoin.ts'
 import { revokeSkippedServer } from './firewall.ts'

@@ -2,7 +2,7 @@
 // server from any other swarm.
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import type { SwarmMembership } from '../../../core/docker/swarmMembership.ts'
+import type { SwarmMembership } from '../../../core/docker/membership/swarmMembership.ts'
 import { listRawObjects } from '../../../core/docker/api/objects.ts'
 import { setupLabel } from '../plan.ts'
 import type { RunSpec } from '../setupDocument.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
-import { passwordFingerprint } from '../../storage/passwordFingerprint.ts'
+import { passwordFingerprint } from '../../storage/shares/passwordFingerprint.ts'
 import { maskOptions } from '../../../../shared/storage/volumeOptions.ts'
 import type { DesiredService } from './pendingPlans.ts'
 import type { LiveService } from './readLiveSwarm.ts'

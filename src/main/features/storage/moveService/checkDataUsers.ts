@@ -4,7 +4,7 @@ import { isWithin } from '../../../../shared/storage/hostPaths.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { assertNotRestoring } from '../replaceData/restoreLock.ts'
 import { MOVE_HELPER_PREFIX } from '../replaceData/scratchContainers.ts'
-import { listVolumeContainers, type GetManager } from '../volumeApi.ts'
+import { listVolumeContainers, type GetManager } from '../volumes/volumeApi.ts'
 import { isHelperOf, type MoveRecord, type MoveTools } from './moveJournalEntry.ts'
 import { conflictError } from './planData.ts'
 

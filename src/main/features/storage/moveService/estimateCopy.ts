@@ -7,8 +7,8 @@ import type { ActionContext } from '../../../core/actions/defineAction.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { runAsRootIfPossible } from '../../../core/hosts/runAsRootIfPossible.ts'
 import { estimateSeconds, predictRoute } from '../../../core/transfer/transfer.ts'
-import { listNodeVolumes } from '../nodeVolumes.ts'
-import { inspectVolume } from '../volumeApi.ts'
+import { listNodeVolumes } from '../volumes/nodeVolumes.ts'
+import { inspectVolume } from '../volumes/volumeApi.ts'
 import type { MovePlan } from './movePlan.ts'
 
 /** A slower measurement continues in the background, and a later preview shows its result. */

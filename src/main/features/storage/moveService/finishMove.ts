@@ -18,7 +18,7 @@ import {
 import { updateServiceSpec } from '../../services/index.ts'
 import { removePinCommand } from '../temporaryConstraints.ts'
 import { replacePreviousSpec, returnToNode, scaledTo } from '../stopServices.ts'
-import { inspectVolume, listVolumeContainers, removeVolume } from '../volumeApi.ts'
+import { inspectVolume, listVolumeContainers, removeVolume } from '../volumes/volumeApi.ts'
 import {
   helperName,
   MOVE_LABEL,

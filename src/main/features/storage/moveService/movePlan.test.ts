@@ -2,7 +2,7 @@
 import { beforeEach, describe, expect, it } from 'vitest'
 import { folder, volume } from '../../../../testing/engine/memorySwarm.ts'
 import { MoveFixture } from '../../../../testing/storage/moveFixture.ts'
-import { copyLabel } from '../copyVolumeData.ts'
+import { copyLabel } from '../migration/copyVolumeData.ts'
 import { scratchLabels } from '../replaceData/scratchContainers.ts'
 import type { MoveRecord } from './moveJournalEntry.ts'
 import { planMove } from './movePlan.ts'

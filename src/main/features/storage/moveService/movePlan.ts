@@ -26,7 +26,7 @@ import {
   proposeStops,
 } from '../../services/index.ts'
 import { constraintsWithoutPin, withConstraints } from '../temporaryConstraints.ts'
-import { findOverlapping, listBoundVolumes, readDataMounts } from '../hostMounts.ts'
+import { findOverlapping, listBoundVolumes, readDataMounts } from '../mounts/hostMounts.ts'
 import {
   assertNoOtherWriters,
   assertNotMoving,

@@ -19,8 +19,8 @@ import { inspectHostPaths } from '../../../core/hosts/inspectHostPaths.ts'
 import type { RawService } from '../../../core/state/read/rawService.ts'
 import { toMountFacts } from '../../../core/state/records/mountsRecord.ts'
 import { mountsOf } from '../../services/index.ts'
-import { inspectVolume } from '../volumeApi.ts'
-import { compareLocations } from '../volumeLocation.ts'
+import { inspectVolume } from '../volumes/volumeApi.ts'
+import { compareLocations } from '../volumes/volumeLocation.ts'
 import type { PathUse, Side } from './moveJournalEntry.ts'
 
 export const conflictError = (message: string, hint: string): AppError =>

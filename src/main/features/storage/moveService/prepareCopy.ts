@@ -7,12 +7,12 @@ import { isNetworkFileSystem } from '../../../../shared/storage/classifyMount.ts
 import { isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import { awaitAll } from '../../../../shared/util/awaitAll.ts'
-import { copyLabel } from '../copyVolumeData.ts'
+import { copyLabel } from '../migration/copyVolumeData.ts'
 import { HELPER_IMAGE, HELPER_IMAGES } from '../../../core/images/helperImage.ts'
 import { removeContainer } from '../../../core/containers/createContainer.ts'
 import { imageOf } from '../../../core/state/read/rawService.ts'
 import { openTransfer } from '../../../core/transfer/transfer.ts'
-import { volumeExistsError } from '../checkVolumeName.ts'
+import { volumeExistsError } from '../volumes/checkVolumeName.ts'
 import {
   createHostFolder,
   hostStagingFolder,
@@ -26,7 +26,7 @@ import {
   runVolumeScript,
   createStamp,
 } from '../replaceData/replaceVolumeContents.ts'
-import { createVolume, inspectVolume } from '../volumeApi.ts'
+import { createVolume, inspectVolume } from '../volumes/volumeApi.ts'
 import { tooLargeError } from './fileList.ts'
 import { helperName, MOVE_LABEL, type Move, type Side, type StagedCopy } from './moveJournalEntry.ts'
 import type { MovePlan } from './movePlan.ts'

@@ -10,8 +10,8 @@ import {
   type ScriptJob,
   type ScriptResult,
 } from '../replaceData/replaceVolumeContents.ts'
-import { volumeExistsError } from '../checkVolumeName.ts'
-import { createVolume, inspectVolume, removeVolume, type GetManager } from '../volumeApi.ts'
+import { volumeExistsError } from '../volumes/checkVolumeName.ts'
+import { createVolume, inspectVolume, removeVolume, type GetManager } from '../volumes/volumeApi.ts'
 import { assertUnusedOnTarget } from './checkDataUsers.ts'
 import { MOVE_LABEL, type Move, type Side, type StagedCopy } from './moveJournalEntry.ts'
 

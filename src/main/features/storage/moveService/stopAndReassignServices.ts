@@ -10,7 +10,7 @@ import { replicasOf, type RawService, type RawSpec } from '../../../core/state/r
 import { updateServiceSpec, readMountedTasks, summarizeSpec } from '../../services/index.ts'
 import { addPin } from '../temporaryConstraints.ts'
 import { requestStop } from '../stopServices.ts'
-import { listVolumeContainers } from '../volumeApi.ts'
+import { listVolumeContainers } from '../volumes/volumeApi.ts'
 import { specForSide, type Move, type MovedService, type Side } from './moveJournalEntry.ts'
 import { isImageConstraint } from '../../../../shared/apps/appStateLabels.ts'
 import { SERVICE_ID_LABEL } from '../../../../shared/util/dockerLabels.ts'

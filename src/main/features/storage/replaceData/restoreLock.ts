@@ -9,7 +9,7 @@ import { controlContainer, listContainers } from '../../../core/docker/api/conta
 import { execInContainer } from '../../../core/docker/containerExec.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { labelMap, list, numberOrZero, parseRecord } from '../../../core/docker/fieldSchemas.ts'
-import { copyLabel } from '../copyVolumeData.ts'
+import { copyLabel } from '../migration/copyVolumeData.ts'
 import type { ScriptJob } from './replaceVolumeContents.ts'
 import { createScratchName, isAbandoned, scratchLabels } from './scratchContainers.ts'
 

@@ -18,7 +18,12 @@ import { Semaphore } from '../../../core/jobs/semaphore.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { parseMountFailure, withoutMountPasswords } from '../../../core/state/health/mountFailure.ts'
-import { checkShareMount, containerRunner, describeShareFix, findShareFix } from '../checkShareMount.ts'
+import {
+  checkShareMount,
+  containerRunner,
+  describeShareFix,
+  findShareFix,
+} from '../mounts/checkShareMount.ts'
 import {
   createJobSpec,
   hasFinished,

@@ -1,0 +1,29 @@
+// `npm run test:oldestNode`: runs the built command and the store tests on the oldest accepted Node.js. It needs
+// Linux.
+//   npm run test:oldestNode -- 24.0.0     another version
+import { ensureNode } from '../../src/cli/ensureNodeVersion.ts'
+import { MIN_NODE_VERSION } from '../../src/cli/supportedNode.ts'
+import { runInstead } from '../../src/main/core/platform/endWithParent.mjs'
+import { buildOrExit } from '../ensureBuilt.ts'
+import { root } from '../nodeVersion.mjs'
+
+const FILTERS = [
+  'e2e/shell/deploy',
+  'core/store/',
+  'activityStore',
+  'alertStore',
+  'historyStore',
+  'replicaChangeStore',
+  'revisions/revision',
+]
+
+const version = process.argv[2] ?? `${MIN_NODE_VERSION.join('.')}.0`
+const node = await ensureNode(`These tests need Node.js ${version}`, process.env, version)
+if (node === null) process.exit(1)
+await buildOrExit()
+process.exitCode = await runInstead(
+  node,
+  ['node_modules/vitest/vitest.mjs', 'run', '--project=node', '--project=shell', ...FILTERS],
+  // Unit tests start worker threads from TypeScript files.
+  { cwd: root, env: { ...process.env, NODE_OPTIONS: '--experimental-strip-types --no-warnings' } },
+)

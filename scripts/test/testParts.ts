@@ -1,0 +1,100 @@
+// Finds the test files for `npm run test:all`, and determines what each file needs to run. The files are grouped
+// into named parts, such as `storage`, that can be run separately.
+import { readFileSync, readdirSync } from 'node:fs'
+import { join, relative, sep } from 'node:path'
+import { root } from '../nodeVersion.mjs'
+
+/**
+ * Assigns lab tests to parts by path prefix. The first match wins. Other tests belong to the part named after
+ * their folder.
+ */
+const partsByPrefix: ReadonlyArray<readonly [prefix: string, part: string]> = [
+  ['setup/failures', 'failures'],
+  ['setup/serverLoss', 'failures'],
+  ['apps/traefik', 'traefik'],
+  ['siteChecks/', 'traefik'],
+  ['cluster/raftState/', 'failures'],
+  ['cluster/recovery/', 'failures'],
+  ['nodeConnections/', 'nodes'],
+  ['docker/', 'connections'],
+  ['hosts/', 'connections'],
+  ['transfer/', 'connections'],
+  ['state/', 'services'],
+  ['operations/swarmActions', 'cluster'],
+  ['operations/interruptedMigration', 'storage'],
+  ['operations/operations', 'services'],
+  ['operations/', 'nodes'],
+  ['images/', 'stacks'],
+  ['tasks/', 'services'],
+  ['files/', 'storage'],
+  ['compose/', 'stacks'],
+  ['testing/simulation/', 'simulation'],
+]
+
+export const testFiles = (): string[] => [
+  ...filesIn('src', /\.(lab|slow\.test)\.ts$/),
+  ...filesIn('e2e/specs', /\.spec\.ts$/),
+]
+
+export const isSpec = (file: string): boolean => file.endsWith('.spec.ts')
+
+export const readSource = (file: string): string => readFileSync(join(root, file), 'utf8')
+
+export function partOf(file: string): string {
+  const path = file.replace(/^(e2e\/specs|src(\/main(\/core|\/features|\/server)?)?)\//, '')
+  const listed = isSpec(file) ? undefined : partsByPrefix.find(([prefix]) => path.startsWith(prefix))
+  return listed?.[1] ?? path.replace(/[/.].*/, '')
+}
+
+/**
+ * A selector that contains a dot or a slash matches file paths. Any other selector is a part name. Without
+ * selectors, every file is selected.
+ */
+export const isSelected = (file: string, selectors: readonly string[]): boolean =>
+  selectors.length === 0 ||
+  selectors.some((selector) => (/[./]/.test(selector) ? file.includes(selector) : partOf(file) === selector))
+
+/**
+ * Searches the source text for the tag. Loading every test file to read its tags would take longer than
+ * running the tagged tests.
+ */
+export const filesTagged = (tag: string): string[] =>
+  testFiles().filter((file) => hasTag(readSource(file), tag))
+
+/** Finds Vitest's `tags: 'tag'` and `tags: [...]`, and Playwright's `@tag`. */
+export const hasTag = (source: string, tag: string): boolean =>
+  new RegExp(String.raw`\btags:\s*(\[[^\]]*)?['"]${tag}['"]|@${tag}['" ]`).test(source)
+
+/** Such a file runs twice: with full backups, and with incremental backups. */
+export const usesLabDestination = (file: string): boolean => readSource(file).includes('/labDestination.ts')
+
+export interface Requirements {
+  /** `provided`: the test runner starts a three-node swarm for the file. `own`: the file starts its own servers. */
+  readonly lab: 'provided' | 'own' | 'none'
+  /** The base systems to build before the file runs, so that the build does not use up a test's time. */
+  readonly bases: readonly string[]
+}
+
+export function requirementsOf(file: string, source: string): Requirements {
+  const bases = Object.entries({
+    bare: /(system|node\d): 'bare'/,
+    server: /(system|node\d): 'server'/,
+    trixie: /(system|node\d): 'trixie'/,
+    databases: /\('databases'\)/,
+    'databases-newer': /\('databases', 'newer'\)/,
+  }).flatMap(([base, pattern]) => (pattern.test(source) ? [base] : []))
+  return { lab: labOf(file, source), bases }
+}
+
+function labOf(file: string, source: string): Requirements['lab'] {
+  if (file.endsWith('.slow.test.ts')) return 'none'
+  if (!isSpec(file)) return source.includes('canStartLab') && !source.includes('hasLab') ? 'own' : 'provided'
+  if (!hasTag(source, 'lab')) return 'none'
+  return source.includes('fixtures/machines.ts') ? 'own' : 'provided'
+}
+
+const filesIn = (folder: string, name: RegExp): string[] =>
+  readdirSync(join(root, folder), { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile() && name.test(entry.name))
+    .map((entry) => relative(root, join(entry.parentPath, entry.name)).split(sep).join('/'))
+    .sort()

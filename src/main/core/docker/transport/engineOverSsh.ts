@@ -1,0 +1,244 @@
+// Reaches Docker over SSH by forwarding its socket, or by running `docker system dial-stdio` as a fallback.
+import { AppError } from '../../../../shared/errors.ts'
+import type { LinkVia, SshEndpoint } from '../../../../shared/model/connection.ts'
+import { shellQuote } from '../../../../shared/text/shellQuote.ts'
+import { ChannelSocket, CommandEnded } from '../../ssh/channelSocket.ts'
+import { hopName, DEFAULT_DOCKER_SOCKET } from '../../dockerEndpoints/endpoint.ts'
+import { createEngineLink, type EngineLink } from './engineTransport.ts'
+import type { Attempt, TransportDeps } from '../../dockerEndpoints/transportDeps.ts'
+import type { EndpointSecrets } from '../../store/endpointSecrets.ts'
+import { SshLink } from './sshTransport.ts'
+import { isPasswordExpired, passwordExpiredError } from '../../ssh/expiredPassword.ts'
+import type { Channel } from '../../ssh/hopClient.ts'
+import { isSessionLimitError } from '../../ssh/sessionGroup.ts'
+import { findWrongUserError } from '../../ssh/wrongUser.ts'
+
+/** The maximum number of dial-stdio processes for API requests. Each uses one of sshd's sessions. */
+const MAX_SESSIONS = 8
+/** A reduced limit, used if terminals and scripts cannot get a second SSH connection. */
+const MAX_SESSIONS_WHEN_SHARED = 3
+/** Passes the full path of the docker binary, because sudo uses its own PATH. */
+const SUDO_DOCKER = 'sudo -n "$(command -v docker || echo docker)"'
+
+/**
+ * Opens an SSH connection and connects to Docker through it. Closing the result also releases the SSH
+ * connection.
+ * Throws an `ssh.*` error if SSH fails. Errors from `connectEngineOverSsh` are passed on.
+ */
+export async function openSsh(
+  endpoint: SshEndpoint,
+  secrets: EndpointSecrets,
+  deps: TransportDeps,
+  attempt: Attempt,
+): Promise<EngineLink> {
+  const ssh = await SshLink.open(endpoint, secrets, deps, attempt)
+  try {
+    const link = await connectEngineOverSsh(
+      ssh,
+      endpoint,
+      deps,
+      attempt,
+      ssh.competesForSessions ? MAX_SESSIONS_WHEN_SHARED : MAX_SESSIONS,
+    )
+    return {
+      ...link,
+      close: (abrupt = false) => {
+        link.close(abrupt)
+        if (abrupt) ssh.destroy()
+        else ssh.close()
+      },
+    }
+  } catch (error) {
+    ssh.destroy()
+    throw error
+  }
+}
+
+/**
+ * Connects to Docker over an existing SSH connection, and never closes that connection. Tries these in order:
+ * 1. Forward the Docker socket.
+ * 2. Forward the socket of the user's Docker context (rootless Docker), unless a custom socket is set.
+ * 3. Run `docker system dial-stdio`.
+ * 4. Run the same command with `sudo -n`.
+ *
+ * Throws AppError `docker.notFound`, `docker.notRunning`, `docker.permission`, `docker.tooOld`,
+ * `docker.tooNew` or `docker.notAnEngine`.
+ * @param sessions The number of SSH sessions that dial-stdio may use for API requests. Pings use one more.
+ */
+export async function connectEngineOverSsh(
+  ssh: SshLink,
+  endpoint: SshEndpoint,
+  deps: Pick<TransportDeps, 'log'>,
+  attempt: Pick<Attempt, 'signal' | 'onStep' | 'allowSlowServer'>,
+  sessions: number,
+): Promise<EngineLink> {
+  attempt.onStep(`Looking for Docker on ${endpoint.host}`)
+  const failures: unknown[] = []
+  let bytesRead = 0
+  for await (const { open, ...method } of listConnectionMethods(
+    ssh,
+    endpoint.socket,
+    sessions,
+    attempt.signal,
+  )) {
+    try {
+      return await createEngineLink(
+        {
+          ...method,
+          dial: () => new ChannelSocket(open, (bytes) => (bytesRead += bytes)),
+          bytesRead: () => bytesRead + ssh.pollCongestion(),
+          maxTerminals: () => ssh.maxTerminals,
+          onSocketsScarce: (closeIdle) => ssh.onSessionsFull(closeIdle),
+          onLost: (listener) => ssh.onLost(listener),
+          close: () => {},
+        },
+        attempt.signal,
+      )
+    } catch (error) {
+      const wrongUser = findWrongUserError(getNonHttpResponse(error))
+      if (wrongUser !== null) {
+        // sshd reads a key's forced command only at login.
+        ssh.stopSharing()
+        throw wrongUser
+      }
+      if (attempt.signal.aborted || (error instanceof AppError && !isSessionLimitError(error))) throw error
+      deps.log('debug', 'route to Docker failed', { host: endpoint.host, via: method.via })
+      failures.push(error)
+      // The remaining methods start the user's shell.
+      attempt.allowSlowServer(`Waiting for a slow shell on ${endpoint.host}`)
+    }
+  }
+  const error = await diagnose(ssh, endpoint, failures, attempt.signal)
+  // The fixes for these errors take effect only in a new login.
+  if (error.code === 'docker.permission' || error.code === 'ssh.passwordExpired') ssh.stopSharing()
+  throw error
+}
+
+/** node:http attaches the bytes that it could not parse to its error. */
+function getNonHttpResponse(error: unknown): string {
+  const cause = error instanceof AppError ? error.cause : null
+  return cause instanceof Error && 'rawPacket' in cause ? String(cause.rawPacket) : ''
+}
+
+interface ConnectionMethod {
+  readonly via: LinkVia
+  readonly open: (signal: AbortSignal) => Promise<Channel>
+  readonly maxSockets?: number
+}
+
+async function* listConnectionMethods(
+  ssh: SshLink,
+  configuredSocket: string,
+  sessions: number,
+  signal: AbortSignal,
+): AsyncGenerator<ConnectionMethod> {
+  const forwarded = (path: string): ConnectionMethod => ({
+    via: 'ssh-stream',
+    open: (stop) => ssh.streamLocal(path, stop),
+  })
+  yield forwarded(configuredSocket)
+  const contextSocket =
+    configuredSocket === DEFAULT_DOCKER_SOCKET ? await readContextSocket(ssh, signal) : null
+  if (contextSocket !== null && contextSocket !== configuredSocket) yield forwarded(contextSocket)
+  const stdio = (docker: string) => (stop: AbortSignal) =>
+    ssh.exec(
+      inShell(`exec ${docker} -H "$1" system dial-stdio`, `unix://${contextSocket ?? configuredSocket}`),
+      stop,
+    )
+  yield { via: 'ssh-dial-stdio', open: stdio('docker'), maxSockets: sessions }
+  yield {
+    via: 'ssh-sudo-dial-stdio',
+    open: stdio(SUDO_DOCKER),
+    maxSockets: sessions,
+  }
+}
+
+/** Returns the socket of the SSH user's current Docker context or DOCKER_HOST. */
+async function readContextSocket(ssh: SshLink, signal: AbortSignal): Promise<string | null> {
+  const { stdout } = await ssh
+    .run(inShell("docker context inspect --format '{{.Endpoints.docker.Host}}'"), signal)
+    .catch(() => ({ stdout: '' }))
+  return /^unix:\/\/(\/.+)$/m.exec(stdout)?.[1]?.trim() ?? null
+}
+
+/**
+ * Extends PATH, because a non-login shell may not find a Docker CLI that was installed manually or as a
+ * snap. The script runs in sh, so it works regardless of the user's shell.
+ */
+const inShell = (script: string, ...args: readonly string[]): string =>
+  ['sh', '-c', `PATH=$PATH:/usr/sbin:/usr/local/bin:/snap/bin; ${script}`, 'sh', ...args]
+    .map((arg) => (/^[\w-]+$/.test(arg) ? arg : shellQuote(arg)))
+    .join(' ')
+
+// sshd does not report why it could not open the Docker socket. This script finds the reason on the server.
+const socketProbeScript = `if [ ! -S "$1" ]; then echo engine-socket-missing
+elif [ -r "$1" ] && [ -w "$1" ]; then echo engine-socket-open
+else echo engine-socket-denied; fi
+if command -v dockerd >/dev/null 2>&1 || command -v docker >/dev/null 2>&1; then echo engine-installed; else echo engine-absent; fi`
+
+async function diagnose(
+  ssh: SshLink,
+  endpoint: SshEndpoint,
+  failures: readonly unknown[],
+  signal: AbortSignal,
+): Promise<AppError> {
+  const {
+    code,
+    stdout,
+    stderr: probeError,
+  } = await ssh
+    .run(inShell(socketProbeScript, endpoint.socket), signal)
+    .catch(() => ({ code: 1, stdout: '', stderr: '' }))
+  if (isPasswordExpired(probeError)) return passwordExpiredError(hopName(endpoint))
+  const stderr = failures
+    .flatMap((failure) => (failure instanceof CommandEnded && failure.stderr ? [failure.stderr] : []))
+    .join('\n')
+  const { host, socket } = endpoint
+  const details = { host, user: endpoint.user, socket }
+  const isDenied = stdout.includes('engine-socket-denied') || /permission denied/i.test(stderr)
+  // systemd leaves the socket in place while Docker is stopped. A sudo user does not need access to it.
+  const hasSudo =
+    isDenied &&
+    !stderr.includes('sudo') &&
+    (await ssh.run(inShell(`${SUDO_DOCKER} --version`), signal).catch(() => null))?.code === 0
+  // A server that shuts down during these checks has not denied anything.
+  if (ssh.isLost || code === null) return new AppError('link.lost', 'The SSH connection was closed.')
+  if (isDenied && !hasSudo)
+    return new AppError(
+      'docker.permission',
+      `${hopName(endpoint)} can log in but cannot use Docker: the user is not in the docker group.`,
+      { details },
+    )
+  if (hasSudo || stdout.includes('engine-socket-open'))
+    return new AppError(
+      'docker.notRunning',
+      `Docker is not running on ${host}: nothing is listening on ${socket}.`,
+      {
+        details,
+      },
+    )
+  if (stdout.includes('engine-installed') || /is the docker daemon running/i.test(stderr))
+    return new AppError(
+      'docker.notRunning',
+      `Docker is not running on ${host}: there is no socket at ${socket}.`,
+      {
+        details,
+      },
+    )
+  if (stdout.includes('engine-absent') || /not found/i.test(stderr))
+    return new AppError(
+      'docker.notFound',
+      `Docker was not found on ${host}: there is no socket at ${socket}.`,
+      {
+        details,
+      },
+    )
+  return new AppError(
+    'docker.permission',
+    `${hopName(endpoint)} can log in but cannot forward a socket or run a command.`,
+    {
+      details,
+      hint: 'In sshd_config, allow this user to forward sockets (AllowStreamLocalForwarding) or run commands (MaxSessions). You can also log in as another user.',
+    },
+  )
+}

@@ -1,0 +1,81 @@
+import { shellLine } from '../../../../shared/text/shellQuote.ts'
+import type { ActionOf } from '../../../../shared/actions/index.ts'
+import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import { liveTasks, staleValueError } from '../../services/index.ts'
+import { getNodeReference } from '../nodeCommands.ts'
+import { describeLastActiveNodes, describeManagerDrain } from './availabilityPreview.ts'
+import { consequence, pluralize } from '../../../core/actions/previewText.ts'
+import type { SliceableWork } from '../../../core/jobs/runInSlices.ts'
+import { planDrain, type DrainPlan, type DrainContext } from './drainPlan.ts'
+import { describeDrain, toPlacementRows } from './drainEffects.ts'
+import type { PreviewBody } from '../../../core/actions/defineAction.ts'
+
+export type DrainAction = ActionOf<'node.drain'>
+
+/** Throws AppError `engine.conflict` if the node's availability has changed from the expected value, `action.from`. */
+export function* drainPreview(
+  { from, scaleUpFirst }: DrainAction,
+  context: DrainContext,
+): SliceableWork<PreviewBody> {
+  const { node } = context
+  const { hostname } = node
+  assertAvailabilityUnchanged(node, from)
+  const plan = yield* planDrain(context)
+  const taskCount = liveTasks(context.tasks).filter(({ nodeId }) => nodeId === node.id).length
+  const common = {
+    subject: hostname,
+    title: `Drain ${hostname}?`,
+    intro: '',
+    commands: drainCommands(
+      getNodeReference(node, context.nodes.values()),
+      scaleUpFirst ? plan.scaleUps : [],
+    ),
+    confirm: `Drain ${hostname}`,
+    destructive: taskCount > 0,
+    typedName: null,
+    places: toPlacementRows(plan),
+  }
+  if (node.availability === 'drain') {
+    return {
+      ...common,
+      consequences: [
+        taskCount === 0
+          ? consequence('idle', 'Nothing will change.', `${hostname} is already drained.`)
+          : consequence(
+              'hold',
+              `${pluralize(taskCount, 'task')} ${taskCount === 1 ? 'is' : 'are'} still on the node.`,
+              `${hostname} is already set to drain. Swarmdeck will wait until the node has no tasks.`,
+            ),
+      ],
+      note: 'To undo, activate the node.',
+    }
+  }
+  return {
+    ...common,
+    consequences: [
+      ...describeDrain(node, plan, scaleUpFirst),
+      ...describeLastActiveNodes(context, context.together),
+      ...describeManagerDrain(node),
+      consequence('hold', 'The node will not accept new tasks until you activate it.'),
+    ],
+    note: 'To undo, activate the node. Tasks that moved will not move back.',
+  }
+}
+
+export function assertAvailabilityUnchanged(
+  { hostname, availability }: SwarmNode,
+  from: DrainAction['from'],
+): void {
+  if (from !== undefined && from !== availability) {
+    throw staleValueError(`The availability of ${hostname}`, from, availability)
+  }
+}
+
+export function drainCommands(node: string, scaleUps: DrainPlan['scaleUps']): string[] {
+  const set = (availability: string): string =>
+    shellLine(['docker', 'node', 'update', '--availability', availability, node])
+  if (scaleUps.length === 0) return [set('drain')]
+  const scale = (count: 'from' | 'to'): string =>
+    shellLine(['docker', 'service', 'scale', ...scaleUps.map((each) => `${each.name}=${each[count]}`)])
+  return [set('pause'), scale('to'), set('drain'), scale('from')]
+}

@@ -1,0 +1,58 @@
+// Creates a volume on a node and copies a stack's files into it before any service mounts it.
+import { Readable } from 'node:stream'
+import type { StackFile } from '../../../../shared/model/swarm/stack.ts'
+import type { Engine } from '../../../core/docker/engine.ts'
+import { toAppError } from '../../../core/docker/toAppError.ts'
+import { removeContainer, createContainer } from '../../../core/containers/createContainer.ts'
+import { createFileEntry, createTarStream } from '../../../core/docker/tar.ts'
+import { modeForContent } from '../../../core/platform/fileModes.ts'
+import type { RegistryAuthProvider } from '../../../core/images/credentials.ts'
+import { copyLabel } from '../migration/copyVolumeData.ts'
+import { createVolume, type VolumeSpec } from './volumeApi.ts'
+
+export interface FillVolumeOptions {
+  readonly volume: VolumeSpec
+  /** The service's image. Docker initializes the volume with the files that the image has at `target`. */
+  readonly image: string
+  readonly target: string
+  readonly owner: { readonly uid: number; readonly gid: number }
+  /** Paths are relative to the volume. */
+  readonly files: readonly StackFile[]
+}
+
+const CLEANUP_TIMEOUT_MS = 20_000
+
+/**
+ * Uploads the files through a container that is never started. Safe to retry. Throws if the container's image
+ * cannot be pulled, or if the volume exists with different options.
+ */
+export async function createVolumeWithFiles(
+  engine: Engine,
+  { volume, image, target, owner, files }: FillVolumeOptions,
+  registryAuth: RegistryAuthProvider,
+  signal: AbortSignal,
+): Promise<void> {
+  const subject = `volume ${volume.name}`
+  await createVolume(engine, volume, signal)
+  const body = {
+    Image: image,
+    Cmd: ['true'],
+    Labels: { [copyLabel]: volume.name },
+    HostConfig: { NetworkMode: 'none', Mounts: [{ Type: 'volume', Source: volume.name, Target: target }] },
+  }
+  const id = await createContainer(engine, body, { about: subject, logins: registryAuth }, signal)
+  try {
+    const entries = files.map(({ path, text, encoding }) => {
+      const bytes = Buffer.from(text, encoding)
+      return { ...createFileEntry(path, bytes, modeForContent(bytes)), owner }
+    })
+    const archive = Readable.from(createTarStream(entries))
+    await engine.docker.getContainer(id).putArchive(archive, { path: target, abortSignal: signal })
+  } catch (error) {
+    throw toAppError(error, subject)
+  } finally {
+    await removeContainer(engine, id, AbortSignal.timeout(CLEANUP_TIMEOUT_MS)).catch(() => {
+      // Ignore a failed cleanup. The leftover container is reported if someone later tries to remove the volume.
+    })
+  }
+}
