@@ -1,10 +1,8 @@
 // Manages the connections to the nodes of one cluster. A route is one method of connecting to a node, such as
 // direct SSH or SSH through a manager.
 import { AppError } from '../../../shared/errors.ts'
-import { isLive, type Endpoint, type SshHop, type UnusableManager } from '../../../shared/model/connection.ts'
+import { isLive, type Endpoint, type SshHop } from '../../../shared/model/connection.ts'
 import type { NodeConnectionInfo, NodeConnectionState } from '../../../shared/model/nodeConnection.ts'
-import { withTimeout, runWithTimeout } from '../../../shared/util/withTimeout.ts'
-import { toAppError } from '../docker/toAppError.ts'
 import type { Engine } from '../docker/engine.ts'
 import { getEndpointKey } from '../dockerEndpoints/endpointKey.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
@@ -12,16 +10,10 @@ import { type EndpointSecrets, hopsOf, splitEndpoint } from '../store/endpointSe
 import { hostAddress } from '../hosts/address.ts'
 import type { Host, OpenHost } from '../hosts/host.ts'
 import { Semaphore } from '../jobs/semaphore.ts'
-import { readMembership, type SwarmMembership } from '../docker/membership/swarmMembership.ts'
 import type { Secrets } from '../store/secrets.ts'
 import { inspectNode } from './inspectNode.ts'
 import { KnownNodes } from './knownNodes.ts'
-import {
-  NoFallbackManagerError,
-  type KnownNode,
-  type NodesSnapshot,
-  type FallbackManager,
-} from './nodeConnections.ts'
+import type { KnownNode, NodesSnapshot, FallbackManager } from './nodeConnections.ts'
 import type { NodeConnectionRow, NodeConnectionTable } from './nodeConnectionTable.ts'
 import { NodeRoutes, type CurrentRoute } from './nodeRoutes.ts'
 import type { RouteCandidate } from './routeCandidates.ts'
@@ -29,7 +21,8 @@ import { NodeConnection } from './nodeConnection.ts'
 import { connectToNode, type ReachNodeDeps } from './connectToNode.ts'
 import { fillMissingSecrets, CustomRoutes } from './customRoutes.ts'
 import { simulatedHost } from './simulatedHost.ts'
-import { FAILED_LOGIN_DELAY_MS, isFailedLogin, isInconclusiveAuthFailure } from '../jobs/retryPolicy.ts'
+import { isFailedLogin, isInconclusiveAuthFailure } from '../jobs/retryPolicy.ts'
+import { FailoverSearch } from './failoverSearch.ts'
 
 export interface ClusterNodeConnectionsDeps {
   readonly connectionId: string
@@ -45,10 +38,6 @@ export interface ClusterNodeConnectionsDeps {
   readonly engine: (signal: AbortSignal) => Promise<Engine>
 }
 
-/** Must exceed the 20 s that a manager takes to respond when the swarm has no leader. */
-const FAILOVER_TIMEOUT_MS = 25_000
-/** A manager responds within this time if the swarm has a leader. */
-const MEMBERSHIP_CHECK_TIMEOUT_MS = 1_500
 const MAX_CONCURRENT_NODES = 12
 const BACKGROUND_TEST_TIMEOUT_MS = 60_000
 /**
@@ -65,25 +54,14 @@ const areCredentialsRejected = ({ error, testedAt }: FailedState): boolean =>
   isFailedLogin(error) &&
   !(isInconclusiveAuthFailure(error) && Date.now() - Date.parse(testedAt) >= INCONCLUSIVE_AUTH_RETRY_MS)
 
-/** Only an active manager can report the state of the swarm. */
-function assertActiveManager({ nodeId, hostname: name }: NodeConnectionRow, found: SwarmMembership): void {
-  const { state, manager } = found
-  if (found.nodeId !== null && found.nodeId !== nodeId)
-    throw new AppError('nodeLink.otherMachine', `A different node now responds at the address of ${name}.`)
-  if (state === 'locked') throw new AppError('swarm.locked', `${name} is locked because Docker restarted.`)
-  if (state === 'active' && manager) return
-  throw new AppError('swarm.notManager', `${name} is not currently an active manager.`)
-}
-
 export class ClusterNodeConnections {
+  readonly failover: FailoverSearch
   readonly #deps: ClusterNodeConnectionsDeps
   readonly #knownNodes: KnownNodes
   readonly #customRoutes: CustomRoutes
   readonly #routes: NodeRoutes
   readonly #simulatedNodeIds = new Set<string>()
   readonly #nodes = new Map<string, NodeConnection>()
-  /** The last rejected login of a failover, by node ID. The search for a manager repeats every few seconds. */
-  readonly #failoverRejections = new Map<string, { readonly error: AppError; readonly at: number }>()
   readonly #listeners = new Set<() => void>()
   readonly #slots = new Semaphore(MAX_CONCURRENT_NODES)
   #cachedSavedHost: Host | null = null
@@ -103,6 +81,15 @@ export class ClusterNodeConnections {
       route: () => deps.route(),
       connected: () => this.savedNodeId(),
       customRoutes: this.#customRoutes,
+    })
+    this.failover = new FailoverSearch({
+      knownNodes: this.#knownNodes,
+      routes: this.#routes,
+      openHost: deps.openHost,
+      savedNodeId: () => this.savedNodeId(),
+      getState: (nodeId) => this.#nodes.get(nodeId)?.state,
+      hostUnlessRefused: (nodeId, signal) => this.hostUnlessRefused(nodeId, signal),
+      route: (nodeId, signal) => this.route(nodeId, signal),
     })
   }
 
@@ -180,43 +167,6 @@ export class ClusterNodeConnections {
     return fallback === null ? this.#getSavedHost() : this.host(fallback.nodeId, signal)
   }
 
-  /** Returns the failover candidates: all known managers except the one in the connection settings. */
-  otherManagers(): readonly NodeConnectionRow[] {
-    const saved = this.savedNodeId()
-    return this.#knownNodes.all().filter(({ manager, nodeId }) => manager && nodeId !== saved)
-  }
-
-  /**
-   * Returns the first manager from `otherManagers` that responds, or null if that list is empty. Throws
-   * `NoFallbackManagerError` if none responds.
-   */
-  async otherManager(signal: AbortSignal): Promise<FallbackManager | null> {
-    const others = this.otherManagers()
-    if (others.length === 0) return null
-    const deadline = withTimeout(signal, FAILOVER_TIMEOUT_MS)
-    const failed: UnusableManager[] = []
-    const attempts = others.map(async (row) => {
-      const { nodeId, hostname: name } = row
-      try {
-        const { endpoint, secrets } =
-          (await this.#tryKnownRoute(row, deadline)) ?? (await this.#findNewRoute(row, deadline))
-        return { nodeId, name, endpoint, secrets }
-      } catch (thrown) {
-        const error = deadline.aborted
-          ? new AppError('timeout', `${name} did not respond within ${FAILOVER_TIMEOUT_MS / 1000} s.`)
-          : toAppError(thrown, `Connecting to ${name}`)
-        failed.push({ nodeId, name, error: error.toData() })
-        throw error
-      }
-    })
-    try {
-      return await Promise.any(attempts)
-    } catch {
-      signal.throwIfAborted()
-      throw new NoFallbackManagerError(failed.sort((one, other) => one.name.localeCompare(other.name, 'en')))
-    }
-  }
-
   /**
    * Finds a working connection to each manager before it is needed, so that Swarmdeck can fail over to any
    * manager.
@@ -228,47 +178,6 @@ export class ClusterNodeConnections {
       // The error can be ignored here, because the node's connection state already records it.
       await this.hostUnlessRefused(nodeId, AbortSignal.timeout(BACKGROUND_TEST_TIMEOUT_MS)).catch(() => {})
     }
-  }
-
-  /**
-   * Connects to a manager through its custom endpoint or its last working route, and checks that Docker
-   * responds. Returns null if neither exists. The node's ID and role are checked only if Docker reports them
-   * promptly, because that takes 20 s in a swarm with no leader.
-   */
-  async #tryKnownRoute(row: NodeConnectionRow, signal: AbortSignal): Promise<RouteCandidate | null> {
-    const way = (await this.#routes.getCandidates(row)).find(
-      (each) => each.way === 'own' || (each.way === row.way && each.way !== 'connection'),
-    )
-    if (way === undefined) return null
-    this.#assertNoRecentRejection(row.nodeId)
-    const host = this.#deps.openHost(way.endpoint, way.secrets)
-    try {
-      const engine = await host.engine(signal)
-      const read = (deadline: AbortSignal) => readMembership(engine, deadline)
-      const membership = await runWithTimeout(signal, MEMBERSHIP_CHECK_TIMEOUT_MS, read, () => null)
-      if (membership !== null) assertActiveManager(row, membership)
-      return way
-    } catch (error) {
-      if (error instanceof AppError && isFailedLogin(error) && !isInconclusiveAuthFailure(error))
-        this.#failoverRejections.set(row.nodeId, { error, at: Date.now() })
-      throw error
-    } finally {
-      await host.close()
-    }
-  }
-
-  #assertNoRecentRejection(nodeId: string): void {
-    const rejection = this.#failoverRejections.get(nodeId)
-    const state = this.#nodes.get(nodeId)?.state
-    if (rejection === undefined || Date.now() - rejection.at >= FAILED_LOGIN_DELAY_MS) return
-    const hasConnectedSince = state?.state === 'ready' && Date.parse(state.testedAt) > rejection.at
-    if (!hasConnectedSince) throw rejection.error
-  }
-
-  async #findNewRoute(row: NodeConnectionRow, signal: AbortSignal): Promise<RouteCandidate> {
-    const host = await this.hostUnlessRefused(row.nodeId, signal)
-    assertActiveManager(row, await readMembership(await host.engine(signal), signal))
-    return this.route(row.nodeId, signal)
   }
 
   /**

@@ -75,7 +75,7 @@ export class AllNodeConnections implements NodeConnections {
    * Rejected credentials are not retried.
    */
   async otherManager(connectionId: string, signal: AbortSignal): Promise<FallbackManager | null> {
-    return this.#getLinks(connectionId).otherManager(signal)
+    return this.#getLinks(connectionId).failover.otherManager(signal)
   }
 
   /** Finds a working connection to each manager in advance, so that Swarmdeck can fail over to any manager. */
@@ -87,7 +87,7 @@ export class AllNodeConnections implements NodeConnections {
    * Whether the swarm would keep its quorum after losing the manager that the connection settings point to.
    */
   couldLead(connectionId: string): boolean {
-    return this.#getLinks(connectionId).otherManagers().length >= 2
+    return this.#getLinks(connectionId).failover.otherManagers().length >= 2
   }
 
   /** Returns the hostname of the manager that the connection settings point to, or null if it is unknown. */
