@@ -52,7 +52,10 @@ export async function restoreBackup(
     isInPlace || users.length === 0
       ? ''
       : `; ${formatList(users.map(({ name }) => name))} ${users.length === 1 ? 'uses' : 'use'} the new volume`
-  const summaries = { done: () => restore.describe() + usageSuffix, describeState: () => restore.describe() }
+  const summaries = {
+    done: () => restore.state.describe() + usageSuffix,
+    describeState: () => restore.state.describe(),
+  }
   return {
     target: { kind: 'volume', id: volume, name: volume },
     follow: { kind: 'steps', run: (each, stop) => runSteps(steps, summaries, each, stop) },
@@ -60,7 +63,7 @@ export async function restoreBackup(
     undo: null,
     action,
     verify: async () => tools.recordRestore(plan),
-    leftovers: () => restore.leftovers(),
+    leftovers: () => restore.state.leftovers(),
   }
 }
 

@@ -73,7 +73,7 @@ export async function* restoreIntoNewVolume(
     onRestored()
     return hostPath === undefined
       ? outcome
-      : { ...outcome, detail: `${outcome.detail}. ${restore.describe()}` }
+      : { ...outcome, detail: `${outcome.detail}. ${restore.state.describe()}` }
   } finally {
     const cleanup = yield* restore.cleanUpStep().run(steps, AbortSignal.timeout(CLEANUP_TIMEOUT_MS))
     if (cleanup.state === 'failed') yield { detail: cleanup.detail, log: [cleanup.detail] }

@@ -2,9 +2,7 @@
 // It then either becomes a new volume or replaces the current data. Replaced data is moved aside, not deleted.
 import { posix } from 'node:path'
 import { AppError } from '../../../../shared/errors.ts'
-import { shellLine } from '../../../../shared/text/shellQuote.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
-import { formatList } from '../../../core/actions/previewText.ts'
 import type { StepProgress, Outcome, Step } from '../../../core/actions/steps.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
@@ -19,12 +17,9 @@ import {
   type StoppedService,
   cleanUpScratch,
   checkShareEmpty,
-  SHARE_BEFORE_PREFIX,
-  describeFileFailure,
   runVolumeScript,
   type ScriptJob,
   type ScriptResult,
-  EXIT_KEPT_PATH_SET_ASIDE,
   EXIT_SHARE_HAS_FILES,
   resolveHostTarget,
   setAsideFolder,
@@ -35,7 +30,7 @@ import {
   type Squash,
 } from '../../storage/index.ts'
 import { assertOnlyRestore, lockedDataOf } from './concurrentRestores.ts'
-import { explainLoadError, loadBackup, type ExpectedFile, type LoadResult } from './loadBackup.ts'
+import { loadBackup, type ExpectedFile, type LoadResult } from './loadBackup.ts'
 import { volumeExistsError, type RestorePlan } from './restorePlan.ts'
 import {
   assertMovable,
@@ -48,7 +43,6 @@ import {
   removeStaging,
   type Staging,
   runFolderScript,
-  stagingFolderOf,
   stagingMountOf,
 } from './restoreStaging.ts'
 import { prepareAsOwner, verifyAsOwner, type OwnerJob } from './restoreAsOwner.ts'
@@ -58,32 +52,21 @@ import type { BackupTools } from '../backupTools.ts'
 import { HELPER_IMAGE } from '../../../core/images/helperImage.ts'
 import { findScriptImage } from '../scriptImage.ts'
 import { isWithin } from '../../../../shared/storage/hostPaths.ts'
+import { RestoreState } from './restoreState.ts'
 
 /** Replacing a local volume's data takes two renames. A network share needs one rename per top-level entry. */
 const SWAP_TIMEOUT_MS = { local: 60_000, share: 60 * 60_000 }
 const CHECK_TIMEOUT_MS = 30_000
 
-/** Creates the steps of one restore, and tracks its progress so that a failed restore can be cleaned up. */
+/** Creates the steps of one restore, and records their progress in `state` so that a failed restore can be cleaned up. */
 export class VolumeRestore {
+  readonly state: RestoreState
   readonly #plan: RestorePlan
   readonly #stoppedServices: readonly StoppedService[]
   readonly #tools: BackupTools
   #lock: RestoreLock | null = null
-  /** Set while a staging volume may exist. */
-  #staging: Staging | null = null
-  /** Name of the volume or folder that the replaced data is moved to. */
-  #previousDataName: string | null
-  /** False if a host path was missing or empty, so that nothing is moved aside. */
-  #hasPreviousData = true
   readonly #stamp = createStamp()
-  /** True while the new volume contains only part of the backup. */
-  #isPartial = false
-  #phase: 'unchanged' | 'swapping' | 'restored' = 'unchanged'
-  /** True while the share may contain a mix of old and restored files. Services must stay stopped. */
-  #mayBeMixed = false
   #expected: readonly ExpectedFile[] = []
-  /** The folders into which earlier, interrupted restores moved the original files. */
-  #interrupted: readonly string[] = []
   #squash: Squash | null = null
   /** Set once the restore works as the owner of the files, because the share squashes root. */
   #owner: OwnerJob | undefined
@@ -92,58 +75,7 @@ export class VolumeRestore {
     this.#plan = plan
     this.#stoppedServices = stoppedServices
     this.#tools = tools
-    const prefix = plan.share === null ? `${plan.volume}-before-` : SHARE_BEFORE_PREFIX
-    this.#previousDataName = plan.isInPlace ? prefix + this.#stamp : null
-  }
-
-  /** Tells the user where the previous data and the restored data are at this point of the restore. */
-  describe(): string {
-    return this.#mayBeMixed ? this.#describeMixedShare() : this.#describeData() + this.#describeInterrupted()
-  }
-
-  #describeInterrupted(): string {
-    return this.#interrupted.length === 0
-      ? ''
-      : `. Files from before an interrupted restore are in ${formatList(this.#interrupted)}`
-  }
-
-  #describeData(): string {
-    const { volume, node, share, hostPath } = this.#plan
-    const before =
-      share === null || hostPath !== undefined
-        ? this.#previousDataName
-        : `the share’s folder ${this.#previousDataName ?? ''}`
-    if (this.#phase === 'unchanged') return 'The current data was not changed'
-    if (before === null || !this.#hasPreviousData)
-      return `${volume} on ${node.hostname} contains the restored data`
-    return this.#phase === 'restored'
-      ? `${volume} contains the restored data. The previous data is in ${before}`
-      : `The previous data is either in ${volume} on ${node.hostname} or in ${before}`
-  }
-
-  #describeMixedShare(): string {
-    const { share, volume, hostPath } = this.#plan
-    const stoppedServices = this.#stoppedServices
-    const files = `${share?.address ?? volume} may contain a mix of original and restored files. Nothing was deleted. The remaining original files are in the folder ${this.#previousDataName ?? ''}. The remaining backup files are in ${this.#staging === null ? '' : stagingFolderOf(this.#staging)}${this.#describeInterrupted()}`
-    // The swap never moves a top-level path that the backup omits.
-    const omitted = (hostPath?.keep ?? []).flatMap(({ path, ifMissing }) =>
-      ifMissing !== true && path.includes('/') ? path : [],
-    )
-    const repair = `${omitted.length === 0 ? '' : `The backup omits ${formatList(omitted)}, so the only copy may be among the original files. `}If files are missing, restore in place again or move the files manually`
-    if (stoppedServices.length === 0) return `${files}. ${repair}`
-    const names = formatList(stoppedServices.map(({ name }) => name))
-    const counts = stoppedServices.map(({ name, replicas }) => `${name}=${replicas}`)
-    return `${files}. ${names} ${stoppedServices.length === 1 ? 'is' : 'are'} still stopped. ${repair}. Then run: ${shellLine(['docker', 'service', 'scale', ...counts])}`
-  }
-
-  leftovers(): string[] {
-    const { volume, node } = this.#plan
-    if (this.#mayBeMixed) return [this.#describeMixedShare()]
-    return this.#isPartial
-      ? [
-          `${volume} was only partly restored. To remove the volume, run this command on ${node.hostname}: docker volume rm ${volume}`,
-        ]
-      : []
+    this.state = new RestoreState(plan, stoppedServices, this.#stamp)
   }
 
   async checkShareEmpty(signal: AbortSignal): Promise<ScriptResult> {
@@ -188,7 +120,7 @@ export class VolumeRestore {
   async *#startUnlessMixed(
     start: AsyncGenerator<StepProgress, Outcome>,
   ): AsyncGenerator<StepProgress, Outcome> {
-    if (!this.#mayBeMixed) return yield* start
+    if (!this.state.mayBeMixed) return yield* start
     for (const { id } of this.#stoppedServices) this.#tools.replicaJournal.pins?.releaseLater(id)
     return {
       state: 'skipped',
@@ -207,7 +139,7 @@ export class VolumeRestore {
     try {
       return yield* work
     } catch (error) {
-      if (signal.aborted && this.#phase !== 'swapping') return { state: 'stopped' }
+      if (signal.aborted && this.state.phase !== 'swapping') return { state: 'stopped' }
       throw error
     }
   }
@@ -242,10 +174,14 @@ export class VolumeRestore {
       const job = this.#createScriptJob(host, staging)
       // Root also writes as the anonymous user, and can read the staging volume.
       const user = this.#squash !== null && job.user === this.#squash.anonymous ? ROOT_USER : job.user
-      this.#assertSucceeded(await runFolderScript({ ...job, user }, 'upload', staging, signal))
+      this.state.assertSucceeded(await runFolderScript({ ...job, user }, 'upload', staging, signal))
     }
     if (isInPlace && staging?.isShare === true)
-      this.#interrupted = await findInterruptedSwaps(this.#createScriptJob(host, staging), staging, signal)
+      this.state.interrupted = await findInterruptedSwaps(
+        this.#createScriptJob(host, staging),
+        staging,
+        signal,
+      )
     const location =
       inFolder === null
         ? { volume: target.volume, folder: '' }
@@ -257,12 +193,12 @@ export class VolumeRestore {
     if (!isInPlace) {
       if (staging !== null) {
         if (!staging.isShare) await this.#createNewVolume(host, signal)
-        if (hostPath !== undefined && this.#hasPreviousData)
+        if (hostPath !== undefined && this.state.hasPreviousData)
           await waitUntilUnused(host, hostPath.path, manager, signal)
         await this.#swap(host, staging)
       }
-      this.#isPartial = false
-      this.#phase = 'restored'
+      this.state.isPartial = false
+      this.state.phase = 'restored'
     }
     return { state: 'done', detail: summary }
   }
@@ -319,21 +255,21 @@ export class VolumeRestore {
         if (isSquashed && ['folder', 'empty'].includes(target.kind))
           target = { ...target, workFolder: target.path }
         // A shared folder may be in use elsewhere, so only a restore in place replaces its content.
-        this.#previousDataName = isInPlace || share === null ? setAsideFolder(target, this.#stamp) : null
-        this.#hasPreviousData = target.kind === 'folder' || target.kind === 'file'
+        this.state.previousDataName = isInPlace || share === null ? setAsideFolder(target, this.#stamp) : null
+        this.state.hasPreviousData = target.kind === 'folder' || target.kind === 'file'
       }
       const staging = newStaging({
         target: volume,
-        before: this.#previousDataName,
+        before: this.state.previousDataName,
         isShare: isInFolder,
         ...(target && { host: { path: target.path, workFolder: target.workFolder } }),
         ...(isSquashed ? { isSquashed, image: await findImageWithTar(job, signal) } : { image }),
       })
-      this.#staging = staging
+      this.state.staging = staging
       await createStaging(host, staging, signal)
       if (isSquashed) return staging
       try {
-        this.#assertSucceeded(
+        this.state.assertSucceeded(
           await (!isInFolder
             ? runVolumeScript(job, 'probe', staging, signal)
             : runFolderScript(job, 'prepare', staging, signal)),
@@ -366,12 +302,12 @@ export class VolumeRestore {
   async #createNewVolume(host: Host, signal: AbortSignal): Promise<void> {
     const { node, volume } = this.#plan
     if (!(await this.#createVolume(host, volume, signal))) throw volumeExistsError(node, volume)
-    this.#isPartial = true
+    this.state.isPartial = true
   }
 
   async *#replace(manager: GetManager, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
     const { node, volume, mounted } = this.#plan
-    const [staging, before] = [this.#staging, this.#previousDataName]
+    const [staging, before] = [this.state.staging, this.state.previousDataName]
     if (staging === null || before === null) throw new AppError('internal', 'The backup was not loaded.')
     yield { detail: `Waiting until ${volume} is no longer in use` }
     for (const each of mounted)
@@ -384,14 +320,14 @@ export class VolumeRestore {
       !(await this.#createVolume(host, before, AbortSignal.timeout(SWAP_TIMEOUT_MS.local)))
     )
       throw new AppError('engine.conflict', `Another restore of ${volume} started at the same time.`)
-    // Set `#mayBeMixed` and `#phase` before reporting progress, because each report also saves the state for
+    // Set `mayBeMixed` and `phase` before reporting progress, because each report also saves the state for
     // crash recovery.
-    this.#mayBeMixed = staging.isShare
-    this.#phase = 'swapping'
+    this.state.mayBeMixed = staging.isShare
+    this.state.phase = 'swapping'
     yield { detail: `Replacing the data of ${volume}` }
     await this.#swap(host, staging)
-    this.#phase = 'restored'
-    return { state: 'done', detail: this.#hasPreviousData ? `The previous data is in ${before}` : '' }
+    this.state.phase = 'restored'
+    return { state: 'done', detail: this.state.hasPreviousData ? `The previous data is in ${before}` : '' }
   }
 
   /**
@@ -400,7 +336,7 @@ export class VolumeRestore {
    */
   async #swap(host: Host, staging: Staging): Promise<void> {
     const signal = AbortSignal.timeout(SWAP_TIMEOUT_MS[staging.isShare ? 'share' : 'local'])
-    this.#assertSucceeded(
+    this.state.assertSucceeded(
       await (staging.isShare
         ? this.#swapShare(host, staging, signal)
         : runVolumeScript(this.#createScriptJob(host, staging), 'swap', staging, signal)),
@@ -421,12 +357,12 @@ export class VolumeRestore {
       const names = { ...staging, keep: this.#plan.hostPath?.keep }
       result = await runFolderScript(job, staging.before === null ? 'fill' : 'swap', names, signal)
       // Exit status 1 means that the script rolled back its changes.
-      if (result.status === 1) this.#phase = 'unchanged'
-      if (result.status !== 0 || this.#interrupted.length === 0) return result
+      if (result.status === 1) this.state.phase = 'unchanged'
+      if (result.status !== 0 || this.state.interrupted.length === 0) return result
       return await runFolderScript(job, 'closeInterrupted', names, signal)
     } finally {
       if (result?.status === 0 || result?.status === 1 || (await this.#isShareIntact(host, staging))) {
-        this.#mayBeMixed = false
+        this.state.mayBeMixed = false
         resumeRecovery()
       }
     }
@@ -448,31 +384,31 @@ export class VolumeRestore {
 
   async *#cleanUp(signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
     const { node, volume } = this.#plan
-    const staging = this.#staging
+    const staging = this.state.staging
     try {
-      if (staging === null && !this.#isPartial) return { state: 'skipped', detail: '' }
-      if (this.#mayBeMixed)
+      if (staging === null && !this.state.isPartial) return { state: 'skipped', detail: '' }
+      if (this.state.mayBeMixed)
         return {
           state: 'skipped',
           detail: 'Temporary data was kept because the data may be incomplete',
         }
       yield { detail: 'Removing temporary data' }
       const host = await this.#tools.nodeHost(node.id, signal)
-      const options = { logins: this.#tools.logins, needsRepair: this.#phase === 'swapping' }
+      const options = { logins: this.#tools.logins, needsRepair: this.state.phase === 'swapping' }
       const removed = staging === null ? null : await removeStaging(host, staging, options, signal)
-      if (removed?.isUntouched === true) this.#phase = 'unchanged'
-      if (this.#phase === 'restored' && this.#interrupted.length > 0)
-        await removeAbandonedStaging(host, options.logins, signal, this.#interrupted).catch(() => {
+      if (removed?.isUntouched === true) this.state.phase = 'unchanged'
+      if (this.state.phase === 'restored' && this.state.interrupted.length > 0)
+        await removeAbandonedStaging(host, options.logins, signal, this.state.interrupted).catch(() => {
           // Ignore the error: it may be about other data, and the staging volumes of this data are empty.
         })
-      if (this.#isPartial) await removeVolume(await host.engine(signal), volume, false, signal)
-      this.#isPartial = false
+      if (this.state.isPartial) await removeVolume(await host.engine(signal), volume, false, signal)
+      this.state.isPartial = false
       return { state: 'done', detail: '' }
     } catch (error) {
       const reason = errorMessage(error)
       const [
         leftover = `The next restore on ${node.hostname} will try again to remove ${staging?.staging ?? ''}`,
-      ] = this.leftovers()
+      ] = this.state.leftovers()
       return { state: 'failed', detail: `${reason} ${leftover}` }
     } finally {
       if (staging !== null) releaseStaging(staging)
@@ -482,26 +418,5 @@ export class VolumeRestore {
 
   #createScriptJob(host: Host, { image }: Pick<Staging, 'image'>): ScriptJob {
     return { host, image, logins: this.#tools.logins, volume: this.#plan.volume, user: this.#owner?.user }
-  }
-
-  #assertSucceeded(result: ScriptResult): void {
-    if (result.status === 0) return
-    const { backup, volume, share, isInPlace } = this.#plan
-    if (result.status === EXIT_KEPT_PATH_SET_ASIDE)
-      throw new AppError(
-        'operation.failed',
-        `${volume} was restored, but a path that the backup omits could not be put back.`,
-        {
-          hint: `Move it back from ${[this.#previousDataName, ...this.#interrupted].join(' or ')}.`,
-        },
-      )
-    const error = new AppError(
-      'host.commandFailed',
-      `The backup could not be written to ${volume}: ${describeFileFailure(result)}.`,
-      isInPlace && !this.#mayBeMixed && this.#plan.hostPath === undefined
-        ? { hint: 'Restore into a new volume and move the services to it.' }
-        : {},
-    )
-    throw explainLoadError(error, backup, share !== null)
   }
 }
