@@ -15,6 +15,7 @@ import { watchStatus, type AppStatus } from './core/jobs/appStatus.ts'
 import { guardHandlers } from './core/jobs/shutdownGuard.ts'
 import { startPeriodicJob } from './core/jobs/periodicJob.ts'
 import { lateBinding } from './core/lateBinding.ts'
+import type { ClusterObservers } from './core/state/clusters.ts'
 import { createLease, type Lease } from './core/store/crossProcessLease.ts'
 import { createActivityFeature } from './features/activity/index.ts'
 import { createAlertsFeature, createEndFailuresFeature } from './features/alerts/index.ts'
@@ -33,7 +34,7 @@ import { createDatabasesFeature } from './features/databases/index.ts'
 import { createDraftsFeature } from './features/drafts/index.ts'
 import { createExposureFeature } from './features/exposureReview/index.ts'
 import { createForwardsFeature } from './features/portForwarding/index.ts'
-import { createImagesFeature } from './features/images/index.ts'
+import { createImagesFeature, measurePrune } from './features/images/index.ts'
 import { createLogsFeature } from './features/logs/index.ts'
 import { createMetricsFeature } from './features/metrics/index.ts'
 import { createNetworksFeature } from './features/networks/index.ts'
@@ -99,7 +100,7 @@ const CLOSE_TIMEOUT_MS = 1800
 const CONNECT_INTERVAL_MS = 10_000
 
 /** Everything that the features provide. A missing handler, action kind or tool is a compile error. */
-interface AllFeatures {
+interface AllFeatures extends Pick<ClusterObservers, 'recorder'> {
   readonly handlers: Handlers
   readonly actions: ActionTable
   readonly tools: GetTools
@@ -107,38 +108,20 @@ interface AllFeatures {
 
 /** Opens the database in `deps.dataDir`. Throws AppError `store.failed` if the database cannot be opened. */
 export async function createApp(deps: AppDeps): Promise<App> {
-  // These bindings let a feature call another feature that is created after it.
-  const lateBindings = {
-    activity: lateBinding<ReturnType<typeof createActivityFeature>>('activity'),
-    stacks: lateBinding<ReturnType<typeof createStacksFeature>>('stacks'),
-    metrics: lateBinding<ReturnType<typeof createMetricsFeature>>('metrics'),
-    images: lateBinding<ReturnType<typeof createImagesFeature>>('images'),
-    operations: lateBinding<ReturnType<typeof createOperationsFeature>>('operations'),
-    automation: lateBinding<ReturnType<typeof createAutomationFeature>>('automation'),
-    alwaysOn: lateBinding<ReturnType<typeof createAlwaysOnFeature>>('alwaysOn'),
-    all: lateBinding<AllFeatures>('all features'),
-  }
+  // Features are created in dependency order. These three bindings break the remaining cycles.
+  // An action can use the tools of any feature, and several features follow each cluster that the core opens.
+  const all = lateBinding<AllFeatures>('all features')
+  // Rules run deploys and backups and react to alerts, which all depend on the rules' state.
+  const lateAutomation = lateBinding<ReturnType<typeof createAutomationFeature>>('automation')
+  // The host gets this computer's alert settings, and alerts depend on what the host already sends.
+  const lateAlwaysOn = lateBinding<ReturnType<typeof createAlwaysOnFeature>>('alwaysOn')
+
   const core = await openCore(deps, {
-    recorder: (id) => {
-      if (deps.isOneShot) return null
-      const recorder = lateBindings.activity.get().activity.recorder(id)
-      return {
-        ...recorder,
-        follow: (feed, engine) => {
-          const stops = [
-            lateBindings.stacks.get().sharedHistory.follow(id, feed),
-            lateBindings.alwaysOn.get().follow(id, feed),
-            recorder.follow(feed, engine),
-          ]
-          return () => stops.forEach((stop) => stop())
-        },
-      }
-    },
+    recorder: (id) => (deps.isOneShot ? null : all.get().recorder(id)),
     goneAddress: findStaleAddress,
   })
   const { store, clusters, nodeConnections } = core
-  const run: RunAction = (...args) => lateBindings.operations.get().operations.run(...args)
-  const tools: GetTools = (...args) => lateBindings.all.get().tools(...args)
+  const tools: GetTools = (...args) => all.get().tools(...args)
   // Work that repeats must not retry credentials that a node has rejected, because each attempt would be
   // another failed login.
   const repeatingTools: GetTools = (connection, caller) => ({
@@ -150,96 +133,98 @@ export async function createApp(deps: AppDeps): Promise<App> {
     clusterState: (signal) => clusters.get(connection.id).feed.synced(signal),
   })
 
-  const activity = createActivityFeature(core, {
-    recordOomKill: (...args) => lateBindings.metrics.get().metrics.recordOomKill(...args),
-    revisionsOf: (id) => lateBindings.stacks.get().revisionsOf(id),
+  const operations = createOperationsFeature(core, {
+    actionTable: () => all.get().actions,
+    tools,
+    previewTools,
   })
-  lateBindings.activity.set(activity)
+  const run: RunAction = (...args) => operations.operations.run(...args)
+  const activity = createActivityFeature(core)
   const metrics = createMetricsFeature(core, {
     activity: activity.activity,
-    measurePrune: (...args) => lateBindings.images.get().measurePrune(...args),
+    measurePrune: async (id, nodeId, signal) =>
+      measurePrune(await clusters.engine(id, signal), previewTools(clusters.connection(id)), nodeId, signal),
   })
-  lateBindings.metrics.set(metrics)
   const registries = createRegistriesFeature(core)
   const cluster = createClusterFeature(core)
   const storage = createStorageFeature(core, { tools })
   const stacks = createStacksFeature(core, {
     logins: registries.logins,
     profiles: storage.profiles,
-    scaledByLoad: (id) => lateBindings.automation.get().scaledByLoad(id),
+    scaledByLoad: (id) => lateAutomation.get().scaledByLoad(id),
     freeDisk: async (id, signal) => {
       const nodes = await metrics.metrics.latestOfNodes(id, signal)
       return getFreeDiskBytes({ nodeMetrics: () => nodes })
     },
   })
-  lateBindings.stacks.set(stacks)
   const backups = createBackupsFeature(core, {
     tools: previewTools,
-    rules: (id) => lateBindings.automation.get().active(id),
-    allRules: (id) => lateBindings.automation.get().allRules(id),
+    rules: (id) => lateAutomation.get().active(id),
+    allRules: (id) => lateAutomation.get().allRules(id),
     stacks: stacks.stacks,
   })
+  backups.cutOff(operations.interrupted)
   const images = createImagesFeature(core, {
     logins: registries.logins,
     git: stacks.git,
     tools: previewTools,
   })
-  lateBindings.images.set(images)
   const siteChecks = createSiteChecksFeature(core, repeatingTools)
-  const apps = createAppsFeature(core, {
-    checkApp: siteChecks.checkApp,
-    appsOnHost: (id) => lateBindings.alwaysOn.get().appsOnHost(id),
-    git: stacks.git,
-    logins: registries.logins,
-    stacks: stacks.stacks,
-    contexts: images.contexts,
-    run,
-    followed: () =>
-      lateBindings.automation
-        .get()
-        .followed()
-        .map(({ connectionId, stack, ...branch }) => ({
-          ...branch,
-          repository: stacks.repositoryOf(connectionId, stack),
-        })),
-    isChanging: (id, name) => lateBindings.operations.get().operations.isChanging(id, name),
-    previewTools,
-  })
-  const operations = createOperationsFeature(core, {
-    actionTable: () => lateBindings.all.get().actions,
-    tools,
-    previewTools,
-    onInterrupted: (interrupted) => {
-      recordInterruptedBuilds(interrupted, apps.store)
-      backups.cutOff(interrupted)
-    },
-  })
-  lateBindings.operations.set(operations)
   const alerts = createAlertsFeature(core, {
     metrics: metrics.metrics,
-    commits: (id) => apps.store.commits(id),
     operations: () => operations.operations.list(),
     failedRules: (id) => [
-      ...lateBindings.automation.get().failures(id),
+      ...lateAutomation.get().failures(id),
       ...backups.failures(id),
       ...operations.failures(id),
-      ...lateBindings.alwaysOn.get().failures(id),
+      ...lateAlwaysOn.get().failures(id),
     ],
-    isChannelOnHost: (...args) => lateBindings.alwaysOn.get().hostAlerts.hasChannel(...args),
-    isWatchedByHost: (id) => lateBindings.alwaysOn.get().hostAlerts.isWatched(id),
-    isSentByHost: (...args) => lateBindings.alwaysOn.get().hostAlerts.isSentByHost(...args),
-    selfChecks: () => lateBindings.alwaysOn.get().selfChecks(),
+    isChannelOnHost: (...args) => lateAlwaysOn.get().hostAlerts.hasChannel(...args),
+    isWatchedByHost: (id) => lateAlwaysOn.get().hostAlerts.isWatched(id),
+    isSentByHost: (...args) => lateAlwaysOn.get().hostAlerts.isSentByHost(...args),
+    selfChecks: () => lateAlwaysOn.get().selfChecks(),
   })
+  const alwaysOn = createAlwaysOnFeature(core, {
+    hostSummaries: backups.hostSummaries,
+    localClient: () => localClient(contract, all.get().handlers, core.self),
+    stacks: stacks.stacks,
+    savedCredentials: registries.savedCredentials,
+    adoptCredentials: registries.adoptLogin,
+    journal: operations.journal,
+    rules: ruleTransfer(store.database),
+    listOperations: () => operations.operations.list(),
+    alertStore: alerts.store,
+    run,
+    createApp,
+  })
+  lateAlwaysOn.set(alwaysOn)
   const automation = createAutomationFeature(core, {
     operations: operations.operations,
     alerts: alerts.store,
     metrics: metrics.metrics,
     commits: stacks.findBranchChanges,
     backups: backups.forRules,
-    mayRunRules: (id) => lateBindings.alwaysOn.get().mayRunRules(id),
-    rulesOnHost: (id) => lateBindings.alwaysOn.get().rulesOnHost(id),
+    mayRunRules: alwaysOn.mayRunRules,
+    rulesOnHost: alwaysOn.rulesOnHost,
   })
-  lateBindings.automation.set(automation)
+  lateAutomation.set(automation)
+  const apps = createAppsFeature(core, {
+    checkApp: siteChecks.checkApp,
+    appsOnHost: alwaysOn.appsOnHost,
+    git: stacks.git,
+    logins: registries.logins,
+    stacks: stacks.stacks,
+    contexts: images.contexts,
+    run,
+    followed: () =>
+      automation.followed().map(({ connectionId, stack, ...branch }) => ({
+        ...branch,
+        repository: stacks.repositoryOf(connectionId, stack),
+      })),
+    isChanging: (id, name) => operations.operations.isChanging(id, name),
+    previewTools,
+  })
+  recordInterruptedBuilds(operations.interrupted, apps.store)
   const drafts = createDraftsFeature(core, { operations: operations.operations })
   const terminals = createTerminalsFeature(core, registries.logins)
   const forwards = createForwardsFeature(core)
@@ -255,9 +240,9 @@ export async function createApp(deps: AppDeps): Promise<App> {
     saveOverlayTest: nodes.saveOverlayTest,
     run,
     identifyNode: storage.identifyNode,
-    hostAccess: (id) => lateBindings.alwaysOn.get().hostAccess(id),
+    hostAccess: alwaysOn.hostAccess,
   })
-  const people = createAccessTokensFeature(core, {
+  const accessTokens = createAccessTokensFeature(core, {
     resolvers: {
       operation: operations.find,
       rule: automation.find,
@@ -281,20 +266,6 @@ export async function createApp(deps: AppDeps): Promise<App> {
         ? stacks.findRevisionOwners(id)
         : [...stacks.findRepositoryOwners(id), ...apps.findRepositoryOwners(id)],
   })
-  const alwaysOn = createAlwaysOnFeature(core, {
-    hostSummaries: backups.hostSummaries,
-    localClient: () => localClient(contract, lateBindings.all.get().handlers, core.self),
-    stacks: stacks.stacks,
-    savedCredentials: registries.savedCredentials,
-    adoptCredentials: registries.adoptLogin,
-    journal: operations.journal,
-    rules: ruleTransfer(store.database),
-    listOperations: () => operations.operations.list(),
-    alertStore: alerts.store,
-    run,
-    createApp,
-  })
-  lateBindings.alwaysOn.set(alwaysOn)
   const problems = createProblemsFeature(core, {
     alerts,
     host: alwaysOn.hostProblems,
@@ -320,7 +291,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     terminals,
     forwards,
     nodes,
-    people,
+    accessTokens,
     alwaysOn,
     problems,
     createNodeUpdatesFeature(core, { testNetwork: nodes.testNetwork }),
@@ -357,9 +328,25 @@ export async function createApp(deps: AppDeps): Promise<App> {
       problems: problems.problems,
     }),
   ])
-  lateBindings.all.set({
+  all.set({
     handlers: features.handlers,
     actions: features.actions,
+    recorder: (id) => {
+      const recorder = activity.activity.recorder(id, stacks.revisionsOf(id), (...kill) =>
+        metrics.metrics.recordOomKill(id, ...kill),
+      )
+      return {
+        ...recorder,
+        follow: (feed, engine) => {
+          const stops = [
+            stacks.sharedHistory.follow(id, feed),
+            alwaysOn.follow(id, feed),
+            recorder.follow(feed, engine),
+          ]
+          return () => stops.forEach((stop) => stop())
+        },
+      }
+    },
     tools: (connection, caller = core.self) => ({
       connection,
       caller,
@@ -385,7 +372,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
   return {
     handlers: guardHandlers(contract, demoRules.handlers, shutdown),
     windowHandlers: guardHandlers(contract, alwaysOn.route(demoRules.handlers), shutdown),
-    people: people.people,
+    people: accessTokens.people,
     receiveWebhook: apps.receiveWebhook,
     countUnsavedDrafts: drafts.countUnsaved,
     transferSource: alwaysOn.transferSource,

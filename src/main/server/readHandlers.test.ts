@@ -71,7 +71,6 @@ const createClusterHandlers = () =>
     new Activity({
       getStore: () => createActivityStore(openMemoryDatabase()),
       swarmOf: () => null,
-      revisionsOf: () => ({ list: () => [], sync: async () => {}, onChange: () => () => {} }),
       containerEnd: () => Promise.reject(new Error('unused')),
       log: () => {},
     }),

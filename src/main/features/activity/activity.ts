@@ -12,13 +12,19 @@ import type { ActivityStore, ActivityFilter } from './activityStore.ts'
 import { recordClusterActivity, type ContainerExit } from './recordClusterActivity.ts'
 import { recordRevisions, type RevisionSource } from './recordRevisions.ts'
 
+type OnOomKill = (serviceId: string, at: number) => void
+
 export interface ActivityDeps {
   /** A demo cluster gets an in-memory store. */
   readonly getStore: (connectionId: string) => ActivityStore
   /** The id of the swarm that the connection last reached. */
   readonly swarmOf: (connectionId: string) => string | null
-  readonly containerEnd: (connectionId: string, taskId: string, signal: AbortSignal) => Promise<ContainerExit>
-  readonly revisionsOf: (connectionId: string) => RevisionSource
+  readonly containerEnd: (
+    connectionId: string,
+    taskId: string,
+    signal: AbortSignal,
+    onOomKill: OnOomKill,
+  ) => Promise<ContainerExit>
   readonly log: Log
 }
 
@@ -35,8 +41,8 @@ export class Activity {
     this.#deps = deps
   }
 
-  recorder(connectionId: string): Recorder {
-    const { getStore, containerEnd, revisionsOf, log } = this.#deps
+  recorder(connectionId: string, revisions: RevisionSource, onOomKill: OnOomKill): Recorder {
+    const { getStore, containerEnd, log } = this.#deps
     const store = getStore(connectionId)
     return {
       exitsOf: (swarmId) => {
@@ -52,13 +58,13 @@ export class Activity {
           if (events.length === 0) this.#caughtUp.add(connectionId)
           for (const listener of this.#listeners.get(connectionId) ?? []) listener(events)
         }
-        const stopRevisions = recordRevisions(revisionsOf(connectionId), { store, feed, log, notify })
+        const stopRevisions = recordRevisions(revisions, { store, feed, log, notify })
         const stop = recordClusterActivity({
           store,
           feed,
           engine,
           log,
-          containerEnd: (taskId, signal) => containerEnd(connectionId, taskId, signal),
+          containerEnd: (taskId, signal) => containerEnd(connectionId, taskId, signal, onOomKill),
           notify,
         })
         return () => {

@@ -3,20 +3,13 @@ import type { Core } from '../../core/core.ts'
 import { clusterTime } from '../../core/state/clusterState.ts'
 import { openMemoryDatabase } from '../../core/store/database.ts'
 import { readContainerExit } from '../tasks/index.ts'
-import { Activity, type ActivityDeps } from './activity.ts'
+import { Activity } from './activity.ts'
 import { createActivityStore, type ActivityStore } from './activityStore.ts'
 import { clusterHandlers } from './handlers.ts'
 
 export type { Activity } from './activity.ts'
 
-interface ActivityFeatureDeps extends Pick<ActivityDeps, 'revisionsOf'> {
-  readonly recordOomKill: (connectionId: string, serviceId: string, at: number) => void
-}
-
-export function createActivityFeature(
-  { store, clusters, nodeConnections, deps }: Core,
-  { recordOomKill, revisionsOf }: ActivityFeatureDeps,
-) {
+export function createActivityFeature({ store, clusters, nodeConnections, deps }: Core) {
   const activityStore = createActivityStore(store.database)
   let demoStore: ActivityStore | null = null
   const activity = new Activity({
@@ -27,17 +20,16 @@ export function createActivityFeature(
         ? (demoStore ??= createActivityStore(openMemoryDatabase()))
         : activityStore,
     swarmOf: (id) => store.swarms.get(id),
-    containerEnd: async (id, taskId, signal) => {
+    containerEnd: async (id, taskId, signal, onOomKill) => {
       const host = nodeConnections.hostUnlessRefused.bind(nodeConnections)
       const exit = await readContainerExit({ clusters, nodeConnections: { host } }, id, taskId, signal)
       // Do not record OOM kills in the demo, because its container exits are simulated.
       if (exit.outOfMemory && !clusters.connection(id).demo) {
         const age = clusterTime(clusters.snapshot(id)?.info ?? null, Date.now()) - exit.endedAt
-        recordOomKill(id, exit.serviceId, Date.now() - age)
+        onOomKill(exit.serviceId, Date.now() - age)
       }
       return exit
     },
-    revisionsOf,
     log: deps.log,
   })
   return { activity, handlers: { cluster: clusterHandlers(clusters, activity) } }

@@ -2,7 +2,7 @@
 import type { Core } from '../../core/core.ts'
 import { clusterHealth } from '../../core/state/health/health.ts'
 import type { Metrics } from '../metrics/index.ts'
-import type { AppStore } from '../../core/store/appStore.ts'
+import { createAppStore } from '../../core/store/appStore.ts'
 import type { Lease } from '../../core/store/crossProcessLease.ts'
 import { createAlertStore } from './alertStore.ts'
 import { Alerts, type AlertsDeps } from './alerts.ts'
@@ -36,7 +36,6 @@ export type { UnhealthySince } from './unhealthySince.ts'
 
 interface AlertsFeatureDeps extends Pick<AlertsDeps, 'isSentByHost' | 'isChannelOnHost' | 'isWatchedByHost'> {
   readonly metrics: Metrics
-  readonly commits: AppStore['commits']
   /** Failed automation rules and unusable backup destinations. */
   readonly failedRules: (connectionId: string) => readonly WorkCheck[]
   readonly operations: () => readonly Operation[]
@@ -45,8 +44,9 @@ interface AlertsFeatureDeps extends Pick<AlertsDeps, 'isSentByHost' | 'isChannel
 
 export function createAlertsFeature(
   { deps, store, clusters, wake }: Core,
-  { metrics, commits, failedRules, operations, selfChecks, ...host }: AlertsFeatureDeps,
+  { metrics, failedRules, operations, selfChecks, ...host }: AlertsFeatureDeps,
 ) {
+  const apps = createAppStore(store.database)
   const mutes = createMuteStore(store.database)
   const listSnapshots = (connections: readonly Connection[]) =>
     connections.flatMap(({ id, name, demo, endpoint }) => {
@@ -56,7 +56,7 @@ export function createAlertsFeature(
       let cached: readonly WorkCheck[] | null = null
       const failures = (): readonly WorkCheck[] => {
         if (cached !== null) return cached
-        const sources = { audit: store.audit, state, commits: commits(id), operations: operations() }
+        const sources = { audit: store.audit, state, commits: apps.commits(id), operations: operations() }
         cached = [...findFailures(id, sources), ...failedRules(id)]
         return cached
       }

@@ -1,6 +1,5 @@
 // Image builds, images on nodes, and update checks.
 import { join } from 'node:path'
-import { defaultPruneOptions, planNodes } from '../../../shared/storage/prunePlan.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'
 import type { ActionTools, GetTools, NewestImageOptions } from '../../core/actions/actionTools.ts'
 import type { Core } from '../../core/core.ts'
@@ -19,7 +18,6 @@ import { bindTools } from '../../core/actions/defineAction.ts'
 import { createRegistryReader } from './registryReader.ts'
 import { recordImageUsage } from './recordImageUsage.ts'
 import type { ImageTools } from './imageTools.ts'
-import { readAllImages } from './pruneNodes.ts'
 import { imageActions } from './actions.ts'
 
 export {
@@ -37,6 +35,7 @@ export { buildDockerfile } from './buildImage.ts'
 export { pushImage } from './buildStream.ts'
 export { readDockerfile, findBaseImages } from './dockerfile.ts'
 export { ExpiringStore } from './expiringStore.ts'
+export { measurePrune } from './pruneNodes.ts'
 export type { ImageTools } from './imageTools.ts'
 
 const PREVIEW_TAGS_TTL_MS = 60_000
@@ -58,15 +57,6 @@ export function createImagesFeature(
   const previewTags = new Map<string, string[]>()
   return {
     contexts,
-    measurePrune: async (connectionId: string, nodeId: string, signal: AbortSignal): Promise<number> => {
-      const engine = await clusters.engine(connectionId, signal)
-      const state = await clusters.get(connectionId).feed.synced(signal)
-      const node = state.nodes.get(nodeId)
-      if (node === undefined) return 0
-      const readDeps = { engine, state, tools: tools(clusters.connection(connectionId)) }
-      const inventory = await readAllImages(readDeps, [node], false, signal)
-      return planNodes(inventory, defaultPruneOptions, Date.now())[0]?.bytes ?? 0
-    },
     actions: bindTools(imageActions, (tools): ImageTools => ({
       ...tools,
       context: (id) => contexts.get(id),

@@ -1,7 +1,12 @@
 // Removes unused Docker objects from nodes. Each node's objects are listed again just before the removal.
 // They are removed one by one, because `docker system prune` could delete an image that a service needs.
 import { AppError, assertNever } from '../../../shared/errors.ts'
-import type { SpaceItem, SpacePlan } from '../../../shared/storage/prunePlan.ts'
+import {
+  defaultPruneOptions,
+  planNodes,
+  type SpaceItem,
+  type SpacePlan,
+} from '../../../shared/storage/prunePlan.ts'
 import type { ImageInventory } from '../../../shared/model/containers/image.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
@@ -143,4 +148,13 @@ export function summarizeItems(items: readonly SpaceItem[]): string {
     ...formatCount('volume', 'volume'),
     ...(items.some(({ kind }) => kind === 'buildCache') ? ['build cache'] : []),
   ])
+}
+
+/** Returns the bytes that a cleanup with the default options would free. */
+export async function measurePrune(engine: Engine, tools: ActionTools, nodeId: string, signal: AbortSignal) {
+  const state = await tools.clusterState(signal)
+  const node = state.nodes.get(nodeId)
+  if (node === undefined) return 0
+  const inventory = await readAllImages({ engine, state, tools }, [node], false, signal)
+  return planNodes(inventory, defaultPruneOptions, Date.now())[0]?.bytes ?? 0
 }

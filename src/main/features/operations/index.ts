@@ -14,7 +14,7 @@ import { createServiceResumer, RESUME_INTERVAL_MS } from './resumeServices.ts'
 import { createPauseStore } from './pauseStore.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import { createReplicaChangeStore } from './replicaChangeStore.ts'
-import { createOperationJournal, type UnfinishedOperation } from './operationJournal.ts'
+import { createOperationJournal } from './operationJournal.ts'
 import { createActionRegistry } from './actionRegistry.ts'
 import { AppError } from '../../../shared/errors.ts'
 
@@ -25,13 +25,11 @@ interface OperationsFeatureDeps {
   readonly actionTable: () => ActionTable
   readonly tools: GetTools
   readonly previewTools: GetTools
-  /** Called with the operations that a previous Swarmdeck process left unfinished. */
-  readonly onInterrupted: (interrupted: readonly UnfinishedOperation[]) => void
 }
 
 export function createOperationsFeature(
   { deps, store, clusters, nodeConnections, self, work, wake }: Core,
-  { actionTable, tools, previewTools, onInterrupted }: OperationsFeatureDeps,
+  { actionTable, tools, previewTools }: OperationsFeatureDeps,
 ) {
   const { audit } = store
   const { log } = deps
@@ -60,7 +58,6 @@ export function createOperationsFeature(
     new Operations({ clusters, audit, log, tools, unfinished, work, actions, guard }),
   )
   const interrupted = recoverable(unfinished).abandoned()
-  onInterrupted(interrupted)
   const stopReporting = reportInterrupted({ unfinished: interrupted, clusters, operations })
   const pauses = createPauseStore(store.database)
   const resumer = createServiceResumer({
@@ -84,6 +81,8 @@ export function createOperationsFeature(
       })
   return {
     operations,
+    /** The operations that a previous Swarmdeck process left unfinished. */
+    interrupted,
     failures: resumer.checks,
     journal: unfinished,
     tools: ({ id }: ActionTools['connection']) => ({
