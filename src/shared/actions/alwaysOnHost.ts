@@ -55,3 +55,5 @@ export const unmarkHost = describeAction(z.object({ kind: z.literal('alwaysOn.un
     ),
   commands: () => [],
 })
+
+export const alwaysOnHostDescriptions = [moveToHost, authorizeHost, unmarkHost] as const

@@ -332,3 +332,15 @@ export const setUpProxy = describeAction(z.object({ kind: z.literal('app.proxy')
     ...createService.commands({ kind: 'service.create', draft: proxyDraft(action) }),
   ],
 })
+
+export const appDescriptions = [
+  deployApp,
+  switchApp,
+  startCanary,
+  splitTraffic,
+  finishCanary,
+  changeApp,
+  removeApp,
+  setUpProxy,
+  setUpRegistry,
+] as const

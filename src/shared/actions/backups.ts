@@ -174,3 +174,11 @@ export const removeBackups = describeAction(
     commands: () => [],
   },
 )
+
+export const backupDescriptions = [
+  backUpData,
+  testBackup,
+  testDefinition,
+  restoreBackup,
+  removeBackups,
+] as const

@@ -503,3 +503,23 @@ export const restoreSwarm = describeAction(
     withoutSecrets: withoutKey,
   },
 )
+
+export const clusterDescriptions = [
+  initSwarm,
+  forceNewCluster,
+  joinSwarm,
+  addMachines,
+  removeMachines,
+  leaveSwarm,
+  unlockSwarm,
+  changeSettings,
+  setAutolock,
+  shareHistory,
+  rotateToken,
+  rotateUnlockKey,
+  rotateCa,
+  backUpSwarm,
+  startEngine,
+  renewAddress,
+  restoreSwarm,
+] as const

@@ -57,3 +57,5 @@ export const rebuildCluster = describeAction(
     withoutSecrets: (request) => ({ ...request, secrets: maskValues(request.secrets) }),
   },
 )
+
+export const clusterRebuildDescriptions = [rebuildCluster] as const

@@ -144,3 +144,13 @@ export const pruneDatabase = describeAction(
     commands: ({ volume }) => [shellLine(['docker', 'volume', 'rm', volume])],
   },
 )
+
+export const databaseDescriptions = [
+  addDatabase,
+  attachDatabase,
+  detachDatabase,
+  removeDatabase,
+  upgradeDatabase,
+  switchDatabase,
+  pruneDatabase,
+] as const

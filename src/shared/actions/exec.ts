@@ -83,3 +83,5 @@ export const execInService = describeAction(schema, {
   commands: (action) => [dockerExecLine(action, 'CONTAINER')],
   withoutSecrets: (action) => ({ ...action, command: HIDDEN_COMMAND }),
 })
+
+export const execDescriptions = [execInService] as const

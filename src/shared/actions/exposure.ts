@@ -23,3 +23,5 @@ export const installSshKey = describeAction(
     withoutSecrets: (action) => (action.passphrase === undefined ? action : { ...action, passphrase: '…' }),
   },
 )
+
+export const exposureDescriptions = [installSshKey] as const

@@ -64,3 +64,5 @@ export const revokeAddress = describeAction(
     commands: () => [],
   },
 )
+
+export const firewallDescriptions = [restrictPorts, unrestrictPorts, allowAddress, revokeAddress] as const

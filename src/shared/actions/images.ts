@@ -147,3 +147,5 @@ export const buildImage = describeAction(
 
 const maskValues = (values: Readonly<Record<string, string>>): Record<string, string> =>
   Object.fromEntries(Object.keys(values).map((key) => [key, '…']))
+
+export const imageDescriptions = [buildImage, freeSpace, removeImages, pullImage] as const

@@ -1,128 +1,48 @@
 // An action is a request to change the cluster, expressed as data. The same object drives the preview, the
 // equivalent docker command, execution, progress tracking, the audit log and undo.
-// This file lists all kinds. Each feature in `main/features` defines how its actions are previewed and run.
+// This file collects all kinds. Each feature in `main/features` defines how its actions are previewed and run.
 import { z } from 'zod'
 import { highestRole, type AccessRequirement, type Role } from '../access/access.ts'
 import { mergeStackResources, type StackResources } from '../access/stackScope.ts'
-import { authorizeHost, moveToHost, unmarkHost } from './alwaysOnHost.ts'
-import * as apps from './apps.ts'
-import * as backups from './backups.ts'
-import * as cluster from './cluster.ts'
-import * as databases from './databases.ts'
+import { alwaysOnHostDescriptions } from './alwaysOnHost.ts'
+import { appDescriptions } from './apps.ts'
+import { backupDescriptions } from './backups.ts'
+import { clusterDescriptions } from './cluster.ts'
+import { databaseDescriptions } from './databases.ts'
 import type { ActionDescription, ActionLabels, Offer } from './describeAction.ts'
-import { execInService } from './exec.ts'
-import * as exposure from './exposure.ts'
-import * as images from './images.ts'
-import { createNetwork, removeNetwork } from './networks.ts'
-import * as firewall from './firewall.ts'
-import * as nodes from './nodes.ts'
-import * as previews from './previews.ts'
-import * as rebuild from './clusterRebuild.ts'
-import * as secrets from './secrets.ts'
-import * as services from './services.ts'
-import * as stacks from './stacks.ts'
-import * as storage from './storage.ts'
-import { replaceTask } from './tasks.ts'
+import { execDescriptions } from './exec.ts'
+import { exposureDescriptions } from './exposure.ts'
+import { imageDescriptions } from './images.ts'
+import { networkDescriptions } from './networks.ts'
+import { firewallDescriptions } from './firewall.ts'
+import { nodeDescriptions } from './nodes.ts'
+import { previewDescriptions } from './previews.ts'
+import { clusterRebuildDescriptions } from './clusterRebuild.ts'
+import { secretDescriptions } from './secrets.ts'
+import { serviceDescriptions } from './services.ts'
+import { stackDescriptions } from './stacks.ts'
+import { storageDescriptions } from './storage.ts'
+import { taskDescriptions } from './tasks.ts'
 
 const descriptions = [
-  apps.deployApp,
-  apps.switchApp,
-  apps.startCanary,
-  apps.splitTraffic,
-  apps.finishCanary,
-  apps.changeApp,
-  apps.removeApp,
-  apps.setUpProxy,
-  apps.setUpRegistry,
-  previews.createPreview,
-  previews.changePreviews,
-  databases.addDatabase,
-  databases.attachDatabase,
-  databases.detachDatabase,
-  databases.removeDatabase,
-  databases.upgradeDatabase,
-  databases.switchDatabase,
-  databases.pruneDatabase,
-  services.scaleService,
-  services.changeImage,
-  services.editService,
-  services.restartService,
-  services.rollBackService,
-  services.removeService,
-  services.createService,
-  execInService,
-  replaceTask,
-  exposure.installSshKey,
-  nodes.setAvailability,
-  nodes.labelNode,
-  nodes.changeRole,
-  nodes.drainNode,
-  nodes.removeNode,
-  nodes.updateNodes,
-  nodes.rebalance,
-  nodes.openPort,
-  nodes.testOverlay,
-  firewall.restrictPorts,
-  firewall.unrestrictPorts,
-  firewall.allowAddress,
-  firewall.revokeAddress,
-  stacks.deployStack,
-  stacks.deployNewest,
-  stacks.restoreStack,
-  stacks.stopStack,
-  stacks.startStack,
-  stacks.removeStack,
-  stacks.projectUp,
-  stacks.projectDown,
-  images.buildImage,
-  images.freeSpace,
-  images.removeImages,
-  images.pullImage,
-  secrets.createSecret,
-  secrets.rotateSecret,
-  secrets.labelSecret,
-  secrets.removeSecrets,
-  secrets.createConfig,
-  secrets.rotateConfig,
-  secrets.labelConfig,
-  secrets.removeConfigs,
-  createNetwork,
-  removeNetwork,
-  storage.createVolume,
-  storage.removeVolumes,
-  storage.migrateVolume,
-  storage.relocateVolumes,
-  storage.moveService,
-  storage.pinServices,
-  storage.unpinServices,
-  storage.mountVolume,
-  storage.unmountVolume,
-  backups.backUpData,
-  backups.testBackup,
-  backups.testDefinition,
-  backups.restoreBackup,
-  backups.removeBackups,
-  rebuild.rebuildCluster,
-  cluster.initSwarm,
-  cluster.forceNewCluster,
-  cluster.joinSwarm,
-  cluster.addMachines,
-  cluster.removeMachines,
-  cluster.leaveSwarm,
-  cluster.unlockSwarm,
-  cluster.changeSettings,
-  cluster.setAutolock,
-  cluster.shareHistory,
-  cluster.rotateToken,
-  cluster.rotateUnlockKey,
-  cluster.rotateCa,
-  cluster.backUpSwarm,
-  cluster.startEngine,
-  cluster.renewAddress,
-  cluster.restoreSwarm,
-  moveToHost,
-  authorizeHost,
-  unmarkHost,
+  ...appDescriptions,
+  ...previewDescriptions,
+  ...databaseDescriptions,
+  ...serviceDescriptions,
+  ...execDescriptions,
+  ...taskDescriptions,
+  ...exposureDescriptions,
+  ...nodeDescriptions,
+  ...firewallDescriptions,
+  ...stackDescriptions,
+  ...imageDescriptions,
+  ...secretDescriptions,
+  ...networkDescriptions,
+  ...storageDescriptions,
+  ...backupDescriptions,
+  ...clusterRebuildDescriptions,
+  ...clusterDescriptions,
+  ...alwaysOnHostDescriptions,
 ] as const
 
 type SchemasOf<List extends readonly { readonly schema: unknown }[]> = {

@@ -68,3 +68,5 @@ export const removeNetwork = describeAction(
     commands: ({ network }) => [shellLine(['docker', 'network', 'rm', network])],
   },
 )
+
+export const networkDescriptions = [createNetwork, removeNetwork] as const

@@ -284,3 +284,15 @@ export const updateNodes = describeAction(
     commands: () => [],
   },
 )
+
+export const nodeDescriptions = [
+  setAvailability,
+  labelNode,
+  changeRole,
+  drainNode,
+  removeNode,
+  updateNodes,
+  rebalance,
+  openPort,
+  testOverlay,
+] as const

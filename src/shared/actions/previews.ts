@@ -50,3 +50,5 @@ export const changePreviews = describeAction(
     withoutSecrets: (action) => ({ ...action, env: maskValues(action.env) }),
   },
 )
+
+export const previewDescriptions = [createPreview, changePreviews] as const

@@ -176,3 +176,14 @@ export const removeConfigs = describeAction(
     commands: ({ configs }) => [shellLine(['docker', 'config', 'rm', ...configs])],
   },
 )
+
+export const secretDescriptions = [
+  createSecret,
+  rotateSecret,
+  labelSecret,
+  removeSecrets,
+  createConfig,
+  rotateConfig,
+  labelConfig,
+  removeConfigs,
+] as const

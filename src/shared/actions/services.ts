@@ -275,3 +275,13 @@ export const createService = describeAction(
     },
   },
 )
+
+export const serviceDescriptions = [
+  scaleService,
+  changeImage,
+  editService,
+  restartService,
+  rollBackService,
+  removeService,
+  createService,
+] as const

@@ -180,3 +180,14 @@ export const projectDown = describeAction(
     ],
   },
 )
+
+export const stackDescriptions = [
+  deployStack,
+  deployNewest,
+  restoreStack,
+  stopStack,
+  startStack,
+  removeStack,
+  projectUp,
+  projectDown,
+] as const

@@ -325,3 +325,15 @@ export const unmountVolume = describeAction(
     ],
   },
 )
+
+export const storageDescriptions = [
+  createVolume,
+  removeVolumes,
+  migrateVolume,
+  relocateVolumes,
+  moveService,
+  pinServices,
+  unpinServices,
+  mountVolume,
+  unmountVolume,
+] as const

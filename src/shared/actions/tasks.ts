@@ -19,3 +19,5 @@ export const replaceTask = describeAction(
     commands: ({ task }) => [`# docker stop: the container of ${task}, on its node`],
   },
 )
+
+export const taskDescriptions = [replaceTask] as const
