@@ -2,7 +2,7 @@
 import { AppError } from '../errors.ts'
 import { type DockerCommand, type DockerFlag, parseDockerCommand } from './parseDockerCommand.ts'
 import { splitPair } from './serviceBuilder.ts'
-import { MAX_COMMAND_CHARS } from './sizeLimits.ts'
+import { MAX_COMMAND_CHARS } from '../text/sizeLimits.ts'
 
 export interface Statement {
   readonly words: readonly string[]

@@ -16,7 +16,7 @@ import {
   type LineCounter,
   type Node,
 } from 'yaml'
-import { MAX_FILE_CHARS } from '../compose/sizeLimits.ts'
+import { MAX_FILE_CHARS } from '../text/sizeLimits.ts'
 import type { ComposeLocation, StackFile } from '../model/swarm/stack.ts'
 import { parseYamlDocument } from './yamlDocument.ts'
 import { keyOf, plainScalar } from './yamlNodes.ts'

@@ -1,6 +1,6 @@
 // Classifies the text in the Deploy page's field by its form alone, without contacting a registry or repository.
 import { convertCommand, type ConvertedCommand } from '../../../shared/compose/convertCommand.ts'
-import { MAX_COMMAND_CHARS, MAX_FILE_CHARS } from '../../../shared/compose/sizeLimits.ts'
+import { MAX_COMMAND_CHARS, MAX_FILE_CHARS } from '../../../shared/text/sizeLimits.ts'
 import type { GitLocation } from '../../../shared/model/swarm/stack.ts'
 import { imageReference } from '../../../shared/services/serviceSpec.ts'
 import { cleanTypedPath, isAbsoluteLocalPath } from '../../../shared/text/localPath.ts'
