@@ -20,6 +20,7 @@ import { assertNoLostVariables, type LostVariables } from '../revisions/inherite
 import type { PendingPlan } from './pendingPlans.ts'
 import { stableStringify } from '../../../../shared/util/json.ts'
 import { createDeployPlan } from './createDeployPlan.ts'
+import { findRecreatedSecrets } from '../revisions/recreatedSecrets.ts'
 import { findReplacedBuilds } from '../revisions/revisionImages.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
 import { toStoredSource } from '../revisions/stripSecretsFromFiles.ts'
@@ -192,7 +193,10 @@ export async function planSource(
         ...(pinned?.findings ?? []),
         ...findHistoryGaps(newest, source),
         ...(request.rollbackTarget !== undefined
-          ? findReplacedBuilds(request.rollbackTarget, history)
+          ? [
+              ...findReplacedBuilds(request.rollbackTarget, history),
+              ...findRecreatedSecrets(request.rollbackTarget, history),
+            ]
           : findOutdatedFiles(source, history, stacks)),
         ...problems.flatMap((problem) => (problem.severity === 'warning' ? [toFinding(problem)] : [])),
       ],

@@ -346,3 +346,15 @@ test('a rule that rolls back keeps a rotated secret', async () => {
   const { log } = await ada.run({ kind: 'stack.restore', stack: 'shop', revision: first?.id ?? '' }, 'rule')
   expect(JSON.stringify(log)).toContain('keeps the rotated secret shop_token_v2')
 })
+
+test('a rollback names a secret that was created again since', async () => {
+  const { ada } = await start()
+  const source = version(1, `${compose}    secrets: [token]\nsecrets:\n  token: {file: token.txt}\n`)
+  const deploy = (text: string) =>
+    ada.deploy({ ...source, files: [...source.files, { path: 'token.txt', text }] })
+  await deploy('first')
+  await ada.run({ kind: 'stack.remove', stack: 'shop' })
+  await deploy('second')
+  expect(JSON.stringify((await rollBack(ada, 2)).log)).not.toContain('created again')
+  expect(JSON.stringify((await rollBack(ada, 1)).log)).toContain('shop_token was created again')
+})
