@@ -17,12 +17,12 @@ import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
-import { notifyError } from '../../ui/notice/notifyError.ts'
 import { operationStatus } from '../operations/operationStatus.ts'
 import classes from './Apps.module.css'
 import { BuildSettings } from './BuildSettings.tsx'
 import { buildStateLabels, currentVersion } from './appDisplay.ts'
 import { useAppBuilds, useDeployCommit, useLatestOperation } from './useApps.ts'
+import { useStopOperation } from '../operations/useStopOperation.ts'
 
 const buildLabel = ({ commit, state, at }: AppBuild): string =>
   `${commit.slice(0, 7)} · ${buildStateLabels[state].word.toLowerCase()} · ${formatClock(at)}`
@@ -135,15 +135,7 @@ export function BuildLogPanel({ name, app, isHealthy = false }: BuildPanelProps)
 }
 
 function StopButton({ operationId }: { readonly operationId: string }) {
-  const client = useClient()
-  const [isStopping, setStopping] = useState(false)
-  const stop = (): void => {
-    setStopping(true)
-    client.actions.detach({ operationId }).catch((error: unknown) => {
-      setStopping(false)
-      notifyError(error)
-    })
-  }
+  const { isStopping, stop } = useStopOperation(operationId)
   return (
     <Button size="xs" variant="default" loading={isStopping} onClick={stop}>
       Stop

@@ -1,7 +1,7 @@
 // Lists, starts and takes down Compose projects on a Docker host that is not in a swarm.
 import { Button, Checkbox } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
-import { useEffect, useRef, useState, useMemo } from 'react'
+import { useEffect, useRef, useMemo } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { ComposeProject, ProjectContainer } from '../../../shared/contract/standalone.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
@@ -21,10 +21,10 @@ import { type DialogControl, openDialog } from '../../ui/dialog/openDialog.tsx'
 import type { Status } from '../../ui/status/status.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { useBlockedWithoutSwarm } from '../actions/useDisabledReason.ts'
-import { notifyError } from '../../ui/notice/notifyError.ts'
 import { operationStatus } from '../operations/operationStatus.ts'
 import classes from './Standalone.module.css'
 import { StartProjectDialog } from './StartProjectDialog.tsx'
+import { useStopOperation } from '../operations/useStopOperation.ts'
 
 /** Swarmdeck does not watch Docker events for Compose containers, so the list of projects is polled. */
 const POLL_INTERVAL_MS = 3000
@@ -232,9 +232,8 @@ function TakeDownDialog({ connectionId, project, control }: TakeDownDialogProps)
 /** Shows the output of a Compose command while it runs, and then its result. */
 
 function ProjectOutput({ operation }: { readonly operation: Operation }) {
-  const client = useClient()
   const outputRef = useRef<HTMLPreElement>(null)
-  const [stopping, setStopping] = useState(false)
+  const { isStopping, stop } = useStopOperation(operation.id)
   const { status, word } = operationStatus(operation)
   const isRunning = operation.state === 'running'
   const text = operation.log.map((line) => line.text).join('\n')
@@ -243,13 +242,6 @@ function ProjectOutput({ operation }: { readonly operation: Operation }) {
     // Keep the latest output in view, like a terminal.
     if (element !== null && text !== '') element.scrollTop = element.scrollHeight
   }, [text])
-  const stop = () => {
-    setStopping(true)
-    client.actions.detach({ operationId: operation.id }).catch((error: unknown) => {
-      setStopping(false)
-      notifyError(error)
-    })
-  }
   return (
     <section className={classes.output} aria-label={operation.title}>
       <div className={classes.outputHead}>
@@ -259,8 +251,8 @@ function ProjectOutput({ operation }: { readonly operation: Operation }) {
           </StatusLabel>
         </span>
         {isRunning && (
-          <Button size="xs" variant="default" disabled={stopping} onClick={stop}>
-            {stopping ? 'Stopping' : 'Stop'}
+          <Button size="xs" variant="default" disabled={isStopping} onClick={stop}>
+            {isStopping ? 'Stopping' : 'Stop'}
           </Button>
         )}
       </div>
