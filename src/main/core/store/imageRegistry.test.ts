@@ -66,14 +66,17 @@ it('rejects missing credentials and a layer that does not match its digest', asy
   expect((await request(location, { method: 'PUT', body: 'this' })).status).toBe(400)
 })
 
-it('deletes blobs at startup that have been unused for two weeks', async () => {
+it.each([
+  ['at startup', () => createImageRegistry(folder)],
+  ['after a push', () => pushImage('three', 'third layer')],
+])('deletes blobs that have been unused for two weeks %s', async (_, trigger) => {
   await pushImage('one', 'first layer')
   await pushImage('two', 'second layer')
   const old = new Date(Date.now() - 15 * 24 * 60 * 60_000)
   const [first, second] = ['first layer', 'second layer'].map((text) => join(folder, digestOf(text).slice(7)))
   for (const path of [first, second]) if (path !== undefined) utimesSync(path, old, old)
   await request(`/v2/app/blobs/${digestOf('first layer')}`, { method: 'HEAD' })
-  await createImageRegistry(folder)
+  await trigger()
   expect([first, second].map((path) => path !== undefined && existsSync(path))).toEqual([true, false])
 })
 

@@ -2,7 +2,7 @@
 // `docker pull` use. Nodes reach the registry through their SSH connection, so nothing needs to be installed
 // on them. All blobs are stored in one folder, and each file is named after its digest.
 import { createHash, randomBytes, randomUUID, timingSafeEqual } from 'node:crypto'
-import { createReadStream, createWriteStream } from 'node:fs'
+import { createReadStream, createWriteStream, existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { join } from 'node:path'
@@ -46,9 +46,6 @@ const MAX_MANIFEST_BYTES = 4 * 1024 * 1024
 export async function createImageRegistry(folder: string): Promise<ImageRegistry> {
   const uploads = join(folder, 'uploads')
   await mkdir(uploads, { recursive: true })
-  // Delete only old uploads. A recent upload may be in progress in another process that shares the data folder.
-  await removeUnused(uploads, DAY_MS)
-  await removeUnused(folder)
   const login = { username: 'swarmdeck', password: randomBytes(24).toString('base64url') }
   const expected = Buffer.from(
     `Basic ${Buffer.from(`${login.username}:${login.password}`).toString('base64')}`,
@@ -58,6 +55,14 @@ export async function createImageRegistry(folder: string): Promise<ImageRegistry
   const blob = (digest: string): string => join(folder, digest.slice('sha256:'.length))
   const sizeOf = (digest: string): Promise<number | null> =>
     DIGEST_PATTERN.test(digest) ? touchAndGetSize(blob(digest)) : Promise.resolve(null)
+
+  async function prune(): Promise<void> {
+    // Delete only old uploads. A recent upload may be in progress in another process that shares the data folder.
+    await removeUnused(uploads, DAY_MS)
+    await removeUnused(folder)
+    for (const [tag, digest] of tags) if (!existsSync(blob(digest))) tags.delete(tag)
+  }
+  await prune()
 
   const server = createServer((request, response) => {
     handleRequest(request, response).catch((error: unknown) => {
@@ -125,6 +130,8 @@ export async function createImageRegistry(folder: string): Promise<ImageRegistry
         throw { status: 400, code: 'DIGEST_INVALID' }
       await writeFile(blob(digest), bytes)
       tags.set(tag, digest)
+      // The process may never restart. A file that cannot be deleted now must not fail the push.
+      await prune().catch(() => {})
       response.writeHead(201, { 'Docker-Content-Digest': digest, Location: `/v2/manifests/${digest}` })
       return response.end()
     }
