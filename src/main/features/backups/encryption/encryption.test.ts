@@ -1,6 +1,7 @@
+import { createHook } from 'node:async_hooks'
 import { buffer } from 'node:stream/consumers'
 import { Encrypter } from 'age-encryption'
-import { expect, test, vi } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { chunksToStream } from '../chunksToStream.ts'
 import { cryptStream } from './encryption.ts'
 import * as keys from './scryptKeys.ts'
@@ -45,4 +46,21 @@ test('derives a key once for the same passphrase, salt and work factor', async (
   ])
   expect(again).toBe(first)
   expect(others).not.toContainEqual(first)
+})
+
+test('derives one key at a time, and continues after a failure', async () => {
+  const running = new Set<number>()
+  let maxRunning = 0
+  const hook = createHook({
+    init: (id, type) => {
+      if (type === 'SCRYPTREQUEST') maxRunning = Math.max(maxRunning, running.add(id).size)
+    },
+    before: (id) => void running.delete(id),
+  }).enable()
+  onTestFinished(() => void hook.disable())
+  const results = await Promise.allSettled(
+    [4, -1, 5, 6].map((workFactor) => keys.deriveKey(passphrase, { salt: new Uint8Array(16), workFactor })),
+  )
+  expect(results.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'fulfilled', 'fulfilled'])
+  expect(maxRunning).toBe(1)
 })

@@ -16,6 +16,8 @@ const KEY_TTL_MS = 10 * 60_000
 
 /** Holds promises, so that concurrent reads share a derivation, and a canceled read does not waste it. */
 const recentKeys = new Map<string, Promise<Uint8Array>>()
+/** Keys are derived one at a time, because each takes 256 MiB. Worker threads must request theirs from the main thread. */
+let queue: Promise<unknown> = Promise.resolve()
 
 export function deriveKey(
   passphrase: string,
@@ -27,13 +29,19 @@ export function deriveKey(
   if (cached !== undefined) return cached
   const cost = 2 ** workFactor
   const options = { cost, blockSize: BLOCK_SIZE, maxmem: 128 * BLOCK_SIZE * cost + 2 ** 20 }
-  const key = new Promise<Uint8Array>((resolve, reject) =>
-    scrypt(passphrase, Buffer.concat([Buffer.from(saltPrefix), salt]), KEY_BYTES, options, (error, derived) =>
-      error === null ? resolve(derived) : reject(error),
-    ),
-  )
+  const derive = () =>
+    new Promise<Uint8Array>((resolve, reject) =>
+      scrypt(
+        passphrase,
+        Buffer.concat([Buffer.from(saltPrefix), salt]),
+        KEY_BYTES,
+        options,
+        (error, derived) => (error === null ? resolve(derived) : reject(error)),
+      ),
+    )
+  const key = queue.then(derive)
   const forget = (): void => void recentKeys.delete(id)
   recentKeys.set(id, key)
-  key.then(() => setTimeout(forget, KEY_TTL_MS).unref(), forget)
+  queue = key.then(() => setTimeout(forget, KEY_TTL_MS).unref(), forget)
   return key
 }
