@@ -1,8 +1,8 @@
 // Tests the metrics history with a real worker thread and a real database file.
-import { existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
 import { expectMode } from '../../../../testing/platform/platformFixture.ts'
 import { openBlockFile } from './historyDatabase.ts'
 import { openHistory, type History } from './historyClient.ts'
@@ -87,6 +87,31 @@ it('replaces a corrupt file, and runs in memory if the file cannot be created', 
   add(unwritable, 40)
   expect((await cpuIn(unwritable)).length).toBeGreaterThan(6)
   expect(logged).toEqual([expect.stringContaining('no such file')])
+})
+
+/** Returns a function that opens a database whose schema is intact, but whose tables are not. */
+function createDamagedFile() {
+  const path = join(folder, 'pages.db')
+  openBlockFile(path, 2 ** 20).close()
+  writeFileSync(path, readFileSync(path).fill(0xff, 4096))
+  return () => openBlockFile(path, 2 ** 20)
+}
+
+it('replaces a file when a read finds a damaged page', () => {
+  const file = createDamagedFile()()
+  expect(file.read(connectionId, subject, 1, 0)).toEqual([])
+  file.close()
+  expect(existsSync(join(folder, 'pages.db.damaged'))).toBe(true)
+})
+
+it('continues with the replacement that another process created', { tags: 'posix' }, () => {
+  const openFile = createDamagedFile()
+  const [writer, reader] = [openFile(), openFile()]
+  for (const file of [writer, reader]) onTestFinished(() => file.close())
+  const { values, ...key } = web(40)
+  const block = { key, grain: 1, start: Date.now(), values: new Float32Array(values) }
+  writer.write(connectionId, [block])
+  expect(reader.read(connectionId, subject, 1, 0)).toEqual([block])
 })
 
 it('keeps the last hour in memory if the worker cannot start', async () => {

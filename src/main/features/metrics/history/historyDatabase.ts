@@ -1,6 +1,6 @@
 // The history database, `swarmdeck.metrics.db` in the data folder. At its size limit, the oldest per-minute
 // data is deleted first.
-import { chmodSync, closeSync, openSync, renameSync, rmSync } from 'node:fs'
+import { chmodSync, closeSync, openSync, renameSync, rmSync, statSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
 import { blockMs, resolutions } from './resolutions.ts'
 import { mergeValues, type BlockFile, type StoredBlock } from './historyStore.ts'
@@ -20,19 +20,42 @@ export interface OpenBlockFile extends BlockFile {
  * @throws if the folder is not writable, or if a newer release wrote the file
  */
 export function openBlockFile(path: string, maxBytes: number): OpenBlockFile {
-  try {
-    return open(path, maxBytes)
-  } catch (error) {
-    if (!isDamaged(error)) throw error
-    renameSync(path, `${path}.damaged`)
-    for (const part of ['-wal', '-shm']) rmSync(path + part, { force: true })
-    return open(path, maxBytes)
+  let current: { readonly file: OpenBlockFile; readonly inode: bigint | undefined } | null = null
+  const readInode = () => statSync(path, { bigint: true, throwIfNoEntry: false })?.ino
+  const close = (): void => {
+    current?.file.close()
+    current = null
+  }
+  const getFile = (): OpenBlockFile => {
+    // Another process that shares the data folder may have replaced the file.
+    if (current?.inode !== readInode()) close()
+    current ??= { file: open(path, maxBytes), inode: readInode() }
+    return current.file
+  }
+  // SQLite notices a damaged page only when a statement reads it.
+  const withFile = <T>(work: (file: OpenBlockFile) => T): T => {
+    try {
+      return work(getFile())
+    } catch (error) {
+      if (!isDamaged(error)) throw error
+      close()
+      renameSync(path, `${path}.damaged`)
+      for (const part of ['-wal', '-shm']) rmSync(path + part, { force: true })
+      return work(getFile())
+    }
+  }
+  withFile(() => {})
+  return {
+    read: (...query) => withFile((file) => file.read(...query)),
+    write: (connectionId, blocks) => withFile((file) => file.write(connectionId, blocks)),
+    forget: (connectionId) => withFile((file) => file.forget(connectionId)),
+    close,
   }
 }
 
-/** Error code 11 is SQLITE_CORRUPT, and 26 is SQLITE_NOTADB. */
+/** The low byte is the primary error code: 11 is SQLITE_CORRUPT, and 26 is SQLITE_NOTADB. */
 const isDamaged = (error: unknown): boolean =>
-  error instanceof Error && 'errcode' in error && (error.errcode === 11 || error.errcode === 26)
+  error instanceof Error && 'errcode' in error && [11, 26].includes(Number(error.errcode) & 0xff)
 
 function open(path: string, maxBytes: number): OpenBlockFile {
   closeSync(openSync(path, 'a', 0o600))
