@@ -8,6 +8,7 @@ import { connect } from 'node:net'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { abortAfter } from '../../shared/util/withTimeout.ts'
 
 const TIMEOUT_MS = 2000
 
@@ -41,7 +42,7 @@ async function hasXEmbedTray(env: NodeJS.ProcessEnv): Promise<boolean> {
   const [, display, screen = '0'] = /^:(\d+)(?:\.(\d+))?$/.exec(env.DISPLAY ?? '') ?? []
   if (display === undefined || env.XDG_SESSION_TYPE === 'wayland') return false
   const cookie = await readXCookie(env.XAUTHORITY ?? join(homedir(), '.Xauthority'), display)
-  const socket = connect({ path: `/tmp/.X11-unix/X${display}`, signal: AbortSignal.timeout(TIMEOUT_MS) })
+  const socket = connect({ path: `/tmp/.X11-unix/X${display}`, signal: abortAfter(TIMEOUT_MS) })
   const read = async (bytes: number): Promise<Buffer> => {
     for (;;) {
       const chunk: unknown = socket.read(bytes)

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { app, type BrowserWindow } from 'electron'
+import { abortAfter } from '../../shared/util/withTimeout.ts'
 import { version } from '../core/version.ts'
 import { openInBrowser, showMessage } from './dialogs.ts'
 import { systemFetch } from './systemFetch.ts'
@@ -43,7 +44,7 @@ export async function checkForUpdates(releasePage: string, parent: () => Browser
 
 /** GitHub, Gitea and Forgejo redirect `/releases/latest` to `/releases/tag/v1.2.3`. */
 async function findLatestVersion(releasePage: string): Promise<string> {
-  const signal = AbortSignal.timeout(TIMEOUT_MS)
+  const signal = abortAfter(TIMEOUT_MS)
   let url = `${releasePage}/latest`
   // Follow several redirects, because a repository that has moved redirects to its new URL first.
   for (let redirects = 0; ; redirects += 1) {

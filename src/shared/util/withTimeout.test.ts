@@ -29,6 +29,13 @@ describe('withTimeout after a garbage collection', () => {
     await collectGarbage(10)
     expect(deadline.deref()).toBeUndefined()
   })
+
+  it('releases a signal between a timeout and another derived signal', async () => {
+    const derived = new WeakRef(AbortSignal.any([withTimeout(signal, 1), signal]))
+    AbortSignal.any([derived.deref()!, signal])
+    await collectGarbage(10)
+    expect(derived.deref()).toBeUndefined()
+  })
 })
 
 describe('runWithTimeout', () => {

@@ -1,14 +1,25 @@
 import { AppError } from '../errors.ts'
 import { pause } from './pause.ts'
 
+/**
+ * Use this instead of `AbortSignal.timeout`. Node.js marks such a signal and all that are derived from it, and can
+ * retain a marked signal forever once it is passed to `AbortSignal.any`. A controller's signal has no mark.
+ */
+export function abortAfter(timeoutMs: number): AbortSignal {
+  const controller = new AbortController()
+  // oxlint-disable-next-line no-restricted-properties -- this signal is never combined
+  const timeout = AbortSignal.timeout(timeoutMs)
+  timeout.addEventListener('abort', () => controller.abort(timeout.reason), { once: true })
+  return controller.signal
+}
+
 /** Returns a signal that aborts when `signal` does, or after the timeout. */
 export function withTimeout(signal: AbortSignal | undefined, timeoutMs: number): AbortSignal {
-  const timeout = AbortSignal.timeout(timeoutMs)
+  const timeout = abortAfter(timeoutMs)
   if (!signal) return timeout
   const deadline = AbortSignal.any([signal, timeout])
-  // Node.js references the sources of a combined signal weakly, so a garbage collection can drop the timeout.
-  // This listener keeps `timeout` alive until the deadline aborts.
-  deadline.addEventListener('abort', () => timeout, { once: true })
+  // Without a listener, Node.js checks the sources only on demand, when an expired timeout may have been collected.
+  deadline.addEventListener('abort', () => {}, { once: true })
   return deadline
 }
 

@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { pause } from '../../../shared/util/pause.ts'
+import { abortAfter } from '../../../shared/util/withTimeout.ts'
 import { formatTimeout, RETRY_TIMEOUT_MS } from '../actions/timeouts.ts'
 import type { StepProgress } from '../actions/steps.ts'
 import { parseRecord, text } from '../docker/fieldSchemas.ts'
@@ -77,7 +78,7 @@ export async function* runContainer(
     }
     throw signal.reason
   } finally {
-    const cleanupSignal = AbortSignal.timeout(REMOVE_TIMEOUT_MS)
+    const cleanupSignal = abortAfter(REMOVE_TIMEOUT_MS)
     try {
       await removeContainer(await host.engine(cleanupSignal), id, cleanupSignal)
     } catch {

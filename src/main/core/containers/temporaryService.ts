@@ -4,7 +4,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { TEMPORARY_LABEL } from '../../../shared/model/swarm/service.ts'
 import { withPath } from '../../../shared/util/json.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { abortAfter, withTimeout } from '../../../shared/util/withTimeout.ts'
 import { runToEnd } from '../actions/steps.ts'
 import type { ReadOptions } from '../docker/api/request.ts'
 import { createService, listServices, listTasks, removeService } from '../docker/api/services.ts'
@@ -112,7 +112,7 @@ async function create(options: TemporaryServiceOptions, signal: AbortSignal): Pr
 }
 
 async function remove(options: TemporaryServiceOptions, reference: string): Promise<void> {
-  const signal = AbortSignal.timeout(REMOVE_TIMEOUT_MS)
+  const signal = abortAfter(REMOVE_TIMEOUT_MS)
   await orNull(removeService(await getEngine(options, signal), reference, signal, { about: options.about }))
 }
 

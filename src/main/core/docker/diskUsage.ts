@@ -1,6 +1,7 @@
 // Reads GET /system/df, whose response format changed in API 1.52.
 import { z } from 'zod'
 import { abortable } from '../../../shared/rpc/flowControl.ts'
+import { abortAfter } from '../../../shared/util/withTimeout.ts'
 import { requestJson, type ReadRequest } from './readRequests.ts'
 import type { Engine } from './engine.ts'
 import { list, parseRecord, numberOrZero } from './fieldSchemas.ts'
@@ -77,7 +78,7 @@ export function readDiskUsage(
 
 /** Retries while Docker is busy with another scan, including one started by another client. */
 async function scanWithRetry(engine: Engine, types: readonly DiskUsageType[]): Promise<DockerDiskUsage> {
-  const timeoutSignal = AbortSignal.timeout(SCAN_TIMEOUT_MS)
+  const timeoutSignal = abortAfter(SCAN_TIMEOUT_MS)
   return retry(() => requestDiskUsage(engine, types, timeoutSignal), {
     isRetryable: (error) => /disk usage operation is already running/i.test(String(error)),
     intervalMs: 500,

@@ -8,6 +8,7 @@ import type { Job } from './dockerRestartScript.ts'
 import { retryTransient } from './retryTransient.ts'
 import { type JobStatus, type WorkDir, createWorkDir } from './workDir.ts'
 import { pause } from '../../../shared/util/pause.ts'
+import { abortAfter } from '../../../shared/util/withTimeout.ts'
 
 /** How long the node may be unreachable while its job runs. */
 export const RECONNECT_TIMEOUT_MS = 10 * 60_000
@@ -98,7 +99,7 @@ export class DockerRestartJob {
     this.#stopRequested = false
     this.#awaitingCommit = false
     this.#isCommitted = false
-    const limit = { signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS), limitMs: REQUEST_TIMEOUT_MS }
+    const limit = { signal: abortAfter(REQUEST_TIMEOUT_MS), limitMs: REQUEST_TIMEOUT_MS }
     yield* retryTransient((attemptSignal) => workDir.start(job, token, attemptSignal), limit)
   }
 
@@ -207,7 +208,7 @@ export class DockerRestartJob {
   /** Ignores errors, such as a lost connection, because `waitForDocker` sends the stop request again. */
   async #requestStop(workDir: WorkDir): Promise<void> {
     this.#stopRequested = true
-    await workDir.stop(AbortSignal.timeout(REQUEST_TIMEOUT_MS / 4)).catch(() => {})
+    await workDir.stop(abortAfter(REQUEST_TIMEOUT_MS / 4)).catch(() => {})
   }
 }
 

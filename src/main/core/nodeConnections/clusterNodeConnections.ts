@@ -3,6 +3,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import { isLive, type Endpoint, type SshHop } from '../../../shared/model/connection.ts'
 import type { NodeConnectionInfo, NodeConnectionState } from '../../../shared/model/nodeConnection.ts'
+import { abortAfter } from '../../../shared/util/withTimeout.ts'
 import type { Engine } from '../docker/engine.ts'
 import { getEndpointKey } from '../dockerEndpoints/endpointKey.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
@@ -176,7 +177,7 @@ export class ClusterNodeConnections {
     for (const { nodeId } of unverified) {
       if (this.#nodes.has(nodeId)) continue
       // The error can be ignored here, because the node's connection state already records it.
-      await this.hostUnlessRefused(nodeId, AbortSignal.timeout(BACKGROUND_TEST_TIMEOUT_MS)).catch(() => {})
+      await this.hostUnlessRefused(nodeId, abortAfter(BACKGROUND_TEST_TIMEOUT_MS)).catch(() => {})
     }
   }
 
@@ -259,7 +260,7 @@ export class ClusterNodeConnections {
       missing.map(async ({ id }) => {
         const release = await this.#slots.acquire(new AbortController().signal)
         // The error can be ignored here, because the node's connection state already records it.
-        await this.host(id, AbortSignal.timeout(BACKGROUND_TEST_TIMEOUT_MS)).catch(() => {})
+        await this.host(id, abortAfter(BACKGROUND_TEST_TIMEOUT_MS)).catch(() => {})
         release()
       }),
     )
@@ -271,7 +272,7 @@ export class ClusterNodeConnections {
     const waiting = [...this.#nodes.values()].filter(({ state }) => {
       return state.state === 'failed' && state.error.code === 'ssh.hostKeyUnknown'
     })
-    await Promise.all(waiting.map((node) => node.test(AbortSignal.timeout(BACKGROUND_TEST_TIMEOUT_MS))))
+    await Promise.all(waiting.map((node) => node.test(abortAfter(BACKGROUND_TEST_TIMEOUT_MS))))
   }
 
   /**
@@ -423,7 +424,7 @@ export class ClusterNodeConnections {
     return recovered.flatMap((nodeId) => {
       const node = this.#nodes.get(nodeId)
       return node?.state.state === 'failed' && !areCredentialsRejected(node.state)
-        ? [node.test(AbortSignal.timeout(BACKGROUND_TEST_TIMEOUT_MS))]
+        ? [node.test(abortAfter(BACKGROUND_TEST_TIMEOUT_MS))]
         : []
     })
   }

@@ -2,6 +2,7 @@
 // Otherwise, Swarmdeck relays it.
 import { isIP } from 'node:net'
 import { isLoopbackOrUnspecified } from '../../../shared/network/addresses.ts'
+import { abortAfter } from '../../../shared/util/withTimeout.ts'
 import { stallError, STALL_TIMEOUT_MS } from '../actions/timeouts.ts'
 import type { Host } from '../hosts/host.ts'
 import { logIn, loginCommands, logoutScript, type LoginFailure, type LoginOptions } from './directLogin.ts'
@@ -117,7 +118,7 @@ class Transfer {
   async close(): Promise<void> {
     const [, { cli }] = this.#found
     if (this.#route.kind !== 'direct' || cli === null) return
-    const options = { signal: AbortSignal.timeout(LOGOUT_TIMEOUT_MS), asRoot: cli.asRoot }
+    const options = { signal: abortAfter(LOGOUT_TIMEOUT_MS), asRoot: cli.asRoot }
     await cli.shell.run(logoutScript(this.#id), options).catch(() => {})
   }
 

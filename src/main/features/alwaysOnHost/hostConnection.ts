@@ -4,6 +4,7 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { AlwaysOnHost } from '../../../shared/state/alwaysOn.ts'
 import { endpoint as anyEndpoint, type Endpoint } from '../../../shared/model/connection.ts'
+import { abortAfter } from '../../../shared/util/withTimeout.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import type { Core } from '../../core/core.ts'
 import { createShutdownError } from '../../core/jobs/runningWork.ts'
@@ -105,7 +106,7 @@ export class HostConnection {
   /** Throws AppError `ssh.*`, `host.*`, `port.closed` or `timeout` if the connection fails. */
   async connect(endpoint: Endpoint, secrets: EndpointSecrets): Promise<OpenConnection> {
     const host = this.#core.openHost(endpoint, secrets)
-    const signal = AbortSignal.timeout(CONNECT_TIMEOUT_MS)
+    const signal = abortAfter(CONNECT_TIMEOUT_MS)
     try {
       return { host, remote: await connectRemoteHost(host, signal) }
     } catch (error) {

@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { hostName, portNumber } from '../../../shared/text/sshAddress.ts'
+import { abortAfter } from '../../../shared/util/withTimeout.ts'
 import type { Core } from '../../core/core.ts'
 import {
   createInternalConfig,
@@ -97,7 +98,7 @@ export class HostMarkers {
   }
 
   async #read(connectionId: string) {
-    const signal = AbortSignal.timeout(TIMEOUT_MS)
+    const signal = abortAfter(TIMEOUT_MS)
     const engine = await this.#clusters.engine(connectionId, signal)
     const configs = await listInternalConfigs(engine, [CONFIG_NAME], signal)
     const config = configs.find(({ name }) => name === CONFIG_NAME)

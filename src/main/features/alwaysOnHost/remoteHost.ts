@@ -8,6 +8,7 @@ import { contract, type CallOptions, type Client } from '../../../shared/contrac
 import { AppError } from '../../../shared/errors.ts'
 import { createClient } from '../../../shared/rpc/client.ts'
 import { buildTypedClient } from '../../../shared/rpc/dispatch.ts'
+import { abortAfter } from '../../../shared/util/withTimeout.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { ScriptLines } from '../../core/hosts/scriptOutputLines.ts'
 import { listenOnPreferredPort } from '../portForwarding/index.ts'
@@ -49,7 +50,7 @@ export function withDeadline(remote: RemoteHost, timeoutMs: number, signal?: Abo
     const [domain = '', verb = ''] = name.split('.')
     const method = methods[domain]?.[verb]
     if (method === undefined) throw new AppError('internal', `There is no method ${name}.`)
-    const timeout = AbortSignal.timeout(timeoutMs)
+    const timeout = abortAfter(timeoutMs)
     const combinedSignal = AbortSignal.any([timeout, signal, callSignal].filter((each) => each !== undefined))
     const fail = (cause: unknown): never => {
       if (!timeout.aborted && !(cause instanceof AppError && cause.code === 'rpc.disconnected')) throw cause
@@ -139,7 +140,7 @@ export async function connectRemoteHost(host: Host, signal: AbortSignal): Promis
     sockets.add(socket)
     socket.on('error', () => socket.destroy())
     socket.once('close', () => sockets.delete(socket))
-    connect(AbortSignal.timeout(CONNECT_TIMEOUT_MS)).then(
+    connect(abortAfter(CONNECT_TIMEOUT_MS)).then(
       (remote) => pipeline(socket, remote, socket, () => remote.destroy()),
       () => socket.destroy(),
     )

@@ -1,5 +1,6 @@
 // Detects which kinds of health check an image supports.
 import { z } from 'zod'
+import { abortAfter } from '../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { inspectImage } from '../../core/docker/api/images.ts'
 import { deleteContainer, createContainerWithoutPull } from '../../core/docker/api/containers.ts'
@@ -36,6 +37,6 @@ export async function detectImageCapabilities(
     const hasShell = (await orNull(statPath(container, '/bin/sh', signal))) !== null
     return { hasShell, hasCheck: Boolean(config?.Healthcheck) }
   } finally {
-    await deleteContainer(engine, id, AbortSignal.timeout(REMOVE_TIMEOUT_MS), { v: true, about })
+    await deleteContainer(engine, id, abortAfter(REMOVE_TIMEOUT_MS), { v: true, about })
   }
 }

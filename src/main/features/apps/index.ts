@@ -5,6 +5,7 @@ import { appsOf, isApp, readCanaryRecord, readAppRecord } from '../../../shared/
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { isInSwarmRegistry } from '../../../shared/apps/swarmRegistry.ts'
+import { abortAfter } from '../../../shared/util/withTimeout.ts'
 import type { RunAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools, GetTools } from '../../core/actions/actionTools.ts'
 import type { BuildContext, ExpiringStore } from '../images/index.ts'
@@ -198,7 +199,7 @@ export function createAppsFeature(
     tools: ({ id, name }: ActionTools['connection']) => ({
       logins: (image: string) =>
         isInSwarmRegistry(image)
-          ? readRegistryAuth(previewTools({ id, name }), AbortSignal.timeout(2 * BACKGROUND_TIMEOUT_MS))
+          ? readRegistryAuth(previewTools({ id, name }), abortAfter(2 * BACKGROUND_TIMEOUT_MS))
           : logins(image),
     }),
     handlers: {
@@ -217,7 +218,7 @@ export function createAppsFeature(
     background: (lease: Lease) => {
       const holdsLease = (): boolean => lease.held
       const certificates = new CertificateRetrier({
-        probe: (id, app, domain) => checkApp(id, app, domain, AbortSignal.timeout(BACKGROUND_TIMEOUT_MS)),
+        probe: (id, app, domain) => checkApp(id, app, domain, abortAfter(BACKGROUND_TIMEOUT_MS)),
         run,
       })
       const connectionsWithApps = () => {
@@ -244,7 +245,7 @@ export function createAppsFeature(
               countErrorLines(
                 (signal) => clusters.engine(id, signal),
                 service,
-                AbortSignal.timeout(BACKGROUND_TIMEOUT_MS),
+                abortAfter(BACKGROUND_TIMEOUT_MS),
               ),
             run,
             log,

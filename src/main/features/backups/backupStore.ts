@@ -5,6 +5,7 @@ import { randomBytes } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import type { BackupManifest } from '../../../shared/storage/backup.ts'
 import { isAvailable } from '../../../shared/storage/backupOverview.ts'
+import { abortAfter } from '../../../shared/util/withTimeout.ts'
 import { pluralize, formatList } from '../../core/actions/previewText.ts'
 import type { Log } from '../../core/deps.ts'
 import type { BackupStore, IdentifiedBackup, SnapshotData, StoredBackup } from './backupTypes.ts'
@@ -386,7 +387,7 @@ export function createBackupStore({
             )
         } catch (error) {
           await storage
-            .remove([manifestPath, dataPath(manifestPath, manifest)], AbortSignal.timeout(10_000))
+            .remove([manifestPath, dataPath(manifestPath, manifest)], abortAfter(10_000))
             .catch(() => {})
           store.removeBackups(destination, [manifestPath])
           throw error

@@ -3,6 +3,7 @@
 import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { hasDamagedData, retentionPolicy, type RetentionPolicy } from '../../../shared/storage/backup.ts'
+import { abortAfter } from '../../../shared/util/withTimeout.ts'
 import type { Log } from '../../core/deps.ts'
 import type {
   BackupStore,
@@ -175,7 +176,7 @@ export function createScopedBackups(
       const tested =
         'holds' in result ? { at, passed: true, detail: result.holds } : toFailedTest(result.error, at)
       if (tested === null) return
-      const signal = AbortSignal.timeout(RECORD_TIMEOUT_MS)
+      const signal = abortAfter(RECORD_TIMEOUT_MS)
       try {
         await checkAccess(backup, signal)
         const { restic } = await store.updateManifest(

@@ -37,6 +37,7 @@ import {
 import { fileChangedError } from './readErrors.ts'
 import { scheduleUnpause } from './create/scheduleUnpause.ts'
 import { isHostPath } from '../../../shared/storage/hostPaths.ts'
+import { abortAfter } from '../../../shared/util/withTimeout.ts'
 
 /** The archive includes the volume's root folder, because PostgreSQL checks that folder's owner and mode. */
 const ARCHIVE_ROOT = 'volume'
@@ -117,7 +118,7 @@ export async function* withMountedVolume(
     for (const id of paused) {
       signal.throwIfAborted()
       // Do not pass `signal`: an aborted request could still pause the container after cleanup has unpaused it.
-      await pauseContainer(engine, id, AbortSignal.timeout(PAUSE_TIMEOUT_MS))
+      await pauseContainer(engine, id, abortAfter(PAUSE_TIMEOUT_MS))
     }
     yield* read(engine, helperId)
   } finally {
@@ -218,7 +219,7 @@ async function releaseVolume(helperId: string, options: ReadOptions): Promise<vo
 
 /** Returns null if the node does not respond in time. */
 async function tryUnpause({ node, containers, tools, setStatus }: ReadOptions): Promise<Host | null> {
-  const timeout = AbortSignal.timeout(UNPAUSE_TIMEOUT_MS)
+  const timeout = abortAfter(UNPAUSE_TIMEOUT_MS)
   for (let waitedMs = 0; waitedMs < UNPAUSE_TIMEOUT_MS && !timeout.aborted; waitedMs += RETRY_DELAY_MS) {
     try {
       // A host that has lost its connection may be closed for good.

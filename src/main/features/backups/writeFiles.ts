@@ -2,6 +2,7 @@
 import { Readable } from 'node:stream'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
+import { abortAfter } from '../../../shared/util/withTimeout.ts'
 import { removeContainer } from '../../core/containers/createContainer.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
@@ -26,7 +27,7 @@ export async function writeFiles(
   try {
     await putFiles(engine, { container: helperId, path: '/', data }, signal)
   } finally {
-    await removeContainer(engine, helperId, AbortSignal.timeout(REMOVE_TIMEOUT_MS)).catch(() => {})
+    await removeContainer(engine, helperId, abortAfter(REMOVE_TIMEOUT_MS)).catch(() => {})
   }
 }
 

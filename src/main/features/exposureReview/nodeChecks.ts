@@ -1,6 +1,7 @@
 // Reads each node's firewall rules, SSH configuration and Docker listeners, and caches the results.
 import { AppError } from '../../../shared/errors.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { abortAfter } from '../../../shared/util/withTimeout.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import {
   parseRemoteAccess,
@@ -97,7 +98,7 @@ export class NodeChecks {
 
   async #read(nodeId: string): Promise<NodeResult> {
     const release = await this.#slots.acquire(this.#signal)
-    const timeout = AbortSignal.timeout(NODE_TIMEOUT_MS)
+    const timeout = abortAfter(NODE_TIMEOUT_MS)
     const signal = AbortSignal.any([this.#signal, timeout])
     try {
       const host = await this.#getHost(nodeId, signal)

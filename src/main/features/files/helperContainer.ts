@@ -2,7 +2,7 @@
 // then removes it.
 import { randomBytes } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { abortAfter, withTimeout } from '../../../shared/util/withTimeout.ts'
 import { createContainer } from '../../core/containers/createContainer.ts'
 import {
   FILE_HELPER_LABEL,
@@ -78,7 +78,7 @@ export async function startHelperContainer(
   const about = `the files of ${source.name} on ${node}`
   const engine = await host.engine(signal)
   const tryRequest = async (send: (engine: Engine, limit: AbortSignal) => Promise<unknown>) => {
-    const limit = AbortSignal.timeout(REQUEST_TIMEOUT_MS)
+    const limit = abortAfter(REQUEST_TIMEOUT_MS)
     await host
       .engine(limit)
       .then((current) => send(current, limit))

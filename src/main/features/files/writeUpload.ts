@@ -4,6 +4,7 @@ import { Readable } from 'node:stream'
 import { AppError } from '../../../shared/errors.ts'
 import { firstSegmentOf, joinPath } from '../../../shared/model/containers/containerFile.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
+import { abortAfter } from '../../../shared/util/withTimeout.ts'
 import { isNotFound, orNull } from '../../core/docker/notFound.ts'
 import { createFileEntry, createTarStream, type TarEntry } from '../../core/docker/tar.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
@@ -62,7 +63,7 @@ export async function writeUpload(job: WriteJob, signal: AbortSignal): Promise<v
   } catch (error) {
     if (tempPrefix !== null) {
       const discard = { script: 'discard', path: folder, args: [tempPrefix] } as const
-      await runFileScript(container, discard, AbortSignal.timeout(CLEANUP_TIMEOUT_MS)).catch(() => {})
+      await runFileScript(container, discard, abortAfter(CLEANUP_TIMEOUT_MS)).catch(() => {})
     }
     throw signal.aborted ? signal.reason : error
   }

@@ -5,6 +5,7 @@ import { isInContainerdStore, listRepoDigests, type ImageIdentity } from '../../
 import { resolveImage } from '../../core/images/resolveImage.ts'
 import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
 import { TUNNEL_ADDRESS } from '../../core/store/imageRegistry.ts'
+import { abortAfter } from '../../../shared/util/withTimeout.ts'
 
 const CONCURRENCY = 4
 const LOOKUP_TIMEOUT_MS = 10_000
@@ -33,9 +34,7 @@ export async function findRegistryImages(
   // Other callers share the lookup, so it does not use this caller's signal.
   const lookUp = async (reference: string): Promise<boolean> => {
     const isFound = await logins(reference)
-      .then((auth) =>
-        resolveImage(manager, reference, auth ?? undefined, AbortSignal.timeout(LOOKUP_TIMEOUT_MS)),
-      )
+      .then((auth) => resolveImage(manager, reference, auth ?? undefined, abortAfter(LOOKUP_TIMEOUT_MS)))
       .then(
         ({ failure }) => failure === undefined,
         () => false,

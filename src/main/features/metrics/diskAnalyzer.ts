@@ -1,6 +1,7 @@
 // Finds what is using a nearly full disk and estimates when it will be full. Refreshed once an hour,
 // and after space was freed.
 import { HOUR_MS } from '../../../shared/util/unitSizes.ts'
+import { abortAfter } from '../../../shared/util/withTimeout.ts'
 import { minUsefulBytes, type DiskContents } from '../../core/state/health/fullDisk.ts'
 import type { ResourcePressure } from '../../core/state/health/resourcePressure.ts'
 
@@ -62,7 +63,7 @@ export class DiskAnalyzer {
     before: DiskAnalysis = { checkedAt, left, contents: { parts: [] }, growth: 0 },
   ): Promise<void> {
     this.#analyses.set(nodeId, { ...before, checkedAt })
-    const signal = AbortSignal.timeout(SCAN_TIMEOUT_MS)
+    const signal = abortAfter(SCAN_TIMEOUT_MS)
     // Ignore errors, because the full-disk warning is still useful without these details.
     const [growth, contents] = await Promise.all([
       this.#deps.lastHour(nodeId).then(growthOf, () => 0),

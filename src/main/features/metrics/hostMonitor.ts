@@ -2,6 +2,7 @@
 import type { NodeMachine } from '../../../shared/model/nodeConnection.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { DAY_MS, HOUR_MS } from '../../../shared/util/unitSizes.ts'
+import { abortAfter } from '../../../shared/util/withTimeout.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { Semaphore } from '../../core/jobs/semaphore.ts'
 import { readSystemDetails } from '../../core/nodeConnections/readSystemDetails.ts'
@@ -83,7 +84,7 @@ export class HostMonitor {
     }
     const previousCheck = this.#lastChecks.get(id)
     this.#lastChecks.set(id, previousCheck?.ready === ready ? { ...previousCheck, checkedAt } : empty)
-    const signal = AbortSignal.timeout(CHECK_TIMEOUT_MS)
+    const signal = abortAfter(CHECK_TIMEOUT_MS)
     const release = await this.#slots.acquire(signal).catch(() => null)
     if (release === null) return
     try {

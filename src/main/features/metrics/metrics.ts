@@ -29,7 +29,7 @@ import { HostMonitor } from './hostMonitor.ts'
 import { buildMarkers } from './chartMarkers.ts'
 import { openReader } from './nodeMetricsReader.ts'
 import { OOM_REPORT_MS, PressureMonitor } from './pressureMonitor.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { abortAfter, withTimeout } from '../../../shared/util/withTimeout.ts'
 
 export interface MetricsDeps {
   /** Connects if needed. */
@@ -255,7 +255,7 @@ export class Metrics {
     const existing = this.#demoLoads.get(connectionId)
     if (existing !== undefined) return existing
     const load = async (): Promise<void> => {
-      const batches = await readDemoHistory(connectionId, host, AbortSignal.timeout(READ_TIMEOUT_MS))
+      const batches = await readDemoHistory(connectionId, host, abortAfter(READ_TIMEOUT_MS))
       for (const batch of batches) this.#deps.history.add(batch)
     }
     const loading = load()
@@ -295,7 +295,7 @@ export class Metrics {
           currentState(connectionId) ?? { nodes: new Map() },
           { subject: { kind: 'node', nodeId }, cores: 1 },
           '1h',
-          AbortSignal.timeout(READ_TIMEOUT_MS),
+          abortAfter(READ_TIMEOUT_MS),
         )
         return { times, used: disk[0]?.values ?? [] }
       },

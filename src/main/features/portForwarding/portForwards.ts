@@ -7,6 +7,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import type { PortForward } from '../../../shared/model/containers/portForward.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
+import { abortAfter } from '../../../shared/util/withTimeout.ts'
 import type { NodeConnections } from '../../core/nodeConnections/nodeConnections.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
@@ -106,7 +107,7 @@ export class PortForwards {
     forward.sockets.add(socket)
     socket.once('close', () => forward.sockets.delete(socket))
     const { connectionId, port } = forward.info
-    const timeoutSignal = AbortSignal.timeout(CONNECT_TIMEOUT_MS)
+    const timeoutSignal = abortAfter(CONNECT_TIMEOUT_MS)
     try {
       forward.task = await this.#findRunningTask(connectionId, forward.task.id, forward.task, timeoutSignal)
       const remote = await this.#connect(connectionId, forward.task, port, timeoutSignal)

@@ -5,7 +5,7 @@ import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { locationOf } from '../../../shared/storage/shareLocation.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { abortAfter, withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { ActionTools } from '../../core/actions/actionTools.ts'
 import { runAsRootIfPossible } from '../../core/hosts/runAsRootIfPossible.ts'
 import { findOfficialHelperImage } from '../../core/images/helperImage.ts'
@@ -134,7 +134,7 @@ export class NodeRelocation {
     const { id, hostname } = this.node
     const engine = await (await this.#tools.nodeHost(id, signal)).engine(signal)
     for (const { name, options, labels } of this.#volumes) {
-      const deadline = AbortSignal.timeout(RELEASE_TIMEOUT_MS)
+      const deadline = abortAfter(RELEASE_TIMEOUT_MS)
       try {
         const old = await inspectVolume(engine, name, AbortSignal.any([signal, deadline]))
         if (old !== null && locationOf(old.Options, old.Driver) === null) throw notShareError(name, this.node)

@@ -6,6 +6,7 @@ import net from 'node:net'
 import type { Duplex } from 'node:stream'
 import tls, { TLSSocket } from 'node:tls'
 import { z } from 'zod'
+import { abortAfter } from '../../../shared/util/withTimeout.ts'
 import { formatList } from '../../core/actions/previewText.ts'
 import { bareHost } from '../../core/dockerEndpoints/endpoint.ts'
 import { isBlockedAddress } from './blockedAddress.ts'
@@ -73,7 +74,7 @@ export const resolveLocally = (host: string) => lookup(host, { order: 'ipv4first
 
 /** Returns null if the lookup times out. */
 const resolveWithTimeout = (host: string, resolve: ProbeOptions['resolve'] = resolveLocally) =>
-  Promise.race([resolve(host), once(AbortSignal.timeout(TIMEOUT_MS), 'abort').then(() => null)])
+  Promise.race([resolve(host), once(abortAfter(TIMEOUT_MS), 'abort').then(() => null)])
 
 /** Whether the site responded without a server error. */
 export const isWorking = (probe: ProbeResult): boolean =>
@@ -134,7 +135,7 @@ async function sendRequest(
   signal: AbortSignal,
 ): Promise<{ readonly result: ProbeResult; readonly location?: string | undefined }> {
   const name = bareHost(url.hostname)
-  const timeout = AbortSignal.timeout(TIMEOUT_MS)
+  const timeout = abortAfter(TIMEOUT_MS)
   const deadline = AbortSignal.any([signal, timeout])
   const startedAt = performance.now()
   let tunnel: Duplex | undefined

@@ -4,7 +4,7 @@
 import { Duplex } from 'node:stream'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { abortAfter, withTimeout } from '../../../shared/util/withTimeout.ts'
 import { createContainer, removeContainer } from '../../core/containers/createContainer.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { parseRecord } from '../../core/docker/fieldSchemas.ts'
@@ -90,7 +90,7 @@ export async function startDebugContainer(
     return await attachAndStart(engine, id, withTimeout(signal, START_TIMEOUT_MS))
   } catch (error) {
     // AutoRemove does not apply to a container that never started.
-    await removeContainer(engine, id, AbortSignal.timeout(REMOVE_TIMEOUT_MS)).catch(() => {})
+    await removeContainer(engine, id, abortAfter(REMOVE_TIMEOUT_MS)).catch(() => {})
     throw error
   }
 }

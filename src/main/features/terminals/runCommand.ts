@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto'
 import type { Duplex } from 'node:stream'
 import type { ExecAction } from '../../../shared/actions/exec.ts'
 import { pause } from '../../../shared/util/pause.ts'
-import { withTimeout } from '../../../shared/util/withTimeout.ts'
+import { abortAfter, withTimeout } from '../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { demultiplex, execInContainer } from '../../core/docker/containerExec.ts'
 import type { Host } from '../../core/hosts/host.ts'
@@ -139,7 +139,7 @@ async function readOutput(
 }
 
 async function pollExitCode(engine: Engine, execId: string): Promise<number | null> {
-  const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS)
+  const signal = abortAfter(REQUEST_TIMEOUT_MS)
   const exec = await waitUntil({
     read: () => inspectExec(engine, execId, signal),
     isDone: ({ Running }) => !Running,
@@ -164,7 +164,7 @@ async function inspect({ getHost, execId }: StartedCommand, signal: AbortSignal)
  */
 async function stopCommand(started: StartedCommand): Promise<boolean> {
   const { getHost, container, user, mark: marker } = started
-  const signal = AbortSignal.timeout(STOP_TIMEOUT_MS)
+  const signal = abortAfter(STOP_TIMEOUT_MS)
   try {
     const host = await getHost(signal)
     const inContainer = async (): Promise<string> => {

@@ -12,7 +12,7 @@ import type { TerminalBackend, Pty } from './terminalBackend.ts'
 import { Screen, type ScreenItem } from './screen.ts'
 import { parseHandshake, type ShellInfo } from './shellScripts.ts'
 import { pause } from '../../../shared/util/pause.ts'
-import { waitAtMost } from '../../../shared/util/withTimeout.ts'
+import { abortAfter, waitAtMost } from '../../../shared/util/withTimeout.ts'
 
 /** The remote stream is paused when more UTF-16 code units than this are waiting to be rendered. */
 const MAX_UNRENDERED_CHARS = 256 * 1024
@@ -144,9 +144,7 @@ export class Session {
   /** Returns the name of the foreground program, or null if the shell is at its prompt or the check fails. */
   async program(): Promise<string | null> {
     if (this.state.state !== 'running' || !this.#run?.shell) return null
-    return this.#run.backend
-      .program(this.#run.shell, AbortSignal.timeout(SCRIPT_TIMEOUT_MS))
-      .catch(() => null)
+    return this.#run.backend.program(this.#run.shell, abortAfter(SCRIPT_TIMEOUT_MS)).catch(() => null)
   }
 
   /** Terminates the shell but keeps its output. Resolves after the attempt to send SIGHUP, even if that fails. */
@@ -182,7 +180,7 @@ export class Session {
     const { shell } = run
     if (shell !== null && !hasEnded)
       await backend
-        .hangUp(shell, AbortSignal.timeout(SCRIPT_TIMEOUT_MS))
+        .hangUp(shell, abortAfter(SCRIPT_TIMEOUT_MS))
         .catch(() => void this.#cleanUpOrphan(backend, shell, false))
     pty?.close()
   }
@@ -197,9 +195,9 @@ export class Session {
       await pause(CLEANUP_DELAYS_MS[tries] ?? CLEANUP_DELAYS_MS.at(-1) ?? 0, this.#events.lifetime)
       if (this.#events.lifetime.aborted) return
       try {
-        isBusy = onlyIdle && (await backend.isBusy(shell, AbortSignal.timeout(SCRIPT_TIMEOUT_MS)))
+        isBusy = onlyIdle && (await backend.isBusy(shell, abortAfter(SCRIPT_TIMEOUT_MS)))
         if (isBusy) continue
-        await backend.hangUp(shell, AbortSignal.timeout(SCRIPT_TIMEOUT_MS))
+        await backend.hangUp(shell, abortAfter(SCRIPT_TIMEOUT_MS))
         return
       } catch (error) {
         // The container was removed, along with the shell.

@@ -3,6 +3,7 @@ import type { Duplex } from 'node:stream'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { TerminalSize } from '../../../shared/model/containers/terminal.ts'
+import { abortAfter } from '../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
@@ -158,7 +159,7 @@ async function waitForExit(stream: Duplex, engine: Engine, id: string): Promise<
     const { Running: isRunning, ExitCode: code } = await inspectExec(
       engine,
       id,
-      AbortSignal.timeout(INSPECT_TIMEOUT_MS),
+      abortAfter(INSPECT_TIMEOUT_MS),
     )
     if (!isRunning) return code
   } catch (error) {
@@ -209,7 +210,7 @@ export function createNodeBackend(getHost: HostProvider): TerminalBackend {
       const { stream, setSize, ended, close } = await host.terminal(args, size, signal)
       const resize: Pty['resize'] = async (next, shell) => {
         if (setSize !== null) setSize(next)
-        else await run(sizeScript(shell, next), AbortSignal.timeout(RESIZE_TIMEOUT_MS))
+        else await run(sizeScript(shell, next), abortAfter(RESIZE_TIMEOUT_MS))
       }
       return { stream, resize, ended, close }
     },

@@ -8,6 +8,7 @@ import { listRawServices } from '../read/rawServices.ts'
 import { IDS_PER_REQUEST, tasksByService } from '../read/tasksByService.ts'
 import { normalizeService } from '../records/serviceRecord.ts'
 import { withNodes, withServices, withTasks, type FeedSnapshot } from './feedSnapshot.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 
 interface ReaderDeps {
   engine(): Engine
@@ -56,7 +57,7 @@ export class ServiceStateReader {
 
   async #readServices(ids: readonly string[]): Promise<ClusterState | null> {
     const engine = this.#deps.engine()
-    const signal = AbortSignal.timeout(READ_TIMEOUT_MS)
+    const signal = abortAfter(READ_TIMEOUT_MS)
     const [nodes, rawServices, rawTasks] = await Promise.all([
       listNodes(engine, signal),
       listRawServices(engine, ids, signal),

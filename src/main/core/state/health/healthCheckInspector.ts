@@ -9,7 +9,7 @@ import { inspectContainer } from '../../docker/api/containers.ts'
 import { isNotFound } from '../../docker/notFound.ts'
 import { newestPerSlot } from '../taskOrder.ts'
 import { isUnhealthy, PROBABLY_UNHEALTHY, UNHEALTHY } from './taskFailure.ts'
-import { waitAtMost } from '../../../../shared/util/withTimeout.ts'
+import { abortAfter, waitAtMost } from '../../../../shared/util/withTimeout.ts'
 
 export const INSPECT_TIMEOUT_MS = 8_000
 const RETRY_DELAY_MS = 60_000
@@ -96,7 +96,7 @@ export class HealthCheckInspector {
 
   async #inspect(task: Task): Promise<Inspection['correction']> {
     if (task.nodeId === null || task.containerId === null) return null
-    const signal = AbortSignal.timeout(INSPECT_TIMEOUT_MS)
+    const signal = abortAfter(INSPECT_TIMEOUT_MS)
     const engine = await this.#deps.nodeEngine(task.nodeId, signal)
     const { Config, State } = containerRecord.parse(
       await inspectContainer(engine, task.containerId, signal, { about: `container of ${task.name}` }),

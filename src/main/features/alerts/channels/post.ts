@@ -1,4 +1,5 @@
 import { deliveryError } from './deliveryError.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 
 const TIMEOUT_MS = 10_000
 
@@ -16,7 +17,7 @@ export async function post(
       ...request,
       method: 'POST',
       redirect: 'error',
-      signal: AbortSignal.timeout(TIMEOUT_MS),
+      signal: abortAfter(TIMEOUT_MS),
     })
   } catch (error) {
     const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error

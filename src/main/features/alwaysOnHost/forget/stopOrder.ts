@@ -2,6 +2,7 @@
 // the host's connection ID, so it affects neither a colleague's host nor a replacement with the same hostname.
 import type { Client } from '../../../../shared/contract/index.ts'
 import { firstOf } from '../../../../shared/util/streams.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import type { Core } from '../../../core/core.ts'
 import {
   createInternalConfig,
@@ -21,7 +22,7 @@ export interface ClusterIds {
 export function stopOrder(clusters: Core['clusters'], { localId, remoteId }: ClusterIds) {
   const name = `stop-${remoteId}`
   const connect = async () => {
-    const signal = AbortSignal.timeout(TIMEOUT_MS)
+    const signal = abortAfter(TIMEOUT_MS)
     return { signal, engine: await clusters.engine(localId, signal) }
   }
   const read = async () => {

@@ -1,5 +1,6 @@
 // The steps that install this build as a service, or replace another build with it. Each step can be repeated.
 import { AppError } from '../../../../shared/errors.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import type { AppDeps } from '../../../core/deps.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { isNewerVersion } from '../../../core/images/newestVersion.ts'
@@ -107,12 +108,7 @@ export function createInstallTask(
       state = 'You can run this again'
       // From here on, the server finishes the switch whatever happens, so a stop would only hide the result.
       if (!isCurrent)
-        await activateBuild(
-          server,
-          getBuildDir(build),
-          installation,
-          AbortSignal.timeout(ACTIVATION_TIMEOUT_MS),
-        )
+        await activateBuild(server, getBuildDir(build), installation, abortAfter(ACTIVATION_TIMEOUT_MS))
       await connect()
     }),
   ]

@@ -23,6 +23,7 @@ import {
 import { keyFileSecrets } from '../../../core/store/keyFile.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import { revokeKey } from '../authorizeHost.ts'
 import { resolveDestinations } from '../grantHostAccess.ts'
 import { matchDestinations } from '../matchDestinations.ts'
@@ -89,7 +90,7 @@ export function createUninstallTask(host: Host, name: string, deps: UninstallDep
   let state = 'Nothing was changed'
   /** Cannot be canceled, because a half-finished script would leave the service partly removed. */
   const runAsRoot = (script: string): Promise<string> =>
-    server.get().shell.runOrThrow(script, { signal: AbortSignal.timeout(SCRIPT_TIMEOUT_MS), asRoot: true })
+    server.get().shell.runOrThrow(script, { signal: abortAfter(SCRIPT_TIMEOUT_MS), asRoot: true })
 
   async function openCopy(lines: ScriptLines, signal: AbortSignal): Promise<ScratchApp> {
     const { shell } = server.get()

@@ -36,6 +36,7 @@ import { countErrorLines } from './countErrorLines.ts'
 import { findProxy } from '../../../core/proxy/findProxy.ts'
 import { watchAppRollout, type NewVersion, type StartResult } from '../deploy/watchAppRollout.ts'
 import { pause } from '../../../../shared/util/pause.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 
 /** How long to wait for Traefik to notice a label change. By default, Traefik polls every 15 seconds. */
 const TRAEFIK_REFRESH_MS = 20_000
@@ -130,12 +131,12 @@ export async function* runCanary(
     startResult = yield* watchAppRollout(next, stepTools, tools, stopSignal)
   }
   if (startResult.state !== 'runs' && existing === null)
-    await removeNewVersion(await stepTools.engine(AbortSignal.timeout(TRAEFIK_REFRESH_MS)), id)
+    await removeNewVersion(await stepTools.engine(abortAfter(TRAEFIK_REFRESH_MS)), id)
   return startResult
 }
 
 const removeNewVersion = (engine: Engine, id: string): Promise<unknown> =>
-  removeService(engine, id, AbortSignal.timeout(TRAEFIK_REFRESH_MS), { about: 'the new version' })
+  removeService(engine, id, abortAfter(TRAEFIK_REFRESH_MS), { about: 'the new version' })
 
 /** Throws AppError `input.invalid` for the `image` field if no version of the app has this image. */
 export async function findBuiltVersion(engine: Engine, app: string, image: string, signal: AbortSignal) {

@@ -10,6 +10,7 @@ import type {
   DefinitionSummary,
 } from '../../../../shared/storage/clusterDefinitionManifest.ts'
 import { DAY_MS } from '../../../../shared/util/unitSizes.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import type { Log } from '../../../core/deps.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import { withPeriodicGc } from '../../../core/platform/garbageCollector.ts'
@@ -272,9 +273,7 @@ export function createDefinitionStore({ backupStore, isEncrypted, log }: Deps) {
         await writeManifest(storage, path, manifest, signal)
         await readDefinitionManifest(storage, path, signal)
       } catch (error) {
-        await storage
-          .remove([path, contentPath(path)], AbortSignal.timeout(CLEANUP_TIMEOUT_MS))
-          .catch(() => {})
+        await storage.remove([path, contentPath(path)], abortAfter(CLEANUP_TIMEOUT_MS)).catch(() => {})
         throw error
       }
       await removeUnused(destination, folderOf(path), [], signal).catch((error: unknown) =>

@@ -3,6 +3,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import { isIdleRunOnce, type Service } from '../../../../shared/model/swarm/service.ts'
 import type { NodeVolume } from '../../../../shared/model/data/volume.ts'
 import { pause } from '../../../../shared/util/pause.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import type { ContainerPause } from '../../../core/actions/actionTools.ts'
 import { runToEnd } from '../../../core/actions/steps.ts'
@@ -152,7 +153,7 @@ async function restartServices(
 ): Promise<void> {
   try {
     const step = restartServicesStep(stoppedServices, tools.replicaJournal)
-    const { state } = await runToEnd(step.run(steps, AbortSignal.timeout(RESTART_TIMEOUT_MS)))
+    const { state } = await runToEnd(step.run(steps, abortAfter(RESTART_TIMEOUT_MS)))
     if (state !== 'stopped') return
     const names = formatList(stoppedServices.map(({ name }) => name))
     throw new AppError(

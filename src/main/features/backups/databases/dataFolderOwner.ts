@@ -1,6 +1,7 @@
 // Gives a temporary server's data folder to the user that the server runs as. A new volume belongs to the image's
 // account, and the official entrypoints can correct that only as root.
 import { AppError } from '../../../../shared/errors.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import { createContainer, removeContainer } from '../../../core/containers/createContainer.ts'
 import { controlContainer, readContainerLogs } from '../../../core/docker/api/containers.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
@@ -88,7 +89,7 @@ async function resolveUser(
       hint: 'Use an image that contains the id command.',
     })
   } finally {
-    await removeContainer(engine, id, AbortSignal.timeout(REMOVE_TIMEOUT_MS)).catch(() => {
+    await removeContainer(engine, id, abortAfter(REMOVE_TIMEOUT_MS)).catch(() => {
       // Ignore the error: the next backup removes the leftover container.
     })
   }

@@ -1,6 +1,7 @@
 // Dumps a running database by executing its dump tool, such as `pg_dumpall`, inside the database container.
 import { randomBytes } from 'node:crypto'
 import { AppError } from '../../../../shared/errors.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { execInContainer, execStream, type ExecResult } from '../../../core/docker/containerExec.ts'
 import { inspectServer, type DatabaseContainer } from './databaseContainer.ts'
@@ -39,7 +40,7 @@ export async function* dumpDatabase(
       start: (dumpSignal) => exec(engine, container, ['sh', '-c', tools.dump], { signal: dumpSignal, env }),
       stop: () =>
         execInContainer(engine, container, ['sh', '-c', tools.stop], {
-          signal: AbortSignal.timeout(STOP_TIMEOUT_MS),
+          signal: abortAfter(STOP_TIMEOUT_MS),
           env,
         }),
     },

@@ -31,6 +31,7 @@ import { scratchLabels, createScratchName } from '../../storage/index.ts'
 import { putFiles } from '../writeFiles.ts'
 import { pollAttempts } from '../../../core/jobs/waitUntil.ts'
 import { pause } from '../../../../shared/util/pause.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import { chunksToStream } from '../chunksToStream.ts'
 
 export interface NewServer {
@@ -188,7 +189,7 @@ export async function loadDatabase(
     const summary = stdout.toString().trim().split('\n').at(-1) ?? ''
     return summary.replaceAll(/\b1 (\w+)s\b/g, '1 $1')
   } finally {
-    await removeContainer(engine, id, AbortSignal.timeout(REMOVE_TIMEOUT_MS)).catch(() => {
+    await removeContainer(engine, id, abortAfter(REMOVE_TIMEOUT_MS)).catch(() => {
       // Ignore the error: the next backup removes the leftover container.
     })
   }

@@ -7,6 +7,7 @@ import type { Clusters } from '../../../core/state/clusters.ts'
 import { removeAbandonedReaders } from '../clusterDefinitions/readSecretValues.ts'
 import { removeAbandonedStaging } from '../restore/restoreStaging.ts'
 import { cleanUpScratch } from '../../storage/index.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 
 interface CleanupDeps {
   readonly clusters: Pick<Clusters, 'connection' | 'snapshot' | 'onChange'>
@@ -33,7 +34,7 @@ export function cleanUpInterrupted(
       pending.delete(id)
       const { name } = clusters.connection(id)
       for (const node of state.nodes.values()) {
-        const signal = AbortSignal.timeout(TIMEOUT_MS)
+        const signal = abortAfter(TIMEOUT_MS)
         const nodeTools = tools({ id, name })
         nodeTools
           .nodeHost(node.id, signal)

@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { tryParseJson } from '../../../core/platform/tryParseJson.ts'
 import { shellLine } from '../../../../shared/text/shellQuote.ts'
-import { waitAtMost } from '../../../../shared/util/withTimeout.ts'
+import { abortAfter, waitAtMost } from '../../../../shared/util/withTimeout.ts'
 import type { SnapshotSources } from '../sqlite/snapshotWithSqlite.ts'
 import type { BackupTools } from '../backupTools.ts'
 import type { NewBackup } from '../backupTypes.ts'
@@ -105,7 +105,7 @@ const discardSnapshots = ({ storage, path }: Repository, ids: readonly string[])
   storage
     .remove(
       ids.map((id) => snapshotPath(path, id)),
-      AbortSignal.timeout(DISCARD_TIMEOUT_MS),
+      abortAfter(DISCARD_TIMEOUT_MS),
     )
     .catch(() => {})
 

@@ -3,6 +3,7 @@
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { createContainer, removeContainer } from '../../../core/containers/createContainer.ts'
 import { execStream } from '../../../core/docker/containerExec.ts'
@@ -182,7 +183,7 @@ export class ResticContainer {
 
   /** Never throws. If the node is unreachable, the container removes itself later. */
   async close(): Promise<void> {
-    const signal = AbortSignal.timeout(CLOSE_TIMEOUT_MS)
+    const signal = abortAfter(CLOSE_TIMEOUT_MS)
     try {
       const engine = await this.host.engine(signal)
       if (this.#unfinishedScripts > 0) {

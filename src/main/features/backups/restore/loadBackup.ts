@@ -22,6 +22,7 @@ import { putFiles, writeFiles } from '../writeFiles.ts'
 import { withTransferProgress } from '../transferProgress.ts'
 import type { BackupTools } from '../backupTools.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import { openDump, restoreFiles, type ReadOptions } from '../restic/readSnapshot.ts'
 import { correctGroups, unpackAsOwner, type OwnerJob } from './restoreAsOwner.ts'
 
@@ -168,7 +169,7 @@ async function unpack(
   try {
     await putFiles(engine, { container, path: `/volume/${target.folder}`, data }, signal)
   } finally {
-    await removeContainer(engine, container, AbortSignal.timeout(REMOVE_TIMEOUT_MS)).catch(() => {
+    await removeContainer(engine, container, abortAfter(REMOVE_TIMEOUT_MS)).catch(() => {
       // Ignore the error: the next backup or restore removes the leftover container.
     })
   }

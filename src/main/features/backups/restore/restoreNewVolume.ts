@@ -1,6 +1,6 @@
 // Restores a backup into a new volume, an empty share or a host path as a single step of a larger operation.
 import { AppError } from '../../../../shared/errors.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
+import { abortAfter, withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import type { Outcome, StepProgress } from '../../../core/actions/steps.ts'
 import type { BackupTools } from '../backupTools.ts'
@@ -75,7 +75,7 @@ export async function* restoreIntoNewVolume(
       ? outcome
       : { ...outcome, detail: `${outcome.detail}. ${restore.state.describe()}` }
   } finally {
-    const cleanup = yield* restore.cleanUpStep().run(steps, AbortSignal.timeout(CLEANUP_TIMEOUT_MS))
+    const cleanup = yield* restore.cleanUpStep().run(steps, abortAfter(CLEANUP_TIMEOUT_MS))
     if (cleanup.state === 'failed') yield { detail: cleanup.detail, log: [cleanup.detail] }
   }
 }

@@ -23,6 +23,7 @@ import type { RestorePlan, VolumeUse } from './restorePlan.ts'
 import { createHelperContainer } from '../volumeFiles.ts'
 import { pollAttempts } from '../../../core/jobs/waitUntil.ts'
 import { cleanPath, isHostPath } from '../../../../shared/storage/hostPaths.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import { isTransientError } from '../../../core/jobs/retryPolicy.ts'
 
 const START_TIMEOUT_MS = 90_000
@@ -70,7 +71,7 @@ export async function verifyVolume(
           })
     }
   } finally {
-    await removeContainer(engine, id, AbortSignal.timeout(REMOVE_TIMEOUT_MS)).catch(() => {
+    await removeContainer(engine, id, abortAfter(REMOVE_TIMEOUT_MS)).catch(() => {
       // Ignore the error: the next backup or restore removes the leftover container.
     })
   }

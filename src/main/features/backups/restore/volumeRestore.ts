@@ -52,6 +52,7 @@ import type { BackupTools } from '../backupTools.ts'
 import { HELPER_IMAGE } from '../../../core/images/helperImage.ts'
 import { findScriptImage } from '../scriptImage.ts'
 import { isWithin } from '../../../../shared/storage/hostPaths.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import { RestoreState } from './restoreState.ts'
 
 /** Replacing a local volume's data takes two renames. A network share needs one rename per top-level entry. */
@@ -315,10 +316,7 @@ export class VolumeRestore {
     const host = await this.#tools.nodeHost(node.id, signal)
     await this.#lock?.hold(signal)
     signal.throwIfAborted()
-    if (
-      !staging.isShare &&
-      !(await this.#createVolume(host, before, AbortSignal.timeout(SWAP_TIMEOUT_MS.local)))
-    )
+    if (!staging.isShare && !(await this.#createVolume(host, before, abortAfter(SWAP_TIMEOUT_MS.local))))
       throw new AppError('engine.conflict', `Another restore of ${volume} started at the same time.`)
     // Set `mayBeMixed` and `phase` before reporting progress, because each report also saves the state for
     // crash recovery.
@@ -335,7 +333,7 @@ export class VolumeRestore {
    * partly replaced.
    */
   async #swap(host: Host, staging: Staging): Promise<void> {
-    const signal = AbortSignal.timeout(SWAP_TIMEOUT_MS[staging.isShare ? 'share' : 'local'])
+    const signal = abortAfter(SWAP_TIMEOUT_MS[staging.isShare ? 'share' : 'local'])
     this.state.assertSucceeded(
       await (staging.isShare
         ? this.#swapShare(host, staging, signal)
@@ -370,7 +368,7 @@ export class VolumeRestore {
 
   /** Checks that the share does not hold a mix of old and restored files. Returns false if unsure. */
   async #isShareIntact(host: Host, staging: Staging): Promise<boolean> {
-    const signal = AbortSignal.timeout(CHECK_TIMEOUT_MS)
+    const signal = abortAfter(CHECK_TIMEOUT_MS)
     try {
       const containers = await listVolumeContainers(await host.engine(signal), staging.staging, signal)
       if (containers.some(({ running }) => running)) return false

@@ -5,6 +5,7 @@ import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { BackupLocation } from '../../../../shared/model/data/backupDestination.ts'
 import { MIB } from '../../../../shared/util/unitSizes.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import { forEachConcurrent } from '../../../core/jobs/forEachConcurrent.ts'
 import { REPOSITORIES_FOLDER, type BackupStorage, type StoredFile } from './storage.ts'
 import { retry } from '../../../core/jobs/waitUntil.ts'
@@ -175,7 +176,7 @@ export function createS3Storage(
         })
       } catch (error) {
         if (uploadId !== null)
-          await client(AbortSignal.timeout(15_000))
+          await client(abortAfter(15_000))
             .abortMultipartUpload(key, uploadId)
             .catch(() => {})
         throw error

@@ -1,6 +1,7 @@
 // Stores backups in a folder on an SSH host. Uses `cat` and `mv`, because not every sshd offers SFTP.
 import { AppError } from '../../../../shared/errors.ts'
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import type { Host, Shell } from '../../../core/hosts/host.ts'
 import { StreamMonitor } from '../../../core/transfer/compression.ts'
 import {
@@ -106,7 +107,7 @@ function parseFileLine(line: string): StoredFile[] {
 
 /** Tries to delete the partial file after a canceled or failed write. If this fails, a later backup deletes it. */
 async function removePartialFile(host: Host, script: string): Promise<void> {
-  const signal = AbortSignal.timeout(15_000)
+  const signal = abortAfter(15_000)
   try {
     await (await host.shell(signal)).run(script, { signal })
   } catch {

@@ -3,6 +3,7 @@
 // joined.
 import { AppError } from '../../../../shared/errors.ts'
 import type { ActionOf } from '../../../../shared/actions/index.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import {
   requestJoin,
@@ -141,7 +142,7 @@ export async function* waitForJoin(
 /** Cancels a pending join. Returns true if the node is now outside any swarm. */
 async function rollBack(engine: Engine | null): Promise<boolean> {
   if (engine === null) return false
-  const signal = AbortSignal.timeout(ROLLBACK_TIMEOUT_MS)
+  const signal = abortAfter(ROLLBACK_TIMEOUT_MS)
   try {
     const { state } = await readMembership(engine, signal)
     if (state === 'active') return false

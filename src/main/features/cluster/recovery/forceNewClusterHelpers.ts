@@ -2,6 +2,7 @@
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { joinCommand, maskedToken } from '../../../../shared/actions/cluster.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { retryTransient } from '../../../core/dockerRestart/retryTransient.ts'
 import { hostOf, withPort } from '../../../core/docker/membership/savedSwarmAddresses.ts'
@@ -46,7 +47,7 @@ export async function* startNewCluster(
   }
   const sendInit = async (): Promise<void> => {
     // Ignore the user's stop signal, because Docker would continue anyway and the result would be unknown.
-    const deadline = AbortSignal.timeout(INIT_TIMEOUT_MS)
+    const deadline = abortAfter(INIT_TIMEOUT_MS)
     try {
       const docker = await engine(deadline)
       const { manager, state } = await readMembership(docker, deadline)

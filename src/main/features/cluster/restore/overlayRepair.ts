@@ -1,6 +1,7 @@
 // Because of a Docker bug, unlocking a manager can break its overlay networking. This step restarts Docker,
 // up to `MAX_DOCKER_RESTARTS` times, until overlay networking works.
 import { AppError } from '../../../../shared/errors.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { DockerRestartJob } from '../../../core/dockerRestart/dockerRestartJob.ts'
 import type { RaftNodeInfo } from '../../../core/dockerRestart/inspectNode.ts'
@@ -69,7 +70,7 @@ export function createOverlayRepair({ name, host, stopped, mayStop }: OverlayRep
 
   /** Ignores the user's stop signal, because stopping midway would leave the node locked. */
   async function* restartAndUnlock(machine: RaftNodeInfo): AsyncGenerator<StepProgress> {
-    const signal = AbortSignal.timeout(RESTART_TIMEOUT_MS)
+    const signal = abortAfter(RESTART_TIMEOUT_MS)
     const docker = await engine(signal)
     // Read the role and the unlock key again, because either may have changed since the first restart.
     const { manager } = await readMembership(docker, signal)

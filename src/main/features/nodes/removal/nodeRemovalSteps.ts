@@ -23,6 +23,7 @@ import type { NodeOperationStatus } from '../drain/drainNode.ts'
 import { isDifferentNode } from '../reachability.ts'
 import type { RemovePlan } from './nodeRemovalPlan.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import { pollAttempts } from '../../../core/jobs/waitUntil.ts'
 import { isTransientLeaveError } from '../../../core/jobs/retryPolicy.ts'
 
@@ -101,7 +102,7 @@ export function leaveStep(
     async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       let lastMessage = ''
       for await (const attempt of pollAttempts({ intervalMs: RETRY_DELAY_MS, signal })) {
-        const timeoutSignal = AbortSignal.timeout(timeoutMs)
+        const timeoutSignal = abortAfter(timeoutMs)
         try {
           const host = await links.nodeHost(id, AbortSignal.any([signal, timeoutSignal]))
           const nodeEngine = await host.engine(AbortSignal.any([signal, timeoutSignal]))

@@ -19,7 +19,7 @@ import { identifyLockedSwarm } from './identifyLockedSwarm.ts'
 import { selectManager, managerEngines } from './selectManager.ts'
 import { assertUnlocked } from './swarmOwnership.ts'
 import type { RunContext, StepHandler } from './stepHandler.ts'
-import { runWithTimeout } from '../../../../shared/util/withTimeout.ts'
+import { abortAfter, runWithTimeout } from '../../../../shared/util/withTimeout.ts'
 
 const REQUEST_TIMEOUT_MS = 30_000
 /** Timeout for a manager to find the leader after it is unlocked. */
@@ -66,7 +66,7 @@ export async function withoutAutolock<T>(context: RunContext, work: () => Promis
   try {
     return await work()
   } finally {
-    const deadline = AbortSignal.timeout(REQUEST_TIMEOUT_MS)
+    const deadline = abortAfter(REQUEST_TIMEOUT_MS)
     try {
       await setAutolock(await selectManager({ ...context, signal: deadline }), true, deadline)
     } catch {

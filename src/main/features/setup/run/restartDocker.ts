@@ -3,6 +3,7 @@ import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { TASK_ID_LABEL } from '../../../../shared/util/dockerLabels.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import { DockerRestartJob } from '../../../core/dockerRestart/dockerRestartJob.ts'
 import {
   inspectRaftNode,
@@ -84,7 +85,7 @@ async function restartUntilHealthy(context: RunContext, machine: MachineSpec): P
     }
     // Use a separate abort signal. Otherwise, a cancellation or a step timeout could leave Docker stopped or
     // locked.
-    const uncancelable = { ...context, signal: AbortSignal.timeout(RESTART_TIMEOUT_MS) }
+    const uncancelable = { ...context, signal: abortAfter(RESTART_TIMEOUT_MS) }
     const job = new DockerRestartJob(name, (deadline) => tools.host(id).shell(deadline))
     for await (const { detail } of restart(job, nodeInfo, uncancelable.signal)) context.report(detail)
     await waitForRejoin(uncancelable, machine, { key, timeoutMs: READY_TIMEOUT_MS + tools.electionMs })

@@ -7,6 +7,7 @@ import { z, ZodError } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import { catalogSource, type Catalog, type CatalogSource } from '../../../../shared/model/apps/template.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import type { Log } from '../../../core/deps.ts'
 import { relativePosixPath } from '../../../core/platform/paths.ts'
 import { decodeTextFile } from '../../../core/platform/textFiles.ts'
@@ -131,7 +132,7 @@ export class Catalogs {
       if (now - Date.parse(readAt) < REFRESH_AFTER_MS) continue
       if (now - (this.#triedAt.get(url) ?? 0) < RETRY_AFTER_MS) continue
       this.#triedAt.set(url, now)
-      this.refresh(url, AbortSignal.timeout(RETRY_AFTER_MS)).catch((error: unknown) => {
+      this.refresh(url, abortAfter(RETRY_AFTER_MS)).catch((error: unknown) => {
         this.#deps.log('warn', 'Could not refresh a template catalog', {
           url: redactUrl(url),
           error,

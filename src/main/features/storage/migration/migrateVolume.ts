@@ -7,6 +7,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { DataRisk } from '../../../../shared/model/data/dataRisk.ts'
 import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
 import { lowerFirst } from '../../../../shared/text/strings.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import type { AcceptedAction, StepTools } from '../../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { pluralize, formatList } from '../../../core/actions/previewText.ts'
@@ -292,7 +293,7 @@ function copySteps(
   }))
 
   async function removeCreated(): Promise<void> {
-    const timeout = AbortSignal.timeout(CLEANUP_TIMEOUT_MS)
+    const timeout = abortAfter(CLEANUP_TIMEOUT_MS)
     const results = await Promise.allSettled(
       createdOn.map(async ({ id }) =>
         removeVolume(await (await tools.nodeHost(id, timeout)).engine(timeout), to.name, true, timeout),

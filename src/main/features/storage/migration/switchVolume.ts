@@ -22,6 +22,7 @@ import { updateServiceSpec } from '../../services/index.ts'
 import { readServiceMounts } from '../mounts/serviceMounts.ts'
 import type { VolumeSpec } from '../volumes/volumeApi.ts'
 import { nodeReference } from '../../../../shared/swarm/nodeIdentity.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 
 export interface VolumeMove {
   readonly from: string
@@ -128,7 +129,7 @@ async function updateBackupRules(
       reference: nodeReference(node, tools.state().nodes),
     }))
   const isOldInUse = async (): Promise<boolean> => {
-    const signal = AbortSignal.timeout(USAGE_TIMEOUT_MS)
+    const signal = abortAfter(USAGE_TIMEOUT_MS)
     const engine = await tools.engine(signal)
     const users = (await readServiceMounts(engine, signal)).get(from) ?? []
     if (users.length === 0 || from !== to.name) return users.length > 0

@@ -3,6 +3,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { CopyEstimate } from '../../../../shared/state/operation.ts'
 import { shellLine } from '../../../../shared/text/shellQuote.ts'
 import { pause } from '../../../../shared/util/pause.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { runAsRootIfPossible } from '../../../core/hosts/runAsRootIfPossible.ts'
@@ -35,7 +36,7 @@ export async function estimateCopy(
   const ends = { source, target, nodeHost: tools.nodeHost.bind(tools) }
   const timeout = pause(MAX_WAIT_MS, signal).then(() => null)
   const [route, bytes] = await Promise.all([
-    Promise.race([predictRoute(ends, AbortSignal.timeout(MEASURE_TIMEOUT_MS)).catch(() => null), timeout]),
+    Promise.race([predictRoute(ends, abortAfter(MEASURE_TIMEOUT_MS)).catch(() => null), timeout]),
     Promise.race([readSize(host, data), timeout]),
   ])
   return {
@@ -52,7 +53,7 @@ function readSize(host: Host, data: Data): Promise<number | null> {
   const key = JSON.stringify(data)
   let size = known.get(key)
   if (size === undefined) {
-    size = measure(host, data, AbortSignal.timeout(MEASURE_TIMEOUT_MS)).catch(() => null)
+    size = measure(host, data, abortAfter(MEASURE_TIMEOUT_MS)).catch(() => null)
     known.set(key, size)
     setTimeout(() => known.delete(key), SIZE_CACHE_MS).unref()
   }

@@ -3,6 +3,7 @@
 import { AppError } from '../../../../shared/errors.ts'
 import { isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { removeContainer } from '../../../core/containers/createContainer.ts'
@@ -237,7 +238,7 @@ async function cleanUpNode(move: Move, side: Side): Promise<void> {
     keepsCopies,
     hasAbandonedCopy,
   } = move.record
-  const signal = AbortSignal.timeout(CLEANUP_TIMEOUT_MS)
+  const signal = abortAfter(CLEANUP_TIMEOUT_MS)
   if (!(await move.tools.clusterState(signal)).nodes.has(nodes[side].id)) return
   const engine = await move.connect(side, signal)
   if (side === 'target' && hasAbandonedCopy === true && !keepsCopies)
@@ -257,7 +258,7 @@ async function cleanUpNode(move: Move, side: Side): Promise<void> {
       makePinsPermanent(move, reason)
     }
   }
-  for (const copy of staged) await removeStagedCopy(move, copy, AbortSignal.timeout(CLEANUP_TIMEOUT_MS))
+  for (const copy of staged) await removeStagedCopy(move, copy, abortAfter(CLEANUP_TIMEOUT_MS))
 }
 
 /**

@@ -7,6 +7,7 @@ import { isNetworkFileSystem } from '../../../../shared/storage/classifyMount.ts
 import { isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import { awaitAll } from '../../../../shared/util/awaitAll.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import { copyLabel } from '../migration/copyVolumeData.ts'
 import { HELPER_IMAGE, HELPER_IMAGES } from '../../../core/images/helperImage.ts'
 import { removeContainer } from '../../../core/containers/createContainer.ts'
@@ -265,7 +266,7 @@ class CopyPreparation {
         `${path} cannot be read on ${this.#move.record.nodes.source.hostname}.`,
       )
     } finally {
-      await runHostScript(job, 'clean', marker, AbortSignal.timeout(MARKER_CLEANUP_TIMEOUT_MS))
+      await runHostScript(job, 'clean', marker, abortAfter(MARKER_CLEANUP_TIMEOUT_MS))
     }
   }
 

@@ -4,7 +4,7 @@ import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import { awaitAll } from '../../../../shared/util/awaitAll.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { stableStringify } from '../../../../shared/util/json.ts'
-import { withTimeout } from '../../../../shared/util/withTimeout.ts'
+import { abortAfter, withTimeout } from '../../../../shared/util/withTimeout.ts'
 import type { AcceptedAction, StepTools } from '../../../core/actions/acceptedAction.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
@@ -238,7 +238,7 @@ async function* startOnTarget(
 ): Progress<string> {
   const { services, nodes } = move.record
   const started = [...move.stopped]
-  yield* whileNodesRespond([nodes.target], move.tools, tools, AbortSignal.timeout(SWAP_TIMEOUT_MS), (each) =>
+  yield* whileNodesRespond([nodes.target], move.tools, tools, abortAfter(SWAP_TIMEOUT_MS), (each) =>
     withProgress(() => swapStagedCopies(move, (stop) => tools.engine(stop), each)),
   )
   signal.throwIfAborted()

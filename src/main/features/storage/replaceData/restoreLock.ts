@@ -4,6 +4,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import { isWithin } from '../../../../shared/storage/hostPaths.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import { createContainer, removeContainer } from '../../../core/containers/createContainer.ts'
 import { controlContainer, listContainers } from '../../../core/docker/api/containers.ts'
 import { execInContainer } from '../../../core/docker/containerExec.ts'
@@ -133,7 +134,7 @@ export class RestoreLock {
   ): Promise<boolean> {
     const id = this.#containerId
     if (id === null) return false
-    const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS)
+    const signal = abortAfter(REQUEST_TIMEOUT_MS)
     try {
       await send(await this.#job.host.engine(signal), id, signal)
       return true

@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto'
 import { hostname } from 'node:os'
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { labelMap, list, parseRecord, text, numberOrZero } from '../../../core/docker/fieldSchemas.ts'
 import { listContainers, controlContainer } from '../../../core/docker/api/containers.ts'
@@ -55,7 +56,7 @@ const unremoved = new Set<string>()
 
 /** Never throws. If the node does not respond, the next `cleanUpScratch` removes the container. */
 export async function removeScratch(host: Pick<Host, 'engine'>, container: string): Promise<void> {
-  const signal = AbortSignal.timeout(REMOVE_TIMEOUT_MS)
+  const signal = abortAfter(REMOVE_TIMEOUT_MS)
   try {
     await removeContainer(await host.engine(signal), container, signal)
   } catch {

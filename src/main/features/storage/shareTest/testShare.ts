@@ -43,6 +43,7 @@ import {
   shareScript,
 } from './testScript.ts'
 import { pause } from '../../../../shared/util/pause.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 import { isPullFailure } from '../../../core/images/pullFailure.ts'
 
@@ -321,7 +322,7 @@ export async function* testShare(
   }
 
   async function cleanUp(): Promise<readonly string[]> {
-    const timeout = AbortSignal.timeout(CLEANUP_TIMEOUT_MS)
+    const timeout = abortAfter(CLEANUP_TIMEOUT_MS)
     const nodes = eligible.map(({ id, hostname }) => ({ id, hostname }))
     return [
       ...(removeFailure === null ? [] : [removeFailure]),

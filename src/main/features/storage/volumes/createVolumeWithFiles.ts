@@ -1,6 +1,7 @@
 // Creates a volume on a node and copies a stack's files into it before any service mounts it.
 import { Readable } from 'node:stream'
 import type { StackFile } from '../../../../shared/model/swarm/stack.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import { removeContainer, createContainer } from '../../../core/containers/createContainer.ts'
@@ -51,7 +52,7 @@ export async function createVolumeWithFiles(
   } catch (error) {
     throw toAppError(error, subject)
   } finally {
-    await removeContainer(engine, id, AbortSignal.timeout(CLEANUP_TIMEOUT_MS)).catch(() => {
+    await removeContainer(engine, id, abortAfter(CLEANUP_TIMEOUT_MS)).catch(() => {
       // Ignore a failed cleanup. The leftover container is reported if someone later tries to remove the volume.
     })
   }

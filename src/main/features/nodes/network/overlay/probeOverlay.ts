@@ -2,7 +2,7 @@
 // the others. Failed routes are retried until the Docker daemons have had time to discover each other.
 import { AppError } from '../../../../../shared/errors.ts'
 import type { MeshResult, OverlayTest } from '../../../../../shared/model/setup/networkTest.ts'
-import { runWithTimeout } from '../../../../../shared/util/withTimeout.ts'
+import { abortAfter, runWithTimeout } from '../../../../../shared/util/withTimeout.ts'
 import type { Engine } from '../../../../core/docker/engine.ts'
 import { execInContainer } from '../../../../core/docker/containerExec.ts'
 import type { Host } from '../../../../core/hosts/host.ts'
@@ -86,7 +86,7 @@ export async function probeOverlay(
   const running = runTestService(engine, spec, (test) => probeAll(plan, test, signal), signal)
   const result = await running.catch(async (error: unknown) => {
     // A cleanup failure must not hide the original error. The next run finds the leftovers by their label.
-    await removeTestServices(engine, id, AbortSignal.timeout(CLEANUP_TIMEOUT_MS)).catch(() => {})
+    await removeTestServices(engine, id, abortAfter(CLEANUP_TIMEOUT_MS)).catch(() => {})
     throw error
   })
   await removeTestServices(engine, id, signal)
