@@ -8,6 +8,7 @@ import { hasChanges } from './formatPlan.ts'
 import { canConfirm, showPlan } from './plan.ts'
 import type { Report } from './report.ts'
 import type { Session } from './session.ts'
+import { getLinks } from '../../shared/state/legacyText.ts'
 
 type Result = NonNullable<Report['deploy']>
 
@@ -140,8 +141,8 @@ async function waitForDeploy(
   }
   const { state, steps, error } = operation
   if (error?.details?.['notStarted']) throw AppError.fromData(error)
-  const links = operation.log.findLast(({ text }) => text.startsWith('Open http'))
-  if (links !== undefined && !options.quiet) terminal.err(links.text)
+  const links = getLinks(operation)
+  if (links !== undefined && !options.quiet) terminal.err(links)
   const detail = error === null ? operation.detail : `${error.message} ${error.hint}`
   if (state !== 'stopped') return { state, steps, detail }
   if (wasAccepted && canDetach())

@@ -3,6 +3,7 @@ import type { StackPlan } from '../../shared/model/swarm/stack.ts'
 import { errorMessage } from '../../shared/util/errorMessage.ts'
 import type { FailedTask, Report } from './report.ts'
 import type { Session } from './session.ts'
+import { isStepOfService } from '../../shared/state/legacyText.ts'
 
 const LOG_LINES = 20
 const MAX_SERVICES = 10
@@ -22,10 +23,7 @@ export async function readFailedTasks(
     const failing = members.filter(
       ({ name, health }) =>
         !['running', 'complete', 'stopped'].includes(health) ||
-        steps.some(
-          ({ title, state, detail }) =>
-            state === 'failed' && (title.endsWith(` ${name}`) || detail.includes(`${name}: `)),
-        ),
+        steps.some((step) => step.state === 'failed' && isStepOfService(step, name)),
     )
     for (const service of failing.slice(0, MAX_SERVICES)) {
       const tasks = await client.services.tasks({ connectionId, service: service.id }, callOptions)

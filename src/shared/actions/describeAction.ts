@@ -44,6 +44,7 @@ interface OfferOn<Kind extends string, Target, Input> {
   readonly label: string
   /** Additional search terms. */
   readonly keywords?: string
+  readonly shortcut?: string
   /** Returns null if the action does not currently apply to this object. */
   readonly toAction: (target: Target, context: OfferContext) => Input | null
 }

@@ -34,6 +34,7 @@ export const scaleService = describeAction(
       {
         on: 'service',
         label: 'Scale',
+        shortcut: 'S',
         keywords: 'resize replicas instances up down',
         toAction: ({ name, mode }, { number }) =>
           mode.kind === 'replicated'
@@ -200,6 +201,7 @@ export const restartService = describeAction(
       {
         on: 'service',
         label: 'Restart',
+        shortcut: 'R',
         keywords: 'reload force redeploy',
         toAction: ({ name }) => ({ kind: 'service.restart', service: name }),
       },

@@ -134,6 +134,26 @@ export const commandResult = z.object({
 })
 export type CommandResult = z.infer<typeof commandResult>
 
+/** Decisions read these fields, because a step's title and detail may be reworded. */
+const stepFacts = z.object({
+  isNotStarted: z.boolean().optional(),
+  /** The step follows the wait for another deploy. */
+  isReplan: z.boolean().optional(),
+  /** The services that the step deploys, or found broken. */
+  services: z.array(z.string()).optional(),
+  /** Null if a setup step applies to the whole swarm. */
+  machineId: z.string().nullish(),
+  isNetworkTest: z.boolean().optional(),
+  decryptsKey: z.boolean().optional(),
+  /** Docker was restarted without rejoining the swarm. */
+  isOutsideSwarm: z.boolean().optional(),
+  /** The hostname of the node that the step makes the only manager. */
+  newLeader: z.string().optional(),
+  /** Where a restore moved the node's swarm data. */
+  previousFolder: z.string().optional(),
+})
+export type StepFacts = z.infer<typeof stepFacts>
+
 export const operationStep = z.object({
   title: z.string(),
   state: z.enum(['waiting', 'running', 'done', 'failed', 'skipped']),
@@ -144,6 +164,7 @@ export const operationStep = z.object({
    */
   accepted: z.boolean().optional(),
   result: commandResult.optional(),
+  facts: stepFacts.optional(),
 })
 export type OperationStep = z.infer<typeof operationStep>
 
@@ -187,6 +208,8 @@ export const operation = z.object({
   startedAt: z.iso.datetime(),
   endedAt: z.iso.datetime().nullable(),
   log: z.array(z.object({ at: z.iso.datetime(), text: z.string() })),
+  /** After a successful deploy, the log line that lists the published URLs. */
+  links: z.string().optional(),
   /** The ID of a later operation that replaced this one's result, such as the rollback of a paused update. */
   supersededBy: z.string().optional(),
   /** Null if the operation cannot be undone, or can no longer be undone after a later operation. */

@@ -15,6 +15,8 @@ export const problem = alert
     rejoin: healthReason.shape.rejoin,
     /** When a failed operation started. */
     startedAt: z.string().optional(),
+    /** The services whose deploy failed. */
+    services: z.array(z.string()).optional(),
     mutedUntil: alert.shape.mutedUntil,
   })
 export type Problem = z.infer<typeof problem>

@@ -24,6 +24,9 @@ export interface PollStatus {
   readonly timeoutMs?: number
   /** Set when a job has finished. */
   readonly exitCode?: number
+  /** Set by a poller that watches several services. */
+  readonly failedServices?: string[]
+  readonly failsHealthCheck?: boolean
   /** See `Operation.evidence`. */
   readonly evidence?: string | undefined
 }

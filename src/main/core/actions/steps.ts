@@ -1,7 +1,7 @@
 // Runs the steps of an action in sequence or in parallel, and reports the state of each step.
 // A step can check whether its work is already done, so running the same steps again resumes the action.
 import { AppError } from '../../../shared/errors.ts'
-import type { OperationStep } from '../../../shared/state/operation.ts'
+import type { OperationStep, StepFacts } from '../../../shared/state/operation.ts'
 import { RETRY_TIMEOUT_MS, unreachableError } from './timeouts.ts'
 import { runPoller } from './pollProgress.ts'
 import type { ProgressPoller, PollStatus } from './progressPoller.ts'
@@ -26,17 +26,23 @@ export interface StepProgress {
 
 /** The result of a step. The state `superseded` means that someone else made a conflicting change. */
 export type Outcome =
-  | { readonly state: 'done' | 'skipped' | 'superseded'; readonly detail: string }
+  | { readonly state: 'done' | 'skipped' | 'superseded'; readonly detail: string; readonly facts?: StepFacts }
   /** The user stopped the operation. `step` overrides the status shown for the step. */
   | { readonly state: 'stopped'; readonly step?: Pick<OperationStep, 'state' | 'detail'> }
   /**
    * The step failed, but later steps still run. If `error` is set, it is thrown after the last step.
    * Otherwise, `StepsSummary.done` determines the result of the operation.
    */
-  | { readonly state: 'failed'; readonly detail: string; readonly error?: AppError }
+  | {
+      readonly state: 'failed'
+      readonly detail: string
+      readonly error?: AppError
+      readonly facts?: StepFacts
+    }
 
 export interface Step {
   readonly title: string
+  readonly facts?: StepFacts
   /** Other steps list this ID in `needs` to depend on this step. */
   readonly id?: string
   /**
@@ -150,14 +156,14 @@ async function runStep(tracker: StepTracker, index: number, tools: StepTools): P
       tracker.end ??= stoppedByUser
       return
     }
-    const { state, detail } = outcome
+    const { state, detail, facts } = outcome
     if (state === 'failed') {
       tracker.failed ??= outcome.error ?? null
-      tracker.mark(index, 'failed', detail)
+      tracker.mark(index, 'failed', detail, facts)
       await tracker.report({ detail, log: [`${step.title} failed: ${detail}`] })
       return
     }
-    tracker.mark(index, state === 'done' ? 'done' : 'skipped', detail)
+    tracker.mark(index, state === 'done' ? 'done' : 'skipped', detail, facts)
     if (state === 'superseded') tracker.end ??= { state, why: detail }
     await tracker.report({ detail, log: [`${step.title}: ${detail === '' ? state : detail}`] })
   } catch (error) {
@@ -228,7 +234,12 @@ class StepTracker {
     this.#steps = steps
     this.#summary = summary
     this.stop = AbortSignal.any([signal, this.#halting.signal])
-    this.#list = steps.map(({ title }) => ({ title, state: 'waiting', detail: '' }))
+    this.#list = steps.map(({ title, facts }) => ({
+      title,
+      state: 'waiting',
+      detail: '',
+      ...(facts && { facts }),
+    }))
     const indexes = new Map(
       steps.flatMap(({ id }, index) => (id === undefined ? [] : [[id, index] as const])),
     )
@@ -257,9 +268,11 @@ class StepTracker {
     })
   }
 
-  mark(index: number, state: OperationStep['state'], detail: string): void {
+  mark(index: number, state: OperationStep['state'], detail: string, added?: StepFacts): void {
     const accepted = state === 'running' && this.#accepted.has(index)
-    this.#list[index] = { title: this.step(index).title, state, detail, ...(accepted && { accepted }) }
+    const { title, facts: initial } = this.step(index)
+    const facts = added ? { ...initial, ...added } : initial
+    this.#list[index] = { title, state, detail, ...(accepted && { accepted }), ...(facts && { facts }) }
   }
 
   blockDependents(index: number): void {
@@ -331,7 +344,7 @@ class StepTracker {
 
   skipRemaining(): void {
     for (const [index, { state }] of this.#list.entries()) {
-      if (state === 'waiting') this.mark(index, 'skipped', 'Not started')
+      if (state === 'waiting') this.mark(index, 'skipped', 'Not started', { isNotStarted: true })
     }
     if (this.end === null && this.failed !== null) this.end = { error: this.failed }
   }

@@ -13,8 +13,8 @@ export function watchCaRotation(round: number, issuerBefore: string): ProgressPo
   return {
     resume: () => {},
     poll: async (engine, _, signal) => {
-      const status = getCaRotationStatus(await readCaRotation(engine, signal), round, issuerBefore)
-      const blocker = status.detail.startsWith(BLOCKED_PREFIX) ? status.detail : ''
+      const rotation = await readCaRotation(engine, signal)
+      const { blocker = '', ...status } = getCaRotationStatus(rotation, round, issuerBefore)
       const log = blocker !== '' && blocker !== lastBlocker ? [blocker] : status.log
       lastBlocker = blocker
       return { ...status, log }
@@ -22,9 +22,13 @@ export function watchCaRotation(round: number, issuerBefore: string): ProgressPo
   }
 }
 
-const BLOCKED_PREFIX = 'Waiting for '
+type RotationStatus = PollStatus & { readonly blocker?: string }
 
-export function getCaRotationStatus(rotation: CaRotation, round: number, issuerBefore: string): PollStatus {
+export function getCaRotationStatus(
+  rotation: CaRotation,
+  round: number,
+  issuerBefore: string,
+): RotationStatus {
   const total = rotation.nodes.length
   if (rotation.round !== round) {
     return finalStatus('superseded', { done: 0, total }, 'Someone started another CA rotation')
@@ -49,8 +53,8 @@ export function getCaRotationStatus(rotation: CaRotation, round: number, issuerB
   const detail =
     down.length === 0
       ? `${progress.done} of ${total} nodes have a certificate from the new root CA${pending}`
-      : `${BLOCKED_PREFIX}${down.join(', ')}, which ${down.length === 1 ? 'is' : 'are'} down and must be brought back online or removed`
-  return { state: 'running', progress, detail, log: [] }
+      : `Waiting for ${down.join(', ')}, which ${down.length === 1 ? 'is' : 'are'} down and must be brought back online or removed`
+  return { state: 'running', progress, detail, log: [], ...(down.length > 0 && { blocker: detail }) }
 }
 
 const finalStatus = (

@@ -26,6 +26,7 @@ import { pause } from '../../../shared/util/pause.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { readLogTail } from '../logs/readLogTail.ts'
 import { evidenceOf } from '../state/health/explainServiceState.ts'
+import { isUnhealthy, PROBABLY_UNHEALTHY } from '../state/health/taskFailure.ts'
 
 /** Docker's default for UpdateConfig.Monitor. */
 const DEFAULT_MONITOR_NS = 5e9
@@ -141,8 +142,14 @@ export function watchServiceUpdate(
         ...(withEvidence ? await readLastLines(engine, culprit, signal) : []),
         ...(culprit.healthCheck === undefined ? [] : [evidenceOf(culprit) ?? '']),
       ]
+      const failsHealthCheck = isUnhealthy(culprit) && culprit.error !== PROBABLY_UNHEALTHY
       // The output stays out of `detail`, which also goes to the audit log and to alert channels.
-      return { ...status, log: status.log.toSpliced(-1, 0, ...output), ...toEvidence(output) }
+      return {
+        ...status,
+        failsHealthCheck,
+        log: status.log.toSpliced(-1, 0, ...output),
+        ...toEvidence(output),
+      }
     },
   }
 }

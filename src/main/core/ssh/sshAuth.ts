@@ -219,6 +219,7 @@ function createLogin(
   const keyError = pickKeyError(problems)
   const untried = [...credentials]
   const tried: string[] = []
+  let triedKeys = 0
   let offered: SshCredential | null = null
   let accepts: readonly AuthenticationType[] = []
   /** The server accepted one factor and requires another. */
@@ -343,9 +344,7 @@ function createLogin(
   }
 
   const countRejectedKeys = (): number =>
-    needsSecondFactor || offered?.agentKey?.hasSigned === true
-      ? 0
-      : tried.filter((name) => name === agentName || name.startsWith('the key ')).length
+    needsSecondFactor || offered?.agentKey?.hasSigned === true ? 0 : triedKeys
 
   return {
     canceled: canceled.signal,
@@ -370,6 +369,7 @@ function createLogin(
           else continue // The password may still be used for keyboard-interactive.
         } else if (!accepted.includes(requiredMethod)) continue
         tried.push(credential.name)
+        if (requiredMethod === 'publickey') triedKeys += 1
         offered = credential
         return credential.method
       }

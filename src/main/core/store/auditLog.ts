@@ -11,6 +11,7 @@ const failureNote = z.object({
   title: z.string().optional(),
   /** See `AcceptedAction.version`. */
   version: z.string().optional(),
+  services: z.array(z.string()).optional(),
   /** The target had a service after the failure. */
   hasExisted: z.boolean().optional(),
   end: z.enum(['recovered', 'removed']).optional(),

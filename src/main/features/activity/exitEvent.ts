@@ -35,13 +35,12 @@ export function toExitEvent(exit: Exit, { service, at, node, series }: ExitEvent
   }
 }
 
-function describeExit({ ran, why, startedAt, at }: Exit, node: string | undefined): string {
+function describeExit({ ran, why, cause, startedAt, at }: Exit, node: string | undefined): string {
   const on = node === undefined ? '' : ` on ${node}`
   const after = startedAt === null ? '' : ` after ${formatDuration(at - startedAt)}`
-  const code = /^Exits with code (.+?)(?: right after start)?$/.exec(why)?.[1]
-  if (code !== undefined) return `exited with code ${code}${after}${on}`
-  if (why === 'Out of memory') return `ran out of memory${after}${on}`
-  if (/exits on its own/.test(why)) return `exited on its own (exit code 0)${after}${on}`
+  if (typeof cause === 'object') return `exited with code ${cause.code}${after}${on}`
+  if (cause === 'outOfMemory') return `ran out of memory${after}${on}`
+  if (cause === 'completed') return `exited on its own (exit code 0)${after}${on}`
   const reason = why.charAt(0).toLowerCase() + why.slice(1)
   return `${ran ? 'stopped' : 'could not start'}${after}${on}: ${reason}`
 }

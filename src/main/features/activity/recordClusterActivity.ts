@@ -50,6 +50,7 @@ const IDS_PER_REQUEST = 100
 const MAX_DIFFED_OBJECTS = 200
 /** The maximum number of containers to inspect each time exits are recorded. */
 const MAX_INSPECTED_CONTAINERS = 5
+const OUT_OF_MEMORY = { why: 'Out of memory', cause: 'outOfMemory' } as const
 const INSPECT_TIMEOUT_MS = 5_000
 /**
  * Matches the temporary service and network that the network test creates. Their events are skipped, because
@@ -163,12 +164,12 @@ export function recordClusterActivity({
       const last = batch.exits.at(-1)
       if (last === undefined || !last.ran) return batch
       try {
-        const containerExit = await containerEnd(last.taskId, withTimeout(signal, INSPECT_TIMEOUT_MS))
-        const why = containerExit.outOfMemory ? 'Out of memory' : last.why
-        return {
-          ...batch,
-          exits: [...batch.exits.slice(0, -1), { ...last, why, startedAt: containerExit.startedAt }],
-        }
+        const { outOfMemory, startedAt } = await containerEnd(
+          last.taskId,
+          withTimeout(signal, INSPECT_TIMEOUT_MS),
+        )
+        const exit = { ...last, ...(outOfMemory && OUT_OF_MEMORY), startedAt }
+        return { ...batch, exits: [...batch.exits.slice(0, -1), exit] }
       } catch {
         return batch
       }

@@ -113,6 +113,7 @@ function describeFailure(entry: FailureEntry, operations: readonly Operation[]):
         each.connectionId === entry.connectionId && each.action.kind === what && each.target.name === target,
     )?.evidence,
     startedAt: entry.at,
+    services: failure.services,
     isBackup,
     concerns: auditEntryResources(entry),
   }

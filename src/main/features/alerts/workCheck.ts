@@ -11,6 +11,7 @@ export interface Failure {
   readonly because: string | null
   readonly evidence?: string | undefined
   readonly startedAt?: string
+  readonly services?: string[] | undefined
   /** The stack whose newest commit is not deployed. The alert links to the stack's deploy plan. */
   readonly stack?: string
   /** Links the alert to the Backups page. */

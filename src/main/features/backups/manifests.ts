@@ -8,6 +8,7 @@ import { isContentPath } from './clusterDefinitions/definitionPaths.ts'
 import { cryptStream } from './encryption/encryption.ts'
 import type { BackupStorage, StoredFile } from './storage/storage.ts'
 import { namesOwnSnapshot, opensRepository, snapshotPath } from './restic/repository.ts'
+import { blamesPassphrase } from '../../../shared/state/legacyText.ts'
 
 /**
  * Matches a backup's file name without the extension. The name is a timestamp followed by suffixes that make
@@ -102,7 +103,7 @@ export function toFailedTest(error: unknown, at: string): RestoreTest | null {
 export function redactTest(manifest: BackupManifest): BackupManifest {
   const { tested, ...untested } = manifest
   if (tested === undefined || tested.passed || tested.code !== undefined) return manifest
-  if (tested.detail.startsWith('The passphrase of ')) return untested
+  if (blamesPassphrase(tested.detail)) return untested
   return { ...untested, tested: { ...tested, detail: LOAD_FAILED } }
 }
 

@@ -11,7 +11,6 @@ import type { ClusterTools } from './clusterTools.ts'
 import { clusterActions } from './actions.ts'
 
 export { inspectWithRetry, isActiveManager, waitForMembership } from './engine/restartChecks.ts'
-export { parseOnlyManagerTitle, isOutsideSwarmDetail, parseReplacedFolder } from './journaledStepText.ts'
 export { startNewCluster, waitForLeadership } from './recovery/forceNewClusterHelpers.ts'
 export { createOverlayRepair } from './restore/overlayRepair.ts'
 export { changeSwarm, isAutolocked, readSwarm } from './rawSwarm.ts'

@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import type { OperationStep } from '../../../shared/state/operation.ts'
-import { onlyManagerTitle, outsideSwarmDetail, replacedDetail } from '../cluster/journaledStepText.ts'
 import { describeInterruptedRecovery } from './describeInterruptedRecovery.ts'
 
 const restore = { kind: 'swarm.restore', backup: 'b1' } as const
@@ -21,10 +20,11 @@ const journaledSteps = (
   {
     title: 'Put it in place, with the engine of node4 down',
     state: 'done',
-    detail: replacedDetail(backupFolder),
+    detail: '',
+    facts: { previousFolder: backupFolder ?? undefined },
   },
   { title: 'Wait for the engine of node4', state: state === 'waiting' ? 'running' : 'done', detail: '' },
-  { title: onlyManagerTitle('node4'), state, detail: '' },
+  { title: '', state, detail: '', facts: { newLeader: 'node4' } },
 ]
 
 describe('an interrupted restore', () => {
@@ -84,11 +84,12 @@ describe('an interrupted restore', () => {
   })
 })
 
+// The remaining tests use the wording of released journals, which have no facts.
 it.each(['Decrypt the node key on node4', 'Open the key of node4 with the unlock key'])(
   'an interrupted forced new cluster warns that the key may be unencrypted after "%s"',
   (title) => {
     const decrypt: OperationStep = { title, state: 'done', detail: '' }
-    const forcing: OperationStep = { title: onlyManagerTitle('node4'), state: 'running', detail: '' }
+    const forcing: OperationStep = { title: 'Make node4 the only manager', state: 'running', detail: '' }
     const action = { kind: 'swarm.forceNew' } as const
     expect(describeInterruptedRecovery({ action, steps: [decrypt, forcing] }).log.at(-1)).toBe(
       'Until then, the manager’s key may be stored unencrypted on its disk.',
@@ -97,25 +98,25 @@ it.each(['Decrypt the node key on node4', 'Open the key of node4 with the unlock
   },
 )
 
-it.each([outsideSwarmDetail, 'Its engine runs in no swarm yet, with all it knew on its disk'])(
-  'gives the manual command after "%s"',
-  (detail) => {
-    const steps: OperationStep[] = [
-      { title: 'Start the engine of node4 in no swarm', state: 'done', detail },
-      { title: onlyManagerTitle('node4'), state: 'running', detail: 'Forcing a new cluster on node4' },
-    ]
-    const { log } = describeInterruptedRecovery({ action: { kind: 'swarm.forceNew' }, steps })
-    expect(log[0]).toContain('on node4: docker swarm init --force-new-cluster.')
-  },
-)
+it.each([
+  'Docker is running outside the swarm; its swarm data is still on disk',
+  'Its engine runs in no swarm yet, with all it knew on its disk',
+])('gives the manual command after "%s"', (detail) => {
+  const steps: OperationStep[] = [
+    { title: 'Start the engine of node4 in no swarm', state: 'done', detail },
+    { title: 'Make node4 the only manager', state: 'running', detail: 'Forcing a new cluster on node4' },
+  ]
+  const { log } = describeInterruptedRecovery({ action: { kind: 'swarm.forceNew' }, steps })
+  expect(log[0]).toContain('on node4: docker swarm init --force-new-cluster.')
+})
 
 it.each([
-  ['Not started', replacedDetail(folder)],
+  ['Not started', `The previous swarm data was moved to ${folder}`],
   ['Not begun', `Done; what was there is kept as ${folder}`],
 ])('recognizes a step that was skipped as "%s", and the previous data folder', (skipped, replaced) => {
   const steps: OperationStep[] = [
     { title: 'Replace the swarm data', state: 'done', detail: replaced },
-    { title: onlyManagerTitle('node4'), state: 'skipped', detail: skipped },
+    { title: 'Make node4 the only manager', state: 'skipped', detail: skipped },
   ]
   const { detail, log } = describeInterruptedRecovery({ action: restore, steps })
   expect(detail).toMatch(/^Any changes to node4 will be rolled back/)

@@ -4,8 +4,8 @@
 import { basename, dirname } from 'node:path/posix'
 import type { Operation } from '../../../shared/state/operation.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
-import { parseOnlyManagerTitle, isOutsideSwarmDetail, parseReplacedFolder } from '../cluster/index.ts'
 import { serviceCommand, defaultService } from '../../core/dockerRestart/dockerServiceCommands.ts'
+import { getStepFacts } from '../../../shared/state/legacyText.ts'
 
 export interface RecoveryLeftovers {
   /** A short summary, without a final period. */
@@ -19,13 +19,13 @@ export function describeInterruptedRecovery({
   action,
   steps,
 }: Pick<Operation, 'action' | 'steps'>): RecoveryLeftovers {
-  const forceNewStep = steps.find(({ title }) => parseOnlyManagerTitle(title) !== null)
-  const name = parseOnlyManagerTitle(forceNewStep?.title ?? '')
-  if (forceNewStep === undefined || name === null) return { detail: 'No step had started', log: [] }
-  const folder = steps.map((step) => parseReplacedFolder(step.detail)).find((found) => found !== null) ?? null
+  const facts = steps.map((step) => ({ ...getStepFacts(step), state: step.state }))
+  const forceNewStep = facts.find(({ newLeader }) => newLeader !== undefined)
+  if (forceNewStep?.newLeader === undefined) return { detail: 'No step had started', log: [] }
+  const name = forceNewStep.newLeader
+  const folder = facts.map(({ previousFolder }) => previousFolder).find(Boolean) ?? null
   if (forceNewStep.state === 'done') return { detail: `${name} is the leader`, log: [] }
-  // Journals from earlier releases use "Not begun".
-  if (forceNewStep.state === 'waiting' || ['Not started', 'Not begun'].includes(forceNewStep.detail)) {
+  if (forceNewStep.state === 'waiting' || forceNewStep.isNotStarted) {
     const detail = `Any changes to ${name} will be rolled back automatically within a few minutes`
     if (folder === null) return { detail, log: [] }
     // If the restored swarm has only one manager, the node elects itself leader without waiting for
@@ -41,16 +41,13 @@ export function describeInterruptedRecovery({
   const detail = `It is not known whether ${name} is the leader`
   // If Docker restarted with swarm mode inactive, the Cluster page offers no recovery. Show the Docker
   // command instead.
-  const isOutsideSwarm = steps.some((step) => isOutsideSwarmDetail(step.detail))
-  const continueHint = isOutsideSwarm
+  const continueHint = facts.some(({ isOutsideSwarm }) => isOutsideSwarm)
     ? `If there is no leader, continue by running this on ${name}: docker swarm init --force-new-cluster. Creating a swarm on that node in any other way will erase the existing swarm data.`
     : `If there is no leader, open the Cluster page and force a new cluster on ${name}.`
   if (action.kind !== 'swarm.restore') {
-    // Journals from earlier releases use "Open the key".
-    const isKeyDecrypted = steps.some(({ title }) => /^(?:Decrypt the node key|Open the key)/.test(title))
     return {
       detail,
-      log: isKeyDecrypted
+      log: facts.some(({ decryptsKey }) => decryptsKey)
         ? [continueHint, 'Until then, the manager’s key may be stored unencrypted on its disk.']
         : [continueHint],
     }

@@ -86,7 +86,8 @@ export class OperationList implements Listed {
       evidence,
       undo,
       advice,
-    }: PollStatus & Pick<Operation, 'advice'> & Partial<Pick<StepStatus, 'steps' | 'undo'>>,
+      links,
+    }: PollStatus & Pick<Operation, 'advice' | 'links'> & Partial<Pick<StepStatus, 'steps' | 'undo'>>,
     error: AppError | null = null,
   ): void {
     const entry = this.#entries.get(id)
@@ -110,6 +111,7 @@ export class OperationList implements Listed {
       ...(exitCode !== undefined && { exitCode }),
       ...(evidence !== undefined && { evidence: joinEvidence([before, { evidence }]) }),
       ...(advice !== undefined && { advice }),
+      ...(links !== undefined && { links }),
       steps: steps === undefined ? before.steps : [...steps],
       error: error?.toData() ?? before.error,
       endedAt: ended ? at : null,

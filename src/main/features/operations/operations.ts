@@ -166,14 +166,16 @@ export class Operations {
     )
     this.#clearInterrupted(operation)
     const trackingSignal = this.#list.add(operation, (updated) => {
-      const { id, state, detail } = updated
+      const { id, title, state, detail, steps } = updated
       // During shutdown, keep the operation in the crash journal. `#recordQuit` removes it once its temporary
       // changes have been reverted.
       if (!work.signal.aborted && !this.#closing.signal.aborted)
         this.#tryWrite(() => this.#deps.unfinished.forget(id))
       if (state === 'running') return
+      const failed = steps.flatMap((step) => (step.state === 'failed' ? (step.facts?.services ?? []) : []))
+      const services = failed.length > 0 ? failed : undefined
       if ((state === 'failed' || state === 'rolledBack') && (caller.ruleId === undefined || accepted.version))
-        this.#deps.audit.noteFailure(auditId, { title: updated.title, version: accepted.version?.() })
+        this.#deps.audit.noteFailure(auditId, { title, services, version: accepted.version?.() })
       this.#deps.audit.settle(auditId, state, detail)
       this.#tryWrite(() => accepted.onEnd?.(state, detail))
       this.clear(this.#list.findObsolete(updated))

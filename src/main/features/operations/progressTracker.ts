@@ -158,7 +158,7 @@ export class ProgressTracker {
       status.state === 'converged' && !clusters.connection(connectionId).demo
         ? describePublishedUrls(this.#list.get(id), clusters.get(connectionId).feed.state)
         : null
-    this.#list.update(id, urls === null ? status : { ...status, log: [...status.log, urls] })
+    this.#list.update(id, urls === null ? status : { ...status, log: [...status.log, urls], links: urls })
   }
 
   /**

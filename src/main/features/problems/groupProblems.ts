@@ -5,6 +5,7 @@ import type { ClusterHealth, HealthReason } from '../../../shared/state/cluster.
 import { isCounted, type Problem, type ProblemRow } from '../../../shared/state/problem.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { getFindingKey } from '../alerts/index.ts'
+import { blamesService } from '../../../shared/state/legacyText.ts'
 
 export interface ProblemSources {
   /** Failures, open alerts and the host's outage. Of several with one key, the first is shown. */
@@ -116,16 +117,14 @@ function mergeFailure(failure: Problem, groups: Groups, rowOfService: Map<Servic
 }
 
 function isLeftBroken({ id, name, stack, updatedAt }: Service, failure: Problem): boolean {
-  const { key, concerns, because, startedAt } = failure
+  const { key, concerns, startedAt } = failure
   const isTarget = (kind: string, reference: string | null): boolean =>
     concerns?.some((each) => each.kind === kind && each.id === reference) === true
   if (isTarget('service', name) || isTarget('service', id)) return true
   // An app's deploy has no `concerns`.
   if (![name, stack].some((each) => key === `deploy ${each}`) && !isTarget('stack', stack)) return false
   // Another service of the stack may have been broken before.
-  return (
-    Date.parse(updatedAt) >= Date.parse(startedAt ?? '') || (because ?? '').split(/[^\w-]+/).includes(name)
-  )
+  return Date.parse(updatedAt) >= Date.parse(startedAt ?? '') || blamesService(failure, name)
 }
 
 function toGroup(id: string, problems: Problem[], effects: readonly Problem[]): ProblemGroup {

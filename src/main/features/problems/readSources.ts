@@ -74,6 +74,7 @@ export function readSources(deps: SourceDeps, connectionId: string, viewer: View
         key: failure.about,
         kind: 'failure',
         startedAt: failure.startedAt,
+        services: failure.services,
         mutedUntil: null,
       })),
     ...deps

@@ -1,12 +1,7 @@
 // Plans the setup steps in display order, with their dependencies and equivalent Docker commands. Join tokens
 // are always masked.
 import { joinCommand, maskedToken } from '../../../shared/actions/cluster.ts'
-import {
-  isPortRestriction,
-  NETWORK_TEST_TITLE,
-  type Repair,
-  type SetupStep,
-} from '../../../shared/model/setup/setup.ts'
+import { isPortRestriction, type Repair, type SetupStep } from '../../../shared/model/setup/setup.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { DEFAULT_DATA_PATH_PORT } from '../../../shared/model/swarm/swarm.ts'
 import { joinHostPort } from '../../core/docker/membership/savedSwarmAddresses.ts'
@@ -139,7 +134,8 @@ export function planSteps(
     id: 'verify',
     kind: 'verify',
     machineId: null,
-    title: spec.verifyImage === null ? 'Check that all nodes are ready' : NETWORK_TEST_TITLE,
+    title:
+      spec.verifyImage === null ? 'Check that all nodes are ready' : 'Test the network between all nodes',
     commands: verifyCommands(spec),
     needs: joinStepIds,
   })

@@ -154,7 +154,7 @@ export class SetupRunner implements MachineSetup {
     const revokeSteps = this.#startedMachines().flatMap(({ id, name, address }) => {
       const server = { nodeId: spec.nodeIds[id], name, address, open: async () => run.tools.host(id) }
       const step = this.#findHostAccess()?.revokeStep(server, run.warn)
-      return step ? { ...step, needs: [`out:${id}`] } : []
+      return step ? { ...step, needs: [`out:${id}`], facts: { machineId: id } } : []
     })
     return {
       ...this.#toAcceptedAction([...buildRemoveSteps(run), ...revokeSteps], 'undone', spec, warnings),

@@ -1,8 +1,9 @@
 // Status icons and labels for operations, and the rules for which operations the tray shows.
 import { wasInterrupted, type Operation, type OperationState } from '../../../shared/state/operation.ts'
 import type { LabeledStatus } from '../../ui/status/status.ts'
+import { getLinks } from '../../../shared/state/legacyText.ts'
 
-const statuses: Readonly<Record<OperationState, LabeledStatus>> = {
+export const operationStatuses: Readonly<Record<OperationState, LabeledStatus>> = {
   running: { status: 'busy', word: 'Running' },
   converged: { status: 'ok', word: 'Done' },
   rolledBack: { status: 'warn', word: 'Rolled back' },
@@ -20,7 +21,7 @@ export const operationStatus = ({
 }: Pick<Operation, 'state'> & Partial<Pick<Operation, 'error' | 'action'>>): LabeledStatus => {
   if (wasInterrupted({ error })) return { status: 'hold', word: 'Interrupted' }
   if (state === 'converged' && action?.kind === 'swarm.backup') return { status: 'ok', word: 'Done' }
-  return statuses[state]
+  return operationStatuses[state]
 }
 
 /** How long a finished operation stays in the collapsed tray. */
@@ -28,9 +29,8 @@ const RESULT_VISIBLE_MS = 12_000
 /** The most recently finished operation stays visible longer if it has an Undo button or a URL to open. */
 const ACTIONABLE_VISIBLE_MS = 120_000
 
-/** Extracts the URL from the last log line of a deployment, such as `Open http://10.0.0.2:8080 (node2)`. */
-export const getDeployedUrl = ({ state, log }: Pick<Operation, 'state' | 'log'>): string | null =>
-  state === 'converged' ? (/^Open (https?:\/\/\S+)/.exec(log.at(-1)?.text ?? '')?.[1] ?? null) : null
+export const getDeployedUrl = (operation: Pick<Operation, 'state' | 'log' | 'links'>): string | null =>
+  operation.state === 'converged' ? (/https?:\/\/\S+/.exec(getLinks(operation) ?? '')?.[0] ?? null) : null
 
 /** Whether the tray points to the operation until the user clears it. */
 export const needsAttention = (operation: Pick<Operation, 'state' | 'error' | 'supersededBy'>): boolean =>

@@ -8,7 +8,6 @@ import { useOperations, type ClusterSnapshot } from '../../api/clusterHooks.ts'
 import { Logo } from '../../ui/logo/Logo.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { RebuildButton } from '../backups/clusterRebuild/RebuildButton.tsx'
-import { NETWORK_TEST_TITLE } from '../../../shared/model/setup/setup.ts'
 import classes from './Overview.module.css'
 
 /** nginx is small and serves a page without any configuration. */
@@ -64,7 +63,7 @@ function SetupResult({ connectionId }: { readonly connectionId: string }) {
         each.action.kind === 'swarm.addMachines' &&
         each.state === 'converged',
     )
-    ?.steps.find(({ title }) => title === NETWORK_TEST_TITLE)
+    ?.steps.find(({ facts }) => facts?.isNetworkTest)
   return test === undefined ? null : (
     <p>
       <b>Setup result:</b> {test.detail}.

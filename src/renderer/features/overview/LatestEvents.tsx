@@ -15,10 +15,12 @@ import classes from './Overview.module.css'
 import { Section } from './Section.tsx'
 
 const MAX_ROWS = 5
+const NODE_FIELDS = ['availability', 'state', 'role', 'reachability', 'leader']
 
 /** Swarmdeck itself updates node labels, for example for each app image. The Activity page lists these events. */
-const isNoise = ({ type, text }: SwarmEvent): boolean =>
-  type === 'record' || (type === 'node' && text.startsWith('updated'))
+const isNoise = ({ type, action, attributes }: SwarmEvent): boolean =>
+  type === 'record' ||
+  (type === 'node' && action === 'update' && !NODE_FIELDS.some((field) => `${field}.new` in attributes))
 
 export function LatestEvents({ history: { events: all, error } }: { readonly history: Events }) {
   const connectionId = useConnectionId()

@@ -28,7 +28,7 @@ it('lists six problems with their actions and output, and expands to show the re
 })
 
 it('shows no warning on a healthy cluster, and folds the advice', async () => {
-  const nodeEvent = (text: string, tone: SwarmEvent['tone']): SwarmEvent => ({
+  const nodeEvent = (text: string, tone: SwarmEvent['tone'], attributes = {}): SwarmEvent => ({
     id: text,
     at: '2020-01-01T10:00:00.000Z',
     type: 'node',
@@ -37,12 +37,17 @@ it('shows no warning on a healthy cluster, and folds the advice', async () => {
     actorName: 'node1',
     text,
     tone,
-    attributes: {},
+    attributes,
   })
   const ongoing = [reason({ kind: 'notBackedUp', text: 'there is no data backup for db', link: null })]
   renderCluster(<OverviewPage />, {
     snapshot: { health: health({ ongoing }) },
-    answers: { 'cluster.events': () => [nodeEvent('updated', 'idle'), nodeEvent('is down', 'bad')] },
+    answers: {
+      'cluster.events': () => [
+        nodeEvent('updated', 'idle'),
+        nodeEvent('is down', 'bad', { 'state.new': 'down' }),
+      ],
+    },
   })
   const events = await screen.findByRole('region', { name: 'Latest activity' })
   expect(within(events).getByRole('listitem')).toHaveTextContent('node1 is down')

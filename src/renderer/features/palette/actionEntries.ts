@@ -9,7 +9,6 @@ import { toServiceItems, toStackItems, toNodeItems, isNameMatch, type SearchItem
 import { addTerminalEntries } from './terminalEntries.ts'
 
 /** Keyboard shortcuts by action label. They work on a service's page and on its row in the services table. */
-const shortcutsByAction: Readonly<Record<string, string>> = { Scale: 'S', Restart: 'R' }
 
 export function addActionEntries(
   state: PaletteClusterState,
@@ -54,7 +53,7 @@ export function addActionEntries(
       const isApplicable = ({ value }: SearchItem<Service>): boolean =>
         offer.toAction(value, context) !== null
       for (const { item } of findMatches(toServiceItems(services), names, isApplicable).filter(isNameMatch))
-        addAction(` ${item.label}`, offer.toAction(item.value, context), shortcutsByAction[offer.label])
+        addAction(` ${item.label}`, offer.toAction(item.value, context), offer.shortcut)
     } else {
       const isApplicable = ({ value }: SearchItem<SwarmNode>): boolean =>
         offer.toAction(value, context) !== null

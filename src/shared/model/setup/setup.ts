@@ -46,8 +46,6 @@ export const setupStep = z.object({
 })
 export type SetupStep = z.infer<typeof setupStep>
 
-export const NETWORK_TEST_TITLE = 'Test the network between all nodes'
-
 /** `stopped` means that a run was interrupted. It can be resumed or undone. */
 export const setupState = z.enum(['draft', 'running', 'stopped', 'undone', 'done'])
 

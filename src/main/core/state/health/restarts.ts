@@ -4,7 +4,7 @@ import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { isJob, type CrashLoop, type Service } from '../../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'
 import { MINUTE_MS } from '../../../../shared/util/unitSizes.ts'
-import { describeTaskFailure, isUnhealthy } from './taskFailure.ts'
+import { describeTaskFailure, getExitCause, isUnhealthy, type ExitCause } from './taskFailure.ts'
 import { getSlotKey } from '../taskOrder.ts'
 
 /** An unexpected task exit. Times are in milliseconds. */
@@ -20,6 +20,7 @@ export interface Exit {
   readonly at: number
   /** The reason for the exit, such as `Exits with code 137 (killed)`. */
   readonly why: string
+  readonly cause?: ExitCause | undefined
   /** Whether the container started. Failures to start do not count toward a crash loop. */
   readonly ran: boolean
   /** Exits in this slot since the last service update, including this one. */
@@ -217,6 +218,7 @@ export const toExit = (task: Task): Exit => ({
   startedAt: task.startedAt === null ? null : Date.parse(task.startedAt),
   at: Date.parse(task.since),
   why: describeTaskFailure(task, { node: null, ports: [] }),
+  cause: getExitCause(task),
   ran: task.state !== 'rejected' && !neverStarted(task),
   count: { restarts: 0, atLeast: false },
   series: null,

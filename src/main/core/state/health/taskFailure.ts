@@ -42,8 +42,12 @@ const EARLY_EXIT_MS = 15_000
  * @param task a task that exited unexpectedly
  */
 export function describeTaskFailure(task: Task, { node, ports }: FailureContext): string {
-  const error = task.error ?? ''
   const onNode = node === null ? '' : ` on ${node}`
+  return describeKnownError(task, onNode, ports) ?? describeExit(task, onNode)
+}
+
+function describeKnownError(task: Task, onNode: string, ports: FailureContext['ports']): string | null {
+  const error = task.error ?? ''
   if (error === PROBABLY_UNHEALTHY) return 'Its health check probably failed, so Docker stopped the container'
   if (isUnhealthy(task)) return 'Its health check fails, so Docker stops the container'
   if (/no such container/i.test(error))
@@ -93,11 +97,7 @@ export function describeTaskFailure(task: Task, { node, ports }: FailureContext)
     return 'A required secret or config is missing'
   }
   if (/no space left on device/i.test(error)) return `The disk is full${onNode}`
-  const startFailure = describeStartFailure(error)
-  if (startFailure !== null) return startFailure
-  // Detect out-of-memory errors by their message. Exit code 137 is not enough, because it has other causes.
-  if (/cannot allocate memory|out of memory|\bOOM(?:Killed)?\b/i.test(error)) return `Out of memory${onNode}`
-  return describeExit(task, error, onNode)
+  return describeStartFailure(error)
 }
 
 /** Extracts the cause from a container start error. Null for any other error. */
@@ -138,23 +138,35 @@ const exitCauses: Readonly<Record<string, string>> = {
 }
 
 /** Returns text such as `exit 137 (killed)`, or null if the task has no exit code. */
-export function formatExitCode(task: Pick<Task, 'error' | 'exitCode'>): string | null {
+export function formatExitCode(task: Pick<Task, 'error' | 'exitCode'>, prefix = 'exit '): string | null {
   const code =
     /non-zero exit \((\d+)\)/.exec(task.error ?? '')?.[1] ??
     (task.exitCode === null ? null : String(task.exitCode))
   if (code === null) return null
   const cause = exitCauses[code]
-  return `exit ${code}${cause === undefined ? '' : ` (${cause})`}`
+  return `${prefix}${code}${cause === undefined ? '' : ` (${cause})`}`
 }
 
-function describeExit(task: Task, error: string, onNode: string): string {
+/** `code` includes its meaning, as in `137 (killed)`. */
+export type ExitCause = 'outOfMemory' | 'completed' | { readonly code: string }
+
+/** Returns undefined if the task failed for another reason than its process exiting. */
+export function getExitCause(task: Task): ExitCause | undefined {
+  if (describeKnownError(task, '', []) !== null) return undefined
+  // Detect out-of-memory errors by their message. Exit code 137 is not enough, because it has other causes.
+  if (/cannot allocate memory|out of memory|\bOOM(?:Killed)?\b/i.test(task.error ?? '')) return 'outOfMemory'
+  if (task.state === 'complete') return 'completed'
+  const code = formatExitCode(task, '') ?? '0'
+  return code !== '0' && task.state === 'failed' ? { code } : undefined
+}
+
+function describeExit(task: Task, onNode: string): string {
   const isEarly = Date.parse(task.since) - Date.parse(task.createdAt) < EARLY_EXIT_MS
-  const exit = formatExitCode(task)
-  if (task.state === 'complete') return 'Its command exits on its own (exit code 0)'
-  if (exit !== null && exit !== 'exit 0' && task.state === 'failed') {
-    return `Exits with code ${exit.slice('exit '.length)}${isEarly ? ' right after start' : ''}`
-  }
-  if (error !== '') return `The task cannot run${onNode}: ${error}`
+  const cause = getExitCause(task)
+  if (cause === 'outOfMemory') return `Out of memory${onNode}`
+  if (cause === 'completed') return 'Its command exits on its own (exit code 0)'
+  if (cause !== undefined) return `Exits with code ${cause.code}${isEarly ? ' right after start' : ''}`
+  if (task.error) return `The task cannot run${onNode}: ${task.error}`
   return task.state === 'rejected' ? `The task was rejected${onNode}` : `The task failed${onNode}`
 }
 

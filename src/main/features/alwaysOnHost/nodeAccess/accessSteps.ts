@@ -20,6 +20,7 @@ export const createAccessSteps = (access: ClusterAccess): HostAccess => ({
   grantTitle: GRANT_TITLE,
   grantStep: (nodeIds, warn) => ({
     title: GRANT_TITLE,
+    facts: { machineId: null },
     async *run(_, signal) {
       yield { detail: `Authorizing ${access.hostName}` }
       try {

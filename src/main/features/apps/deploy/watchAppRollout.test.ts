@@ -8,6 +8,7 @@ import { fakeEngine, type FakeEngine } from '../../../../testing/engine/fakeEngi
 import { emptyClusterState } from '../../../core/state/clusterState.ts'
 import { runCanary } from '../canary/canary.ts'
 import { watchAppRollout } from './watchAppRollout.ts'
+import { runToEnd } from '../../../core/actions/steps.ts'
 
 let fake: FakeEngine | undefined
 afterEach(async () => {
@@ -99,6 +100,23 @@ it('removes a canary that listens on the wrong port and reports both ports', asy
     },
   })
   expect(server.requests.at(-1)).toMatchObject({ method: 'DELETE', path: '/services/next' })
+})
+
+it.each([
+  ['task: non-zero exit (137): dockerexec: unhealthy container', 'is failing its health check: GET /healthz'],
+  ['task: non-zero exit (1)', 'exits with code 1'],
+])('explains a rollout that paused after "%s"', async (Err, message) => {
+  const service = { ID: 'next', Version: { Index: 1 }, Spec: live, UpdateStatus: { State: 'paused' } }
+  const tasks = [{ ...task, Status: { Timestamp: at, State: 'failed', Err } }]
+  const { engine } = (fake = await fakeEngine(({ path }) => ({ body: path === '/tasks' ? tasks : service })))
+  const check = { port: 80, healthCheck: '/healthz' }
+  const updates = watchAppRollout(
+    { service: { id: 'next', name: 'shop' }, image: version.image, check, isNew: false },
+    { engine: async () => engine, state: () => emptyClusterState({ state: 'idle' }) },
+    toolsWith({}),
+    new AbortController().signal,
+  )
+  expect(await runToEnd(updates)).toMatchObject({ error: { message: expect.stringContaining(message) } })
 })
 
 it('reports a failing health check during startup after the second failure', async () => {

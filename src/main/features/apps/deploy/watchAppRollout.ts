@@ -60,7 +60,7 @@ export async function* watchAppRollout(
     const reason = outcome?.detail ?? 'failed to start'
     const lastLines = outcome?.evidence?.replaceAll(`${service.name} | `, '').split('\n') ?? []
     const output = lastLines.length === 0 ? '' : `Last output: ${lastLines.join(' ⏎ ').slice(-600)}`
-    const error = /its health check fails/.test(reason)
+    const error = outcome?.failsHealthCheck
       ? new AppError(
           'engine.failed',
           `${service.name} is failing its health check: ${describeFailedCheck(check)}.`,

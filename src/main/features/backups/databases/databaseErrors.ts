@@ -9,29 +9,25 @@ export interface ToolFailure {
   readonly output: string
 }
 
-type Cause = readonly [pattern: RegExp, reason: string, hint?: string]
+/** `node` marks a failure caused by the node or the service's mounts rather than by the backup. */
+type Cause = readonly [reason: string, hint?: string | undefined, origin?: 'node' | undefined]
 
 export const COPY_FILES_HINT =
   'set the service label swarmdeck.backup=volume to copy the database files instead'
 export const LOCK_HINT = 'End the transaction that holds the lock, or schedule the backup for another time.'
 const IMAGE_HINT = 'Use an image with the same version and extensions as the database that was backed up.'
 
-/** Failures caused by the node or the service's mounts rather than by the backup. */
-const NODE_REASONS = {
-  outsideVolume: 'the server keeps its files outside the volume',
-  diskFull: 'the disk is full',
-  kernel: 'this MongoDB version does not run on the node’s kernel',
-  memory: 'the server ran out of memory',
-  processor: 'the processor lacks an instruction that the server needs',
-  killed: 'it was killed',
-}
-
 /**
  * The first matching pattern wins. In the message, `$1` is replaced by the pattern's capture group. That
  * group must capture only a name, never user data.
  */
-const CAUSES: readonly Cause[] = [
-  [/^swarmdeck: no data files/, NODE_REASONS.outsideVolume, 'Mount the volume at the image’s data folder.'],
+const CAUSES: ReadonlyArray<readonly [RegExp, ...Cause]> = [
+  [
+    /^swarmdeck: no data files/,
+    'the server keeps its files outside the volume',
+    'Mount the volume at the image’s data folder.',
+    'node',
+  ],
   [
     /^swarmdeck: limited user/,
     'its user cannot read all databases',
@@ -39,8 +35,9 @@ const CAUSES: readonly Cause[] = [
   ],
   [
     /no space left|disk (?:is )?full|^ERROR (?:1021|1114)\b/i,
-    NODE_REASONS.diskFull,
+    'the disk is full',
     'Free up space on the node, then try again.',
+    'node',
   ],
   [
     /due to (?:statement|lock) timeout|lock wait timeout|could not obtain lock/i,
@@ -64,8 +61,9 @@ const CAUSES: readonly Cause[] = [
   ],
   [
     /kernel versions 6\.19/,
-    NODE_REASONS.kernel,
+    'this MongoDB version does not run on the node’s kernel',
     'Use a node with a different kernel version, or use MongoDB 7.0.',
+    'node',
   ],
   [
     /can't handle RDB format|unsupported version|server version mismatch/i,
@@ -97,7 +95,12 @@ const CAUSES: readonly Cause[] = [
   [/ERROR: +23\w{3}:|^ERROR (?:1452|4025)\b/, 'a row violates a constraint'],
   [/ERROR: +22\w{3}:|^ERROR (?:1292|1366|1406)\b/, 'a value is not valid for its column'],
   [/ERROR: +42601|^ERROR 1064\b/, 'the server does not understand a statement', IMAGE_HINT],
-  [/out of memory|cannot allocate memory|could not resize shared memory/i, NODE_REASONS.memory],
+  [
+    /out of memory|cannot allocate memory|could not resize shared memory/i,
+    'the server ran out of memory',
+    undefined,
+    'node',
+  ],
   [
     /lost connection|gone away|closed the connection|terminating connection|connection reset/i,
     'the server closed the connection',
@@ -117,10 +120,14 @@ const CAUSES: readonly Cause[] = [
   ],
 ]
 
-const EXIT_CAUSES: Readonly<Record<number, readonly [reason: string, hint: string]>> = {
+const EXIT_CAUSES: Readonly<Record<number, Cause>> = {
   127: ['the image lacks the database tools', `Use the official image, or ${COPY_FILES_HINT}.`],
-  132: [NODE_REASONS.processor, 'MongoDB needs AVX or ARMv8.2. Use another node.'],
-  137: [NODE_REASONS.killed, 'Check that the service and the node have enough memory.'],
+  132: [
+    'the processor lacks an instruction that the server needs',
+    'MongoDB needs AVX or ARMv8.2. Use another node.',
+    'node',
+  ],
+  137: ['it was killed', 'Check that the service and the node have enough memory.', 'node'],
 }
 
 /** Matches a PostgreSQL SQLSTATE, or an error number from MariaDB, MySQL or MongoDB. */
@@ -130,11 +137,13 @@ const ERROR_NUMBER =
 /**
  * @param summary the start of the message, such as `The dump of shop_db failed`
  * @param fallbackHint the hint to show if the detected cause has no specific hint
+ * @param nodeCode the error code if the node caused the failure
  */
 export function databaseError(
   summary: string,
   { code, output }: ToolFailure,
   fallbackHint: string,
+  nodeCode: AppError['code'] = 'host.commandFailed',
 ): AppError {
   const lines = output.split(/\r?\n/)
   // If a line has an error number, look for the cause in that line only. The other lines may quote user data,
@@ -143,16 +152,14 @@ export function databaseError(
   const number = ERROR_NUMBER.exec(numbered ?? '')
     ?.slice(1)
     .find(Boolean)
-  const [reason, hint] =
+  const [reason, hint, origin] =
     findCause(numbered === undefined ? lines : [numbered]) ?? EXIT_CAUSES[code ?? 0] ?? []
   const status =
     number !== undefined ? `error ${number}` : code === null ? 'no exit code' : `exit code ${code}`
   return new AppError(
-    'host.commandFailed',
+    origin === 'node' ? nodeCode : 'host.commandFailed',
     `${summary}${reason === undefined ? '' : `: ${reason}`} (${status}).`,
-    {
-      hint: hint ?? fallbackHint,
-    },
+    { hint: hint ?? fallbackHint },
   )
 }
 
@@ -160,13 +167,8 @@ export function databaseError(
  * Creates the error for a dump that could not be loaded. The code is normally `host.commandFailed`, which
  * marks the backup as unrestorable. If the node caused the failure, the code is `operation.failed` instead.
  */
-export function loadError(summary: string, failure: ToolFailure, fallbackHint: string): AppError {
-  const error = databaseError(summary, failure, fallbackHint)
-  const { message, hint } = error
-  return Object.values(NODE_REASONS).some((reason) => message.includes(reason))
-    ? new AppError('operation.failed', message, { hint })
-    : error
-}
+export const loadError = (summary: string, failure: ToolFailure, fallbackHint: string): AppError =>
+  databaseError(summary, failure, fallbackHint, 'operation.failed')
 
 const MAX_QUOTED_LINES = 3
 
@@ -191,10 +193,10 @@ export function startError(summary: string, { code, output }: ToolFailure): AppE
   })
 }
 
-function findCause(lines: readonly string[]): readonly [reason: string, hint?: string] | undefined {
-  for (const [pattern, reason, hint] of CAUSES) {
+function findCause(lines: readonly string[]): Cause | undefined {
+  for (const [pattern, reason, hint, origin] of CAUSES) {
     const match = lines.map((line) => pattern.exec(line)).find(Boolean)
-    if (match) return [reason.replace('$1', match[1] ?? ''), hint]
+    if (match) return [reason.replace('$1', match[1] ?? ''), hint, origin]
   }
   return undefined
 }

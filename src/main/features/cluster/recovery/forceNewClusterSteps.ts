@@ -13,7 +13,6 @@ import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { pluralize } from '../../../core/actions/previewText.ts'
 import type { StepsSummary, Step } from '../../../core/actions/steps.ts'
 import { stopOnAbort, waitForMembership } from '../engine/restartChecks.ts'
-import { onlyManagerTitle, outsideSwarmDetail } from '../journaledStepText.ts'
 import {
   startNewCluster,
   describeOldAddressFix,
@@ -58,6 +57,7 @@ export function forceNewClusterSteps(
       key === null
         ? `Restart Docker on ${name} without rejoining the swarm (expired certificate)`
         : `Decrypt the node key on ${name}`,
+    facts: { decryptsKey: key !== null },
     async *run(_, signal) {
       const { rootDir, service } = getJobTarget(machine, name)
       if (key !== null) {
@@ -78,13 +78,15 @@ export function forceNewClusterSteps(
       return {
         state: 'done',
         detail: outside
-          ? outsideSwarmDetail
+          ? 'Docker is running outside the swarm; its swarm data is still on disk'
           : 'Docker is running with the decrypted node key; Swarm will encrypt the key again',
+        facts: { isOutsideSwarm: outside },
       }
     },
   }
   const force: Step = {
-    title: onlyManagerTitle(name),
+    title: `Make ${name} the only manager`,
+    facts: { newLeader: name },
     async *run(_, signal) {
       if (isPrepared) {
         // Commit first, which disables the job's automatic rollback. Swarm re-encrypts the node key once the

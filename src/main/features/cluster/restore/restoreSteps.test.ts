@@ -127,6 +127,17 @@ async function runSteps(
   return { last, log, error }
 }
 
+it('records the facts that the advice after a crash needs', async () => {
+  const { last } = await runSteps('Wait for Docker on node1')
+  expect(last.steps.map(({ facts }) => facts)).toContainEqual({ newLeader: 'node1', isNotStarted: true })
+  requests = []
+  expect((await runSteps()).last.steps.flatMap(({ facts }) => facts ?? [])).toEqual([
+    { previousFolder: expect.stringContaining('/swarm.before-restore-') },
+    { isOutsideSwarm: true },
+    { newLeader: 'node1' },
+  ])
+})
+
 it('starts Docker outside the swarm and commits the job just before forcing a new cluster', async () => {
   const { last } = await runSteps()
   expect(last).toMatchObject({ state: 'converged', detail: expect.stringContaining('as its leader') })

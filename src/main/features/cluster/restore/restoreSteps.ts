@@ -9,7 +9,6 @@ import type { Shell } from '../../../core/hosts/host.ts'
 import type { SwarmMembership } from '../../../core/docker/membership/swarmMembership.ts'
 import { chooseAdvertiseAddress, hostOf } from '../../../core/docker/membership/savedSwarmAddresses.ts'
 import { inspectWithRetry, stopOnAbort, waitForMembership } from '../engine/restartChecks.ts'
-import { onlyManagerTitle, outsideSwarmDetail, replacedDetail } from '../journaledStepText.ts'
 import { findRunningSwarm } from '../raftBackups/findBackupSourceSwarm.ts'
 import {
   startNewCluster,
@@ -138,10 +137,9 @@ export function restoreSteps(
         return { state: 'stopped' }
       }
       replaced = true
-      return {
-        state: 'done',
-        detail: replacedDetail(machine.member ? `${machine.rootDir}/${previousStateFolder}` : null),
-      }
+      if (!machine.member) return { state: 'done', detail: 'The node had no previous swarm data' }
+      const facts = { previousFolder: `${machine.rootDir}/${previousStateFolder}` }
+      return { state: 'done', detail: `The previous swarm data was moved to ${facts.previousFolder}`, facts }
     },
   }
   const start: Step = {
@@ -149,11 +147,13 @@ export function restoreSteps(
     async *run(_, signal) {
       const isUp = ({ state }: SwarmMembership): boolean => state === 'inactive'
       yield* waitForMembership(isUp, { engine, name, key: '', signal, timeoutMs: START_TIMEOUT_MS })
-      return { state: 'done', detail: outsideSwarmDetail }
+      const detail = 'Docker is running outside the swarm; its swarm data is still on disk'
+      return { state: 'done', detail, facts: { isOutsideSwarm: true } }
     },
   }
   const force: Step = {
-    title: onlyManagerTitle(name),
+    title: `Make ${name} the only manager`,
+    facts: { newLeader: name },
     async *run(_, signal) {
       // Commit before starting the new cluster. This disables the automatic rollback, which must not run once
       // the node is the leader, even if Swarmdeck exits.

@@ -30,6 +30,9 @@ describe('a new swarm', () => {
   it('includes all servers, is saved with its node connections and can be fully undone', async () => {
     const id = await createCheckedDraft(app, names, 3)
     const { setup, operation } = await runSetup(app, id)
+    expect(operation.error).toBeNull()
+    expect(operation.steps[1]?.facts?.machineId).toBe(setup.choices.machines[0]?.id)
+    expect(operation.steps.at(-1)?.facts).toEqual({ machineId: null, isNetworkTest: true })
     expect(operation.steps.map(({ title, state }) => `${title}: ${state}`)).toEqual([
       'Check all servers: done',
       'Create the swarm on m1: done',

@@ -109,6 +109,7 @@ export function toStep(
     id,
     title,
     needs,
+    facts: { machineId, isNetworkTest: id === 'verify' && run.spec.verifyImage !== null },
     run: (_, stop) =>
       withProgress(async (report): Promise<Outcome> => {
         const timeout = AbortSignal.timeout(handler.timeoutMs)

@@ -1,7 +1,6 @@
 // Runs a deploy while it holds the stack's lock. If another deploy holds the lock, the operation waits first.
 import type { Action } from '../../../../shared/actions/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
-import { PLAN_AGAIN_STEP } from '../../../../shared/state/deployTurn.ts'
 import type { AcceptedAction, StepStatus, StepTools } from '../../../core/actions/acceptedAction.ts'
 import { retryRequest, runSteps, type Step } from '../../../core/actions/steps.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
@@ -40,7 +39,8 @@ export async function deployInTurn(
     let waited: StepStatus['steps'] = []
     if (holder !== null) {
       const planStep: Step = {
-        title: PLAN_AGAIN_STEP,
+        title: 'Plan again',
+        facts: { isReplan: true },
         async *run(stepTools, each) {
           deploy = await start(await stepTools.engine(each), each, true)
           yield { detail: '' }

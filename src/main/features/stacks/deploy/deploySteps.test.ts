@@ -311,6 +311,6 @@ it('reports a failed job while another service is stuck, and fails the deploy wi
   expect(last).toMatchObject({
     state: 'failed',
     exitCode: 7,
-    steps: [{ state: 'failed' }, { state: 'done' }],
+    steps: [{ state: 'failed', facts: { services: ['job'] } }, { state: 'done' }],
   })
 }, 20_000)

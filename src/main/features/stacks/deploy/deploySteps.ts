@@ -112,6 +112,7 @@ export function runDeploySteps(
     const request = requests.add(`${live === null ? 'Create' : 'Update'} ${name}`)
     return {
       title: request.title,
+      facts: { services: [name] },
       abortsAllOnError: true,
       async *run(context, stop) {
         const credentials = desired.keepsLogin === true ? null : await logins(desired.image)
@@ -183,10 +184,8 @@ export function runDeploySteps(
         }
         unchangedResult = next.value
         if (unchangedResult === null) return stoppedBeforeCheck
-        return {
-          state: unchangedResult.state === 'converged' ? 'done' : 'failed',
-          detail: unchangedResult.detail,
-        }
+        const { state, detail, failedServices: broken } = unchangedResult
+        return { state: state === 'converged' ? 'done' : 'failed', detail, facts: { services: broken } }
       }
     },
   })

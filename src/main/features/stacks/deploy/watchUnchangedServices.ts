@@ -49,6 +49,7 @@ export function watchUnchangedServices(
         ),
         log: open.flatMap(({ name, log }) => log.map((line) => `${name}: ${line}`)),
         evidence: joinEvidence(failed),
+        failedServices: failed.map(({ name }) => name),
         // Each service's poller has its own timeout.
         timeoutMs: Infinity,
       }

@@ -34,7 +34,7 @@ import {
   compareLocalBuilds,
   type LocalBuilds,
   getAssignedPorts,
-  findPortConflicts,
+  portsConflict,
   planHostFolders,
   publishedPorts,
 } from '../../services/index.ts'
@@ -209,9 +209,7 @@ export async function createDeployPlan(
     ({ name }) => !names.has(name) && !removed.some((each) => each.name === name),
   )
   const portConflictServices = removed.filter((each) =>
-    findPortConflicts(ports, publishedPorts(each.name, each.spec)).some(({ message }) =>
-      message.includes(each.name),
-    ),
+    publishedPorts(each.name, each.spec).some((used) => ports.some((port) => portsConflict(used, port))),
   )
   const proposal = proposeDeploy(desiredServices, services.items, removed)
   const { folders, findings: folderFindings } = await planHostFolders(proposal.services ?? [], {

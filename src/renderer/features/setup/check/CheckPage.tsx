@@ -43,7 +43,7 @@ export function CheckPage() {
     () => machines.flatMap((each) => findSecretPrompt(setup, each) ?? []),
     [setup, machines],
   )
-  const groupedSteps = useMemo(() => groupSteps(setup, names, operation), [setup, names, operation])
+  const groupedSteps = useMemo(() => groupSteps(names, operation), [names, operation])
   // If the setup was interrupted, it may have applied some fixes since the last check.
   const isPending = ({ machineId, title }: Repair) =>
     groupedSteps.byMachine.get(machineId)?.some((step) => step.state === 'done' && step.title === title) !==
