@@ -1,9 +1,9 @@
 // Adds the always-on host's alerts to the alert list and the notifications.
-import { watchChanges } from '../../../core/jobs/watchChanges.ts'
 import { createSharedMutes } from './alerts/sharedMutes.ts'
 import { routeSettings } from './alerts/sharedSettings.ts'
 import { createWatchedNews, type Notice } from './alerts/watchedNews.ts'
 import type { Routes, RoutingDeps } from './route.ts'
+import { watchBothSides } from './hostStreams.ts'
 
 const NEWS_INTERVAL_MS = 5_000
 
@@ -12,35 +12,20 @@ export function routeAlerts(deps: RoutingDeps): Routes {
   const mutes = createSharedMutes(deps)
 
   /** Yields the new items of a local stream. Also yields, without items, if the host's side changes or `intervalMs` passes. */
-  async function* watchBothSides<T>(
+  async function* watchWithHostAlerts<T>(
     open: (signal: AbortSignal) => AsyncIterable<T>,
     stop: AbortSignal,
     intervalMs?: number,
   ): AsyncGenerator<T[]> {
     hostAlerts.start()
-    const closed = new AbortController()
-    const signal = AbortSignal.any([stop, closed.signal])
     const items: T[] = []
-    let reading = Promise.resolve()
-    const read = async (notify: () => void): Promise<void> => {
-      for await (const item of open(signal)) {
-        items.push(item)
-        notify()
-      }
-    }
+    const onLocal = (item: T) => void items.push(item)
     const subscribe = (notify: () => void) => {
-      reading = read(notify).finally(() => closed.abort())
-      reading.catch(() => {})
       const timer = intervalMs === undefined ? undefined : setInterval(notify, intervalMs)
       const stops = [link.onChange(notify), hostAlerts.onChange(notify), () => clearInterval(timer)]
       return () => stops.forEach((each) => each())
     }
-    try {
-      for await (const _ of watchChanges(subscribe, signal)) yield items.splice(0)
-      await reading
-    } finally {
-      closed.abort()
-    }
+    for await (const _ of watchBothSides({ local: open, onLocal, subscribe }, stop)) yield items.splice(0)
   }
 
   return {
@@ -49,7 +34,7 @@ export function routeAlerts(deps: RoutingDeps): Routes {
       mute: mutes.mute,
       async *watch(input, context) {
         const open = (signal: AbortSignal) => local.alerts.watch(input, { ...context, signal })
-        for await (const _ of watchBothSides(open, context.signal)) {
+        for await (const _ of watchWithHostAlerts(open, context.signal)) {
           mutes.synchronize()
           yield hostAlerts.list(input.connectionId).map(({ row }) => row)
         }
@@ -57,7 +42,7 @@ export function routeAlerts(deps: RoutingDeps): Routes {
       async *news(input, context) {
         const takeDueNotices = createWatchedNews(deps)
         const open = (signal: AbortSignal) => local.alerts.news(input, { ...context, signal })
-        for await (const notices of watchBothSides<Notice>(open, context.signal, NEWS_INTERVAL_MS)) {
+        for await (const notices of watchWithHostAlerts<Notice>(open, context.signal, NEWS_INTERVAL_MS)) {
           mutes.synchronize()
           yield* notices
           yield* takeDueNotices()

@@ -106,7 +106,7 @@ export function routeAutomation(
     if (rule.on && twin !== undefined) throw duplicateError(twin.name, 'this computer')
     const send: Parameters<typeof link.call<T>>[1] = async (client, remoteId, remote) => {
       const reason = await findLocalReason(rule, getMoveDeps())
-      const actions = reason === null ? await toHostActions(connectionId, rule.actions, context.signal) : null
+      const actions = reason === null ? await toHostActions(rule.actions, context.signal) : null
       if (actions === null)
         throw new AppError(
           'input.invalid',

@@ -131,11 +131,7 @@ export function createDestinationRouter(core: Core, link: HostLink, getMoveDeps:
       return routes.every((name) => name === null) ? null : renameDestinations(action, toHostName)
     },
     /** Prepares a rule's actions for the host. Returns null if a destination needs this computer. */
-    toHostActions: async (
-      _connectionId: string,
-      actions: readonly Action[],
-      signal: AbortSignal,
-    ): Promise<Action[] | null> => {
+    toHostActions: async (actions: readonly Action[], signal: AbortSignal): Promise<Action[] | null> => {
       const names = actions.flatMap(listDestinationNames)
       if (names.length > 0 && !(await copyToHost(names, signal))) return null
       return actions.map((action) => renameDestinations(action, toHostName))

@@ -1,6 +1,5 @@
 // Follows streams of the always-on host across reconnects, and combines them with local streams.
 import type { Client } from '../../../../shared/contract/index.ts'
-import type { ClusterHost } from '../../../../shared/state/clusterHost.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 import { watchChanges } from '../../../core/jobs/watchChanges.ts'
 import type { HostLink, HostSession } from './hostLink.ts'
@@ -53,57 +52,62 @@ export function followHost<Remote>(
   update()
 }
 
-interface CombinedStream<Local, Remote, Result> extends HostStream<Remote> {
+interface BothSides<Local> {
   readonly local: (signal: AbortSignal) => AsyncIterable<Local>
-  /** `remote` is the host's last item, also while the host is away. It is null if there is none yet. */
-  readonly combine: (local: Local, remote: Remote | null, host: ClusterHost) => Result
-  /** Keeps the host's last item of each cluster for streams that open later. */
-  readonly cache?: Map<string, Remote>
+  readonly onLocal: (item: Local) => void
+  /** Follows the host's side. `signal` aborts when the stream ends. Returns an unsubscribe function. */
+  readonly subscribe: (notify: () => void, signal: AbortSignal) => () => void
 }
 
-/** For streams whose items hold the full state. It never waits for the host, and ends with the local stream. */
-export async function* combineWithHost<Local, Remote, Result>(
-  link: HostLink,
-  options: CombinedStream<Local, Remote, Result>,
-): AsyncGenerator<Result> {
-  const { connectionId, combine, cache = new Map<string, Remote>() } = options
+/** Yields at the start and after either side changes. It never waits for the host, and ends with the local stream. */
+export async function* watchBothSides<Local>(
+  sides: BothSides<Local>,
+  stop: AbortSignal,
+): AsyncGenerator<void> {
   const closed = new AbortController()
-  const signal = AbortSignal.any([options.signal, closed.signal])
-  const getKey = () => `${link.name}/${connectionId === undefined ? '' : link.remoteId(connectionId)}`
-  const local: { latest?: { item: Local }; isDone?: true } = {}
+  const signal = AbortSignal.any([stop, closed.signal])
   let reading = Promise.resolve()
 
   async function readLocal(notify: () => void): Promise<void> {
-    try {
-      for await (const item of options.local(signal)) {
-        local.latest = { item }
-        notify()
-      }
-    } finally {
-      local.isDone = true
+    for await (const item of sides.local(signal)) {
+      sides.onLocal(item)
       notify()
     }
   }
 
-  function subscribe(notify: () => void): () => void {
-    reading = readLocal(notify)
-    reading.catch(() => {})
-    followHost(link, { ...options, signal }, (item) => {
-      if (item === null) cache.delete(getKey())
-      else cache.set(getKey(), item)
+  try {
+    yield* watchChanges((notify) => {
+      reading = readLocal(notify).finally(() => closed.abort())
+      reading.catch(() => {})
+      return sides.subscribe(notify, signal)
+    }, signal)
+    await reading
+  } finally {
+    closed.abort()
+  }
+}
+
+interface CombinedStream<Local, Remote, Result> extends HostStream<Remote>, Pick<BothSides<Local>, 'local'> {
+  /** `remote` is the host's last item, also while the host is away. It is null if there is none yet. */
+  readonly combine: (local: Local, remote: Remote | null) => Result
+}
+
+/** For streams whose items hold the full state. */
+export async function* combineWithHost<Local extends object, Remote, Result>(
+  link: HostLink,
+  { local, combine, ...host }: CombinedStream<Local, Remote, Result>,
+): AsyncGenerator<Result> {
+  const latest: { local?: Local; remote: Remote | null } = { remote: null }
+  const onLocal = (item: Local) => void (latest.local = item)
+  const subscribe = (notify: () => void, signal: AbortSignal) => {
+    followHost(link, { ...host, signal }, (item) => {
+      latest.remote = item
       notify()
     })
     return link.onChange(notify)
   }
-
-  try {
-    for await (const _ of watchChanges(subscribe, signal)) {
-      const { latest, isDone } = local
-      if (isDone) await reading
-      if (latest) yield combine(latest.item, cache.get(getKey()) ?? null, link.status(connectionId))
-      if (isDone) return
-    }
-  } finally {
-    closed.abort()
-  }
+  for await (const _ of watchBothSides({ local, onLocal, subscribe }, host.signal))
+    if (latest.local) yield combine(latest.local, latest.remote)
+  // The local stream may have ended before its last item was passed on.
+  if (latest.local && !host.signal.aborted) yield combine(latest.local, latest.remote)
 }

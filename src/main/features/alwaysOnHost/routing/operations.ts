@@ -3,10 +3,9 @@ import type { Action } from '../../../../shared/actions/index.ts'
 import type { HandlerContext } from '../../../../shared/contract/index.ts'
 import type { AuditEntry } from '../../../../shared/model/audit.ts'
 import type { Operation } from '../../../../shared/state/operation.ts'
-import { watchChanges } from '../../../core/jobs/watchChanges.ts'
 import { mergeOperationChanges, type OperationChange } from '../../operations/index.ts'
 import { createHostQuery } from './hostQuery.ts'
-import { followHost } from './hostStreams.ts'
+import { watchBothSides, followHost } from './hostStreams.ts'
 import type { DestinationRouter } from './destinationRouter.ts'
 import type { Routes, RoutingDeps } from './route.ts'
 
@@ -46,29 +45,31 @@ export function routeOperations(
     // The window always has this stream open.
     hostRules.start()
     hostDeploys.start()
-    const closed = new AbortController()
-    const signal = AbortSignal.any([context.signal, closed.signal])
     const remote = new Map<string, Operation>()
     const pending: OperationChange[] = []
-    let reading = Promise.resolve()
 
-    function subscribe(notify: () => void): () => void {
-      const emit = (change: OperationChange): void => {
-        pending.push(
-          pending.splice(0).reduceRight((newer, older) => mergeOperationChanges(older, newer), change),
-        )
-        notify()
+    const emit = (change: OperationChange): void => {
+      pending.push(
+        pending.splice(0).reduceRight((newer, older) => mergeOperationChanges(older, newer), change),
+      )
+    }
+    const emitRemote = (ids: readonly string[]): void => {
+      const change: OperationChange = { reset: false, operations: [], removed: [] }
+      for (const id of new Set(ids)) {
+        const operation = remote.get(id)
+        const connectionId = operation && link.localId(operation.connectionId)
+        if (operation && connectionId) change.operations.push(toWindowOperation(operation, connectionId))
+        else change.removed.push(id)
       }
-      const emitRemote = (ids: readonly string[]): void => {
-        const change: OperationChange = { reset: false, operations: [], removed: [] }
-        for (const id of new Set(ids)) {
-          const operation = remote.get(id)
-          const connectionId = operation && link.localId(operation.connectionId)
-          if (operation && connectionId) change.operations.push(toWindowOperation(operation, connectionId))
-          else change.removed.push(id)
-        }
-        if (ids.length > 0) emit(change)
-      }
+      if (ids.length > 0) emit(change)
+    }
+    const open = (signal: AbortSignal) => local.actions.watch(undefined, { ...context, signal })
+    const onLocal = (change: OperationChange): void => {
+      emit(change)
+      if (change.reset) emitRemote([...remote.keys()])
+    }
+
+    function subscribe(notify: () => void, signal: AbortSignal): () => void {
       followHost(
         link,
         { signal, remote: (client, _, stop) => client.actions.watch(undefined, { signal: stop }) },
@@ -91,25 +92,17 @@ export function routeOperations(
           for (const id of gone) remote.delete(id)
           for (const each of shown) remote.set(each.id, each)
           emitRemote([...gone, ...shown.map(({ id }) => id)])
+          notify()
         },
       )
-      const readLocal = async (): Promise<void> => {
-        for await (const change of local.actions.watch(undefined, { ...context, signal })) {
-          emit(change)
-          if (change.reset) emitRemote([...remote.keys()])
-        }
-      }
-      reading = readLocal().finally(() => closed.abort())
-      reading.catch(() => {})
-      return link.onChange(() => emitRemote([...remote.keys()]))
+      return link.onChange(() => {
+        emitRemote([...remote.keys()])
+        notify()
+      })
     }
 
-    try {
-      for await (const _ of watchChanges(subscribe, signal)) yield* pending.splice(0)
-      await reading
-    } finally {
-      closed.abort()
-    }
+    for await (const _ of watchBothSides({ local: open, onLocal, subscribe }, context.signal))
+      yield* pending.splice(0)
   }
 
   const findHostAction = async (
