@@ -1,17 +1,16 @@
 // Decides whether the current run of a job has succeeded or failed, and reads its output.
 import { isDeepStrictEqual } from 'node:util'
-import { AppError } from '../../../shared/errors.ts'
 import { getPath, numberOf } from '../../../shared/util/json.ts'
 import { isJob } from '../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import type { Engine } from '../docker/engine.ts'
-import { openLog } from '../logs/openLog.ts'
 import { getSlotKey } from '../state/taskOrder.ts'
 import { formatTimeout, JOB_TIMEOUT_MS, STALL_TIMEOUT_MS } from './timeouts.ts'
 import type { ServiceSnapshot } from './serviceConvergence.ts'
 import { StallTimer, type PollStatus } from './progressPoller.ts'
 import { describeDownNodes, explainTaskFailure, onNodes, describeTaskProblem } from './taskProblems.ts'
+import { tryReadLogTail } from '../logs/readLogTail.ts'
 
 /** If Docker does not replace a failed task within this time, the job counts as failed. */
 const ABANDONED_AFTER_MS = 15_000
@@ -156,7 +155,6 @@ function describeWait(snapshot: JobSnapshot): string {
 const MAX_OUTPUT_LINES = 20
 const MAX_OUTPUT_TASKS = 3
 const MAX_LINE_LENGTH = 1000
-const LOG_TIMEOUT_MS = 10_000
 const LOG_ATTEMPTS = 3
 const LOG_RETRY_DELAY_MS = 500
 
@@ -194,26 +192,12 @@ async function readTaskOutput(
   tail: number,
   signal: AbortSignal,
 ): Promise<string[]> {
-  const request = {
-    kind: 'task',
-    id: task.id,
-    follow: false,
-    tail,
-    since: null,
-    silence: LOG_TIMEOUT_MS,
-  } as const
   for (let attempt = 1; ; attempt += 1) {
     const isLast = attempt === LOG_ATTEMPTS || signal.aborted
-    const lines: string[] = []
-    try {
-      const { batches } = await openLog(engine, request, signal)
-      for await (const batch of batches)
-        lines.push(...batch.map(({ text }) => text.slice(0, MAX_LINE_LENGTH)))
-      if (lines.length > 0 || task.phase === 'complete' || isLast) return lines
-    } catch (error) {
-      if (!(error instanceof AppError)) throw error
-      if (isLast) return [...lines, `The output of ${task.name} could not be read: ${error.message}`]
-    }
+    const { lines, error } = await tryReadLogTail(engine, { kind: 'task', id: task.id, tail }, signal)
+    const output = lines.map(({ text }) => text.slice(0, MAX_LINE_LENGTH))
+    if (error && isLast) return [...output, `The output of ${task.name} could not be read: ${error.message}`]
+    if (!error && (output.length > 0 || task.phase === 'complete' || isLast)) return output
     await pause(LOG_RETRY_DELAY_MS * attempt, signal)
   }
 }

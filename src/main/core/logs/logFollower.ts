@@ -25,6 +25,7 @@ import {
 } from './logContext.ts'
 import type { LineDeduplicator } from './lineDeduplicator.ts'
 import { pause } from '../../../shared/util/pause.ts'
+import { tryReadLogTail } from './readLogTail.ts'
 
 const TASK_POLL_INTERVAL_MS = 2_000
 const SILENCE_THRESHOLD_MS = 30_000
@@ -485,22 +486,10 @@ async function readShortTail(
 }
 
 async function readLastLine(engine: Engine, task: Task, signal: AbortSignal): Promise<Line | null> {
-  try {
-    const request = {
-      kind: 'task',
-      id: task.id,
-      follow: false,
-      tail: 1,
-      since: null,
-      silence: 5_000,
-    } as const
-    const log = await openLog(engine, request, signal)
-    let last: Line | null = null
-    for await (const batch of log.batches) last = batch.at(-1) ?? last
-    return last
-  } catch (error) {
-    // Ignore a failure that affects only this task. `describeReadFailure` rethrows all other errors.
-    describeReadFailure(error, '')
-    return null
-  }
+  const request = { kind: 'task', id: task.id, tail: 1, silence: 5_000 } as const
+  const { lines, error } = await tryReadLogTail(engine, request, signal)
+  if (error === null) return lines.at(-1) ?? null
+  // Ignore a failure that affects only this task. `describeReadFailure` rethrows all other errors.
+  describeReadFailure(error, '')
+  return null
 }

@@ -1,5 +1,6 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
+import type { Line } from './lineReader.ts'
 import { openLog, type LogRequest } from './openLog.ts'
 
 const IDLE_TIMEOUT_MS = 10_000
@@ -14,14 +15,24 @@ export async function readLogTail(
   tail: number,
   signal: AbortSignal,
 ): Promise<string[]> {
-  const request = { ...target, follow: false, tail, since: null, silence: IDLE_TIMEOUT_MS }
-  const lines: string[] = []
+  const { lines, error } = await tryReadLogTail(engine, { ...target, tail }, signal)
+  if (error !== null) signal.throwIfAborted()
+  return lines.map(({ text }) => text)
+}
+
+/** If the read fails, returns the error and the lines that arrived before it. */
+export async function tryReadLogTail(
+  engine: Engine,
+  target: Pick<LogRequest, 'kind' | 'id' | 'tail'> & { readonly silence?: number },
+  signal: AbortSignal,
+): Promise<{ lines: Line[]; error: AppError | null }> {
+  const request = { follow: false, since: null, silence: IDLE_TIMEOUT_MS, ...target }
+  const lines: Line[] = []
   try {
-    const { batches } = await openLog(engine, request, signal)
-    for await (const batch of batches) lines.push(...batch.map(({ text }) => text))
+    for await (const batch of (await openLog(engine, request, signal)).batches) lines.push(...batch)
+    return { lines, error: null }
   } catch (error) {
-    signal.throwIfAborted()
     if (!(error instanceof AppError)) throw error
+    return { lines, error }
   }
-  return lines
 }
