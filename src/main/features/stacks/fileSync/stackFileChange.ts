@@ -48,6 +48,7 @@ import { addRevision, settleRevision } from '../deploy/recordDeploy.ts'
 import type { RevisionDocument, StoredRevision } from '../revisions/revisionTable.ts'
 import type { StackActionTools } from '../stackActionTools.ts'
 import { describeUnavailableFiles } from '../../../../shared/model/swarm/stack.ts'
+import { withFileText } from '../files/withFileText.ts'
 
 export interface FileChange {
   readonly path: string
@@ -223,7 +224,7 @@ export async function saveRevision(
   { stacks, caller, connection, replicaJournal, onOperationEnd }: StackActionTools,
   services: Pick<RevisionDocument, 'digests' | 'images' | 'updated'>,
 ): Promise<Required<StackFileResult>> {
-  const files = document.source.files.map((file) => (file.path === path ? { ...file, text } : file))
+  const { files } = withFileText(document.source, path, text)
   const source = isRestore
     ? withLatestRequest(document.source, stacks.revisions.list(swarmId, revision.stack))
     : document.source
@@ -459,11 +460,7 @@ function assertExactChange(
     fields.delete(imageLabel)
     return fields
   }
-  const changed = {
-    ...source,
-    files: source.files.map((file) => (file.path === path ? { ...file, text } : file)),
-  }
-  const [now, updated] = [source, changed].map((each) => {
+  const [now, updated] = [source, withFileText(source, path, text)].map((each) => {
     try {
       const requests = loadStackRequests(each, live.stack ?? '')
       return new Map(requests?.services.map(({ name, spec }) => [name, fieldsOf(spec)]))

@@ -30,13 +30,9 @@ import {
   type SavedStack,
 } from './stackFileChange.ts'
 import { digestServices } from './stackFileRollback.ts'
+import { withFileText } from '../files/withFileText.ts'
 
 type Context = ActionContext<StackActionTools>
-
-const withFile = (source: StackSource, { path, after: text }: FileChange): StackSource => ({
-  ...source,
-  files: source.files.map((file) => (file.path === path ? { ...file, text } : file)),
-})
 
 function editService(source: StackSource, { stack, live }: SavedStack, specs: SpecPair): FileChange {
   try {
@@ -69,8 +65,8 @@ function editFiles(context: Context, saved: SavedStack, changes: readonly SpecPa
   for (const [before, after] of changes) {
     const change = editService(source, saved, [before, after])
     if (change.now === change.after) continue
-    source = withFile(source, change)
-    document.source = withFile(document.source, change)
+    source = withFileText(source, change.path, change.after)
+    document.source = withFileText(document.source, change.path, change.after)
     const next = digestSpec(after, saved.live)
     const fields = findChangedFields(digestSpec(before, saved.live), next)
     document.digests[after.Name] = copyDigests(fields, next, document.digests[after.Name])

@@ -5,7 +5,7 @@ import { getPath } from '../../../../shared/util/json.ts'
 import type { StackFileRelocation, StackFileRotation } from '../../../core/actions/actionTools.ts'
 import type { ActionContext } from '../../../core/actions/defineAction.ts'
 import { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
-import { hasKey, mapping, plainScalar, valueOf } from '../../../../shared/yaml/yamlNodes.ts'
+import { hasKey, valueOf } from '../../../../shared/yaml/yamlNodes.ts'
 import { engineName } from '../../../core/compose/convert/conversionContext.ts'
 import { loadStack } from '../../../core/compose/loadStack.ts'
 import { loadStackRequests } from '../revisions/compareRevisions.ts'
@@ -31,6 +31,8 @@ import { digestServices, isRunning, prepareRestore } from './stackFileRollback.t
 import { withNameSupport } from '../plan/versionConfigsAndSecrets.ts'
 import { listShareEdits } from './stackFileShares.ts'
 import { maskOptionValue } from '../../../../shared/storage/volumeOptions.ts'
+import { withFileText } from '../files/withFileText.ts'
+import { buildExternalDeclaration } from '../files/declareExternalSecret.ts'
 
 interface PreparedRotation extends PreparedChange {
   /** The fields that the edit changes, by service name. */
@@ -81,10 +83,7 @@ export async function prepareFileRotation(
     apply(old, file)
   }
   const after = printEditedFile(file, text)
-  const edited = {
-    ...source,
-    files: source.files.map((each) => (each.path === path ? { ...each, text: after } : each)),
-  }
+  const edited = withFileText(source, path, after)
   const digestFiles = (files: StackSource) => {
     const requests = loadStackRequests(files, stack)
     if (requests === null) throw unsupported
@@ -121,12 +120,9 @@ export async function prepareFileRotation(
   }
 }
 
-/** A declaration that kept its `file` would bring back the old value. */
 function declareExternal(old: YAMLMap, key: string, to: string): void {
   assertNoVariable(`the name of ${key}`, valueOf(old, hasKey(old, 'name') ? 'name' : 'external'))
-  const name = plainScalar(to)
-  if (!/^[a-z].*[_.-]/i.test(to)) name.type = 'QUOTE_DOUBLE'
-  old.items = mapping({ external: plainScalar('true'), name }).items
+  old.items = buildExternalDeclaration(to).items
 }
 
 /** Call this after the services have switched. Returns the name of the changed file, or null if none changed. */

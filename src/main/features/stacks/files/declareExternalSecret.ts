@@ -1,7 +1,12 @@
-import { isMap, visit } from 'yaml'
+import { isMap, visit, type YAMLMap } from 'yaml'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { YamlFile } from '../../../../shared/yaml/yamlFile.ts'
-import { mapIn, mapping, pairOf, plainScalar } from '../../../../shared/yaml/yamlNodes.ts'
+import { quoted, mapIn, mapping, pairOf, plainScalar } from '../../../../shared/yaml/yamlNodes.ts'
+import { withFileText } from './withFileText.ts'
+
+/** Must replace the whole declaration. A declaration that kept its `file` would bring back the old value. */
+export const buildExternalDeclaration = (name: string): YAMLMap =>
+  mapping({ external: plainScalar('true'), name: (/^[a-z].*[_.-]/i.test(name) ? plainScalar : quoted)(name) })
 
 /** Replaces a secret's declaration with a reference to `name`. Returns null if no Compose file declares the secret. */
 export function declareExternalSecret(source: StackSource, key: string, name: string): StackSource | null {
@@ -15,13 +20,10 @@ export function declareExternalSecret(source: StackSource, key: string, name: st
     const secrets = file.root && mapIn(file.root, 'secrets')
     const pair = secrets && pairOf(secrets, key)
     if (!pair) continue
-    const declaration = mapping({ external: plainScalar('true'), name: plainScalar(name) })
+    const declaration = buildExternalDeclaration(name)
     if (isMap(pair.value)) pair.value.items = declaration.items
     else pair.value = declaration
-    return {
-      ...source,
-      files: source.files.map((each) => (each.path === path ? { ...each, text: file.text() } : each)),
-    }
+    return withFileText(source, path, file.text())
   }
   return null
 }
