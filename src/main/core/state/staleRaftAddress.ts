@@ -8,7 +8,7 @@ const placeholderHosts: ReadonlySet<string> = new Set(['', '0.0.0.0', '::', '127
  * Compares a manager's address in Raft with its advertise address. Returns null if they match.
  * @param advertised Swarm.NodeAddr from that manager's own /info
  */
-export function findStaleAddress(
+export function compareRaftAddress(
   { id, hostname, manager }: Pick<SwarmNode, 'id' | 'hostname' | 'manager'>,
   advertised: string,
 ): OldAddress | null {
@@ -32,7 +32,7 @@ export function findOldRaftAddress(
 ): OldAddress | null {
   const [only, ...others] = [...nodes].filter(({ manager }) => manager !== null)
   return only?.id === connected.nodeId && others.length === 0
-    ? findStaleAddress(only, connected.nodeAddress)
+    ? compareRaftAddress(only, connected.nodeAddress)
     : null
 }
 

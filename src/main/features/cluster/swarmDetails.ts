@@ -9,7 +9,7 @@ import type { UnlockKeys } from './raftBackups/unlockKeyStore.ts'
 import { readJoinToken, readMembership } from '../../core/docker/membership/swarmMembership.ts'
 import { readInfo, inspectSwarm } from '../../core/docker/api/system.ts'
 import { getNode } from '../../core/state/read/nodes.ts'
-import { findStaleAddress } from '../nodes/index.ts'
+import { compareRaftAddress } from '../nodes/index.ts'
 import { checkManager } from '../../core/state/records/clusterRecord.ts'
 import { normalizeSwarmDetails } from './swarmRecord.ts'
 import { readUnlockKey } from './keys/unlockKey.ts'
@@ -71,7 +71,7 @@ async function readJoinAddress(
   const { nodeId, nodeAddress, managers } = await readMembership(engine, signal)
   if (nodeId !== null) {
     const node = await getNode(engine, nodeId, signal)
-    const old = findStaleAddress(node, nodeAddress)
+    const old = compareRaftAddress(node, nodeAddress)
     const address = old?.now ?? node.manager?.address ?? ''
     if (address !== '') return { address, old }
   }

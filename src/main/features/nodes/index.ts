@@ -37,7 +37,7 @@ export { findMeshProblem, summarizeMesh } from './network/overlay/summarizeMesh.
 export { applyPortRestriction } from './portRestriction/applyPortRestriction.ts'
 export { preparePromotion } from './network/preparePromotion.ts'
 export { probeServers, type ProbeServer } from './network/probeServers.ts'
-export { findStaleAddress } from '../../core/state/staleRaftAddress.ts'
+export { compareRaftAddress } from '../../core/state/staleRaftAddress.ts'
 export { findStaleAddresses, assertNoStaleAddress } from './roles/staleManagerAddress.ts'
 export { isAvailableManager, forcible, quorumOf } from './roles/quorum.ts'
 export { changeNode } from './nodeRequests.ts'

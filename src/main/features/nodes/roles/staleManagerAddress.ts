@@ -9,7 +9,8 @@ import { hostOf } from '../../../core/docker/membership/savedSwarmAddresses.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { readMembership } from '../../../core/docker/membership/swarmMembership.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
-import { findStaleAddress } from '../../../core/state/staleRaftAddress.ts'
+import { compareRaftAddress } from '../../../core/state/staleRaftAddress.ts'
+import { readAdvertisedAddress } from '../network/advertisedAddresses.ts'
 
 const NODE_TIMEOUT_MS = 5000
 
@@ -28,21 +29,19 @@ export async function findStaleAddresses(
   ])
   const found = await Promise.all(
     nodes.map(async (node) => {
-      if (node.id === nodeId) return findStaleAddress(node, nodeAddress)
-      return findStaleAddress(node, node.address) === null
+      if (node.id === nodeId) return compareRaftAddress(node, nodeAddress)
+      return compareRaftAddress(node, node.address) === null
         ? null
-        : findStaleAddress(node, await readAdvertisedAddress(node.id))
+        : compareRaftAddress(node, await queryNode(node.id))
     }),
   )
   return found.filter((each) => each !== null)
 
-  /** Returns an empty string if the node does not respond. */
-  async function readAdvertisedAddress(id: string): Promise<string> {
+  /** Returns the advertised address, or an empty string if the node does not respond. */
+  async function queryNode(id: string): Promise<string> {
     const timeoutSignal = withTimeout(signal, NODE_TIMEOUT_MS)
     try {
-      return (
-        await readMembership(await (await nodeHost(id, timeoutSignal)).engine(timeoutSignal), timeoutSignal)
-      ).nodeAddress
+      return (await readAdvertisedAddress(await nodeHost(id, timeoutSignal), timeoutSignal)) ?? ''
     } catch (error) {
       if (signal.aborted) throw error
       return ''

@@ -8,7 +8,7 @@ import {
 } from '../../../core/docker/membership/swarmMembership.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import { hostOf, joinHostPort, portOf } from '../../../core/docker/membership/savedSwarmAddresses.ts'
-import { waitForNewManagers, findStaleAddress } from '../../nodes/index.ts'
+import { waitForNewManagers, compareRaftAddress } from '../../nodes/index.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { recoverPartialJoin } from './recoverPartialJoin.ts'
 import type { RunContext } from './stepHandler.ts'
@@ -72,7 +72,7 @@ export function managerAddresses(
       if (manager?.reachability !== 'reachable') return []
       // A manager restored on a different server keeps reporting its old address.
       const staleAddress =
-        id === queriedManager.nodeId ? findStaleAddress(node, queriedManager.nodeAddress) : null
+        id === queriedManager.nodeId ? compareRaftAddress(node, queriedManager.nodeAddress) : null
       if (staleAddress !== null) return [{ leader: manager.leader, joinAddress: staleAddress.now }]
       // A leader may report its listen address (0.0.0.0 or ::) instead of a reachable one.
       const joinAddress = ['0.0.0.0', '::'].includes(hostOf(manager.address))

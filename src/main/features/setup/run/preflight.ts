@@ -5,7 +5,7 @@ import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { readMembership, type SwarmMembership } from '../../../core/docker/membership/swarmMembership.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
-import { findStaleAddress, assertNoStaleAddress } from '../../nodes/index.ts'
+import { compareRaftAddress, assertNoStaleAddress } from '../../nodes/index.ts'
 import type { MachineSpec } from '../setupDocument.ts'
 import { unlockMachine } from './autolock.ts'
 import { isPartiallyCreated, isInTargetSwarm, canForceLeave, otherSwarmError } from './swarmOwnership.ts'
@@ -91,7 +91,7 @@ async function checkExistingSwarm(context: RunContext): Promise<void> {
   if (context.spec.machines.some(({ role }) => role === 'manager')) {
     const connectedNode = nodes.find(({ id }) => id === membership.nodeId)
     const staleAddress =
-      connectedNode === undefined ? null : findStaleAddress(connectedNode, membership.nodeAddress)
+      connectedNode === undefined ? null : compareRaftAddress(connectedNode, membership.nodeAddress)
     assertNoStaleAddress(staleAddress === null ? [] : [staleAddress])
   }
   context.updateSpec({

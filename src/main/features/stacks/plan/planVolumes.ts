@@ -179,7 +179,7 @@ function planVolume(
     findings: [
       ...findOptionMismatch(volume, locations),
       ...(kind === 'local' && !isAlreadyMounted && !isReported
-        ? findUnusedCopies(
+        ? checkConstraintsReachData(
             volume,
             existing,
             nodes.filter(({ id }) => eligible.has(id)),
@@ -203,7 +203,7 @@ function planVolume(
 type VolumeLocation = PlanVolume['nodes'][number]
 
 /** Warns if constraints keep new services away from their volume, as when a removed stack is deployed again. */
-function findUnusedCopies(
+function checkConstraintsReachData(
   { name, services }: DesiredVolume,
   existing: readonly VolumeLocation[],
   eligible: readonly SwarmNode[],

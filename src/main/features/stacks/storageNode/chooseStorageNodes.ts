@@ -79,7 +79,7 @@ export async function chooseStorageNodes(
     if (chosen === undefined) continue
     loads.set(chosen.node.id, chosen.load)
     for (const service of group.services) result.pins.set(service.name, toPin(service, chosen.node, state))
-    result.findings.push(...checkCopies(group, chosen, ranked), ...checkCapacity(group, chosen))
+    result.findings.push(...checkDataOnOtherNodes(group, chosen, ranked), ...checkCapacity(group, chosen))
   }
   return result
 }
@@ -138,7 +138,11 @@ export const storageWarning = (service: string | undefined, message: string, hin
   place: null,
 })
 
-function checkCopies(group: StorageGroup, chosen: RankedNode, all: readonly RankedNode[]): PlanFinding[] {
+function checkDataOnOtherNodes(
+  group: StorageGroup,
+  chosen: RankedNode,
+  all: readonly RankedNode[],
+): PlanFinding[] {
   const { id, hostname } = chosen.node
   // The preflight checks a running service that leaves its node.
   if (group.keptOn.length > 0) return []
