@@ -2,6 +2,7 @@
 import { z } from 'zod'
 import type { Timer } from './clock.ts'
 import type { TlsInfo } from './seed/certificateAuthorities.ts'
+import { taskState } from '../shared/model/swarm/task.ts'
 
 const labels = z.record(z.string(), z.string())
 
@@ -93,24 +94,7 @@ export const nodeSpec = z.looseObject({
 })
 export type NodeSpec = z.infer<typeof nodeSpec>
 
-/** In lifecycle order. Every state after `running` is terminal. */
-export const taskStates = [
-  'new',
-  'allocated',
-  'pending',
-  'assigned',
-  'accepted',
-  'preparing',
-  'ready',
-  'starting',
-  'running',
-  'complete',
-  'shutdown',
-  'failed',
-  'rejected',
-  'remove',
-  'orphaned',
-] as const
+export const taskStates = taskState.options
 export type TaskState = (typeof taskStates)[number]
 const ranks = new Map<TaskState, number>(taskStates.map((state, rank) => [state, rank]))
 export const isPastRunning = (state: TaskState): boolean => (ranks.get(state) ?? 0) > 8

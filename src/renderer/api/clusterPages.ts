@@ -17,6 +17,7 @@ import {
   type TablerIcon,
 } from '@tabler/icons-react'
 import { matchPath } from 'react-router'
+import { safeDecode } from '../../shared/text/strings.ts'
 
 export interface ClusterPage {
   /** The same pattern as in `routes.tsx`. */
@@ -270,12 +271,4 @@ export function matchClusterPage(
     return { page, name: Object.values(match.params)[1] ?? '', tab }
   }
   return null
-}
-
-function safeDecode(pathname: string): string {
-  try {
-    return decodeURIComponent(pathname)
-  } catch {
-    return pathname
-  }
 }

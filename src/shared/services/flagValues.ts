@@ -41,7 +41,7 @@ export function mountFlag({
 }
 
 /** Converts nano-CPUs to cores with up to nine decimals: 500000000 → `0.5`. */
-export function cpuFlag(nanoCpus: number): string {
+export function formatNanoCpus(nanoCpus: number): string {
   const whole = Math.floor(nanoCpus / 1e9)
   const rest = String(nanoCpus % 1e9)
     .padStart(9, '0')

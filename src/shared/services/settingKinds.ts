@@ -1,6 +1,6 @@
 // The value types of service settings: how each is validated, parsed and formatted.
 import { z } from 'zod'
-import { cpuFlag, memoryFlag } from './flagValues.ts'
+import { formatNanoCpus, memoryFlag } from './flagValues.ts'
 import { listOf, numberOf, textOf } from '../util/json.ts'
 import { shellLine, shlexJoin } from '../text/shellQuote.ts'
 import { shellWords } from '../text/shellWords.ts'
@@ -86,9 +86,9 @@ export const settingKinds = {
   },
   cores: {
     schema: nonNegativeInt,
-    flag: (value) => cpuFlag(numberOf(value)),
-    format: (value) => cpuFlag(numberOf(value)),
-    toInput: (value) => cpuFlag(numberOf(value)),
+    flag: (value) => formatNanoCpus(numberOf(value)),
+    format: (value) => formatNanoCpus(numberOf(value)),
+    toInput: (value) => formatNanoCpus(numberOf(value)),
     parse: numberParser(parseCpus, 'Enter a number of cores, such as 0.5 or 2.'),
   },
   bytes: {

@@ -1,5 +1,6 @@
 // Parses the address of a network share, in any of the formats that NAS manuals use.
 import { cifsVersions, nfsVersions, type ShareInput } from '../model/data/networkShare.ts'
+import { safeDecode } from '../text/strings.ts'
 
 /** Contains only the fields that the text specifies. */
 export type ParsedShare = ShareInput & { readonly password?: string }
@@ -40,15 +41,6 @@ const unquote = (text: string): string => /^["'`“‘](.*)["'`”’]$/.exec(te
 const unbracket = (host: string): string => host.replace(/^\[|\]$/g, '')
 const portOption = (port: string | undefined) => (port ? { extra: `port=${port}` } : {})
 
-function decode(text: string): string {
-  try {
-    return decodeURIComponent(text)
-  } catch {
-    // The text is not URL-encoded, so treat its percent signs literally.
-    return text
-  }
-}
-
 function parseDevice(text: string): ParsedShare | null {
   const url = NFS_URL.exec(text)
   if (url !== null) {
@@ -56,14 +48,14 @@ function parseDevice(text: string): ParsedShare | null {
     return {
       kind: 'nfs',
       server: unbracket(host),
-      path: decode(path).replace(/^\/+/, '/'),
+      path: safeDecode(path).replace(/^\/+/, '/'),
       ...portOption(port),
     }
   }
   const smb = SMB.exec(text.startsWith('\\\\') ? text.replaceAll('\\', '/') : text)
   if (smb !== null) {
     const [, scheme, credentials = '', host = '', port, share = ''] = smb
-    const read = scheme === undefined ? (part: string) => part : decode
+    const read = scheme === undefined ? (part: string) => part : safeDecode
     const [, domain, user, password] = /^(?:([^;:]*);)?([^:]+)(?::(.*))?$/.exec(credentials) ?? []
     return {
       kind: 'cifs',

@@ -1,4 +1,5 @@
 // A lazily opened resource that is shared by all callers and reopened after it is lost.
+import { raceAbort } from '../ssh/raceAbort.ts'
 
 /**
  * Concurrent callers share one attempt to open the resource. The attempt is canceled only when all callers
@@ -25,17 +26,9 @@ export class LazyResource<T> {
     if (this.#value) return this.#value.resource
     const pending = (this.#pending ??= this.#startOpening())
     pending.waiting += 1
-    let onAbort: () => void = () => {}
     try {
-      return await Promise.race([
-        pending.promise,
-        new Promise<never>((_, reject) => {
-          onAbort = () => reject(signal.reason instanceof Error ? signal.reason : new Error('stopped'))
-          signal.addEventListener('abort', onAbort, { once: true })
-        }),
-      ])
+      return await raceAbort(pending.promise, signal)
     } finally {
-      signal.removeEventListener('abort', onAbort)
       pending.waiting -= 1
       if (pending.waiting === 0) {
         pending.stop.abort(signal.reason)

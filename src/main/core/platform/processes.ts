@@ -26,7 +26,7 @@ function readVariable(name: string, options: ProcessOptions): string | undefined
 const systemProgram = (name: string, options: ProcessOptions): string =>
   win32.join(readVariable('SYSTEMROOT', options) ?? 'C:\\Windows', 'System32', name)
 
-function isFile(path: string): boolean {
+export function isFile(path: string): boolean {
   try {
     return statSync(path).isFile()
   } catch {

@@ -1,5 +1,4 @@
 // Collects a Compose project's files. Swarmdeck keeps this bundle until `compose.up` uploads it to the host.
-import { statSync } from 'node:fs'
 import { join, dirname, normalize } from 'node:path/posix'
 import { AppError } from '../../../shared/errors.ts'
 import type { StackSource } from '../../../shared/model/swarm/stack.ts'
@@ -12,6 +11,7 @@ import { createFileEntry, type TarEntry } from '../../core/docker/tar.ts'
 import { modeForContent } from '../../core/platform/fileModes.ts'
 import { parseComposeRoot, findReferencedFiles } from '../stacks/index.ts'
 import { isRecord, listOf, recordOf } from '../../../shared/util/json.ts'
+import { isFile } from '../../core/platform/processes.ts'
 
 /**
  * The name of the archive entry that lists writable mount paths, one per line. This entry is not included
@@ -170,14 +170,6 @@ function findReferences(source: StackSource): {
 
 const createPathListEntry = (name: string, paths: readonly string[]): TarEntry =>
   createFileEntry(name, Buffer.from(paths.map((path) => (path === '.' ? '.\n' : `./${path}\n`)).join('')))
-
-function isFile(path: string): boolean {
-  try {
-    return statSync(path).isFile()
-  } catch {
-    return false
-  }
-}
 
 const normalizePath = (path: string): string => normalize(path).replace(/\/$/, '')
 

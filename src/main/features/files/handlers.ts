@@ -1,7 +1,7 @@
 // Every change, and every read of a file's content, is recorded in the audit log.
 import type { HandlerContext, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { firstSegmentOf, normalizePath } from '../../../shared/model/containers/containerFile.ts'
+import { firstSegmentOf } from '../../../shared/model/containers/containerFile.ts'
 import type { Core } from '../../core/core.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import { startTransfer, trackDownload, type TransferDeps } from '../../core/downloads/trackTransfer.ts'
@@ -13,6 +13,7 @@ import { listFolder } from './listFolder.ts'
 import { noShellError, runFileScript, type FileContainer } from './runFileScript.ts'
 import { readText, saveText } from './textFile.ts'
 import type { Uploads } from './uploads.ts'
+import { cleanPath } from '../../../shared/storage/hostPaths.ts'
 
 interface FilesDeps extends TransferDeps {
   readonly clusters: Core['clusters']
@@ -61,12 +62,12 @@ export function filesHandlers(deps: FilesDeps): Handlers['files'] {
     context: HandlerContext,
     run: (container: FileContainer, path: string) => Promise<T>,
   ): Promise<T> {
-    const path = normalizePath(input.path)
+    const path = cleanPath(input.path)
     if (path === '/')
       throw new AppError('input.invalid', `You cannot ${VERBS[what]} the root folder.`, {
         hint: 'Choose a file or folder in it.',
       })
-    const paths = input.name === undefined ? [path] : [path, normalizePath(`${path}/../${input.name}`)]
+    const paths = input.name === undefined ? [path] : [path, cleanPath(`${path}/../${input.name}`)]
     const change = { paths, followsLink: what === 'editFile' }
     return withLocation(input, what === 'viewFile' ? 'read' : change, context, async (opened) => {
       const text = `${VERBS[what]} ${path}${input.name === undefined ? '' : ` to ${input.name}`}`
@@ -86,7 +87,7 @@ export function filesHandlers(deps: FilesDeps): Handlers['files'] {
   return {
     list: (input, context) =>
       withLocation(input, 'read', context, async ({ container }) => {
-        const path = normalizePath(input.path)
+        const path = cleanPath(input.path)
         const { files, missing, hasShell } = await listFolder(container, path, context.signal)
         const readOnlyReason = hasShell ? null : noShellError(container).message
         return {
@@ -101,7 +102,7 @@ export function filesHandlers(deps: FilesDeps): Handlers['files'] {
       findDatabaseWarning(
         await clusters.get(connectionId).feed.synced(signal),
         await clusters.engine(connectionId, signal),
-        { location, path: normalizePath(path) },
+        { location, path: cleanPath(path) },
         signal,
       ),
     read: (input, context) =>
@@ -123,7 +124,7 @@ export function filesHandlers(deps: FilesDeps): Handlers['files'] {
         await runFileScript(container, { script: 'remove', path }, context.signal)
       }),
     download: async function* (input, context) {
-      const path = normalizePath(input.path)
+      const path = cleanPath(input.path)
       const opened = await locations.open(input, 'read', context)
       try {
         const title = `Downloading ${path} from ${opened.container.name}`
@@ -142,11 +143,11 @@ export function filesHandlers(deps: FilesDeps): Handlers['files'] {
       }
     },
     upload: async ({ folder, files, replace, ...ref }, context) => {
-      const paths = files.map(({ name }) => normalizePath(`${folder}/${name}`))
+      const paths = files.map(({ name }) => cleanPath(`${folder}/${name}`))
       const opened = await locations.open(ref, { paths }, context)
       const { container, release } = opened
       let endTransfer = (_error: AppError | null): void => {}
-      const options = { folder: normalizePath(folder), files, replace }
+      const options = { folder: cleanPath(folder), files, replace }
       const onEnd = async (error: AppError | null) => {
         await release()
         endTransfer(error)

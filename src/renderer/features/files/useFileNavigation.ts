@@ -1,16 +1,12 @@
 // Keeps the open folder and file in the URL, so that Back and reloading work.
 import { useSearchParams } from 'react-router'
-import {
-  baseNameOf,
-  folderOf,
-  joinPath,
-  normalizePath,
-} from '../../../shared/model/containers/containerFile.ts'
+import { baseNameOf, folderOf, joinPath } from '../../../shared/model/containers/containerFile.ts'
 import { getNodeId, type FileScope } from './fileSource.ts'
+import { cleanPath } from '../../../shared/storage/hostPaths.ts'
 
 export function useFileNavigation(scope: FileScope) {
   const [search, setSearch] = useSearchParams()
-  const folder = normalizePath(search.get('path') ?? '/')
+  const folder = cleanPath(search.get('path') ?? '/')
   const fileName = search.get('file')
   const navigate = (path: string, file: string | null, node = getNodeId(scope)) => {
     const next = new URLSearchParams(search)
@@ -23,7 +19,7 @@ export function useFileNavigation(scope: FileScope) {
   return {
     folder,
     filePath: fileName === null ? null : joinPath(folder, fileName),
-    openFolder: (path: string) => navigate(normalizePath(path), null),
+    openFolder: (path: string) => navigate(cleanPath(path), null),
     openFile: (path: string, nodeId?: string | null) => navigate(folderOf(path), baseNameOf(path), nodeId),
   }
 }

@@ -69,15 +69,6 @@ export const MAX_TRANSFER_BYTES = 4 * 2 ** 30
 /** Larger sets of files must be uploaded as an archive. */
 export const MAX_UPLOAD_FILES = 10_000
 
-/** Returns an absolute path with no empty, `.` or `..` segments. */
-export function normalizePath(path: string): string {
-  const segments: string[] = []
-  for (const segment of path.split('/')) {
-    if (segment === '..') segments.pop()
-    else if (segment !== '' && segment !== '.') segments.push(segment)
-  }
-  return `/${segments.join('/')}`
-}
 export const joinPath = (folder: string, name: string): string =>
   folder === '/' ? `/${name}` : `${folder}/${name}`
 export const firstSegmentOf = (path: string): string => path.split('/', 1)[0] ?? path

@@ -1,6 +1,7 @@
 // A task: one attempt to run one replica.
 import { z } from 'zod'
 
+/** In lifecycle order. Every state after `running` is terminal. */
 export const taskState = z.enum([
   'new',
   'allocated',

@@ -24,7 +24,8 @@ import { containerFields, healthcheckFields } from '../load/serviceFields.ts'
 import { exportMounts } from './exportMounts.ts'
 import { stripStackPrefix } from './stackFileKeys.ts'
 import { exportCredentialSpec, exportObjectReferences } from './exportSecretsAndConfigs.ts'
-import { formatComposeBytes, formatNanoCpus } from './formatStackFile.ts'
+import { formatComposeBytes } from './formatStackFile.ts'
+import { formatNanoCpus } from '../../../../shared/services/flagValues.ts'
 
 /** `key` is the service's name in the file. Returns null for a plugin service, which cannot be exported. */
 export function exportService(context: ExportContext, service: LiveService, key: string): Tree | null {

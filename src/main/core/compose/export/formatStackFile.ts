@@ -13,15 +13,6 @@ export function formatComposeBytes(bytes: number): string {
   return `${bytes}b`
 }
 
-/** Formats billionths of a CPU as a number of CPUs: `500000000` → `0.5`. */
-export function formatNanoCpus(nano: number): string {
-  const whole = Math.floor(nano / 1e9)
-  const rest = String(nano % 1e9)
-    .padStart(9, '0')
-    .replace(/0+$/, '')
-  return rest === '' ? String(whole) : `${whole}.${rest}`
-}
-
 /**
  * Returns a placeholder that `formatStackFile` turns into `${name}`. A value cannot contain `${name}`
  * directly, because `formatStackFile` escapes every `$`.

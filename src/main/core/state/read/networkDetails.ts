@@ -12,6 +12,7 @@ import { isIdPrefix, listNodes } from './nodes.ts'
 import { collectFromServices } from './rawServices.ts'
 import { normalizeNetwork } from '../records/networkRecord.ts'
 import { attachedService, parseNetworkDetails } from '../records/networkDetailsRecord.ts'
+import { raceAbort } from '../../ssh/raceAbort.ts'
 
 export type NodeHost = (nodeId: string, signal: AbortSignal) => Promise<Host>
 
@@ -63,9 +64,9 @@ export async function readNetworkDetails(
       .map(async ({ id: nodeId, hostname }) => {
         const timeoutSignal = withTimeout(signal, NODE_TIMEOUT_MS)
         try {
-          const host = await withAbort(nodeHost(nodeId, timeoutSignal), timeoutSignal)
+          const host = await raceAbort(nodeHost(nodeId, timeoutSignal), timeoutSignal)
           const onNode = await inspectNetworkById(
-            await withAbort(host.engine(timeoutSignal), timeoutSignal),
+            await raceAbort(host.engine(timeoutSignal), timeoutSignal),
             network.id,
             timeoutSignal,
             { about: `network ${network.name}` },
@@ -92,14 +93,4 @@ export async function readNetworkDetails(
       .sort((a, b) => byName(a.hostname, b.hostname) || byName(a.name, b.name)),
     unread: results.flatMap(({ unread }) => unread ?? []),
   }
-}
-
-/** Rejects when the signal aborts, even if `work` cannot be canceled. */
-function withAbort<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const stop = (): void => reject(new AppError('timeout', 'The node did not respond in time.'))
-    if (signal.aborted) stop()
-    signal.addEventListener('abort', stop, { once: true })
-    work.then(resolve, reject)
-  })
 }

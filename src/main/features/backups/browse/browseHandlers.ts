@@ -3,7 +3,7 @@
 import type { Caller, Handlers } from '../../../../shared/contract/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Connection } from '../../../../shared/model/connection.ts'
-import { baseNameOf, normalizePath } from '../../../../shared/model/containers/containerFile.ts'
+import { baseNameOf } from '../../../../shared/model/containers/containerFile.ts'
 import type { DownloadItem } from '../../../../shared/model/containers/download.ts'
 import { shellLine } from '../../../../shared/text/shellQuote.ts'
 import { withTimeout } from '../../../../shared/util/withTimeout.ts'
@@ -17,6 +17,7 @@ import { findReachableNode } from '../findReachableNode.ts'
 import { contentPath } from '../restic/repository.ts'
 import { ResticContainer } from '../restic/resticContainer.ts'
 import { BrowseSessions } from './browseSessions.ts'
+import { cleanPath } from '../../../../shared/storage/hostPaths.ts'
 
 interface BrowseDeps extends TransferDeps {
   readonly tools: (connection: Connection, caller: Caller) => BackupTools
@@ -71,7 +72,7 @@ export function createBrowseHandlers(deps: BrowseDeps): Pick<Handlers['backups']
       )
     })
     const snapshot = { repository, id: backup.sha256 }
-    const snapshotPath = toSnapshotPath(backup, normalizePath(path))
+    const snapshotPath = toSnapshotPath(backup, cleanPath(path))
     const listing = await session.folders.list(snapshot, snapshotPath, signal).catch((error: unknown) => {
       session.release(signal.aborted)
       throw toAppError(error, `Reading the backup of ${backup.name}`)
@@ -87,7 +88,7 @@ export function createBrowseHandlers(deps: BrowseDeps): Pick<Handlers['backups']
       session.release(true)
       const { entry, files, truncated } = listing
       if (entry.kind === 'folder') return { files, truncated }
-      if (normalizePath(request.path) === '/')
+      if (cleanPath(request.path) === '/')
         return { files: [{ ...entry, name: singleFileName(backup) }], truncated }
       throw new AppError('input.invalid', 'This path is not a folder.', { field: 'path' })
     },

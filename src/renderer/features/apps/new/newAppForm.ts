@@ -13,6 +13,7 @@ import { volumesFor } from '../../../../shared/apps/newAppDefaults.ts'
 import type { ProxySettings } from '../../../../shared/model/apps/proxy.ts'
 import type { FieldErrors, Validated } from '../../../ui/form/validation.ts'
 import { validateAction } from '../../actions/validateAction.ts'
+import { safeDecode } from '../../../../shared/text/strings.ts'
 
 /** `secret` refers to an existing swarm secret. `newSecret` is a secret that is created with the app. */
 export type VariableKind = 'value' | 'secret' | 'newSecret'
@@ -108,14 +109,6 @@ export function extractCredentials(address: string): UrlCredentials | null {
   parsed.username = ''
   parsed.password = ''
   return { url: parsed.href, username: safeDecode(username) || 'token', token: safeDecode(token) }
-}
-
-function safeDecode(text: string): string {
-  try {
-    return decodeURIComponent(text)
-  } catch {
-    return text
-  }
 }
 
 /** Whether the repository URL looks complete, so that the form can read the repository without a click. */
