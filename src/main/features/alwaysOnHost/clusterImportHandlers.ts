@@ -11,6 +11,7 @@ import { readEndpoint } from '../alerts/index.ts'
 import { digestEndpoint, digestUrl, type AlertDeps } from './moveAlerts.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
 import { createBuildSecretStore } from '../apps/index.ts'
+import { addAuditEntry } from '../../core/store/addAuditEntry.ts'
 
 interface ReceiveDeps extends Pick<Core, 'store' | 'clusters'> {
   readonly stacks: StackStores
@@ -33,23 +34,12 @@ export function clusterImportHandlers({
   'urlDigests' | 'takeRule' | 'newestRevisions' | 'takeRevisions' | 'takeRegistryLogin' | 'takeBuildSecrets'
 > {
   const recordAudit = (
-    { user: who, via }: Caller,
+    caller: Caller,
     cluster: { readonly id: string; readonly name: string } | null,
     target: string,
     text: string,
   ): void => {
-    store.audit.add({
-      connectionId: cluster?.id ?? null,
-      connectionName: cluster?.name ?? '',
-      who,
-      via,
-      what: 'alwaysOn.take',
-      target,
-      text,
-      command: null,
-      outcome: 'done',
-      detail: '',
-    })
+    addAuditEntry(store.audit, caller, cluster, { what: 'alwaysOn.take', target, text })
   }
   return {
     urlDigests: async () => {

@@ -9,6 +9,7 @@ import { splitCredentials, type SelfCheck } from '../alerts/index.ts'
 import type { Core } from '../../core/core.ts'
 import { storedDocument } from '../../core/store/database.ts'
 import { owners } from '../../core/store/secrets.ts'
+import { addAuditEntry } from '../../core/store/addAuditEntry.ts'
 
 const INTERVAL_MS = 60_000
 const TIMEOUT_MS = 10_000
@@ -65,19 +66,8 @@ export class Heartbeats {
 
   handlers(): Handlers['heartbeat'] {
     const { secrets, audit } = this.#core.store
-    const record = ({ user: who, via }: Caller, what: string, target: string, text: string): void =>
-      void audit.add({
-        connectionId: null,
-        connectionName: '',
-        who,
-        via,
-        what,
-        target,
-        text,
-        command: null,
-        outcome: 'done',
-        detail: '',
-      })
+    const record = (caller: Caller, what: string, target: string, text: string): void =>
+      void addAuditEntry(audit, caller, null, { what, target, text })
     return {
       get: async () => heartbeat.nullable().parse(this.#document.read()),
       set: async ({ url }, { caller }) => {

@@ -18,6 +18,7 @@ import type { RuleStore } from './ruleStore.ts'
 import { findService } from './findService.ts'
 import { nextTimes, readSchedule } from './scheduleRunTimes.ts'
 import { changesBehavior } from './rules.ts'
+import { addAuditEntry } from '../../core/store/addAuditEntry.ts'
 
 const MAX_LISTED_RUNS = 500
 const SERVICE_LOOKUP_TIMEOUT_MS = 5_000
@@ -35,24 +36,12 @@ interface AutomationHandlerDeps {
  */
 export function recordRuleChange(
   { clusters, audit }: Pick<AutomationHandlerDeps, 'clusters' | 'audit'>,
-  { user: who, via }: Caller,
+  caller: Caller,
   { connectionId, name: target }: Pick<AutomationRule, 'connectionId' | 'name'>,
   what: string,
   text: string,
 ): void {
-  const connectionName = clusters.connection(connectionId).name
-  audit.add({
-    connectionId,
-    connectionName,
-    who,
-    via,
-    what,
-    target,
-    text,
-    command: null,
-    outcome: 'done',
-    detail: '',
-  })
+  addAuditEntry(audit, caller, clusters.connection(connectionId), { what, target, text })
 }
 
 export function automationHandlers(

@@ -23,6 +23,7 @@ import { findDropsFromOtherNodes, findSizeDrops } from './maintenance/retention.
 import { pruneRepository } from './restic/prepareRepository.ts'
 import { createScopedBackups } from './scopedBackups.ts'
 import type { BackupTools } from './backupTools.ts'
+import { addAuditEntry } from '../../core/store/addAuditEntry.ts'
 
 interface BackupHandlerDeps {
   readonly clusters: Clusters
@@ -48,18 +49,7 @@ export function backupsHandlers(deps: BackupHandlerDeps): Omit<Handlers['backups
     text: string,
     connection?: ActionTools['connection'],
   ): void => {
-    audit.add({
-      connectionId: connection?.id ?? null,
-      connectionName: connection?.name ?? '',
-      who: caller.user,
-      via: caller.via,
-      what: auditAction,
-      target,
-      text,
-      command: null,
-      outcome: 'done',
-      detail: '',
-    })
+    addAuditEntry(audit, caller, connection ?? null, { what: auditAction, target, text })
   }
   const listDestinationStates = (caller: Caller): DestinationState[] =>
     store.list().map((each) => {

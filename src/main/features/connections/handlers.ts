@@ -21,6 +21,7 @@ import type { Terminals } from '../terminals/index.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
 import type { Problems } from '../problems/index.ts'
 import { isCounted } from '../../../shared/state/problem.ts'
+import { addAuditEntry } from '../../core/store/addAuditEntry.ts'
 
 export interface HandlerDeps {
   readonly clusters: Clusters
@@ -52,18 +53,7 @@ export function connectionsHandlers({
     target: string,
     text: string,
   ): void => {
-    audit.add({
-      connectionId: connection?.id ?? null,
-      connectionName: connection?.name ?? '',
-      who: caller.user,
-      via: caller.via,
-      what,
-      target,
-      text,
-      command: null,
-      outcome: 'done',
-      detail: '',
-    })
+    addAuditEntry(audit, caller, connection, { what, target, text })
   }
   const scopedSummary = (caller: Caller, { connectionId, link, problem }: LiveSummary) => {
     const state = getStateForCaller(caller, clusters.snapshot(connectionId) ?? emptyClusterState(link))

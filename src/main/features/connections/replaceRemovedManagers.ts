@@ -1,6 +1,7 @@
 import { isLive } from '../../../shared/model/connection.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
 import type { Core } from '../../core/core.ts'
+import { addAuditEntry } from '../../core/store/addAuditEntry.ts'
 
 /** If a connection's saved manager was removed from the swarm, saves the manager that it has failed over to. */
 export async function replaceRemovedManagers(
@@ -16,17 +17,7 @@ export async function replaceRemovedManagers(
     // Saving reconnects, which would interrupt the removal itself.
     if (listOperations().some((each) => each.connectionId === id && each.state === 'running')) continue
     await clusters.saveManager(id, other)
-    store.audit.add({
-      connectionId: id,
-      connectionName: name,
-      who: self.user,
-      via: self.via,
-      what: 'connection.update',
-      target: name,
-      text: `switched to ${other.name}, because ${address} was removed from the swarm`,
-      command: null,
-      outcome: 'done',
-      detail: '',
-    })
+    const text = `switched to ${other.name}, because ${address} was removed from the swarm`
+    addAuditEntry(store.audit, self, { id, name }, { what: 'connection.update', target: name, text })
   }
 }

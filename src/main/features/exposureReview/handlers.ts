@@ -18,6 +18,7 @@ import {
 } from './clusterFindings.ts'
 import { NodeChecks } from './nodeChecks.ts'
 import { findInServices } from './serviceFindings.ts'
+import { addAuditEntry } from '../../core/store/addAuditEntry.ts'
 
 export interface ExposureDeps {
   readonly operations: () => readonly Operation[]
@@ -141,17 +142,10 @@ export function exposureHandlers(
     document.write(
       verb === 'restore' ? others : { ...others, [id]: [...new Set([...earlier, ...finding.subjects])] },
     )
-    store.audit.add({
-      connectionId,
-      connectionName: clusters.connection(connectionId).name,
+    addAuditEntry(store.audit, caller, clusters.connection(connectionId), {
       target: finding.service?.name ?? 'cluster',
-      who: caller.user,
-      via: caller.via,
       what: `exposure.${verb}`,
       text: `${verb} the finding “${finding.title}”`,
-      command: null,
-      outcome: 'done',
-      detail: '',
     })
     return review(connectionId, signal)
   }

@@ -3,6 +3,7 @@ import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { Registries } from './registryCredentials.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
+import { addAuditEntry } from '../../core/store/addAuditEntry.ts'
 
 export interface RegistriesDeps {
   readonly registries: Registries
@@ -13,21 +14,16 @@ export interface RegistriesDeps {
 export function registriesHandlers(deps: RegistriesDeps): Handlers['registries'] {
   const { registries, engine } = deps
   const recordAudit = (
-    { user: who, via }: Caller,
+    caller: Caller,
     what: string,
     server: string,
     text: string,
     failure: unknown = null,
   ): void => {
-    deps.audit.add({
-      connectionId: null,
-      connectionName: '',
-      who,
-      via,
+    addAuditEntry(deps.audit, caller, null, {
       what,
       target: server,
       text,
-      command: null,
       outcome: failure === null ? 'done' : 'refused',
       detail: failure instanceof Error ? failure.message : '',
     })

@@ -12,6 +12,7 @@ import type { Handovers } from '../ruleHandover.ts'
 import type { ForgottenHosts } from './forgottenHosts.ts'
 import { toReturnedRule } from './returnedRule.ts'
 import { stopOrder } from './stopOrder.ts'
+import { addAuditEntry } from '../../../core/store/addAuditEntry.ts'
 
 interface ForgetDeps extends Pick<
   RoutingDeps,
@@ -153,16 +154,10 @@ export function forgetHandlers(deps: ForgetDeps): Pick<Handlers['alwaysOn'], 'pl
       plans.forEach(importRules)
       await forgotten.add(plans.filter(({ readOnly }) => !readOnly))
       await hostConnection.detach()
-      store.audit.add({
-        connectionId: null,
-        connectionName: '',
-        who: caller.user,
-        via: caller.via,
+      addAuditEntry(store.audit, caller, null, {
         what: 'alwaysOn.forget',
         target: name,
         text: 'forget the always-on host',
-        command: null,
-        outcome: 'done',
         detail: `${pluralize(countRules(plans), 'rule')} returned`,
       })
       await (isRunning ? forgotten.stopIfDue(Date.now()) : forgotten.writeOrders())

@@ -10,6 +10,7 @@ import { runSteps, type Step, type StepsSummary } from '../../../core/actions/st
 import { withProgress, type ReportProgress } from '../../../core/actions/withProgress.ts'
 import type { Core } from '../../../core/core.ts'
 import { watchChanges } from '../../../core/jobs/watchChanges.ts'
+import { addAuditEntry } from '../../../core/store/addAuditEntry.ts'
 
 export interface HostTask {
   readonly steps: readonly Step[]
@@ -68,17 +69,11 @@ export class HostTasks {
     task: HostTask,
   ): Promise<HostTaskResult> {
     const { work, store } = this.#core
-    const auditId = store.audit.add({
-      connectionId: null,
-      connectionName: '',
-      who: caller.user,
-      via: caller.via,
+    const auditId = addAuditEntry(store.audit, caller, null, {
       what: `alwaysOn.${kind}`,
       target,
       text: `${kind} the always-on host`,
-      command: null,
       outcome: 'running',
-      detail: '',
     })
     this.#stop = new AbortController()
     const signal = AbortSignal.any([this.#stop.signal, work.signal])
