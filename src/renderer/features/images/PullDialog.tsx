@@ -6,15 +6,13 @@ import { useFormState } from '../../ui/form/useFormState.ts'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
 import classes from './FreeSpace.module.css'
+import type { ActionDialogProps } from '../actions/useActionDialog.tsx'
 
-export interface PullDialogProps {
-  readonly connectionId: string
+export interface PullDialogProps extends Omit<ActionDialogProps, 'actions'> {
   /** The initial value of the Image field. */
   readonly image?: string
   /** The nodes that the image can be pulled to. All reachable nodes are selected by default. */
   readonly nodes: readonly NodeReadStatus[]
-  readonly onTitle: (title: string) => void
-  readonly onClose: () => void
 }
 
 export function PullDialog({ image: initialImage = '', nodes, ...common }: PullDialogProps) {

@@ -17,6 +17,7 @@ import { openCreateNetwork } from './CreateNetworkDialog.tsx'
 import { networkTraits, type NetworkRow, networkRows } from './networkRows.ts'
 import { ActionMenuItems } from '../../ui/page/ObjectActions.tsx'
 import { useNetworkActions } from './useNetworkActions.ts'
+import { createStackColumn } from '../../ui/table/stackColumn.tsx'
 
 const idOf = (row: NetworkRow): string => row.network.id
 const nameOf = (row: NetworkRow): string => row.network.name
@@ -157,23 +158,7 @@ function networkColumns(connectionId: string): readonly Column<NetworkRow>[] {
         )
       },
     },
-    {
-      id: 'stack',
-      label: 'Stack',
-      width: 110,
-      characters: ({ network }) => network.stack?.length ?? 0,
-      priority: 3,
-      sortBy: ({ network }) => network.stack,
-      text: ({ network }) => network.stack ?? '',
-      cell: ({ network }) =>
-        network.stack === null ? (
-          <Dash label="no stack" />
-        ) : (
-          <RowLink to={address.stack(connectionId, network.stack)} className="quiet">
-            {network.stack}
-          </RowLink>
-        ),
-    },
+    createStackColumn(connectionId, ({ network }) => network.stack, { width: 110, priority: 3 }),
     {
       id: 'created',
       label: 'Created',

@@ -11,14 +11,12 @@ import { ActionForm } from '../actions/ActionForm.tsx'
 import { withoutPreconditions } from '../actions/withoutPreconditions.ts'
 import { RebalanceDialog } from './RebalanceDialog.tsx'
 import { useNodeActionTitle } from './useNodeActionTitle.ts'
+import type { ActionDialogProps } from '../actions/useActionDialog.tsx'
 
 type AvailabilityAction = Extract<ActionInput, { readonly kind: 'node.availability' }>
 
-export interface ActivateDialogProps {
-  readonly connectionId: string
+export interface ActivateDialogProps extends Omit<ActionDialogProps, 'actions'> {
   readonly actions: readonly [AvailabilityAction, ...AvailabilityAction[]]
-  readonly onTitle: (title: string) => void
-  readonly onClose: () => void
 }
 
 export function ActivateDialog({ actions: requested, ...common }: ActivateDialogProps) {

@@ -11,14 +11,12 @@ import { MoveDataBeforeDrain, useDrainMoves } from './MoveDataBeforeDrain.tsx'
 import { withSelectedNodes } from './withSelectedNodes.ts'
 import { DrainPlacementTable } from './DrainPlacementTable.tsx'
 import { useNodeActionTitle } from './useNodeActionTitle.ts'
+import type { ActionDialogProps } from '../actions/useActionDialog.tsx'
 
 type DrainAction = Extract<ActionInput, { readonly kind: 'node.drain' }>
 
-export interface DrainDialogProps {
-  readonly connectionId: string
+export interface DrainDialogProps extends Omit<ActionDialogProps, 'actions'> {
   readonly actions: readonly [DrainAction, ...DrainAction[]]
-  readonly onTitle: (title: string) => void
-  readonly onClose: () => void
 }
 
 export function DrainDialog({ actions: requested, ...common }: DrainDialogProps) {

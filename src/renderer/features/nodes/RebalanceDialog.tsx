@@ -5,15 +5,13 @@ import type { ActionInput } from '../../../shared/actions/index.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import classes from './RebalanceDialog.module.css'
+import type { ActionDialogProps } from '../actions/useActionDialog.tsx'
 
 type RebalanceAction = Extract<ActionInput, { readonly kind: 'cluster.rebalance' }>
 
-export interface RebalanceDialogProps {
-  readonly connectionId: string
+export interface RebalanceDialogProps extends Omit<ActionDialogProps, 'actions'> {
   /** The action's `services` are offered as checkboxes, all selected by default. */
   readonly action: RebalanceAction
-  readonly onTitle: (title: string) => void
-  readonly onClose: () => void
 }
 
 export function RebalanceDialog({ action: requested, ...common }: RebalanceDialogProps) {

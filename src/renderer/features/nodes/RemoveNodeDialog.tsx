@@ -7,14 +7,12 @@ import { createForceSlots } from './ForceCheckbox.tsx'
 import { withSelectedNodes } from './withSelectedNodes.ts'
 import { DrainPlacementTable } from './DrainPlacementTable.tsx'
 import { useNodeActionTitle } from './useNodeActionTitle.ts'
+import type { ActionDialogProps } from '../actions/useActionDialog.tsx'
 
 type RemoveNodeAction = Extract<ActionInput, { readonly kind: 'node.remove' }>
 
-export interface RemoveNodeDialogProps {
-  readonly connectionId: string
+export interface RemoveNodeDialogProps extends Omit<ActionDialogProps, 'actions'> {
   readonly actions: readonly [RemoveNodeAction, ...RemoveNodeAction[]]
-  readonly onTitle: (title: string) => void
-  readonly onClose: () => void
 }
 
 export function RemoveNodeDialog({ actions: requested, ...common }: RemoveNodeDialogProps) {

@@ -7,14 +7,12 @@ import { ActionForm } from '../actions/ActionForm.tsx'
 import { withoutPreconditions } from '../actions/withoutPreconditions.ts'
 import { createForceSlots } from './ForceCheckbox.tsx'
 import { useNodeActionTitle } from './useNodeActionTitle.ts'
+import type { ActionDialogProps } from '../actions/useActionDialog.tsx'
 
 type ChangeRoleAction = Extract<ActionInput, { readonly kind: 'node.role' }>
 
-export interface RoleDialogProps {
-  readonly connectionId: string
+export interface RoleDialogProps extends Omit<ActionDialogProps, 'actions'> {
   readonly action: ChangeRoleAction
-  readonly onTitle: (title: string) => void
-  readonly onClose: () => void
 }
 
 export function RoleDialog({ action: requested, ...common }: RoleDialogProps) {

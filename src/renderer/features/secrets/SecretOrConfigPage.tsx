@@ -15,7 +15,6 @@ import { DetailHeader } from '../../ui/page/DetailHeader.tsx'
 import { DetailBody, DetailPage } from '../../ui/page/DetailPage.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { SummaryBar } from '../../ui/page/SummaryBar.tsx'
-import { KeyValueEditor } from '../../ui/form/KeyValueEditor.tsx'
 import { Panel } from '../../ui/page/Panel.tsx'
 import { Pill } from '../../ui/status/Pill.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
@@ -23,11 +22,9 @@ import { SimpleTable } from '../../ui/table/SimpleTable.tsx'
 import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
 import { formatBytes } from '../../ui/format.ts'
 import { NotFound } from '../../ui/page/NotFound.tsx'
-import typography from '../../ui/typography.module.css'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
-import { labelErrors, labelsOf, sameLabels } from '../labels/labelPairs.ts'
-import { useLabelEdit } from '../labels/useLabelEdit.ts'
+import type { Labels } from '../labels/labelPairs.ts'
 import { OperationSteps } from '../operations/OperationSteps.tsx'
 import { ConfigContent } from './ConfigContent.tsx'
 import classes from './Secrets.module.css'
@@ -45,6 +42,7 @@ import { openRotate } from './openDialogs.tsx'
 import { useSecretsAndConfigs } from './useSecretsAndConfigs.ts'
 import { HeaderActions } from '../../ui/page/ObjectActions.tsx'
 import { useSecretOrConfigActions } from './useSecretOrConfigActions.ts'
+import { LabelEditor } from '../labels/LabelEditor.tsx'
 
 export const SecretPage = () => <ObjectPage kind="secret" />
 export const ConfigPage = () => <ObjectPage kind="config" />
@@ -161,14 +159,7 @@ function UsedBy({ connectionId, row: { object } }: SectionProps) {
 
 function ObjectLabels({ object }: { readonly object: SwarmObject }) {
   const act = useActionDialog()
-  const blocked = useDisabledReason()
-  const { pairs, from, edited, change, discard } = useLabelEdit(object.labels)
-  const errors = labelErrors(pairs)
-  const labels = labelsOf(pairs)
-  const isSame = sameLabels(labels, from)
-  const hasErrors = Object.keys(errors).length > 0
-  const disabledReason = hasErrors ? 'Fix the invalid labels first' : isSame ? 'No changes to save' : null
-  const save = () => {
+  const save = (labels: Labels, from: Labels) => {
     act(
       object.kind === 'secret'
         ? { kind: 'secret.labels', secret: object.name, labels, from }
@@ -177,26 +168,7 @@ function ObjectLabels({ object }: { readonly object: SwarmObject }) {
   }
   return (
     <Panel title="Labels" count={Object.keys(object.labels).length}>
-      <KeyValueEditor
-        noun="label"
-        pairs={pairs}
-        onChange={change}
-        errors={errors}
-        disabled={blocked !== null}
-      />
-      <div className={classes.buttons}>
-        <DisabledReason reason={blocked ?? disabledReason}>
-          <Button variant="default" onClick={save}>
-            Save labels…
-          </Button>
-        </DisabledReason>
-        {blocked !== null && <span className={typography.small}>{blocked}</span>}
-        {edited && !sameLabels(labels, object.labels) && (
-          <Button variant="subtle" color="gray" onClick={discard}>
-            Undo changes
-          </Button>
-        )}
-      </div>
+      <LabelEditor current={object.labels} saveVariant="default" onSave={save} />
     </Panel>
   )
 }

@@ -10,6 +10,7 @@ import { RowLink } from '../../ui/table/RowLink.tsx'
 import typography from '../../ui/typography.module.css'
 import { isUsed, servicesOf, formatVersion, type ObjectRow } from './secretAndConfigRows.ts'
 import classes from './Secrets.module.css'
+import { createStackColumn } from '../../ui/table/stackColumn.tsx'
 
 export const addressOf = (connectionId: string, { kind, name }: SwarmObject): string =>
   kind === 'secret' ? address.secret(connectionId, name) : address.config(connectionId, name)
@@ -105,23 +106,7 @@ export function objectColumns(connectionId: string): readonly Column<ObjectRow>[
       hidden: true,
       cell: ({ object }) => formatLabels(object).join(', ') || <Dash label="no labels" />,
     },
-    {
-      id: 'stack',
-      label: 'Stack',
-      width: 120,
-      characters: ({ object }) => object.stack?.length ?? 0,
-      priority: 3,
-      sortBy: ({ object }) => object.stack,
-      text: ({ object }) => object.stack ?? '',
-      cell: ({ object }) =>
-        object.stack === null ? (
-          <Dash label="no stack" />
-        ) : (
-          <RowLink to={address.stack(connectionId, object.stack)} className="quiet">
-            {object.stack}
-          </RowLink>
-        ),
-    },
+    createStackColumn(connectionId, ({ object }) => object.stack, { width: 120, priority: 3 }),
     {
       id: 'created',
       label: 'Created',

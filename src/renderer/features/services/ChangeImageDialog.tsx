@@ -14,6 +14,7 @@ import { UpgradeButton } from '../databases/UpgradeButton.tsx'
 import { ActionForm, type ActionFormState } from '../actions/ActionForm.tsx'
 import { withoutPreconditions } from '../actions/withoutPreconditions.ts'
 import { ApplyToRuleContext } from '../actions/useSaveAsRule.tsx'
+import type { ActionDialogProps } from '../actions/useActionDialog.tsx'
 
 type ChangeImage = Extract<ActionInput, { readonly kind: 'service.image' }>
 
@@ -37,15 +38,12 @@ function withDefaults(action: ChangeImage): ChangeImage {
   return { ...action, image: withoutDigest(action.image), newest: action.newest ?? 'build' }
 }
 
-export interface ImageDialogProps {
-  readonly connectionId: string
+export interface ImageDialogProps extends Omit<ActionDialogProps, 'actions'> {
   /**
    * One action per service. If there are several services, the user can update their images but cannot enter
    * a different image name.
    */
   readonly actions: Actions
-  readonly onTitle: (title: string) => void
-  readonly onClose: () => void
 }
 
 export function ChangeImageDialog({ actions: all, ...common }: ImageDialogProps) {

@@ -11,14 +11,12 @@ import { imageParts } from '../../ui/format.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { findEarlierImages } from './earlierImages.ts'
+import type { ActionDialogProps } from '../actions/useActionDialog.tsx'
 
 type RollbackAction = Extract<ActionInput, { readonly kind: 'service.rollback' }>
 
-export interface RollbackDialogProps {
-  readonly connectionId: string
+export interface RollbackDialogProps extends Omit<ActionDialogProps, 'actions'> {
   readonly action: RollbackAction
-  readonly onTitle: (title: string) => void
-  readonly onClose: () => void
 }
 
 /** Returns a short image name, such as `web:4.12.0`. */

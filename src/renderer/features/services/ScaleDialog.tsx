@@ -9,14 +9,12 @@ import { formatBulkTargets, targetOf } from '../actions/actionLabels.ts'
 import { parseReplicas } from './replicasField.ts'
 import { useScaleBack } from './useScaleBack.tsx'
 import { withoutPreconditions } from '../actions/withoutPreconditions.ts'
+import type { ActionDialogProps } from '../actions/useActionDialog.tsx'
 
 type Scale = Extract<ActionInput, { readonly kind: 'service.scale' }>
 
-export interface ScaleDialogProps {
-  readonly connectionId: string
+export interface ScaleDialogProps extends Omit<ActionDialogProps, 'actions'> {
   readonly actions: readonly [Scale, ...Scale[]]
-  readonly onTitle: (title: string) => void
-  readonly onClose: () => void
 }
 
 /** Scales one or more services to the same replica count. */

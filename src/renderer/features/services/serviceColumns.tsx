@@ -17,6 +17,7 @@ import { RestartCount } from './RestartCount.tsx'
 import { ServiceReplicas } from './ServiceReplicas.tsx'
 import { formatMode, formatPortList, getScaleDisabledReason } from './serviceHelpers.ts'
 import classes from './ServicesPage.module.css'
+import { createStackColumn } from '../../ui/table/stackColumn.tsx'
 
 /** The order of statuses in filters and when sorting. Statuses that need attention come first. */
 export const statusOrder = [
@@ -137,23 +138,7 @@ export function serviceColumns(
       text: (service) => formatPortList(service.ports),
       cell: (service) => formatPortList(service.ports) || <Dash label="no ports" />,
     },
-    {
-      id: 'stack',
-      label: 'Stack',
-      width: 90,
-      characters: (service) => service.stack?.length ?? 0,
-      priority: 5,
-      sortBy: (service) => service.stack,
-      text: (service) => service.stack ?? '',
-      cell: (service) =>
-        service.stack === null ? (
-          <Dash label="no stack" />
-        ) : (
-          <RowLink to={address.stack(connectionId, service.stack)} className="quiet">
-            {service.stack}
-          </RowLink>
-        ),
-    },
+    createStackColumn(connectionId, (service) => service.stack, { width: 90, priority: 5 }),
     {
       id: 'updated',
       label: 'Updated',

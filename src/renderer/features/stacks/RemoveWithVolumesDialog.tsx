@@ -13,14 +13,12 @@ import { formatList } from '../../ui/format.ts'
 import typography from '../../ui/typography.module.css'
 import classes from './StackPage.module.css'
 import { ActionForm } from '../actions/ActionForm.tsx'
+import type { ActionDialogProps } from '../actions/useActionDialog.tsx'
 
 type RemoveAction = Extract<ActionInput, { readonly kind: 'stack.remove' | 'app.remove' }>
 
-export interface RemoveWithVolumesDialogProps {
-  readonly connectionId: string
+export interface RemoveWithVolumesDialogProps extends Omit<ActionDialogProps, 'actions'> {
   readonly action: RemoveAction
-  readonly onTitle: (title: string) => void
-  readonly onClose: () => void
 }
 
 interface VolumeOption {

@@ -19,6 +19,7 @@ import { notifyError } from '../../ui/notice/notifyError.ts'
 import { operationStatus } from '../operations/operationStatus.ts'
 import { CommandOutput } from '../operations/CommandOutput.tsx'
 import classes from '../../ui/form/DialogForm.module.css'
+import type { ActionDialogProps } from '../actions/useActionDialog.tsx'
 
 type Exec = Extract<ActionInput, { readonly kind: 'service.exec' }>
 
@@ -62,11 +63,8 @@ function validateFields(
   return validateAction(action, { command: split !== null && 'problem' in split && split.problem })
 }
 
-export interface ExecDialogProps {
-  readonly connectionId: string
+export interface ExecDialogProps extends Omit<ActionDialogProps, 'actions'> {
   readonly action: Exec
-  readonly onTitle: (title: string) => void
-  readonly onClose: () => void
 }
 
 export function ExecDialog({ action: initial, ...common }: ExecDialogProps) {

@@ -10,22 +10,7 @@ export function NewSwarmBanner({ isFirst = false }: { readonly isFirst?: boolean
   const { start, busy } = useStartSetup()
   return (
     <section className={classes.hero} data-first={isFirst || undefined}>
-      <svg
-        className={classes.heroMark}
-        width="96"
-        height="66"
-        viewBox="0 0 96 66"
-        fill="none"
-        aria-hidden="true"
-      >
-        <g stroke="currentColor" strokeWidth="1.6" strokeLinejoin="round">
-          <path d={hexagonPath(17, 18, 15)} strokeDasharray="3 2.4" />
-          <path d={hexagonPath(48, 18, 16)} fill="currentColor" />
-          <path d={hexagonPath(79, 18, 15)} strokeDasharray="3 2.4" />
-          <path d={hexagonPath(32.5, 46, 16)} fill="var(--sd-accent-soft)" />
-          <path d={hexagonPath(63.5, 46, 16)} fill="var(--sd-accent-soft)" />
-        </g>
-      </svg>
+      <HeroMark />
       <div className={classes.heroWords}>
         <h2>Set up a new swarm</h2>
         <p>
@@ -44,5 +29,26 @@ export function NewSwarmBanner({ isFirst = false }: { readonly isFirst?: boolean
         </Button>
       </div>
     </section>
+  )
+}
+
+export function HeroMark() {
+  return (
+    <svg
+      className={classes.heroMark}
+      width="96"
+      height="66"
+      viewBox="0 0 96 66"
+      fill="none"
+      aria-hidden="true"
+    >
+      <g stroke="currentColor" strokeWidth="1.6" strokeLinejoin="round">
+        <path d={hexagonPath(17, 18, 15)} strokeDasharray="3 2.4" />
+        <path d={hexagonPath(48, 18, 16)} fill="currentColor" />
+        <path d={hexagonPath(79, 18, 15)} strokeDasharray="3 2.4" />
+        <path d={hexagonPath(32.5, 46, 16)} fill="var(--sd-accent-soft)" />
+        <path d={hexagonPath(63.5, 46, 16)} fill="var(--sd-accent-soft)" />
+      </g>
+    </svg>
   )
 }

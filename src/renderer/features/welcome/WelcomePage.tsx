@@ -8,13 +8,12 @@ import { useConnections } from '../../api/clusterHooks.ts'
 import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
 import { PageHeader } from '../../ui/page/PageHeader.tsx'
-import { hexagonPath } from '../../ui/chart/hexagon.ts'
 import { EmptyState } from '../../ui/page/EmptyState.tsx'
 import { useGlobalRoleBlock } from '../actions/useDisabledReason.ts'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
 import { formatStatusCounts } from '../../../shared/state/connectionStatus.ts'
 import { usePageTitle } from '../../ui/page/usePageTitle.ts'
-import { NewSwarmBanner } from './NewSwarmBanner.tsx'
+import { HeroMark, NewSwarmBanner } from './NewSwarmBanner.tsx'
 import { SetupList } from '../setup/SetupList.tsx'
 import { DraftList } from './DraftList.tsx'
 import { ClusterCard } from './ClusterCard.tsx'
@@ -86,22 +85,7 @@ function DemoInvitation({ isFirst: isFirstRun = false }: { readonly isFirst?: bo
   const { openDemo, busy } = useOpenDemo()
   return (
     <section className={classes.hero}>
-      <svg
-        className={classes.heroMark}
-        width="96"
-        height="66"
-        viewBox="0 0 96 66"
-        fill="none"
-        aria-hidden="true"
-      >
-        <g stroke="currentColor" strokeWidth="1.6" strokeLinejoin="round">
-          <path d={hexagonPath(17, 18, 15)} strokeDasharray="3 2.4" />
-          <path d={hexagonPath(48, 18, 16)} fill="currentColor" />
-          <path d={hexagonPath(79, 18, 15)} strokeDasharray="3 2.4" />
-          <path d={hexagonPath(32.5, 46, 16)} fill="var(--sd-accent-soft)" />
-          <path d={hexagonPath(63.5, 46, 16)} fill="var(--sd-accent-soft)" />
-        </g>
-      </svg>
+      <HeroMark />
       <div className={classes.heroWords}>
         <h2>{isFirstRun ? 'Connect to a swarm, or explore the demo' : 'Explore a demo swarm'}</h2>
         <p>

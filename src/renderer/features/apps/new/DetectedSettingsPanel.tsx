@@ -14,6 +14,7 @@ import { typeNames } from '../appDisplay.ts'
 import classes from './NewApp.module.css'
 import type { Edits, SaveDockerfileOption } from './newAppForm.ts'
 import { VariablesEditor } from './VariablesEditor.tsx'
+import { monoText } from '../../../ui/form/inputProps.ts'
 
 export interface DetectedSettingsPanelProps {
   readonly plan: AppPlan
@@ -24,12 +25,6 @@ export interface DetectedSettingsPanelProps {
   readonly errors: FieldErrors
   readonly onChange: (changes: Partial<Edits>) => void
 }
-
-const monoInputProps = {
-  autoComplete: 'off',
-  spellCheck: false,
-  classNames: { input: classes.mono ?? '' },
-} as const
 
 export function DetectedSettingsPanel({
   plan,
@@ -89,7 +84,7 @@ export function DetectedSettingsPanel({
             />
             {supports('version') && (
               <TextInput
-                {...monoInputProps}
+                {...monoText}
                 label={`${typeNames[plan.type]} version`}
                 value={edits.version ?? plan.version}
                 onChange={(event) => onChange({ version: event.currentTarget.value })}
@@ -124,7 +119,7 @@ export function DetectedSettingsPanel({
           )}
           {supports('build') && (
             <TextInput
-              {...monoInputProps}
+              {...monoText}
               label="Build"
               placeholder="nothing to build"
               value={edits.build ?? plan.build}
@@ -135,7 +130,7 @@ export function DetectedSettingsPanel({
           )}
           {supports('start') && (
             <TextInput
-              {...monoInputProps}
+              {...monoText}
               label="Start"
               value={edits.start ?? plan.start}
               onChange={(event) => onChange({ start: event.currentTarget.value })}

@@ -16,6 +16,7 @@ import { StatusLabel } from '../../../ui/status/StatusLabel.tsx'
 import classes from './NewApp.module.css'
 import type { Edits } from './newAppForm.ts'
 import { pickReachableAddress } from '../../../../shared/network/reachableAddress.ts'
+import { monoText } from '../../../ui/form/inputProps.ts'
 
 export interface DomainPanelProps {
   readonly domain: string
@@ -28,12 +29,6 @@ export interface DomainPanelProps {
   readonly onChange: (changes: Partial<Edits>) => void
 }
 
-const monoInputProps = {
-  autoComplete: 'off',
-  spellCheck: false,
-  classNames: { input: classes.mono ?? '' },
-} as const
-
 export function DomainPanel({ domain, traefik, proxy, edits, errors, onChange }: DomainPanelProps) {
   const { nodes } = useCluster()
   const settings = traefik === undefined ? proxy : readProxySettings(traefik.labels)
@@ -43,7 +38,7 @@ export function DomainPanel({ domain, traefik, proxy, edits, errors, onChange }:
       <div className={classes.fields}>
         <div className={classes.domain}>
           <TextInput
-            {...monoInputProps}
+            {...monoText}
             label="Domain"
             placeholder="none (use a published port)"
             value={domain}
@@ -51,7 +46,7 @@ export function DomainPanel({ domain, traefik, proxy, edits, errors, onChange }:
             error={errors['address']}
           />
           <TextInput
-            {...monoInputProps}
+            {...monoText}
             label="Path"
             placeholder="/"
             value={edits.path ?? ''}

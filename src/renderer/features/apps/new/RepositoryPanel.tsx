@@ -19,18 +19,13 @@ import { GitCredentialsForm } from '../GitCredentialsForm.tsx'
 import classes from './NewApp.module.css'
 import { extractCredentials, type UrlCredentials } from './newAppForm.ts'
 import type { Repository } from './useRepository.ts'
+import { monoText } from '../../../ui/form/inputProps.ts'
 
 export interface RepositoryPanelProps {
   readonly source: AppSource
   readonly onChange: (changes: Partial<AppSource>) => void
   readonly repository: Repository
 }
-
-const monoInputProps = {
-  autoComplete: 'off',
-  spellCheck: false,
-  classNames: { input: classes.mono ?? '' },
-} as const
 
 export function RepositoryPanel({ source, onChange, repository }: RepositoryPanelProps) {
   const { refs, isReading, error, read } = repository
@@ -48,7 +43,7 @@ export function RepositoryPanel({ source, onChange, repository }: RepositoryPane
       >
         <PathInput
           kind="folder"
-          classNames={monoInputProps.classNames}
+          classNames={monoText.classNames}
           label="Repository"
           placeholder="https://github.com/example/shop.git"
           value={source.url}
@@ -57,7 +52,7 @@ export function RepositoryPanel({ source, onChange, repository }: RepositoryPane
           autoFocus
         />
         <Autocomplete
-          {...monoInputProps}
+          {...monoText}
           label="Branch or tag"
           placeholder={refs?.head || 'default branch'}
           data={[
@@ -73,7 +68,7 @@ export function RepositoryPanel({ source, onChange, repository }: RepositoryPane
           disabled={refs?.branches.length === 0}
         />
         <TextInput
-          {...monoInputProps}
+          {...monoText}
           label="Folder"
           placeholder="/"
           value={source.path}

@@ -12,6 +12,7 @@ import typography from '../../../ui/typography.module.css'
 import { NetworksField } from '../NetworksField.tsx'
 import classes from './NewApp.module.css'
 import { getVolumes, type Edits } from './newAppForm.ts'
+import { monoText } from '../../../ui/form/inputProps.ts'
 
 export interface RuntimePanelProps {
   readonly plan: Pick<AppPlan, 'data'>
@@ -22,12 +23,6 @@ export interface RuntimePanelProps {
   readonly hasCommits: boolean
   readonly onChange: (changes: Partial<Edits>) => void
 }
-
-const monoInputProps = {
-  autoComplete: 'off',
-  spellCheck: false,
-  classNames: { input: classes.mono ?? '' },
-} as const
 
 export function RuntimePanel({ plan, name, edits, errors, hasCommits, onChange }: RuntimePanelProps) {
   const { networks, services, nodes } = useCluster()
@@ -40,7 +35,7 @@ export function RuntimePanel({ plan, name, edits, errors, hasCommits, onChange }
     <Panel title="Runtime">
       <div className={classes.fields}>
         <TextInput
-          {...monoInputProps}
+          {...monoText}
           label="Name"
           value={name}
           onChange={(event) => onChange({ name: event.currentTarget.value })}
@@ -68,7 +63,7 @@ export function RuntimePanel({ plan, name, edits, errors, hasCommits, onChange }
           />
         </div>
         <TextInput
-          {...monoInputProps}
+          {...monoText}
           label="Health check"
           placeholder={edits.healthCheck === undefined ? 'automatic, or a path like /healthz' : 'none'}
           value={edits.healthCheck ?? ''}
@@ -76,7 +71,7 @@ export function RuntimePanel({ plan, name, edits, errors, hasCommits, onChange }
           error={errors['healthCheck']}
         />
         <TextInput
-          {...monoInputProps}
+          {...monoText}
           label="Pre-deploy command"
           placeholder="optional, such as npm run migrate"
           value={edits.before ?? ''}
@@ -96,13 +91,13 @@ export function RuntimePanel({ plan, name, edits, errors, hasCommits, onChange }
           {volumes.map((volume, index) => (
             <div key={index} className={classes.variable} data-even>
               <TextInput
-                {...monoInputProps}
+                {...monoText}
                 aria-label={`Name of volume ${index + 1}`}
                 value={volume.name}
                 onChange={(event) => setVolume(index, { name: event.currentTarget.value })}
               />
               <TextInput
-                {...monoInputProps}
+                {...monoText}
                 aria-label={`Path of volume ${index + 1}`}
                 placeholder="/data"
                 value={volume.path}
