@@ -4,6 +4,7 @@ import { sampleOperation } from '../../../testing/shared/samples.ts'
 import {
   selectTrayOperations,
   operationStatus,
+  getDeployedUrl,
   formatCurrentStep,
   getElapsedSeconds,
 } from './operationStatus.ts'
@@ -70,4 +71,9 @@ test('shows the current step, unless there is a task count', () => {
   expect(formatCurrentStep(operation('a', { steps, progress: { done: 0, total: 2 } }))).toBeNull()
   expect(formatCurrentStep(operation('a', { steps, state: 'failed' }))).toBeNull()
   expect(formatCurrentStep(operation('a', {}))).toBeNull()
+})
+
+test('opens the first of three URLs without its comma', () => {
+  const links = 'Open http://a.test, http://b.test and http://c.test'
+  expect(getDeployedUrl({ state: 'converged', log: [], links })).toBe('http://a.test')
 })

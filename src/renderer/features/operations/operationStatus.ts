@@ -30,7 +30,7 @@ const RESULT_VISIBLE_MS = 12_000
 const ACTIONABLE_VISIBLE_MS = 120_000
 
 export const getDeployedUrl = (operation: Pick<Operation, 'state' | 'log' | 'links'>): string | null =>
-  operation.state === 'converged' ? (/https?:\/\/\S+/.exec(getLinks(operation) ?? '')?.[0] ?? null) : null
+  operation.state === 'converged' ? (/https?:\/\/[^\s,]+/.exec(getLinks(operation) ?? '')?.[0] ?? null) : null
 
 /** Whether the tray points to the operation until the user clears it. */
 export const needsAttention = (operation: Pick<Operation, 'state' | 'error' | 'supersededBy'>): boolean =>
