@@ -4,6 +4,7 @@ import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Operation, OperationState } from '../../../shared/state/operation.ts'
 import type { Repair, SetupStep } from '../../../shared/model/setup/setup.ts'
+import { abortAfter } from '../../../shared/util/withTimeout.ts'
 import type { AcceptedAction } from '../../core/actions/acceptedAction.ts'
 import type { HostAccess } from '../../core/actions/hostAccess.ts'
 import { runSteps, type Step } from '../../core/actions/steps.ts'
@@ -314,7 +315,7 @@ export class SetupRunner implements MachineSetup {
         // Test the connection to the node in the background, so that its status is already known when the user
         // opens the cluster.
         void nodeConnections
-          .test(connection, nodeId, AbortSignal.timeout(NODE_CONNECTION_TEST_TIMEOUT_MS))
+          .test(connection, nodeId, abortAfter(NODE_CONNECTION_TEST_TIMEOUT_MS))
           .catch(() => {})
       },
       saveOverlayTest: (test) => this.#deps.saveOverlayTest?.(connectionId(), test),

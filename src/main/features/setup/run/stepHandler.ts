@@ -8,6 +8,7 @@ import { toAppError } from '../../../core/docker/toAppError.ts'
 import { isLeaderless } from '../../../core/state/leaderElection.ts'
 import type { OverlayTest } from '../../../../shared/model/setup/networkTest.ts'
 import type { Repair } from '../../../../shared/model/setup/setup.ts'
+import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 import type { PlannedStep } from '../plan.ts'
 import type { RunSpec, MachineSpec } from '../setupDocument.ts'
 import { retry } from '../../../core/jobs/waitUntil.ts'
@@ -112,7 +113,7 @@ export function toStep(
     facts: { machineId, isNetworkTest: id === 'verify' && run.spec.verifyImage !== null },
     run: (_, stop) =>
       withProgress(async (report): Promise<Outcome> => {
-        const timeout = AbortSignal.timeout(handler.timeoutMs)
+        const timeout = abortAfter(handler.timeoutMs)
         const signal = handler.cancelable ? AbortSignal.any([timeout, stop]) : timeout
         const context: RunContext = {
           ...run,
