@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterEach, describe, expect, it } from 'vitest'
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import {
   applyIgnoreFile,
   contextFromFiles,
@@ -195,6 +195,16 @@ it('a supplied Dockerfile replaces the file at its path', () => {
 })
 
 describe('ExpiringStore', () => {
+  it('releases an expired entry without waiting for the next call', () => {
+    vi.useFakeTimers()
+    onTestFinished(() => void vi.useRealTimers())
+    // With this clock, `get` itself never finds an entry expired.
+    const store = new ExpiringStore<number>({ label: 'thing', now: () => 0 })
+    const id = store.add(1)
+    vi.advanceTimersByTime(60 * 60_000)
+    expect(() => store.get(id)).toThrow('The thing has expired.')
+  })
+
   it('expires entries after an hour, and evicts the oldest when full', () => {
     let now = 0
     const store = new ExpiringStore<number>({ label: 'thing', now: () => now })

@@ -27,6 +27,8 @@ export class ExpiringStore<T> {
     this.#sweep()
     const id = randomUUID()
     this.#entries.set(id, { value, expiresAt: this.#now() + TTL_MS })
+    // The next call, which would release the value, may be weeks away.
+    setTimeout(() => this.forget(id), TTL_MS).unref()
     for (const oldest of this.#entries.keys()) {
       if (this.#entries.size <= MAX_ENTRIES) break
       this.#entries.delete(oldest)

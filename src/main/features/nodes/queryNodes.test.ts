@@ -1,4 +1,4 @@
-import { once } from 'node:events'
+import { getEventListeners, once } from 'node:events'
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from 'vitest'
 import type { NodeReadStatus } from '../../../shared/model/data/volume.ts'
 import type { Engine } from '../../core/docker/engine.ts'
@@ -42,11 +42,13 @@ async function queryNode(
     query,
   }
   const errors: NodeReadStatus['error'][] = []
+  const { signal } = new AbortController()
   const read = async () => {
-    for await (const { readings } of queryNodes(nodeQuery, new AbortController().signal))
+    for await (const { readings } of queryNodes(nodeQuery, signal))
       errors.push(...readings.map(({ error }) => error))
   }
   await Promise.all([read(), vi.runAllTimersAsync()])
+  expect(getEventListeners(signal, 'abort')).toEqual([])
   return { error: errors.at(-1), commands: host.ran.length }
 }
 

@@ -97,7 +97,7 @@ export async function* queryNodes<T>(
     for (;;) {
       const next = new Promise<void>((resolve) => {
         notifyChange = resolve
-        signal.addEventListener('abort', () => resolve(), { once: true })
+        stopSignal.addEventListener('abort', () => resolve(), { once: true })
       })
       const ended = remaining === 0
       const yieldedAt = performance.now()
