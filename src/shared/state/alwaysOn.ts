@@ -97,6 +97,7 @@ export const installPlan = z.object({
   nodeOf: z.string().nullable(),
   /** Whether the server has the data of an earlier installation, which the new one takes over. */
   hasData: z.boolean(),
+  memoryWarning: z.string().nullish(),
   nodeVersion: z.string(),
   installDir: z.string(),
   stateDir: z.string(),

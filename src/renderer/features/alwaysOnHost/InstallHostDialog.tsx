@@ -66,6 +66,12 @@ export function InstallHostDialog({ connectionId, control }: InstallHostDialogPr
       <ServerPicker choice={choice} />
       {plan !== undefined && (
         <>
+          {typeof plan.memoryWarning === 'string' && (
+            <div className={classes.notice}>
+              <StatusGlyph status="warn" size={14} />
+              <span>{plan.memoryWarning}</span>
+            </div>
+          )}
           {plan.nodeOf !== null && (
             <div className={classes.notice}>
               <StatusGlyph status="warn" size={14} />

@@ -7,7 +7,7 @@ import nodePackages from '../../../../../scripts/node/package.json' with { type:
 import { root } from '../../../../../scripts/nodeVersion.mjs'
 import { ScriptLines } from '../../../core/hosts/scriptOutputLines.ts'
 import { SERVE_OPTIONS } from '../../../core/platform/servicePaths.ts'
-import { planInstallation } from './inspectServer.ts'
+import { describeLowMemory, planInstallation } from './inspectServer.ts'
 import { NODE_CHECKSUMS, NODE_VERSION } from './nodeRuntime.ts'
 
 const disk = (freeKiB: number, mount = '/') => `/dev/sda1 9000000 100 ${freeKiB} 50% ${mount}`
@@ -19,10 +19,11 @@ const supported = {
   installDisk: disk(260_000),
   dataDisk: disk(260_000),
 }
-const plan = (changes: Record<string, string>) => {
+const serverWith = (changes: Record<string, string>) => {
   const text = Object.entries({ ...supported, ...changes }).map((line) => line.join(' '))
-  return planInstallation({ name: 'server', lines: new ScriptLines(text.join('\n')) })
+  return { name: 'server', lines: new ScriptLines(text.join('\n')) }
 }
+const plan = (changes: Record<string, string>) => planInstallation(serverWith(changes))
 
 it.each([
   [{ machine: 'armv7l' }, 'it runs Linux on armv7l'],
@@ -39,6 +40,21 @@ it.each([
   [{ dataElsewhere: 'yes' }, 'custom unit or data folder'],
 ])('refuses a server with %o', (changes, message) => {
   expect(() => plan(changes)).toThrow(message)
+})
+
+it('warns about low memory, but allows the install', () => {
+  const low = { memory: '400000 kB', swap: '0 kB' }
+  expect(describeLowMemory(serverWith(low))).toMatch(/409 MB of free memory.*500 MB/)
+  expect(() => plan(low)).not.toThrow()
+})
+
+it.each<Record<string, string>>([
+  {},
+  { memory: '500000 kB' },
+  { memory: '400000 kB', swap: '100000 kB' },
+  { memory: '400000 kB', command: 'node cli.js serve' },
+])('does not warn about memory with %o', (changes) => {
+  expect(describeLowMemory(serverWith(changes))).toBeNull()
 })
 
 it('keeps the port and account of an existing service', () => {

@@ -19,6 +19,9 @@ const MIN_GLIBC_MINOR = 28
 const BUILD_BYTES = 30_000_000
 /** Room for the database and the logs of a new host. */
 const SPARE_BYTES = 100_000_000
+const IDLE_MEMORY_MB = 200
+/** Includes 268 MB for scrypt. */
+const BACKUP_MEMORY_MB = 500
 const ARCHITECTURES: Readonly<Record<string, Architecture>> = { x86_64: 'x64', aarch64: 'arm64' }
 
 const INSPECT_SCRIPT = `
@@ -31,6 +34,7 @@ getconf GNU_LIBC_VERSION 2>/dev/null
 for program in gzip sha256sum useradd runuser ssh-keygen systemd-run; do
   command -v $program >/dev/null || echo "missing $program"
 done
+sed -n 's/^MemAvailable: */memory /p; s/^SwapFree: */swap /p' /proc/meminfo 2>/dev/null
 disk() {
   folder=$2
   until [ -d "$folder" ]; do folder=$(dirname "$folder"); done
@@ -140,6 +144,17 @@ function assertSpace({ name, lines }: Pick<Server, 'name' | 'lines'>, needs: Rec
         { hint: `Free up space on ${name}, then try again.` },
       )
   }
+}
+
+/** Low memory does not prevent an install, because only encrypted backups need the full amount. */
+export function describeLowMemory({ name, lines }: Pick<Server, 'name' | 'lines'>): string | null {
+  if (!lines.has('memory')) return null
+  const readMb = (key: string): number => (Number.parseInt(lines.first(key) || '0', 10) * 1024) / 1e6
+  const freeMb = Math.floor(readMb('memory') + readMb('swap'))
+  // An installed service already occupies its idle memory.
+  const neededMb = BACKUP_MEMORY_MB - (lines.has('command') ? IDLE_MEMORY_MB : 0)
+  if (freeMb >= neededMb) return null
+  return `${name} has ${freeMb} MB of free memory, but Swarmdeck needs about ${neededMb} MB during an encrypted backup. Add memory or swap.`
 }
 
 /** The app reaches the host only through an SSH tunnel. */

@@ -14,6 +14,7 @@ import type { HostMarkers } from '../hostMarkers.ts'
 import type { MoveDeps } from '../moveCluster.ts'
 import { planMoves } from '../movePlan.ts'
 import type { HostTasks } from './hostTasks.ts'
+import { describeLowMemory } from './inspectServer.ts'
 import { checkServer, createInstallTask } from './installHost.ts'
 import { NODE_VERSION } from './nodeRuntime.ts'
 import { rankNodes } from './rankNodes.ts'
@@ -105,6 +106,7 @@ export function installHandlers(
           name,
           nodeOf: listNodes().find(({ node }) => node.nodeId === nodeId)?.cluster.name ?? null,
           hasData: lines.has('dataKiB'),
+          memoryWarning: describeLowMemory(server),
           nodeVersion: NODE_VERSION,
           installDir: INSTALL_DIR,
           stateDir: STATE_DIR,
