@@ -1,6 +1,5 @@
 // Shows the steps of a running or finished deploy and the current state of the stack's services.
 import { Button } from '@mantine/core'
-import { useState } from 'react'
 import { Link } from 'react-router'
 import { z } from 'zod'
 import type { AppErrorData } from '../../../../shared/errors.ts'
@@ -8,7 +7,6 @@ import { isBeforeTurn, isPlanChanged } from '../../../../shared/state/deployTurn
 import type { Operation } from '../../../../shared/state/operation.ts'
 import { newObjectName } from '../../../../shared/model/swarm/stack.ts'
 import { address } from '../../../api/pageUrls.ts'
-import { useClient } from '../../../api/ApiProvider.tsx'
 import { useClusterSelect } from '../../../api/clusterHooks.ts'
 import { CommandLine } from '../../../ui/CommandLine.tsx'
 import { EmptyState } from '../../../ui/page/EmptyState.tsx'
@@ -23,7 +21,6 @@ import { serviceStatus } from '../../../ui/status/status.ts'
 import { StatusGlyph } from '../../../ui/status/StatusGlyph.tsx'
 import { StatusLabel } from '../../../ui/status/StatusLabel.tsx'
 import typography from '../../../ui/typography.module.css'
-import { notifyError } from '../../../ui/notice/notifyError.ts'
 import { OperationAdvice } from '../../operations/OperationAdvice.tsx'
 import { OperationProgress } from '../../operations/OperationProgress.tsx'
 import { operationStatus } from '../../operations/operationStatus.ts'
@@ -33,6 +30,8 @@ import { FirstVisitNotice } from '../templates/FirstVisitNotice.tsx'
 import { RenameInFileButton, type EditableFiles } from './RenameInFileButton.tsx'
 import classes from './Plan.module.css'
 import { Evidence } from '../../../ui/notice/Evidence.tsx'
+import { getLinks } from '../../../../shared/state/legacyText.ts'
+import { useStopOperation } from '../../operations/useStopOperation.ts'
 
 export interface DeployProgressProps {
   readonly connectionId: string
@@ -62,7 +61,7 @@ export function DeployProgress(props: DeployProgressProps) {
     )
   }
   const { status, word } = operationStatus(operation)
-  const lastLogLine = operation.log.at(-1)?.text
+  const links = getLinks(operation)
   return (
     <>
       <div className={classes.outcome} role="status" data-state={operation.state}>
@@ -87,9 +86,9 @@ export function DeployProgress(props: DeployProgressProps) {
           <Evidence text={operation.evidence} />
           <OperationAdvice operation={operation} />
           {operation.steps.length === 0 && <span className={typography.faint}>Starting…</span>}
-          {operation.state === 'converged' && lastLogLine?.startsWith('Open http') === true && (
+          {operation.state === 'converged' && links !== undefined && (
             <p className={classes.open}>
-              <LinkedText text={lastLogLine} />
+              <LinkedText text={links} />
             </p>
           )}
         </Panel>
@@ -156,15 +155,7 @@ function describeOutcome(stack: string, operation: Operation): string {
 }
 
 function StopButton({ operation }: { readonly operation: Operation }) {
-  const client = useClient()
-  const [isStopping, setStopping] = useState(false)
-  const stop = () => {
-    setStopping(true)
-    client.actions.detach({ operationId: operation.id }).catch((error: unknown) => {
-      setStopping(false)
-      notifyError(error)
-    })
-  }
+  const { isStopping, stop } = useStopOperation(operation.id)
   return (
     <Button variant="default" size="xs" loading={isStopping} onClick={stop}>
       {operation.ending === 'stop' ? 'Stop the deploy' : 'Stop watching'}
