@@ -1,4 +1,5 @@
 // Formatters for numbers, times and names.
+import { joinNames } from '../../shared/text/strings.ts'
 
 // Intl formatters are reused, because creating one is about 100 times slower than formatting a value.
 const countFormat = new Intl.NumberFormat('en-US')
@@ -77,12 +78,7 @@ export const formatCount = (value: number): string => countFormat.format(value)
 export const formatPlural = (count: number, singular: string, plural = `${singular}s`): string =>
   `${formatCount(count)} ${count === 1 ? singular : plural}`
 
-/** Joins names as `node1, node2 and node3`. */
-export function formatList(names: readonly string[], max = Infinity): string {
-  if (names.length > max) return formatList([...names.slice(0, max - 1), `${names.length - max + 1} more`])
-  if (names.length <= 1) return names[0] ?? ''
-  return `${names.slice(0, -1).join(', ')} and ${names.at(-1) ?? ''}`
-}
+export const formatList = joinNames
 
 /** Shortens an ID to 12 characters, as the Docker CLI does. */
 export const shortId = (id: string): string => id.slice(0, 12)

@@ -70,7 +70,10 @@ export function addTask(
 ): void {
   if (nodeId === null || (phase !== 'running' && phase !== 'starting' && phase !== 'stopping')) return
   const service = services.get(serviceId)
-  if (service === undefined) return
+  if (service !== undefined) addToNode(loads, nodeId, service)
+}
+
+export function addToNode(loads: Map<string, Load>, nodeId: string, service: Placeable): void {
   const load = loads.get(nodeId) ?? emptyLoad()
   loads.set(nodeId, load)
   addToLoad(load, service)

@@ -1,6 +1,7 @@
 // Parses SSH targets such as `root@10.0.0.1:2222`, or an entire ssh command line.
 import { z } from 'zod'
 import { shellWords } from './shellWords.ts'
+import { isRecord } from '../util/json.ts'
 
 export const hostName = z
   .string()
@@ -188,6 +189,3 @@ export function splitAddresses(input: unknown): unknown {
     ...(parsed.keyPath === null ? {} : { auth: { kind: 'key', path: parsed.keyPath } }),
   }
 }
-
-const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)

@@ -14,3 +14,10 @@ export function safeDecode(text: string): string {
     return text
   }
 }
+
+/** Joins names as in `a, b and c`. A list longer than `max` is shortened to `a, b, c and 2 more`. */
+export function joinNames(names: readonly string[], max = Infinity): string {
+  const shown = names.length <= max ? names : [...names.slice(0, max - 1), `${names.length - max + 1} more`]
+  if (shown.length <= 1) return shown.join('')
+  return `${shown.slice(0, -1).join(', ')} and ${shown.at(-1) ?? ''}`
+}

@@ -1,5 +1,6 @@
 // Text helpers for action previews.
 import type { Consequence } from '../../../shared/state/operation.ts'
+import { joinNames } from '../../../shared/text/strings.ts'
 
 export const consequence = (tone: Consequence['tone'], text: string, detail = ''): Consequence => ({
   tone,
@@ -11,12 +12,7 @@ export const consequence = (tone: Consequence['tone'], text: string, detail = ''
 export const pluralize = (count: number, singular: string, plural = `${singular}s`): string =>
   `${count} ${count === 1 ? singular : plural}`
 
-/** Joins names as in `a, b and c`. A list longer than `max` is shortened to `a, b, c and 2 more`. */
-export function formatList(names: readonly string[], max = 4): string {
-  const shown = names.length <= max ? names : [...names.slice(0, max - 1), `${names.length - max + 1} more`]
-  if (shown.length <= 1) return shown.join('')
-  return `${shown.slice(0, -1).join(', ')} and ${shown.at(-1) ?? ''}`
-}
+export const formatList = (names: readonly string[], max = 4): string => joinNames(names, max)
 
 export const recreatedByStackWarning = (stack: string): Consequence =>
   consequence(

@@ -21,6 +21,15 @@ export function parseRecord<S extends z.ZodType>(record: S, raw: unknown, about:
   )
 }
 
+/** Like `parseRecord`, for an object that is read in order to update it. Throws AppError `docker.notAnEngine`. */
+export function parseRawObject<S extends z.ZodType>(schema: S, raw: unknown, about: string): z.output<S> {
+  const parsed = schema.safeParse(raw)
+  if (parsed.success) return parsed.data
+  throw new AppError('docker.notAnEngine', `The host returned an invalid Docker API response for ${about}.`, {
+    cause: parsed.error,
+  })
+}
+
 export const text = z
   .string()
   .nullish()

@@ -11,6 +11,7 @@ import { openPrivateKey } from './privateKey.ts'
 import { getCustomIdentityFiles, type SshSettings } from './sshSettings.ts'
 import { findSystemSshCredentials } from './systemSsh.ts'
 import type { AgentWait } from './agentWait.ts'
+import { joinNames } from '../../../shared/text/strings.ts'
 
 /** Supplies ssh2 with the credentials for one authentication attempt, one at a time. */
 export interface Login {
@@ -406,9 +407,9 @@ function createLogin(
       }
       const offer =
         tried.length > 0
-          ? `did not accept ${joinWithAnd(collapseAgentKeys(tried))}`
+          ? `did not accept ${joinNames(collapseAgentKeys(tried))}`
           : `does not support any of the offered login methods`
-      const only = methods.length > 0 ? `; it accepts ${joinWithAnd(methods)}` : ''
+      const only = methods.length > 0 ? `; it accepts ${joinNames(methods)}` : ''
       return new AppError('ssh.authFailed', `${hopName(hop)} ${offer}${only}.`, {
         ...(hint === null ? {} : { hint }),
         details,
@@ -437,6 +438,3 @@ const hintFor = (hop: SshHop, wasNotPrompted: boolean): string | null =>
   hop.auth.kind === 'auto' && wasNotPrompted
     ? 'Choose “Password” under “Log in with”. Or add the cluster now, and Swarmdeck will show the login prompts when it connects.'
     : null
-
-const joinWithAnd = (items: readonly string[]): string =>
-  items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} and ${items.at(-1) ?? ''}`

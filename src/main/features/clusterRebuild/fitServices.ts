@@ -3,13 +3,7 @@ import { isImageConstraint } from '../../../shared/apps/appStateLabels.ts'
 import type { ClusterDefinition } from '../../../shared/state/clusterDefinition.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { eligibleNodes, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import {
-  addToLoad,
-  assignTasks,
-  emptyLoad,
-  findPlacementFailure,
-  loadsOf,
-} from '../../../shared/swarm/placement.ts'
+import { addToNode, assignTasks, findPlacementFailure, loadsOf } from '../../../shared/swarm/placement.ts'
 import { consequence } from '../../core/actions/previewText.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { replicasOf, type RawSpec } from '../../core/state/read/rawService.ts'
@@ -122,11 +116,7 @@ export function findUnplaced(
       count,
       available,
       (id) => loads.get(id),
-      (id) => {
-        const load = loads.get(id) ?? emptyLoad()
-        loads.set(id, load)
-        addToLoad(load, service)
-      },
+      (id) => addToNode(loads, id, service),
     )
     if (placed === count) continue
     const eligible = eligibleNodes(nodes, service.constraints)

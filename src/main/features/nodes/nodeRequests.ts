@@ -1,12 +1,12 @@
 // Reads a node exactly as Docker returns it, and updates its spec with retries on version conflicts.
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
-import { AppError } from '../../../shared/errors.ts'
 import { isManagerTimeout, retryDuringElection } from '../../core/state/leaderElection.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { updateObject } from '../../core/docker/api/objects.ts'
 import { inspectNode } from '../../core/state/read/nodes.ts'
 import { MAX_UPDATE_ATTEMPTS, retryOnConflict } from '../../core/docker/retryOnConflict.ts'
+import { parseRawObject } from '../../core/docker/fieldSchemas.ts'
 
 /**
  * A custom schema is needed because `z.record` drops a label named `__proto__`. The next node update would
@@ -39,18 +39,7 @@ const UPDATE_TIMEOUT_MS = 120_000
 
 /** Reads a node by ID or name. Throws AppError `engine.notFound` if it does not exist. */
 export async function readNode(engine: Engine, reference: string, signal: AbortSignal): Promise<RawNode> {
-  const response = await inspectNode(engine, reference, signal)
-  const parsed = rawNode.safeParse(response)
-  if (!parsed.success) {
-    throw new AppError(
-      'docker.notAnEngine',
-      `The host returned an invalid Docker API response for node ${reference}.`,
-      {
-        cause: parsed.error,
-      },
-    )
-  }
-  return parsed.data
+  return parseRawObject(rawNode, await inspectNode(engine, reference, signal), `node ${reference}`)
 }
 
 /**

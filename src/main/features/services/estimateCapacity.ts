@@ -3,8 +3,7 @@ import { eligibleNodes } from '../../../shared/swarm/constraintMatch.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
 import {
-  addToLoad,
-  emptyLoad,
+  addToNode,
   assignTasks,
   loadsOf,
   findPlacementFailure,
@@ -38,11 +37,7 @@ export function estimateCapacity(
     count,
     available,
     (id) => loads.get(id),
-    (id) => {
-      const load = loads.get(id) ?? emptyLoad()
-      loads.set(id, load)
-      addToLoad(load, service)
-    },
+    (id) => addToNode(loads, id, service),
   )
   const reasons =
     placed >= count

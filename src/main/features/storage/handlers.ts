@@ -14,6 +14,7 @@ import { readVolumes } from './volumes/readVolumes.ts'
 import { readServiceMounts } from './mounts/serviceMounts.ts'
 import type { ShareProfiles } from './shares/shareProfiles.ts'
 import { testShare } from './shareTest/testShare.ts'
+import { addAuditEntry } from '../../core/store/addAuditEntry.ts'
 
 interface VolumeHandlerDeps extends Pick<Core, 'nodeConnections'> {
   readonly clusters: Clusters
@@ -40,19 +41,17 @@ export function volumesHandlers(deps: VolumeHandlerDeps): Handlers['volumes'] {
     finalResult: ShareTest | null,
     createFolder = false,
   ): void => {
-    const { name: connectionName } = clusters.connection(connectionId)
     const target = share.kind === 'nfs' ? `${share.server}:${share.path}` : `//${share.server}/${share.share}`
-    const entry = { connectionId, connectionName, who: caller.user, via: caller.via, target, command: null }
     const failed = finalResult?.error !== null && finalResult?.error !== undefined
-    const outcome = finalResult === null ? 'stopped' : failed ? 'failed' : 'done'
-    const description = {
+    addAuditEntry(deps.audit, caller, clusters.connection(connectionId), {
       what: 'volume.test',
+      target,
       text: createFolder
         ? 'created the folder and tested the share on the nodes'
         : 'tested the share on the nodes',
+      outcome: finalResult === null ? 'stopped' : failed ? 'failed' : 'done',
       detail: finalResult?.detail ?? '',
-    }
-    deps.audit.add({ ...entry, ...description, outcome })
+    })
   }
   return {
     read: async function* ({ connectionId, sizes }, { signal }) {

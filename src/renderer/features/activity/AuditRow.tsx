@@ -5,6 +5,7 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import type { LabeledStatus } from '../../ui/status/status.ts'
 import classes from './Timeline.module.css'
+import { operationStatuses } from '../operations/operationStatus.ts'
 
 export interface AuditRowProps {
   readonly entry: AuditEntry
@@ -41,16 +42,9 @@ export function AuditRow({ entry, withCluster = false, isCurrent = false, childr
 }
 
 const outcomes: Readonly<Record<AuditEntry['outcome'], LabeledStatus>> = {
-  running: { status: 'busy', word: 'Running' },
+  ...operationStatuses,
   done: { status: 'done', word: 'Done' },
-  converged: { status: 'ok', word: 'Done' },
-  rolledBack: { status: 'warn', word: 'Rolled back' },
-  paused: { status: 'hold', word: 'Paused' },
-  failed: { status: 'bad', word: 'Failed' },
   refused: { status: 'bad', word: 'Refused' },
-  superseded: { status: 'idle', word: 'Superseded' },
-  detached: { status: 'idle', word: 'Not monitored' },
-  stopped: { status: 'hold', word: 'Stopped' },
 }
 
 const auditStatus = (entry: Pick<AuditEntry, 'outcome'>): LabeledStatus => outcomes[entry.outcome]

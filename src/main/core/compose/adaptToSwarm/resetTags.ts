@@ -2,8 +2,8 @@
 // `docker stack deploy` ignores both tags and merges the values anyway.
 import { isMap, isNode, type YAMLMap } from 'yaml'
 import { definitionsOf, type RuleContext } from './ruleContext.ts'
-import { joinNames } from './service/lifecycle.ts'
 import { dropKey, hasKey, keyOf, mapIn } from '../../../../shared/yaml/yamlNodes.ts'
+import { joinNames } from '../../../../shared/text/strings.ts'
 
 /** Returns null if the value has neither tag. */
 export function getMergeTag(value: unknown): '!reset' | '!override' | null {

@@ -1,9 +1,9 @@
 // Schemas for a service as Docker returns it. They validate only the fields that Swarmdeck's actions use, and
 // preserve all other fields.
 import { z } from 'zod'
-import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { inspectService } from './services.ts'
+import { parseRawObject } from '../../docker/fieldSchemas.ts'
 
 const numeric = z.number()
 
@@ -59,18 +59,7 @@ export async function readService(
   reference: string,
   signal: AbortSignal,
 ): Promise<RawService> {
-  const response = await inspectService(engine, reference, signal)
-  const parsed = rawService.safeParse(response)
-  if (!parsed.success) {
-    throw new AppError(
-      'docker.notAnEngine',
-      `The host returned an invalid Docker API response for service ${reference}.`,
-      {
-        cause: parsed.error,
-      },
-    )
-  }
-  return parsed.data
+  return parseRawObject(rawService, await inspectService(engine, reference, signal), `service ${reference}`)
 }
 
 /** The desired replica count. Null unless the service is replicated. */

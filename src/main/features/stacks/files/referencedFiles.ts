@@ -2,6 +2,7 @@
 import { parseDocument } from 'yaml'
 import { isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
 import { normalizeMountSource } from '../../../core/compose/load/paths.ts'
+import { isRecord } from '../../../../shared/util/json.ts'
 
 export interface ReferencedFiles {
   /** Files that the Compose loader may need: env files, configs, secrets, label files and credential specs. */
@@ -65,5 +66,3 @@ export function parseComposeRoot(text: string): Record<string, unknown> {
 const toArray = (value: unknown): readonly unknown[] =>
   Array.isArray(value) ? value : value === undefined || value === null ? [] : [value]
 const values = (value: unknown): readonly unknown[] => (isRecord(value) ? Object.values(value) : [])
-const isRecord = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)

@@ -12,6 +12,7 @@ import {
   plainScalar,
   type PlainValue,
 } from '../../../../../shared/yaml/yamlNodes.ts'
+import { joinNames } from '../../../../../shared/text/strings.ts'
 
 export function adaptLifecycle(context: RuleContext): void {
   adaptDependsOn(context)
@@ -185,10 +186,4 @@ function adaptScale(context: RuleContext): void {
   })
   dropKey(node, 'scale')
   if (!isAlreadySet) setKey(ensureMap(node, 'deploy'), 'replicas', plainScalar(count))
-}
-
-/** Joins names for use in a sentence, for example "db, cache and queue". */
-export function joinNames(names: readonly string[]): string {
-  if (names.length < 2) return names.join('')
-  return `${names.slice(0, -1).join(', ')} and ${names.at(-1) ?? ''}`
 }
