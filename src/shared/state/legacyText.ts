@@ -19,7 +19,6 @@ export const getStepFacts = ({ facts, title, detail }: OperationStep): StepFacts
 export const isStepOfService = ({ facts, title, detail }: OperationStep, name: string): boolean =>
   facts?.services?.includes(name) ?? (title.endsWith(` ${name}`) || detail.includes(`${name}: `))
 
-/** Only a stack deploy records its failed services, so other operations also need the fallback. */
 export const blamesService = ({ services, because }: Pick<Problem, 'services' | 'because'>, name: string) =>
   (services ?? (because ?? '').split(/[^\w-]+/)).includes(name)
 

@@ -8,6 +8,7 @@ export interface SiteVerdict {
   readonly detail: string
   /** True if the check could not determine whether a website still works after the deploy. */
   readonly isUnverified?: boolean
+  readonly failedServices?: string[]
 }
 
 /** Returns a note to append to a successful deploy's message if a website could not be verified. */

@@ -87,6 +87,7 @@ export class OperationList implements Listed {
       undo,
       advice,
       links,
+      failedServices,
     }: PollStatus & Pick<Operation, 'advice' | 'links'> & Partial<Pick<StepStatus, 'steps' | 'undo'>>,
     error: AppError | null = null,
   ): void {
@@ -111,6 +112,7 @@ export class OperationList implements Listed {
       ...(exitCode !== undefined && { exitCode }),
       ...(evidence !== undefined && { evidence: joinEvidence([before, { evidence }]) }),
       ...(advice !== undefined && { advice }),
+      ...(failedServices !== undefined && { failedServices }),
       ...(links !== undefined && { links }),
       steps: steps === undefined ? before.steps : [...steps],
       error: error?.toData() ?? before.error,

@@ -173,7 +173,7 @@ export class Operations {
         this.#tryWrite(() => this.#deps.unfinished.forget(id))
       if (state === 'running') return
       const failed = steps.flatMap((step) => (step.state === 'failed' ? (step.facts?.services ?? []) : []))
-      const services = failed.length > 0 ? failed : undefined
+      const services = updated.failedServices ?? failed
       if ((state === 'failed' || state === 'rolledBack') && (caller.ruleId === undefined || accepted.version))
         this.#deps.audit.noteFailure(auditId, { title, services, version: accepted.version?.() })
       this.#deps.audit.settle(auditId, state, detail)

@@ -111,7 +111,7 @@ export async function guardDeploy(deps: DeployGuardDeps, signal: AbortSignal): P
     )
     const leaveBroken = (detail: string): SiteVerdict => {
       for (const { site } of failures) deps.onLeftBroken(site)
-      return { state: 'failed', detail }
+      return { state: 'failed', detail, failedServices: failures.map(({ site }) => site.service.name) }
     }
     if (rollBack === undefined) return leaveBroken(`${problem}. ${advice}`)
     yield `${problem}. Rolling back`

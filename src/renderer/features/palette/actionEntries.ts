@@ -8,8 +8,6 @@ import { findMatches } from './search.ts'
 import { toServiceItems, toStackItems, toNodeItems, isNameMatch, type SearchItem } from './searchItems.ts'
 import { addTerminalEntries } from './terminalEntries.ts'
 
-/** Keyboard shortcuts by action label. They work on a service's page and on its row in the services table. */
-
 export function addActionEntries(
   state: PaletteClusterState,
   words: readonly string[],

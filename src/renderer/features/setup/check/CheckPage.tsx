@@ -3,7 +3,6 @@
 import { Button } from '@mantine/core'
 import { IconPlayerStop, IconRefresh } from '@tabler/icons-react'
 import { useEffect, useMemo, useRef } from 'react'
-import type { Operation } from '../../../../shared/state/operation.ts'
 import { machineEndpoint, type Repair } from '../../../../shared/model/setup/setup.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useOperations } from '../../../api/clusterHooks.ts'
@@ -11,7 +10,7 @@ import { ErrorNotice } from '../../../ui/notice/ErrorNotice.tsx'
 import { Panel } from '../../../ui/page/Panel.tsx'
 import { HostKeyPrompt } from '../../connections/HostKeyPrompt.tsx'
 import { checkHeadline, runHeadline, describeRequiredInput } from '../checkPageHeadline.ts'
-import { mentions, groupSteps, type GroupedSteps } from '../run/groupSteps.ts'
+import { groupSteps, type GroupedSteps } from '../run/groupSteps.ts'
 import { RunFooter, useRunControls } from '../run/RunFooter.tsx'
 import { RunLog } from '../run/RunLog.tsx'
 import { SetupStepList } from '../run/SetupStepList.tsx'
@@ -52,7 +51,7 @@ export function CheckPage() {
   const isRunning = setup.state === 'running'
   const failedIds = new Set(
     setup.state === 'stopped' && operation?.action.kind === 'swarm.addMachines'
-      ? findFailedMachines(operation, groupedSteps, names)
+      ? findFailedMachines(groupedSteps, names)
       : [],
   )
   const requiredInput = describeRequiredInput(names, keys, prompts)
@@ -140,17 +139,10 @@ export function CheckPage() {
   )
 }
 
-/** A server counts as failed if one of its steps failed or the operation's error mentions it. */
-const findFailedMachines = (
-  operation: Operation | null,
-  { byMachine }: GroupedSteps,
-  names: ReadonlyMap<string, string>,
-): readonly string[] =>
-  [...names].flatMap(([id, name]) =>
-    byMachine.get(id)?.some(({ state }) => state === 'failed') === true ||
-    mentions(operation?.error?.message ?? '', name)
-      ? [id]
-      : [],
+/** If a step for the whole swarm failed, any server may be the cause. */
+const findFailedMachines = ({ byMachine, others }: GroupedSteps, names: ReadonlyMap<string, string>) =>
+  [...names.keys()].filter((id) =>
+    [...(byMachine.get(id) ?? []), ...others].some(({ state }) => state === 'failed'),
   )
 
 /** Starts a check for every server that has not been checked. Returns functions to repeat or stop the checks. */

@@ -21,11 +21,3 @@ export function groupSteps(
   }
   return { byMachine, others }
 }
-
-/** Whether `text` contains `name` as a whole word. For example, `fra-1` does not match `fra-10`. */
-export const mentions = (text: string, name: string): boolean => {
-  const index = text.indexOf(name)
-  return (
-    index >= 0 && !/[\w-]/.test(text[index - 1] ?? ' ') && !/[\w-]/.test(text[index + name.length] ?? ' ')
-  )
-}
