@@ -29,6 +29,8 @@ export interface EngineRequest {
   /** Objects are sent as JSON. */
   readonly query?: Readonly<Record<string, QueryValue>>
   readonly body?: unknown
+  /** For a service update, the spec at `query.version`. It is not sent, and saves `intercept` a request. */
+  readonly replacedSpec?: Json
   /** The value of X-Registry-Auth. Never logged. */
   readonly registryAuth?: string | undefined
   /** Names the object in error messages, for example `service web`. */

@@ -4,7 +4,7 @@ import { withPath, type Json } from '../../../shared/util/json.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 import { startSharedSwarm } from '../../../testing/stacks/sharedSwarm.ts'
 import * as watchers from '../../core/actions/watchServiceUpdate.ts'
-import { rawSpec, type RawService } from '../../core/state/read/rawService.ts'
+import * as rawServices from '../../core/state/read/rawService.ts'
 import { updateServiceSpec } from '../services/index.ts'
 
 beforeAll(startFastClock)
@@ -24,7 +24,7 @@ const source = (tag: number) => ({
 /** Makes one change, either before the first poll or when the first service has converged. */
 function interfere(moment: 'start' | 'end', name: string, change: (spec: Json) => Json): void {
   let isDone = false
-  const apply = ({ Spec }: RawService) => rawSpec.parse(change(Spec))
+  const apply = ({ Spec }: rawServices.RawService) => rawServices.rawSpec.parse(change(Spec))
   vi.spyOn(watchers, 'watchServiceUpdate').mockImplementation((...options) => {
     const poller = watchServiceUpdate(...options)
     return {
@@ -66,4 +66,11 @@ it('an image change and a rollback fail if the spec is replaced before the first
     interfere('start', service, replace)
     expect(await shop.run({ ...action, service, stackFile: false })).toMatchObject({ state: 'superseded' })
   }
+})
+
+it('a deploy records its request without reading the service again', async () => {
+  const shop = await deployShop()
+  const read = vi.spyOn(rawServices, 'readService')
+  expect(await shop.deploy(source(2))).toMatchObject({ state: 'converged' })
+  expect(read).not.toHaveBeenCalled()
 })

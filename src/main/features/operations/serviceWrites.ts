@@ -96,13 +96,11 @@ export class ServiceWrites {
       this.requestedSpecs.set(textOf(body['Name']), trackRequestedSpec(body, null))
     const reference = findUpdatedService(request)
     if (reference === undefined) return
-    const { Spec: before, PreviousSpec: previous } = await readService(
-      engine,
-      decodeURIComponent(reference),
-      signal,
-    )
-    const spec = (request.query?.['rollback'] === undefined ? null : previous) ?? body
-    this.requestedSpecs.set(before.Name, trackRequestedSpec(spec, before, Number(request.query?.['version'])))
+    const read = () => readService(engine, decodeURIComponent(reference), signal)
+    const before = request.replacedSpec ?? (await read()).Spec
+    const spec = (request.query?.['rollback'] === undefined ? null : (await read()).PreviousSpec) ?? body
+    const version = Number(request.query?.['version'])
+    this.requestedSpecs.set(textOf(before['Name']), trackRequestedSpec(spec, before, version))
   }
 
   async #runCheck(proposal: Proposal, context: Context): Promise<PreflightResult> {
@@ -160,8 +158,13 @@ export class ServiceWrites {
     if (hasSameNodes(service.Spec, body)) return { ...request, body: withPin(after) }
     const query = { version: service.Version.Index, registryAuthFrom: 'spec' }
     await updateService(engine, id, body, signal, { query, about: request.about })
-    const { Version } = await readService(engine, id, signal)
-    return { ...request, query: { ...request.query, version: Version.Index }, body: withPin(after) }
+    const { Version, Spec } = await readService(engine, id, signal)
+    return {
+      ...request,
+      query: { ...request.query, version: Version.Index },
+      body: withPin(after),
+      replacedSpec: Spec,
+    }
   }
 }
 

@@ -47,6 +47,7 @@ export async function updateServiceSpec(
     name = before.Spec.Name
     const warnings = await updateService(engine, before.ID, spec, signal, {
       query: { version: before.Version.Index, ...auth.query, ...change.query },
+      replacedSpec: before.Spec,
       registryAuth: auth.registryAuth,
       about: `service ${name}`,
     })

@@ -43,7 +43,7 @@ export async function updateService(
   id: string,
   spec: unknown,
   signal: AbortSignal,
-  options: WriteOptions & Required<Pick<EngineRequest, 'query'>>,
+  options: WriteOptions & Required<Pick<EngineRequest, 'query'>> & Pick<EngineRequest, 'replacedSpec'>,
 ): Promise<string[]> {
   const request = { path: `${pathOf('service', id)}/update`, body: spec, ...options }
   return updateResponse.safeParse(await post(engine, request, signal)).data?.Warnings ?? []

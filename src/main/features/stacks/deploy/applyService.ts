@@ -86,6 +86,7 @@ async function update(
       const spec = await keepPin(current, body, options.networks)
       const warnings = await updateService(engine, planned.id, spec, signal, {
         query: { version: current.version, ...auth.query },
+        replacedSpec: current.spec,
         registryAuth: auth.registryAuth,
         about: `service ${desired.name}`,
       })
