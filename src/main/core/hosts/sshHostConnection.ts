@@ -96,7 +96,7 @@ export class SshHostConnection {
       runAttempt(
         `Looking for Docker on ${endpoint.host}`,
         { signal, onStep: () => {}, ask: null },
-        (attempt) => connectEngineOverSsh(ssh, endpoint, deps, attempt, limits.dialStdio),
+        (attempt) => connectEngineOverSsh(ssh, endpoint, deps, attempt, limits.dialStdio, 'borrow'),
       ),
     )
     this.#stopIdleCheck = this.#startCheck(Math.min(idleMs, 60_000), () => {

@@ -3,6 +3,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import type { Channel, HopClient } from './hopClient.ts'
+import type { LostLogins } from './lostLogins.ts'
 import type { SshSession } from './sshSession.ts'
 
 const MAX_CONNECTIONS = 4
@@ -26,6 +27,7 @@ export class SessionGroup {
   readonly #name: string
   readonly #open: OpenSession | null
   #sessions: SshSession[] = []
+  #lostLogins: LostLogins | null = null
   #nextAddAt = 0
   #isReleased = false
 
@@ -40,6 +42,12 @@ export class SessionGroup {
     const perConnection = Math.min(DEFAULT_MAX_SESSIONS, ...this.#sessions.map(({ slots }) => slots.limit))
     const connections = this.#open === null ? 1 : MAX_CONNECTIONS
     return Math.max(1, Math.floor(perConnection * connections * TERMINAL_SHARE))
+  }
+
+  /** Also applies to connections that are added later. */
+  trackLogins(lostLogins: LostLogins): void {
+    this.#lostLogins = lostLogins
+    for (const session of this.#sessions) void lostLogins.track(session)
   }
 
   pollCongestion(): number {
@@ -85,6 +93,7 @@ export class SessionGroup {
     if (this.#isReleased) return session.release()
     session.slots.idleClosers.add(this.#closeIdle)
     this.#sessions.push(session)
+    void this.#lostLogins?.track(session)
   }
 
   async #addConnection(): Promise<void> {

@@ -2,6 +2,7 @@
 import type { Endpoint } from '../../../shared/model/connection.ts'
 import { addressOf } from '../dockerEndpoints/endpoint.ts'
 import { ConnectionBudget } from './connectionBudget.ts'
+import { LostLogins } from './lostLogins.ts'
 import { SharedLogin } from './sharedLogin.ts'
 import type { TransportDeps } from '../dockerEndpoints/transportDeps.ts'
 
@@ -17,6 +18,7 @@ export function getSshPool(deps: TransportDeps): SshPool {
 class SshPool {
   readonly #logins = new Map<string, SharedLogin>()
   readonly #budgets = new Map<string, ConnectionBudget>()
+  readonly #lostLogins = new Map<string, LostLogins>()
   /** The logins and budgets that each endpoint has used, including those of its jump hosts. */
   readonly #used = new Map<string, Set<SharedLogin | ConnectionBudget>>()
   readonly #closed = new AbortController()
@@ -35,6 +37,13 @@ class SshPool {
     this.#budgets.set(key, budget)
     this.#usedBy(endpoint).add(budget)
     return budget
+  }
+
+  /** @param key identifies the account and the server */
+  getLostLogins(key: string): LostLogins {
+    const logins = this.#lostLogins.get(key) ?? new LostLogins()
+    this.#lostLogins.set(key, logins)
+    return logins
   }
 
   /** Returns the time until a new connection to the endpoint may start. */

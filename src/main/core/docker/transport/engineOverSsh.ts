@@ -8,9 +8,11 @@ import { createEngineLink, type EngineLink } from './engineTransport.ts'
 import type { Attempt, TransportDeps } from '../../dockerEndpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../../store/endpointSecrets.ts'
 import { SshLink } from './sshTransport.ts'
+import type { TransportAgent } from './transportAgent.ts'
 import { isPasswordExpired, passwordExpiredError } from '../../ssh/expiredPassword.ts'
 import type { Channel } from '../../ssh/hopClient.ts'
 import { isSessionLimitError } from '../../ssh/sessionGroup.ts'
+import { getSshPool } from '../../ssh/sshPool.ts'
 import { findWrongUserError } from '../../ssh/wrongUser.ts'
 
 /** The maximum number of dial-stdio processes for API requests. Each uses one of sshd's sessions. */
@@ -39,6 +41,7 @@ export async function openSsh(
       deps,
       attempt,
       ssh.competesForSessions ? MAX_SESSIONS_WHEN_SHARED : MAX_SESSIONS,
+      'lend',
     )
     return {
       ...link,
@@ -64,27 +67,30 @@ export async function openSsh(
  * Throws AppError `docker.notFound`, `docker.notRunning`, `docker.permission`, `docker.tooOld`,
  * `docker.tooNew` or `docker.notAnEngine`.
  * @param sessions The number of SSH sessions that dial-stdio may use for API requests. Pings use one more.
+ * @param sockets A cluster's link lends its dial-stdio processes to the node connection of the same manager.
  */
 export async function connectEngineOverSsh(
   ssh: SshLink,
   endpoint: SshEndpoint,
-  deps: Pick<TransportDeps, 'log'>,
+  deps: TransportDeps,
   attempt: Pick<Attempt, 'signal' | 'onStep' | 'allowSlowServer'>,
   sessions: number,
+  sockets: 'lend' | 'borrow',
 ): Promise<EngineLink> {
   attempt.onStep(`Looking for Docker on ${endpoint.host}`)
   const failures: unknown[] = []
   let bytesRead = 0
-  for await (const { open, ...method } of listConnectionMethods(
+  for await (const { open, agents, ...method } of listConnectionMethods(
     ssh,
     endpoint.socket,
     sessions,
     attempt.signal,
   )) {
     try {
-      return await createEngineLink(
+      const link = await createEngineLink(
         {
           ...method,
+          ...(agents && (sockets === 'lend' ? { lendTo: agents } : { borrowFrom: agents })),
           dial: () => new ChannelSocket(open, (bytes) => (bytesRead += bytes)),
           bytesRead: () => bytesRead + ssh.pollCongestion(),
           maxTerminals: () => ssh.maxTerminals,
@@ -94,6 +100,9 @@ export async function connectEngineOverSsh(
         },
         attempt.signal,
       )
+      if (method.via !== 'ssh-stream')
+        ssh.trackLogins(getSshPool(deps).getLostLogins(`${hopName(endpoint)} ${ssh.hostKey.fingerprint}`))
+      return link
     } catch (error) {
       const wrongUser = findWrongUserError(getNonHttpResponse(error))
       if (wrongUser !== null) {
@@ -124,6 +133,7 @@ interface ConnectionMethod {
   readonly via: LinkVia
   readonly open: (signal: AbortSignal) => Promise<Channel>
   readonly maxSockets?: number
+  readonly agents?: Set<TransportAgent>
 }
 
 async function* listConnectionMethods(
@@ -140,17 +150,20 @@ async function* listConnectionMethods(
   const contextSocket =
     configuredSocket === DEFAULT_DOCKER_SOCKET ? await readContextSocket(ssh, signal) : null
   if (contextSocket !== null && contextSocket !== configuredSocket) yield forwarded(contextSocket)
-  const stdio = (docker: string) => (stop: AbortSignal) =>
-    ssh.exec(
-      inShell(`exec ${docker} -H "$1" system dial-stdio`, `unix://${contextSocket ?? configuredSocket}`),
-      stop,
+  const stdio = (via: LinkVia, docker: string): ConnectionMethod => {
+    const command = inShell(
+      `exec ${docker} -H "$1" system dial-stdio`,
+      `unix://${contextSocket ?? configuredSocket}`,
     )
-  yield { via: 'ssh-dial-stdio', open: stdio('docker'), maxSockets: sessions }
-  yield {
-    via: 'ssh-sudo-dial-stdio',
-    open: stdio(SUDO_DOCKER),
-    maxSockets: sessions,
+    return {
+      via,
+      open: (stop) => ssh.exec(command, stop),
+      maxSockets: sessions,
+      agents: ssh.getSharedAgents(command),
+    }
   }
+  yield stdio('ssh-dial-stdio', 'docker')
+  yield stdio('ssh-sudo-dial-stdio', SUDO_DOCKER)
 }
 
 /** Returns the socket of the SSH user's current Docker context or DOCKER_HOST. */

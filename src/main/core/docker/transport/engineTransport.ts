@@ -44,6 +44,10 @@ export interface EngineTransport {
   readonly maxTerminals?: () => number
   /** With `maxSockets`, registers a function that closes one idle socket. Returns an unsubscribe function. */
   onSocketsScarce?(closeIdle: () => boolean): () => void
+  /** With `maxSockets`, the link adds its agent to this set while it is open. */
+  readonly lendTo?: Set<TransportAgent>
+  /** The `lendTo` set of other links to the same engine. */
+  readonly borrowFrom?: ReadonlySet<TransportAgent>
   bytesRead(): number
   onLost(listener: (error: AppError) => void): void
   close(abrupt: boolean): void
@@ -55,13 +59,14 @@ export interface EngineTransport {
  * passed on.
  */
 export async function createEngineLink(transport: EngineTransport, signal: AbortSignal): Promise<EngineLink> {
-  const agent = new TransportAgent(transport.dial, transport.maxSockets)
-  const pingAgent = new TransportAgent(transport.dial, 1)
+  const agent = new TransportAgent(transport.dial, transport.maxSockets, transport.borrowFrom)
+  const pingAgent = new TransportAgent(transport.dial, 1, transport.borrowFrom)
   try {
     // If sockets are limited, the ping gets the first one. Otherwise, a wait for a socket would look like an outage.
     const isLimited = transport.maxSockets !== undefined
     const { apiVersion, engineVersion } = await negotiate(isLimited ? pingAgent : agent, signal)
     const unsubscribe = isLimited ? transport.onSocketsScarce?.(() => agent.closeIdleSocket()) : undefined
+    transport.lendTo?.add(agent)
     return {
       engine: {
         docker: createDockerClient(agent, apiVersion),
@@ -82,6 +87,7 @@ export async function createEngineLink(transport: EngineTransport, signal: Abort
       onLost: (listener) => transport.onLost(listener),
       close: (abrupt = false) => {
         unsubscribe?.()
+        transport.lendTo?.delete(agent)
         agent.destroy()
         pingAgent.destroy()
         transport.close(abrupt)

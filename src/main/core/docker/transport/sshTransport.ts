@@ -7,11 +7,13 @@ import type { Channel, TerminalChannel } from '../../ssh/hopClient.ts'
 import type { Attempt, TransportDeps } from '../../dockerEndpoints/transportDeps.ts'
 import type { EndpointSecrets } from '../../store/endpointSecrets.ts'
 import type { HostKey } from '../../ssh/hostKeys.ts'
+import type { LostLogins } from '../../ssh/lostLogins.ts'
 import type { SshSession } from '../../ssh/sshSession.ts'
 import { hopName } from '../../dockerEndpoints/endpoint.ts'
 import { raceAbort } from '../../ssh/raceAbort.ts'
 import { SessionGroup } from '../../ssh/sessionGroup.ts'
 import { runAttempt } from '../connection/connectionAttempt.ts'
+import type { TransportAgent } from './transportAgent.ts'
 
 export interface CommandResult {
   readonly code: number | null
@@ -20,6 +22,7 @@ export interface CommandResult {
 }
 
 const MAX_OUTPUT_CHARS = 64 * 1024
+const sharedAgents = new WeakMap<SshSession, Map<string, Set<TransportAgent>>>()
 
 /** A handle to an SSH session that may be shared with other handles. */
 export class SshLink {
@@ -93,6 +96,18 @@ export class SshLink {
   onSessionsFull(closeIdle: () => boolean): () => void {
     this.#group.idleClosers.add(closeIdle)
     return () => void this.#group.idleClosers.delete(closeIdle)
+  }
+
+  /** Returns the same set to all links that run `command` over this SSH session. */
+  getSharedAgents(command: string): Set<TransportAgent> {
+    const byCommand = sharedAgents.get(this.#session) ?? new Map<string, Set<TransportAgent>>()
+    const agents = byCommand.get(command) ?? new Set()
+    sharedAgents.set(this.#session, byCommand.set(command, agents))
+    return agents
+  }
+
+  trackLogins(lostLogins: LostLogins): void {
+    this.#group.trackLogins(lostLogins)
   }
 
   /** See `SessionGroup.maxTerminals`. */

@@ -3,6 +3,7 @@ import http from 'node:http'
 import type { Duplex } from 'node:stream'
 import { inspect } from 'node:util'
 import { AppError } from '../../../../shared/errors.ts'
+import { isQuickRequest, SocketRationer } from './socketRationer.ts'
 
 declare module 'node:http' {
   interface Agent {
@@ -26,18 +27,25 @@ export class TransportAgent extends http.Agent {
   readonly #dial: Dial
   readonly #waitingSince = new WeakMap<http.ClientRequest, number>()
   readonly #queueTimer: NodeJS.Timeout | null
+  readonly #lenders: Iterable<TransportAgent>
+  readonly #rationer: SocketRationer | null
   /** Sockets taken over by an HTTP upgrade, as for a terminal. Node removes these from `Agent.sockets`. */
   readonly #upgradedSockets = new Set<Duplex>()
   readonly #activeRequests = new Set<http.ClientRequest>()
   /** GET and HEAD requests that have no response yet. */
   readonly #pendingReads = new Set<http.ClientRequest>()
 
-  constructor(dial: Dial, maxSockets = Infinity) {
+  /** @param lenders other agents for the same engine. Quick reads use their sockets if possible. */
+  constructor(dial: Dial, maxSockets = Infinity, lenders: Iterable<TransportAgent> = []) {
     super({ keepAlive: true, maxSockets, maxFreeSockets: 8, scheduling: 'lifo' })
     this.#dial = dial
-    this.#queueTimer = Number.isFinite(maxSockets)
-      ? setInterval(() => this.#expireQueuedRequests(), QUEUE_CHECK_INTERVAL_MS).unref()
-      : null
+    this.#lenders = lenders
+    this.#rationer = Number.isFinite(maxSockets) ? new SocketRationer(this) : null
+    const check = (): void => {
+      this.#rationer?.check()
+      this.#expireQueuedRequests()
+    }
+    this.#queueTimer = this.#rationer && setInterval(check, QUEUE_CHECK_INTERVAL_MS).unref()
   }
 
   /** Whether a request, stream or terminal is active. */
@@ -67,7 +75,16 @@ export class TransportAgent extends http.Agent {
         if (request.listenerCount('error') > 0) request.emit('error', error)
       })
     })
-    super.addRequest(request, options)
+    const canBorrow = request.method === 'GET' && isQuickRequest(request)
+    const lender = canBorrow ? [...this.#lenders].find((each) => each.#rationer?.hasSocket) : undefined
+    const agent = lender ?? this
+    agent.#send(request, options)
+  }
+
+  #send(request: http.ClientRequest, options: object): void {
+    const send = (): void => super.addRequest(request, options)
+    if (this.#rationer) this.#rationer.add(request, send)
+    else send()
   }
 
   override createConnection(): Duplex {
@@ -97,8 +114,11 @@ export class TransportAgent extends http.Agent {
 
   /** Returns false if no socket is idle. */
   closeIdleSocket(): boolean {
-    const idle = Object.values(this.freeSockets).flatMap((sockets) => sockets ?? [])
-    return idle.find(({ destroyed }) => !destroyed)?.destroy() !== undefined
+    return this.#idleSockets()[0]?.destroy() !== undefined
+  }
+
+  countIdleSockets(): number {
+    return this.#idleSockets().length
   }
 
   /** Fails all requests and upgraded streams, except for terminals, which show the outage to their user. */
@@ -122,14 +142,14 @@ export class TransportAgent extends http.Agent {
     super.reuseSocket(socket, request)
     request.once('error', (error) => {
       if (!('code' in error && (error.code === 'ECONNRESET' || error.code === 'EPIPE'))) return
-      for (const pooled of Object.values(this.freeSockets).flatMap((sockets) => sockets ?? []))
-        pooled.destroy()
+      for (const pooled of this.#idleSockets()) pooled.destroy()
     })
   }
 
   override destroy(): void {
     if (this.#queueTimer) clearInterval(this.#queueTimer)
-    for (const request of this.#queued()) failRequest(request, createClosedError())
+    for (const request of [...this.#queued(), ...(this.#rationer?.takeWaiting() ?? [])])
+      failRequest(request, createClosedError())
     super.destroy()
     for (const socket of this.#upgradedSockets) socket.destroy()
   }
@@ -165,6 +185,12 @@ export class TransportAgent extends http.Agent {
           : new AppError('timeout', busyMessage, { hint: busyHint }),
       )
     }
+  }
+
+  #idleSockets(): Duplex[] {
+    return Object.values(this.freeSockets).flatMap(
+      (sockets) => sockets?.filter(({ destroyed }) => !destroyed) ?? [],
+    )
   }
 
   #queued(): http.ClientRequest[] {

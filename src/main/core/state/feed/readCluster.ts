@@ -63,14 +63,16 @@ export async function readCluster(
   signal: AbortSignal,
 ): Promise<SyncResult> {
   const info = await retryIfStalled((each) => readClusterInfo(engine, each), signal)
-  const earlyTasks = info.nodes <= EAGER_TASKS_MAX_NODES ? requestAllTasks(engine, signal) : null
-  // Prevents an unhandled rejection until the promise is awaited below.
-  earlyTasks?.catch(() => {})
-  const [nodes, { services, marks: fingerprints }, networks] = await Promise.all([
+  const lists = Promise.all([
     listNodes(engine, signal),
     readServices(engine, signal),
     listNetworks(engine, signal),
   ])
+  // This request comes last, because it holds its socket until the response is read.
+  const earlyTasks = info.nodes <= EAGER_TASKS_MAX_NODES ? requestAllTasks(engine, signal) : null
+  // Prevents an unhandled rejection until the promise is awaited below.
+  earlyTasks?.catch(() => {})
+  const [nodes, { services, marks: fingerprints }, networks] = await lists
   const now = Date.now()
   const empty: FeedSnapshot = {
     state: { ...emptyClusterState(link), info, asOf: new Date(now).toISOString() },
