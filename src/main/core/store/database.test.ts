@@ -1,10 +1,11 @@
 import { once } from 'node:events'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { Worker } from 'node:worker_threads'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { auditLog } from './auditLog.ts'
 import { openDatabase } from './database.ts'
 import { schemaVersion } from './migrations.ts'
 
@@ -40,6 +41,48 @@ test('rejects a database that a newer release has just migrated', () => {
   beforeFirstWrite(() => other.exec(`PRAGMA user_version = ${schemaVersion + 1}`))
   expect(() => openDatabase(folder)).toThrow('newer Swarmdeck')
   expect(other.prepare('PRAGMA user_version').get()).toEqual({ user_version: schemaVersion + 1 })
+})
+
+function createWithAuditEntries(count: number): DatabaseSync {
+  const database = openDatabase(folder)
+  database.exec(`WITH RECURSIVE ids (id) AS (SELECT 1 UNION ALL SELECT id + 1 FROM ids WHERE id < ${count})
+    INSERT INTO audit SELECT id, '', NULL, '', '', '', '', '', 'entry ' || id || '.', NULL, 'done', '', NULL FROM ids`)
+  return database
+}
+
+function damagePageWith(text: string): void {
+  const path = join(folder, 'swarmdeck.db')
+  const bytes = readFileSync(path)
+  const start = Math.floor(bytes.lastIndexOf(text) / 4096) * 4096
+  writeFileSync(path, bytes.fill(0xff, start, start + 4096))
+}
+
+test.each([
+  ['a short audit log', 1_000, 'entry 500.', schemaVersion],
+  ['the end of a long audit log', 21_000, 'entry 21000.', schemaVersion],
+  ['a long audit log before a migration', 21_000, 'entry 500.', schemaVersion - 1],
+  ['another table than a long audit log', 21_000, 'a setting', schemaVersion],
+])('rejects damage in %s', (_, count, text, version) => {
+  const database = createWithAuditEntries(count)
+  database.exec(`INSERT INTO documents VALUES ('a setting', '1'); PRAGMA user_version = ${version}`)
+  database.close()
+  damagePageWith(text)
+  expect(() => openDatabase(folder)).toThrow('cannot be opened')
+})
+
+test('after an upgrade, a start finds interrupted actions without reading old audit entries', () => {
+  const old = createWithAuditEntries(21_000)
+  old.exec(
+    `DROP INDEX audit_running; PRAGMA user_version = 25; UPDATE audit SET outcome = 'running' WHERE id = 7`,
+  )
+  old.close()
+  openDatabase(folder).close()
+  damagePageWith('entry 500.')
+
+  const database = openDatabase(folder)
+  auditLog(database, () => {}).detachInterrupted()
+  expect(database.prepare('SELECT outcome FROM audit WHERE id = 7').get()).toEqual({ outcome: 'detached' })
+  database.close()
 })
 
 test('waits for another process that is creating the database', async () => {

@@ -9,6 +9,7 @@ import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { migrate, readVersion, schemaVersion } from './migrations.ts'
 
 const fileName = 'swarmdeck.db'
+const MAX_CHECKED_AUDIT_ENTRIES = 20_000
 
 /**
  * Opens or creates the database and migrates it to the current schema.
@@ -185,7 +186,22 @@ function enableWal(database: DatabaseSync): void {
   }
 }
 
-const passesIntegrityCheck = (database: DatabaseSync): boolean =>
-  database.prepare('PRAGMA quick_check(1)').get()?.['quick_check'] === 'ok'
+/**
+ * The audit log grows without limit, so a long log is checked only before a migration. Finding its length still
+ * reads the page that the next entry is written to.
+ */
+function passesIntegrityCheck(database: DatabaseSync): boolean {
+  const check = (scope: unknown): boolean =>
+    database.prepare(`PRAGMA quick_check(${String(scope)})`).get()?.['quick_check'] === 'ok'
+  const skipsAudit =
+    readVersion(database) === schemaVersion &&
+    Number(database.prepare('SELECT max(id) AS id FROM audit').get()?.['id']) > MAX_CHECKED_AUDIT_ENTRIES
+  if (!skipsAudit) return check(1)
+  const tables = database
+    .prepare(`SELECT quote(name) AS name FROM sqlite_schema WHERE type = 'table' AND name != 'audit'`)
+    .all()
+  // Checking the schema table also checks the list of free pages.
+  return check('sqlite_schema') && tables.every(({ name }) => check(name))
+}
 
 const reasonOf = (error: unknown): string => errorMessage(error).replace(/\.$/, '')

@@ -369,6 +369,8 @@ const steps: readonly string[] = [
       AND ifnull(value ->> 'remindHours', 0) = 0
   ), document);
   `,
+  // Each start looks for interrupted actions.
+  `CREATE INDEX IF NOT EXISTS audit_running ON audit (id) WHERE outcome = 'running';`,
 ]
 
 /** The version this release writes. */
