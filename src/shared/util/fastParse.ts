@@ -6,6 +6,8 @@ import { z } from 'zod'
 const COMPILE_AFTER_MS = 30
 /** A list with at least this many items indicates a large swarm, so its schema is compiled immediately. */
 const LONG_LIST_LENGTH = 500
+/** The same for the lists inside a short list, such as the backups of each volume. */
+const MANY_NESTED_ITEMS = 5_000
 /** The first calls are slowed down by schema initialization and app startup, so their time is not counted. */
 const WARM_UP_CALLS = 10
 const usage = new WeakMap<z.ZodType, { calls: number; ms: number }>()
@@ -28,7 +30,16 @@ export function fastParse(schema: z.ZodType, value: unknown): z.ZodSafeParseResu
   return parsed
 }
 
-const isLongList = (value: unknown): boolean => Array.isArray(value) && value.length >= LONG_LIST_LENGTH
+const isLongList = (value: unknown): boolean =>
+  Array.isArray(value) && (value.length >= LONG_LIST_LENGTH || countNestedItems(value) >= MANY_NESTED_ITEMS)
+
+function countNestedItems(list: readonly unknown[]): number {
+  let count = 0
+  for (const item of list)
+    if (typeof item === 'object' && item !== null)
+      for (const field of Object.values(item)) if (Array.isArray(field)) count += field.length
+  return count
+}
 
 const hasLongList = (value: unknown): boolean =>
   isLongList(value) || (typeof value === 'object' && value !== null && Object.values(value).some(isLongList))

@@ -472,6 +472,14 @@ test('keeps another process’s upload if the local clock is ahead of the destin
   expect(existsSync(upload)).toBe(true)
 })
 
+test('listing an unchanged destination keeps the cached list', async () => {
+  await backups.add('nas', volume, chunksToStream('1'), signal)
+  await store.list('nas', signal)
+  const cached = store.listCached()
+  await store.list('nas', signal)
+  expect(store.listCached()).toBe(cached)
+})
+
 test('keeps data that was moved to a subfolder, or whose manifest was renamed', async () => {
   const backup = await backups.add('nas', volume, chunksToStream('1'), signal)
   const own = join(folder, backup.path, '..')

@@ -79,13 +79,13 @@ export function createBackupStore({
   /** The paths of the data files and repositories that are being written. */
   const writesInProgress = new Set<string>()
   const findDamagedDefinitions = createDamagedManifestFinder()
-  let cache: {
-    checkedAt: number
-    readonly version: number
-    readonly backups: readonly StoredBackup[]
-  } | null = null
+  let cache: { readonly inputs: readonly unknown[]; readonly backups: readonly StoredBackup[] } = {
+    inputs: [],
+    backups: [],
+  }
+  let cacheCheckedAt = -Infinity
   store.onChange(() => {
-    cache = null
+    cacheCheckedAt = -Infinity
   })
 
   const open = (name: string, signal: AbortSignal): Promise<BackupStorage> =>
@@ -121,26 +121,25 @@ export function createBackupStore({
     return ({ path, manifest, fileProblem }) => {
       const swarmId =
         manifest.swarmId ?? legacyOwners.find(({ cluster }) => cluster === manifest.cluster)?.swarmId
-      return {
-        ...applyMoves(manifest, swarmId, moves),
-        destination,
-        path,
-        ...(swarmId === undefined ? {} : { swarmId }),
-        ...(fileProblem === undefined ? {} : { fileProblem }),
-      }
+      const backup = { destination, path, ...applyMoves(manifest, swarmId, moves) }
+      if (swarmId !== undefined) backup.swarmId = swarmId
+      return fileProblem === undefined ? backup : { ...backup, fileProblem }
     }
   }
 
   const listCached = (): readonly StoredBackup[] => {
-    if (cache !== null && Date.now() - cache.checkedAt > CACHE_TTL_MS) {
-      cache.checkedAt = Date.now()
-      if (cache.version !== store.externalVersion()) cache = null
+    if (Date.now() - cacheCheckedAt <= CACHE_TTL_MS) return cache.backups
+    const saved = store.list()
+    // The list keeps its identity if only a destination's status has changed, which each listing records.
+    const inputs = [
+      JSON.stringify([store.listMoves(), saved.map(({ legacyOwners }) => legacyOwners)]),
+      ...saved.map(({ name }) => store.listBackups(name)),
+    ]
+    if (inputs.some((input, index) => input !== cache.inputs[index])) {
+      const backups = saved.flatMap(({ name }) => store.listBackups(name).map(toStoredBackup(name)))
+      cache = { inputs, backups: backups.sort(newestFirst) }
     }
-    if (cache === null) {
-      const version = store.externalVersion()
-      const backups = store.list().flatMap(({ name }) => store.listBackups(name).map(toStoredBackup(name)))
-      cache = { checkedAt: Date.now(), version, backups: backups.sort(newestFirst) }
-    }
+    cacheCheckedAt = Date.now()
     return cache.backups
   }
 
@@ -155,14 +154,12 @@ export function createBackupStore({
     const cachedByPath = new Map(store.listBackups(name, folder).map((each) => [each.path, each]))
     const files = await storage.list(folder, signal)
     const damaged = new Set<string>()
-    const inspect = async (file: StoredFile): Promise<CachedBackup[]> => {
-      const { path } = file
-      const version = `${file.bytes} ${file.changedAt.toISOString()}`
-      const cached = cachedByPath.get(path)
+    const inspect = async ({
+      path,
+      version,
+    }: Pick<CachedBackup, 'path' | 'version'>): Promise<CachedBackup[]> => {
       try {
-        const manifest =
-          cached?.version === version ? cached.manifest : await readManifest(storage, path, signal)
-        return [{ path, version, manifest }]
+        return [{ path, version, manifest: await readManifest(storage, path, signal) }]
       } catch (error) {
         if (!(error instanceof AppError) || !['backup.damaged', 'backup.notFound'].includes(error.code))
           throw error
@@ -173,10 +170,15 @@ export function createBackupStore({
     }
     const manifests = files.filter(({ path }) => isManifestPath(path))
     const readable: CachedBackup[] = []
-    for (let offset = 0; offset < manifests.length; offset += PARALLEL_READS)
-      readable.push(
-        ...(await Promise.all(manifests.slice(offset, offset + PARALLEL_READS).map(inspect))).flat(),
-      )
+    const unread = []
+    for (const { path, bytes, changedAt } of manifests) {
+      const version = `${bytes} ${changedAt.toISOString()}`
+      const cached = cachedByPath.get(path)
+      if (cached?.version === version) readable.push(cached)
+      else unread.push({ path, version })
+    }
+    for (let offset = 0; offset < unread.length; offset += PARALLEL_READS)
+      readable.push(...(await Promise.all(unread.slice(offset, offset + PARALLEL_READS).map(inspect))).flat())
     const snapshots = await listSnapshots(
       storage,
       repositoriesOf(readable.map(({ manifest }) => manifest)),
@@ -201,7 +203,9 @@ export function createBackupStore({
     })
     if (removedPaths.length > 0) store.removeBackups(name, removedPaths)
     if (changed.length > 0) store.saveBackups(name, changed)
-    const withData = new Set(files.flatMap(({ path }) => (isDataPath(path) ? manifestPathOf(path) : [])))
+    const withData = new Set(
+      damaged.size === 0 ? [] : files.flatMap(({ path }) => (isDataPath(path) ? manifestPathOf(path) : [])),
+    )
     const unreadable = [...damaged].filter(
       (path) => withData.has(path) || destinations.find(name).incremental === true,
     )

@@ -51,7 +51,8 @@ export const isSizeDrop = (before: StoredBackup, after: StoredBackup): boolean =
 
 const acceptedAt = (series: Series): string | undefined =>
   series
-    .flatMap(({ sizeAcceptedAt }) => sizeAcceptedAt ?? [])
+    .map(({ sizeAcceptedAt }) => sizeAcceptedAt)
+    .filter((at) => at !== undefined)
     .sort()
     .at(-1)
 
@@ -66,12 +67,14 @@ export function findSizeDrops(series: Series): SizeDrop[] {
     ({ createdAt, fileProblem, withoutData }) =>
       fileProblem === undefined && !withoutData && createdAt >= (since ?? ''),
   )
-  return compared.flatMap((small, index): SizeDrop[] => {
+  const drops: SizeDrop[] = []
+  compared.forEach((small, index) => {
     const full = compared[index + 1]
-    if (full === undefined || !isSizeDrop(full, small)) return []
+    if (full === undefined || !isSizeDrop(full, small)) return
     const cause = series[series.indexOf(small) + 1]
-    return [{ full, small, ...(cause?.withoutData === true && cause.node === small.node && { cause }) }]
+    drops.push({ full, small, ...(cause?.withoutData === true && cause.node === small.node && { cause }) })
   })
+  return drops
 }
 
 /** Returns the backups that are still much smaller than the last backup before a drop. */
@@ -126,7 +129,9 @@ export const findProtectedBackups = (series: Series): Set<StoredBackup> =>
       full,
       ...series.slice(series.indexOf(full)).filter(isUsable).slice(0, 1),
     ]),
-    ...series.flatMap((backup) => findLastWithData(backup, series) ?? []),
+    ...series
+      .filter(({ withoutData }) => withoutData)
+      .flatMap((backup) => findLastWithData(backup, series) ?? []),
   ])
 
 /** If `backup` was made without the service's data, returns the last good backup before it. */

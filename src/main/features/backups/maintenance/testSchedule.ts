@@ -24,8 +24,10 @@ export function findCurrentTest(series: readonly StoredBackup[]): RestoreTest | 
   const [newest] = series
   return series
     .filter(
-      ({ destination, restic }) =>
-        destination === newest?.destination && restic?.repository === newest.restic?.repository,
+      ({ destination, restic, tested }) =>
+        tested !== undefined &&
+        destination === newest?.destination &&
+        restic?.repository === newest.restic?.repository,
     )
     .flatMap((backup) => (backup.tested?.passed === true && !isSound(backup) ? [] : (backup.tested ?? [])))
     .sort((a, b) => b.at.localeCompare(a.at))[0]

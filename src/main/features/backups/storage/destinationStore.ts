@@ -52,8 +52,11 @@ export interface DestinationStore {
   save(destination: StoredDestination): void
   /** Also removes the destination's cached manifests and pending prunes. */
   remove(name: string): void
-  /** @param folder limits the result to this folder */
-  listBackups(destination: string, folder?: string): CachedBackup[]
+  /**
+   * Unchanged backups keep their identity, unless another process has written to the database.
+   * @param folder limits the result to this folder
+   */
+  listBackups(destination: string, folder?: string): readonly CachedBackup[]
   saveBackups(destination: string, backups: readonly CachedBackup[]): void
   removeBackups(destination: string, paths: readonly string[]): void
   /** Returns the recorded moves of volumes between nodes, oldest first. */
@@ -63,19 +66,37 @@ export interface DestinationStore {
   /** Replaces the entry for the same repository. */
   savePendingPrune(prune: PendingPrune): void
   removePendingPrune(prune: PendingPrune): void
-  /** Changes whenever another process writes to the database. */
-  externalVersion(): number
   /** Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void
 }
 
 const destinationRow = z.object({ document: z.string() })
-const backupDocument = backupManifest.extend({ fileProblem: fileProblem.optional() })
-const backupRow = z.object({ path: z.string(), version: z.string(), document: z.string() })
+const fileState = z.object({ fileProblem: fileProblem.optional() })
+/** From this many backups, compiling the manifest's schema takes less time than it saves. */
+const COMPILE_FROM_COUNT = 500
+let compiledManifest: typeof backupManifest | undefined
+
+function parseBackups(rows: ReadonlyArray<Readonly<Record<string, unknown>>>): CachedBackup[] {
+  if (rows.length >= COMPILE_FROM_COUNT) compiledManifest ??= z.compile(backupManifest)
+  return rows.map(({ path, version, document }) => {
+    const fields: unknown = JSON.parse(String(document))
+    return {
+      path: String(path),
+      version: String(version),
+      manifest: redactTest((compiledManifest ?? backupManifest).parse(fields)),
+      fileProblem: fileState.parse(fields).fileProblem,
+    }
+  })
+}
 
 export function createDestinationStore(database: DatabaseSync): DestinationStore {
   const listeners = new Set<() => void>()
-  const runForRows = (description: string, sql: string, rows: readonly (readonly string[])[]): void => {
+  const runForRows = (
+    description: string,
+    sql: string,
+    rows: readonly (readonly string[])[],
+    onCommit?: () => void,
+  ): void => {
     withStoreErrors(description, () => {
       const statement = database.prepare(sql)
       database.exec('BEGIN IMMEDIATE')
@@ -87,7 +108,41 @@ export function createDestinationStore(database: DatabaseSync): DestinationStore
         throw error
       }
     })
+    onCommit?.()
     for (const listener of listeners) listener()
+  }
+  /** Changes whenever another process writes to the database. */
+  const externalVersion = (): number =>
+    withStoreErrors('read the version of the database', () =>
+      Number(database.prepare('PRAGMA data_version').get()?.['data_version']),
+    )
+  /** By destination. */
+  const parsed = new Map<string, { readonly version: number; backups: readonly CachedBackup[] }>()
+  const listAllBackups = (destination: string): readonly CachedBackup[] => {
+    const version = externalVersion()
+    const known = parsed.get(destination)
+    if (known?.version === version) return known.backups
+    const backups = withStoreErrors('read the list of backups', () =>
+      parseBackups(
+        database
+          .prepare('SELECT path, version, document FROM backup_copies WHERE destination = ?')
+          .all(destination),
+      ),
+    )
+    parsed.set(destination, { version, backups })
+    return backups
+  }
+  const updateParsed = (
+    destination: string,
+    removed: readonly string[],
+    saved: readonly CachedBackup[],
+  ): void => {
+    const known = parsed.get(destination)
+    if (known === undefined) return
+    const outdated = new Set([...removed, ...saved.map(({ path }) => path)])
+    known.backups = [...known.backups.filter(({ path }) => !outdated.has(path)), ...saved].sort((a, b) =>
+      a.path < b.path ? -1 : 1,
+    )
   }
   const moves = storedDocument(database, 'moved volumes', z.array(recordedMove))
   const prunes = storedDocument(database, 'pending prunes', z.array(pendingPrune))
@@ -116,10 +171,6 @@ export function createDestinationStore(database: DatabaseSync): DestinationStore
       listeners.add(listener)
       return () => listeners.delete(listener)
     },
-    externalVersion: () =>
-      withStoreErrors('read the version of the database', () =>
-        Number(database.prepare('PRAGMA data_version').get()?.['data_version']),
-      ),
     list: () =>
       withStoreErrors('read the backup destinations', () =>
         database
@@ -134,38 +185,33 @@ export function createDestinationStore(database: DatabaseSync): DestinationStore
         [[destination.name, JSON.stringify(destination)]],
       ),
     remove: (name) => {
+      parsed.clear()
       prunes.write(listPendingPrunes().filter(({ destination }) => destination !== name))
       runForRows('remove the backup destination', 'DELETE FROM backup_destinations WHERE name = ?', [[name]])
     },
     listBackups: (destination, folder = '') =>
-      withStoreErrors('read the list of backups', () =>
-        database
-          .prepare(
-            'SELECT path, version, document FROM backup_copies WHERE destination = :destination AND substr(path, 1, length(:prefix)) = :prefix',
-          )
-          .all({ destination, prefix: folder === '' ? '' : `${folder}/` })
-          .map((row) => {
-            const { path, version, document } = backupRow.parse(row)
-            const { fileProblem: problem, ...manifest } = backupDocument.parse(JSON.parse(document))
-            return { path, version, manifest: redactTest(manifest), fileProblem: problem }
-          }),
-      ),
-    saveBackups: (destination, backups) =>
+      folder === ''
+        ? listAllBackups(destination)
+        : listAllBackups(destination).filter(({ path }) => path.startsWith(`${folder}/`)),
+    saveBackups: (destination, backups) => {
+      const rows = backups.map((backup) => ({
+        ...backup,
+        document: JSON.stringify({ ...backup.manifest, fileProblem: backup.fileProblem }),
+      }))
+      const saved = withStoreErrors('record backups', () => parseBackups(rows))
       runForRows(
         'record backups',
         'INSERT OR REPLACE INTO backup_copies (destination, path, version, document) VALUES (?, ?, ?, ?)',
-        backups.map((backup) => [
-          destination,
-          backup.path,
-          backup.version,
-          JSON.stringify({ ...backup.manifest, fileProblem: backup.fileProblem }),
-        ]),
-      ),
+        rows.map(({ path, version, document }) => [destination, path, version, document]),
+        () => updateParsed(destination, [], saved),
+      )
+    },
     removeBackups: (destination, paths) =>
       runForRows(
         'record removed backups',
         'DELETE FROM backup_copies WHERE destination = ? AND path = ?',
         paths.map((path) => [destination, path]),
+        () => updateParsed(destination, paths, []),
       ),
   }
 }

@@ -1,6 +1,7 @@
 // Stores backups in a folder on this computer, such as a mounted disk or share.
+import { stat as statWithCallback } from 'node:fs'
 import { mkdir, open, readdir, rename, rm, rmdir, stat } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { dirname, join, sep } from 'node:path'
 import { AppError } from '../../../../shared/errors.ts'
 import { relativePosixPath } from '../../../core/platform/paths.ts'
 import {
@@ -26,20 +27,8 @@ export function createFolderStorage(root: string): BackupStorage {
         )
       throw error
     })
-    const files = entries.filter((entry) => entry.isFile())
-    const found = await Promise.all(
-      files.map(async ({ parentPath, name }): Promise<StoredFile[]> => {
-        const path = join(parentPath, name)
-        try {
-          const { size, mtime } = await stat(path)
-          return [{ path: relativePosixPath(root, path), bytes: size, changedAt: mtime }]
-        } catch (error) {
-          // The file was removed after the listing.
-          if (codeOf(error) === 'ENOENT') return []
-          throw error
-        }
-      }),
-    )
+    const names = entries.filter((entry) => entry.isFile()).map(({ name }) => name)
+    const found = [await statFiles(root, toAbsolutePath(folder), names)]
     for (const { name } of entries.filter((entry) => entry.isDirectory())) {
       if (folder !== '') found.push(await list(`${folder}/${name}`))
       else if (!SYSTEM_FOLDER_PREFIXES.some((prefix) => name.startsWith(prefix))) found.push(await list(name))
@@ -103,6 +92,25 @@ export function createFolderStorage(root: string): BackupStorage {
           if (folder !== root) await rmdir(folder).catch(() => {})
       }),
   }
+}
+
+/** Uses callbacks, because promises double the CPU time for thousands of files. */
+function statFiles(root: string, folder: string, names: readonly string[]): Promise<StoredFile[]> {
+  const prefix = relativePosixPath(root, folder)
+  const files = Array.from<StoredFile | undefined>({ length: names.length })
+  let remaining = names.length
+  return new Promise((resolve, reject) => {
+    if (remaining === 0) resolve([])
+    names.forEach((name, index) =>
+      statWithCallback(folder + sep + name, (error, stats) => {
+        const path = prefix === '' ? name : `${prefix}/${name}`
+        if (error === null) files[index] = { path, bytes: stats.size, changedAt: stats.mtime }
+        // A file can be removed after the listing.
+        else if (error.code !== 'ENOENT') reject(error)
+        if (--remaining === 0) resolve(files.filter((file) => file !== undefined))
+      }),
+    )
+  })
 }
 
 /**
