@@ -224,7 +224,11 @@ export const subjectsOf = (
 ): NonNullable<AlertDetails['link']>[] =>
   of === 'node'
     ? [...nodes.values()].map(({ id, hostname: name }) => ({ kind: 'node', id, name }))
-    : [...services.values()].map(({ id, name }) => ({ kind: 'service', id, name }))
+    : listServiceLinks(services)
+
+const listServiceLinks = memoize((services: ClusterState['services']) =>
+  [...services.values()].map(({ id, name }) => ({ kind: 'service' as const, id, name })),
+)
 
 function observeUsage(
   rule: AlertRule,
@@ -237,12 +241,13 @@ function observeUsage(
     if (node?.diskTotal) return `${formatPreciseBytes(node.diskTotal - (node.diskUsed ?? 0))} is free`
     return rule.minutes === 0 ? null : `it has been above ${over}% for at least ${rule.minutes} min`
   }
-  return subjectsOf(of, state).flatMap((link): FailingCheck[] => {
-    const percent = getUsage(link.id, metric)
-    if (percent === null || percent < over) return []
-    const usage = `${Math.floor(percent)}% of ${of === 'node' ? 'its' : 'the'} ${METRIC_LABELS[metric]}`
-    return [
-      {
+  const isOver = ({ id }: { id: string }): boolean => (getUsage(id, metric) ?? -1) >= over
+  return subjectsOf(of, state)
+    .filter(isOver)
+    .map((link): FailingCheck => {
+      const percent = getUsage(link.id, metric) ?? 0
+      const usage = `${Math.floor(percent)}% of ${of === 'node' ? 'its' : 'the'} ${METRIC_LABELS[metric]}`
+      return {
         rule,
         key: `${rule.id} ${link.id}`,
         details: {
@@ -258,9 +263,8 @@ function observeUsage(
                 : null,
           link,
         },
-      },
-    ]
-  })
+      }
+    })
 }
 
 export function isInRuleScope(

@@ -1,4 +1,5 @@
 // Sets up the apps feature: builds from Git, preview environments and automatic deploys.
+import { memoize } from '../../../shared/util/memoize.ts'
 import { buildDemoVersion, demoApps, rejectRepositoryChange } from '../../../demo/apps.ts'
 import { isAutomatic, readPreviewSettings } from '../../../shared/apps/appPreviews.ts'
 import { appsOf, isApp, readCanaryRecord, readAppRecord } from '../../../shared/apps/appStateLabels.ts'
@@ -9,6 +10,7 @@ import { abortAfter } from '../../../shared/util/withTimeout.ts'
 import type { RunAction } from '../../core/actions/acceptedAction.ts'
 import type { ActionTools, GetTools } from '../../core/actions/actionTools.ts'
 import type { BuildContext, ExpiringStore } from '../images/index.ts'
+import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { Core } from '../../core/core.ts'
 import { getLatestCommit, listRecentCommits } from '../../core/git/queryGit.ts'
 import type { GitDeps } from '../../core/git/runGit.ts'
@@ -103,11 +105,14 @@ export function createAppsFeature(
   const { log } = deps
   const appStore = createAppStore(store.database)
   const run = (...args: [connectionId: string, request: Parameters<RunAction>[1]]) => runAction(...args, self)
+  const listApps = memoize((services: ClusterState['services'], nodes: ClusterState['nodes']) =>
+    appsOf(services.values(), nodes.values()),
+  )
   const connectedApps = (): WatchedApp[] =>
     clusters.all().flatMap(({ id, readOnly }) => {
       const state = clusters.snapshot(id)
       if (!state?.synced || state.link.state !== 'connected') return []
-      return appsOf(state.services.values(), state.nodes.values()).flatMap((app) => {
+      return listApps(state.services, state.nodes).flatMap((app) => {
         const service = state.services.get(app.serviceId)
         if (service === undefined) return []
         const canary = state.services.get(app.next?.serviceId ?? '')

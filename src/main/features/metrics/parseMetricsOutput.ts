@@ -14,7 +14,8 @@ export class ReaderOutput {
 
   /** Returns false once the response is complete. */
   addLine(line: string): boolean {
-    const [key = ''] = line.split(' ', 1)
+    const end = line.indexOf(' ')
+    const key = end < 0 ? line : line.slice(0, end)
     if (key === '.') return false
     if (key === '?') this.findsContainers = false
     else this.#lines.set(key, line)
@@ -105,7 +106,7 @@ export class ReaderOutput {
     const numbers: Array<number | null> = []
     for (let from = line.indexOf(' ') + 1; from > 0;) {
       const next = line.indexOf(' ', from) + 1
-      const number = parseFloat(next > 0 ? line.slice(from, next - 1) : line.slice(from))
+      const number = parseNumber(line, from, next > 0 ? next - 1 : line.length)
       numbers.push(Number.isFinite(number) ? number : null)
       from = next
     }
@@ -120,3 +121,13 @@ const subtract = (all: number | null | undefined, free: number | null | undefine
 
 const toUsage = (used: number | null | undefined, of: number | null | undefined): TimeUsage | null =>
   typeof used === 'number' && typeof of === 'number' ? { used, of } : null
+
+/** Like `parseFloat`, but creates no string for an integer. A large swarm reports a million of them at once. */
+function parseNumber(line: string, from: number, to: number): number {
+  let value = 0
+  for (let index = from; index < to; index++) {
+    const digit = line.charCodeAt(index) - 0x30
+    value = digit >= 0 && digit <= 9 ? value * 10 + digit : NaN
+  }
+  return from < to && Number.isSafeInteger(value) ? value : parseFloat(line.slice(from, to))
+}

@@ -277,6 +277,7 @@ export class ClusterPoller {
     { marks: fingerprints, changed }: ServicesRead,
     now: number,
   ): FeedSnapshot {
+    if (fingerprints === this.#fingerprints) return snapshot
     for (const { id } of changed) this.#scheduler.touch(id, now)
     for (const id of this.#fingerprints.keys()) if (!fingerprints.has(id)) this.#scheduler.forget(id)
     this.#fingerprints = fingerprints

@@ -1,4 +1,5 @@
 // Reports the known bugs of Docker Engine that affect this cluster's tasks.
+import { memoize } from '../../../../shared/util/memoize.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Service } from '../../../../shared/model/swarm/service.ts'
 import type { Network } from '../../../../shared/model/swarm/network.ts'
@@ -85,20 +86,25 @@ const listReadyNodes = ({ nodes }: ClusterState): SwarmNode[] =>
   [...nodes.values()].filter(({ state }) => state === 'ready')
 
 /** Returns the nodes that run tasks on each overlay network, by network ID. */
-function groupNodesByOverlay({
-  nodes,
-  networks,
-  services,
-  tasks,
-}: ClusterState): Map<string, Set<SwarmNode>> {
-  const byNetwork = new Map<string, Set<SwarmNode>>()
-  for (const { nodeId, serviceId, desiredState } of tasks.values()) {
-    const node = nodes.get(nodeId ?? '')
-    // A task that cannot reach its database may never get past its start.
-    if (node?.state !== 'ready' || (desiredState !== 'running' && desiredState !== 'ready')) continue
-    for (const id of services.get(serviceId)?.networks ?? [])
-      if (networks.get(id)?.driver === 'overlay')
-        byNetwork.set(id, (byNetwork.get(id) ?? new Set<SwarmNode>()).add(node))
-  }
-  return byNetwork
-}
+const groupNodesByOverlay = ({ tasks, services, nodes, networks }: ClusterState) =>
+  groupNodes(tasks, services, nodes, networks)
+
+const groupNodes = memoize(
+  (
+    tasks: ClusterState['tasks'],
+    services: ClusterState['services'],
+    nodes: ClusterState['nodes'],
+    networks: ClusterState['networks'],
+  ) => {
+    const byNetwork = new Map<string, Set<SwarmNode>>()
+    for (const { nodeId, serviceId, desiredState } of tasks.values()) {
+      const node = nodes.get(nodeId ?? '')
+      // A task that cannot reach its database may never get past its start.
+      if (node?.state !== 'ready' || (desiredState !== 'running' && desiredState !== 'ready')) continue
+      for (const id of services.get(serviceId)?.networks ?? [])
+        if (networks.get(id)?.driver === 'overlay')
+          byNetwork.set(id, (byNetwork.get(id) ?? new Set<SwarmNode>()).add(node))
+    }
+    return byNetwork
+  },
+)

@@ -190,10 +190,11 @@ function checkLocalClock({ info }: ClusterState): Finding[] {
 /** Reports nodes that lack routing mesh support, but only if a service publishes a port through the mesh. */
 function checkRoutingMesh(state: ClusterState): Finding[] {
   const nodes = findNodesWithoutMesh(state)
+  if (nodes.length === 0) return []
   const meshServices = [...state.services.values()].filter((service) =>
     nonDatabasePorts(service).some(({ mode }) => mode === 'ingress'),
   )
-  if (nodes.length === 0 || meshServices.length === 0) return []
+  if (meshServices.length === 0) return []
   const labels =
     meshServices.length > 3
       ? `${meshServices.length} services`

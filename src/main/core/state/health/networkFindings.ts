@@ -7,6 +7,7 @@ import {
   type BrokenRoute,
 } from '../../../../shared/model/setup/networkTest.ts'
 import { findUnreachableServices } from '../../../../shared/network/unreachableServices.ts'
+import { memoize } from '../../../../shared/util/memoize.ts'
 import type { ClusterState } from '../clusterState.ts'
 
 type NetworkFinding = Pick<
@@ -16,17 +17,28 @@ type NetworkFinding = Pick<
 
 const MAX_NAMES = 3
 
-export function networkFindings({
-  brokenRoutes = [],
-  movedNodes = [],
-  clonedNodes = [],
-  nodes,
-  services,
-  tasks,
-}: Pick<
-  ClusterState,
-  'brokenRoutes' | 'movedNodes' | 'clonedNodes' | 'nodes' | 'services' | 'tasks'
->): NetworkFinding[] {
+export const networkFindings = (
+  state: Pick<ClusterState, 'brokenRoutes' | 'movedNodes' | 'clonedNodes' | 'nodes' | 'services' | 'tasks'>,
+): NetworkFinding[] =>
+  listFindings(
+    state.tasks,
+    state.services,
+    state.nodes,
+    state.brokenRoutes,
+    state.movedNodes,
+    state.clonedNodes,
+  )
+
+const listFindings = memoize(computeFindings)
+
+function computeFindings(
+  tasks: ClusterState['tasks'],
+  services: ClusterState['services'],
+  nodes: ClusterState['nodes'],
+  brokenRoutes: ClusterState['brokenRoutes'] = [],
+  movedNodes: ClusterState['movedNodes'] = [],
+  clonedNodes: ClusterState['clonedNodes'] = [],
+): NetworkFinding[] {
   const explained = new Set([...movedNodes, ...clonedNodes].map(({ nodeId }) => nodeId))
   // Ignore nodes that have another finding, because packet loss is expected there.
   const routes = brokenRoutes.filter(({ from, to }) =>

@@ -2,6 +2,7 @@
 // Swarmdeck page is open. Also reads the file system of each host path that a task mounts.
 // The checks use each node's shell, because Docker's volume list blocks while a share hangs. The results are not
 // stored, so each process runs its own checks.
+import { memoize } from '../../../../shared/util/memoize.ts'
 import type { MountedShare } from '../../../../shared/model/data/networkShare.ts'
 import { volumeNames } from '../../../../shared/model/swarm/service.ts'
 import type { HostPathInfo } from '../../../../shared/storage/classifyMount.ts'
@@ -99,7 +100,7 @@ export class ShareHealthMonitor {
       const isReady = (nodeId: string): boolean => state.nodes.get(nodeId)?.state === 'ready'
       const records = new Map([...(previous.get(connectionId) ?? [])].filter(([nodeId]) => isReady(nodeId)))
       this.#records.set(connectionId, records)
-      const { byNode, allPaths } = findTasksWithData(state)
+      const { byNode, allPaths } = findTasksWithData(state.services, state.tasks)
       const known = retainHostPaths(previousPaths.get(connectionId), state, allPaths)
       this.#hostPaths.set(connectionId, known)
       const withMissingMount = new Set(missingMountFindings(state).map(({ link }) => link?.id))
@@ -196,7 +197,7 @@ const retainHostPaths = (
  * Returns the tasks that mount a named volume or a host path, by node ID. Any named volume counts,
  * because a service spec does not show whether an external volume is a network share.
  */
-function findTasksWithData({ services, tasks }: ClusterState) {
+const findTasksWithData = memoize((services: ClusterState['services'], tasks: ClusterState['tasks']) => {
   const pathsByService = new Map<string, string[]>()
   for (const service of services.values()) {
     const data = service.declaredData ?? service.data
@@ -216,4 +217,4 @@ function findTasksWithData({ services, tasks }: ClusterState) {
     for (const path of paths) node.paths.add(path)
   }
   return { byNode, allPaths: new Set([...pathsByService.values()].flat()) }
-}
+})
