@@ -127,7 +127,7 @@ async function waitForSetup(app: App, id: string, predicate: (setup: Setup) => b
 async function timeScript(lab: FreshLab, ssh: string): Promise<number> {
   const start = performance.now()
   const hosts = names.map((node) => lab.address(node))
-  await execute(
+  const { stderr } = await execute(
     join(import.meta.dirname, 'helpers', 'setupByHand.sh'),
     [String(MANAGER_COUNT), image, ...hosts],
     {
@@ -135,6 +135,7 @@ async function timeScript(lab: FreshLab, ssh: string): Promise<number> {
       timeout: 180_000,
     },
   )
+  process.stderr.write(stderr)
   return performance.now() - start
 }
 

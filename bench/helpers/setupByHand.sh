@@ -32,9 +32,19 @@ until [ "$(on "$first" docker service ps by-hand --format "'{{.CurrentState}}'" 
 container='$(docker ps -q --filter label=com.docker.swarm.service.name=by-hand)'
 addresses=()
 for host in "${hosts[@]}"; do addresses+=("$(on "$host" "docker inspect --format '{{(index .NetworkSettings.Networks \"by-hand\").IPAddress}}' $container")"); done
+# A task is running before the other nodes learn its address through gossip, and Docker can take a minute to repair
+# a lost message. Like Swarmdeck, the script therefore retries.
+test_overlay() {
+  local deadline=$((SECONDS + 90))
+  until on "$1" "for address in ${addresses[*]}; do docker exec $container sh -c \"printf 'GET / HTTP/1.0\\r\\n\\r\\n' | nc -w 3 \$address 8080\" | grep -q well || exit 1; done"; do
+    echo "$1 cannot reach every container after $SECONDS s" >&2
+    ((SECONDS < deadline)) || return 1
+    sleep 0.3
+  done
+}
 tests=()
 for host in "${hosts[@]}"; do
-  on "$host" "for address in ${addresses[*]}; do docker exec $container sh -c \"printf 'GET / HTTP/1.0\\r\\n\\r\\n' | nc -w 3 \$address 8080\" | grep -q well || exit 1; done" &
+  test_overlay "$host" &
   tests+=($!)
 done
 for test in "${tests[@]}"; do wait "$test" || { echo "a pair of nodes cannot reach each other over the overlay network" >&2; exit 1; }; done
