@@ -8,8 +8,9 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { z } from 'zod'
 import { token } from '../src/testing/server/webHostFixture.ts'
 import { openWebSocketTransport } from '../src/renderer/api/webSocketTransport.ts'
-import { contract, type Client } from '../src/shared/contract/index.ts'
+import { contract } from '../src/shared/contract/index.ts'
 import { createClient } from '../src/shared/rpc/client.ts'
+import { waitForSync } from './helpers/savedDemo.ts'
 import { formatTable } from './helpers/stats.ts'
 import { describeMachine } from './helpers/largeSwarm.ts'
 import { stopProcess, getResourceUsage, startMeasuredApp } from './helpers/appProcess.ts'
@@ -73,10 +74,6 @@ export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> 
 
 const socketsOf = async (engines: ChildProcess): Promise<string[]> =>
   z.array(z.string()).parse((await once(engines, 'message'))[0])
-
-async function waitForSync(client: Client, connectionId: string): Promise<void> {
-  for await (const { synced } of client.cluster.watch({ connectionId })) if (synced) return
-}
 
 async function measureIdle(app: ChildProcess, rounds: number): Promise<IdleUsage> {
   const durationMs = rounds * 20_000

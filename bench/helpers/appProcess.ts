@@ -1,5 +1,5 @@
 // Starts and stops appProcessEntry.ts, and reads its resource usage.
-import { fork, type ChildProcess } from 'node:child_process'
+import { execFileSync, fork, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,8 +10,15 @@ import type { ResourceUsage } from './appProcessEntry.ts'
 
 const usageSchema = z.object({ cpu: z.number(), memoryBytes: z.number(), heapBytes: z.number() })
 
-const bundleDir = join(import.meta.dirname, '..', '..', 'node_modules', '.cache', 'swarmdeck-bench')
-let building: Promise<unknown> | undefined
+const root = join(import.meta.dirname, '..', '..')
+const built = new Set<string>()
+
+/** `BENCH_BASELINE` names another checkout to compare with. Copy appProcessEntry.ts into it first. */
+export const checkouts = [process.env['BENCH_BASELINE'] ?? [], root].flat()
+export const describeCheckout = (cwd: string): string =>
+  cwd === root
+    ? 'now'
+    : `at ${execFileSync('git', ['rev-parse', '--short', 'HEAD'], { cwd }).toString().trim()}`
 
 /**
  * Bundles appProcessEntry.ts like a release build, and starts the bundle. Running the TypeScript sources directly
@@ -20,23 +27,27 @@ let building: Promise<unknown> | undefined
 export async function startMeasuredApp(
   args: readonly string[],
   execArgv: readonly string[] = [],
+  checkout = root,
 ): Promise<{ readonly app: ChildProcess; readonly address: string }> {
-  await (building ??= build({
-    configFile: false,
-    logLevel: 'error',
-    ssr: { noExternal: true },
-    define: { __dirname: 'import.meta.dirname' },
-    build: {
-      ssr: true,
-      minify: true,
-      outDir: bundleDir,
-      emptyOutDir: true,
-      rollupOptions: {
-        external: [/\.node$/],
-        input: { app: join(import.meta.dirname, 'appProcessEntry.ts'), ...threads },
+  const bundleDir = join(checkout, 'node_modules', '.cache', 'swarmdeck-bench')
+  if (!built.has(checkout))
+    await build({
+      configFile: false,
+      logLevel: 'error',
+      ssr: { noExternal: true },
+      define: { __dirname: 'import.meta.dirname' },
+      build: {
+        ssr: true,
+        minify: true,
+        outDir: bundleDir,
+        emptyOutDir: true,
+        rollupOptions: {
+          external: [/\.node$/],
+          input: { app: join(checkout, 'bench', 'helpers', 'appProcessEntry.ts'), ...threads },
+        },
       },
-    },
-  }))
+    })
+  built.add(checkout)
   writeFileSync(join(bundleDir, 'package.json'), '{ "type": "module" }')
   const app = fork(join(bundleDir, 'app.js'), args, { execArgv: [...execArgv] })
   const [address]: unknown[] = await once(app, 'message')

@@ -1,6 +1,6 @@
 // Runs the browser host in its own process, so that the demo engine's work is not measured.
 // Start this file with `fork`. The first argument is a comma-separated list of engine sockets, one per
-// connection. The optional second argument is the folder of the built renderer.
+// connection. The optional second argument is the folder of the built renderer, and the third is a home folder.
 // The process sends its address to the parent. It then replies to each message with its resource usage.
 import '../../src/main/core/platform/v8MemoryFlags.ts'
 import { loadAssets } from '../../src/main/server/assets.ts'
@@ -15,14 +15,15 @@ export interface ResourceUsage {
   readonly heapBytes: number
 }
 
-const [engines = '', pages] = process.argv.slice(2)
+const [engines = '', pages = '', homeDir] = process.argv.slice(2)
 const sockets = engines.split(',')
 let next = 0
 const app = await testApp({
+  ...(homeDir !== undefined && { homeDir }),
   worksInBackground: true,
   startDemo: async () => ({ socketPath: sockets[next++ % sockets.length] ?? '', close: async () => {} }),
 })
-const host = await startTestHost(app.handlers, pages === undefined ? {} : { assets: loadAssets(pages) })
+const host = await startTestHost(app.handlers, pages === '' ? {} : { assets: loadAssets(pages) })
 process.on('message', () => {
   const { user, system } = process.cpuUsage()
   globalThis.gc?.()
