@@ -1,5 +1,5 @@
 // Measures what a sudo login costs a manager, and how long plans and deploys take over the slow link.
-//   BENCH_BEFORE     the path of another checkout, which is measured at the same time on a second host
+//   BENCH_BASELINE   the path of another checkout, which is measured at the same time on a second host
 //   BENCH_SUDO_ONLY  one of memory, journal and speed. Such a run does not overwrite results/sudo.md.
 import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
@@ -12,7 +12,7 @@ import { describeMachine } from './helpers/largeSwarm.ts'
 import { computeStats, formatTable } from './helpers/stats.ts'
 import { connectManager, createSwarm, type SudoManager } from './helpers/sudoManager.ts'
 
-const { BENCH_BEFORE: before, BENCH_SUDO_ONLY: only } = process.env
+const { BENCH_BASELINE: before, BENCH_SUDO_ONLY: only } = process.env
 const checkouts = [...(before === undefined ? [] : [resolve(before)]), join(import.meta.dirname, '..')]
 const IDLE_MS = 120_000
 const WORKLOAD_MS = 240_000
@@ -126,7 +126,7 @@ function formatReport(rounds: number): string {
 
 ${formatTable(['', ...commit, 'current', 'aim'], rows)}
 
-\`${before === undefined ? '' : 'BENCH_BEFORE=CHECKOUT '}npm run bench -- sudo\`. Each version has its own one-node swarm on a \`server\` lab host, and no open window.
+\`${before === undefined ? '' : 'BENCH_BASELINE=CHECKOUT '}npm run bench -- sudo\`. Each version has its own one-node swarm on a \`server\` lab host, and no open window.
 
 - Memory is the private memory of all processes in the login's SSH sessions, including sshd, after two idle minutes.
 - The journal is scaled to an hour: 15 times a four-minute sample with a crash loop, four jobs and a backup, plus four times one lost session.

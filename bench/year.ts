@@ -73,15 +73,14 @@ async function measure(installation: Installation, socket: string): Promise<numb
     await waitForSync(client, connectionId)
     const openBackups = async (): Promise<number> => {
       const before = await readCpuMs()
-      const [overviews] = await Promise.all([
-        Array.fromAsync(client.backups.read({ connectionId })),
-        client.backups.definitions({ connectionId }),
-      ])
-      const listed = overviews
-        .at(-1)
-        ?.data.flatMap(({ copies }) => copies.filter((each) => !each.fileProblem))
-      if (listed?.length !== installation.backupCount)
-        throw new Error(`${listed?.length} backups were listed`)
+      const countListed = async (): Promise<number> => {
+        let count = 0
+        for await (const { data } of client.backups.read({ connectionId }))
+          count = data.flatMap(({ copies }) => copies.filter((each) => !each.fileProblem)).length
+        return count
+      }
+      const [listed] = await Promise.all([countListed(), client.backups.definitions({ connectionId })])
+      if (listed !== installation.backupCount) throw new Error(`${listed} backups were listed`)
       return (await readCpuMs()) - before
     }
     return [listening, await readCpuMs(), await openBackups(), await openBackups()]

@@ -39,8 +39,8 @@ async function connect({ lenders = new Set<TransportAgent>(), roundTripMs = 0 } 
 test.each([
   [5, 0, 1],
   [7, 0, 7],
-  [3, 110, 1],
-  [5, 110, 5],
+  [3, 40, 1],
+  [3, 110, 3],
 ])('%i requests with a round trip of %i ms use %i sockets', async (count, roundTripMs, sockets) => {
   const { dial, sendMany } = await connect({ roundTripMs })
   await sendMany(2)

@@ -1,9 +1,9 @@
 // Over `docker system dial-stdio`, each socket is a 12 MB process on the server, and three lines in sudo's log.
-// Requests therefore take turns on one socket, unless waiting would take longer than starting another process.
+// Requests therefore take turns on one socket, unless there are many or the link is slow.
 import type { ClientRequest } from 'node:http'
 
-/** About the time that a new process needs for its first response on a slow link. */
-const PROCESS_START_MS = 500
+/** From this round trip, taking turns or starting processes again would noticeably slow down a plan. */
+const SLOW_LINK_MS = 80
 /** If the queue does not become empty in this time, a request has stalled or the load is steady. */
 const MAX_QUEUE_AGE_MS = 750
 /** Background work sends fewer requests at once. */
@@ -47,7 +47,7 @@ export class SocketRationer {
     if (this.#waiting.length === 0) this.#queuedSince = now
     this.#waiting.push({ request, send })
     const count = this.#waiting.length + this.#quickRequests.size
-    if (count >= BURST_REQUESTS || count * (this.#roundTripMs ?? 0) > PROCESS_START_MS)
+    if (count >= BURST_REQUESTS || (this.#roundTripMs ?? 0) >= SLOW_LINK_MS)
       this.#burstEndsAt = now + KEEP_SOCKETS_MS
     this.#sendWaiting()
   }
