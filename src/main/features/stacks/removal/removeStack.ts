@@ -59,18 +59,20 @@ export async function removeStack(
     name,
   }))
   const report: RemovalReport = { removed: [], inUse: [] }
+  await tools.stacks.history.sync(tools.connection.id, stack, signal)
+  // A removal takes no lock. A deploy that starts in the meantime must keep its values.
+  const sharedIds = tools.stacks.revisions
+    .listAll(info?.swarmId ?? '', stack)
+    .flatMap(({ isShared, revision }) => (isShared ? revision.id : []))
   const valuesStep: Step = {
     title: 'Delete the shared variables',
     async *run(cluster, stop) {
       const deleted = yield* retryRequest(cluster, stop, (_, each) =>
-        tools.stacks.history.deleteValues(tools.connection.id, stack, each),
+        tools.stacks.history.deleteValues(tools.connection.id, stack, sharedIds, each),
       )
       return deleted === null ? { state: 'stopped' } : { state: 'done', detail: '' }
     },
   }
-  const swarmId = info?.swarmId ?? ''
-  await tools.stacks.history.sync(tools.connection.id, stack, signal)
-  const isShared = tools.stacks.revisions.listAll(swarmId, stack).some((each) => each.isShared)
   const steps: Step[] = [
     ...(services.length === 0 ? [] : [removeObjectsStep('service', services, usedByOthers, report)]),
     ...(secrets.length === 0 ? [] : [removeObjectsStep('secret', secrets, usedByOthers, report)]),
@@ -78,7 +80,7 @@ export async function removeStack(
     ...(services.length === 0 ? [] : [waitForTasksStep(stack, services)]),
     ...(networks.length === 0 ? [] : [removeNetworksStep(networks, usedByOthers, report)]),
     ...(volumes.length === 0 ? [] : [removeVolumesStep(volumes, tools, report)]),
-    ...(isShared ? [valuesStep] : []),
+    ...(sharedIds.length === 0 ? [] : [valuesStep]),
   ]
   const summary = {
     done: () => `${stack} was removed`,

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { hostname } from 'node:os'
 import { gunzipSync, gzipSync } from 'node:zlib'
-import { beforeAll, expect, onTestFinished, test } from 'vitest'
+import { beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { stackSource } from '../../../../shared/model/swarm/stack.ts'
 import { engineAt } from '../../../../testing/engine/fakeEngine.ts'
 import { sleep, startFastClock } from '../../../../testing/fastClock.ts'
@@ -15,6 +15,7 @@ import {
 } from '../../../core/docker/api/internalConfigs.ts'
 import { expireRecords } from './expireRecords.ts'
 import { DISABLED_NAME, RECORD_PREFIX, toConfigName, withLabelPrefix } from './recordFormat.ts'
+import { SwarmHistory } from './sharedHistory.ts'
 import { z } from 'zod'
 
 beforeAll(startFastClock)
@@ -274,6 +275,20 @@ test('removing a stack deletes its values at once, and its records after 30 days
   ])
   expect(await countOn(81)).toBe(0)
   expect((await rollBack(ada, 1)).state).toBe('converged')
+})
+
+test('a removal keeps the values of a deploy that started in the meantime', async () => {
+  const { ada, connect, listPasswords } = await start()
+  await ada.deploy(version(1))
+  const bob = await connect('bob')
+  const spy = vi.spyOn(SwarmHistory.prototype, 'deleteValues')
+  onTestFinished(() => spy.mockRestore())
+  spy.mockImplementationOnce(async function (this: SwarmHistory, connectionId, stack, ids) {
+    await bob.deploy(version(2))
+    await this.deleteValues(connectionId, stack, ids, signal)
+  })
+  await ada.run({ kind: 'stack.remove', stack: 'shop' })
+  expect(await listPasswords()).toEqual(['password-2'])
 })
 
 test('the values of a stack without services are imported and deleted, unless its deploy has just started', async () => {

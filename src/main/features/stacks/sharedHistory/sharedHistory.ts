@@ -38,8 +38,13 @@ export interface SharedHistory {
   ): Promise<void>
   /** Writes the stack's newest local revisions to the swarm. Never throws: it returns warnings for the user. */
   publish(connectionId: string, stack: string): Promise<string[]>
-  /** Deletes a removed stack's values from the swarm. This installation keeps its copy. */
-  deleteValues(connectionId: string, stack: string, signal: AbortSignal): Promise<void>
+  /** Deletes the values of a removed stack's revisions from the swarm. This installation keeps its copy. */
+  deleteValues(
+    connectionId: string,
+    stack: string,
+    ids: readonly string[],
+    signal: AbortSignal,
+  ): Promise<void>
   /** `release` waits for the stack's pending writes, and never throws. */
   createLock(connectionId: string, stack: string, holder: string): StackLock
   isEnabled(connectionId: string, signal: AbortSignal): Promise<boolean>
@@ -124,12 +129,23 @@ export class SwarmHistory implements SharedHistory {
     }
   }
 
-  async deleteValues(connectionId: string, stack: string, signal: AbortSignal): Promise<void> {
+  async deleteValues(
+    connectionId: string,
+    stack: string,
+    ids: readonly string[],
+    signal: AbortSignal,
+  ): Promise<void> {
     this.#followed.get(connectionId)?.unpublished.delete(stack)
     await this.#enqueue(connectionId, toKey(stack), async () => {
       const found = await this.#import(connectionId, toKey(stack), stack, signal)
       const engine = await this.#deps.clusters.engine(connectionId, signal)
-      if (found !== null) await deleteValues(engine, found.values, found.nowMs, signal)
+      if (found !== null)
+        await deleteValues(
+          engine,
+          found.values.filter(({ id }) => ids.includes(id)),
+          found.nowMs,
+          signal,
+        )
     })
   }
 
