@@ -46,9 +46,11 @@ export async function importRecords(
         ) ?? content?.values
       // Store the variables first, because a rule may deploy the revision as soon as it exists.
       if (shared !== undefined) await variables.saveShared(id, shared.env)
-      const received = content && shared && toLocalDocument(content.document, shared, local)
-      const earlier = [...incoming.toReversed(), ...local].flatMap((each) => each.document.source.files)
-      document ??= received && shared && (await restorePrivateLines(received, shared, earlier, signal))
+      if (document === undefined && content !== undefined && shared !== undefined) {
+        const received = toLocalDocument(content.document, shared, local)
+        const earlier = [...incoming.toReversed(), ...local].flatMap((each) => each.document.source.files)
+        document = received && (await restorePrivateLines(received, shared, earlier, signal))
+      }
     }
     const isActive = document?.plan ? isLocked : nowMs - config.updatedAtMs < ABANDONED_AFTER_MS
     const isAbandoned = labels.outcome === 'running' && !isActive
