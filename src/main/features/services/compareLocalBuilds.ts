@@ -37,7 +37,7 @@ export async function compareLocalBuilds(
       .map(({ id, current }) => [id, current]),
   )
   if (tags.size === 0) return new Map()
-  // An update in progress replaces the tasks of older specs anyway.
+  // Skip tasks with an older spec, because the running update will replace them.
   const filters = { service: [...tags.keys()], 'desired-state': ['running'], '_up-to-date': ['true'] }
   const tasks = (await listTasks(engine, signal, { filters }))
     .map((task) => ({

@@ -1,4 +1,4 @@
-// Over `docker system dial-stdio`, each socket is a 12 MB process on the server, and three lines in sudo's log.
+// Over `docker system dial-stdio`, each socket starts a 12 MB process on the server, and sudo logs three lines.
 // Requests therefore take turns on one socket, unless there are many or the link is slow.
 import type { ClientRequest } from 'node:http'
 

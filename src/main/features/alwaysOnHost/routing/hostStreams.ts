@@ -88,7 +88,7 @@ export async function* watchBothSides<Local>(
 }
 
 interface CombinedStream<Local, Remote, Result> extends HostStream<Remote>, Pick<BothSides<Local>, 'local'> {
-  /** `remote` is the host's last item, also while the host is away. It is null if there is none yet. */
+  /** `remote` is the host's last item, even if the host is unreachable. It is null until the first item arrives. */
   readonly combine: (local: Local, remote: Remote | null) => Result
 }
 

@@ -89,7 +89,7 @@ it('replaces a corrupt file, and runs in memory if the file cannot be created', 
   expect(logged).toEqual([expect.stringContaining('no such file')])
 })
 
-/** Returns a function that opens a database whose schema is intact, but whose tables are not. */
+/** Returns a function that opens a database with an intact schema and damaged table pages. */
 function createDamagedFile() {
   const path = join(folder, 'pages.db')
   openBlockFile(path, 2 ** 20).close()

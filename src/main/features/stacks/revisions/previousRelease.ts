@@ -2,8 +2,8 @@
 import type { StoredRevision } from './revisionTable.ts'
 
 /**
- * Returns the last revision that ran before the newest release. Returns undefined if there is none, or if it is
- * unknown whether that revision ran.
+ * Returns the last revision that ran before the newest release. Returns undefined if no earlier revision ran,
+ * or if the history does not show whether it ran.
  * @param history newest first
  */
 export function findPreviousRelease(history: readonly StoredRevision[]): StoredRevision | undefined {
