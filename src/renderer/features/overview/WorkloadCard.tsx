@@ -16,7 +16,7 @@ import { stackStatus } from '../stacks/stackStatus.ts'
 import classes from './Overview.module.css'
 import { CardStatus } from './CardStatus.tsx'
 import { CardTasks } from './CardTasks.tsx'
-import { findWorkloadAddress } from './workloadAddress.ts'
+import { findWorkloadAddress } from '../stacks/workloadAddress.ts'
 import type { Workload } from './workloads.ts'
 
 interface WorkloadCardProps {
