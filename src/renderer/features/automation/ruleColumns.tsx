@@ -44,11 +44,14 @@ const NEXT_RUN_LABELS = {
   load: 'when load changes',
 } as const
 
+const FROM_LABELS = ' from labels'
+
 const getLocation = ({ host }: RuleRow): string => host ?? 'This computer'
 const runsOnColumn: Column<RuleRow> = {
   id: 'host',
   label: 'Runs on',
   width: 120,
+  priority: 2,
   sortBy: getLocation,
   text: getLocation,
   cell: getLocation,
@@ -70,20 +73,21 @@ export const ruleColumns = (alerts: readonly AlertRule[], host: ClusterHost): re
     id: 'name',
     label: 'Rule',
     width: 200,
-    grow: true,
+    characters: ({ name, fromLabels }) => name.length + (fromLabels ? FROM_LABELS.length : 0),
     hideable: false,
     sortBy: ({ name }) => name,
     cell: ({ name, fromLabels }) => (
       <>
         <b>{name}</b>
-        {fromLabels && ' from labels'}
+        {fromLabels && FROM_LABELS}
       </>
     ),
   },
   {
     id: 'when',
     label: 'When',
-    width: host.state === 'none' ? 260 : 170,
+    width: 170,
+    characters: ({ when }) => describeTrigger(when, alerts).length,
     sortBy: ({ when }) => describeTrigger(when, alerts),
     text: ({ when }) => describeTrigger(when, alerts),
     cell: ({ when }) => <span title={describeTrigger(when, alerts)}>{describeTrigger(when, alerts)}</span>,
@@ -92,7 +96,8 @@ export const ruleColumns = (alerts: readonly AlertRule[], host: ClusterHost): re
   {
     id: 'last',
     label: 'Last run',
-    width: 170,
+    width: 110,
+    grow: true,
     priority: 1,
     highestFirst: true,
     sortBy: ({ last }) => last?.beganAt ?? null,
@@ -112,7 +117,7 @@ export const ruleColumns = (alerts: readonly AlertRule[], host: ClusterHost): re
     id: 'next',
     label: 'Next run',
     width: 150,
-    priority: 2,
+    priority: 3,
     sortBy: ({ nextAt }) => nextAt,
     cell: (rule) => {
       const { on, when, nextAt, last } = rule

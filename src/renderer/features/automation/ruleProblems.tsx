@@ -42,11 +42,8 @@ export function reasonOf(rule: AutomationState): RowReason | null {
   if (action?.kind !== 'stack.deployNewest') return { status: 'bad', text: last.detail }
   return {
     status: 'bad',
-    text: (
-      <>
-        {last.detail} <Link to={address.newestPlan(connectionId, action.stack, true)}>See the plan</Link>
-      </>
-    ),
+    text: last.detail,
+    link: <Link to={address.newestPlan(connectionId, action.stack, true)}>See the plan</Link>,
   }
 }
 

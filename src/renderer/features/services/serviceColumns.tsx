@@ -158,11 +158,8 @@ export function serviceReason(connectionId: string, service: Service): RowReason
   if (service.reason === null || (status !== 'warn' && status !== 'bad' && status !== 'hold')) return null
   return {
     status,
-    text: (
-      <>
-        {service.reason.plain} <RowLink to={address.service(connectionId, service.name)}>Why?</RowLink>
-      </>
-    ),
+    text: service.reason.plain,
+    link: <RowLink to={address.service(connectionId, service.name)}>Why?</RowLink>,
   }
 }
 

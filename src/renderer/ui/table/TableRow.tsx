@@ -94,7 +94,9 @@ function PlainTableRow<Row>({ measure, ...props }: TableRowProps<Row>) {
         >
           {column.cell(props.row)}
           {reason !== null && column.id === props.reasonColumn && (
-            <div className={classes.reason}>{reason.text}</div>
+            <div className={classes.reason}>
+              <span>{reason.text}</span> {reason.link}
+            </div>
           )}
         </td>
       ))}

@@ -63,6 +63,8 @@ export interface Facet<Row> {
 export interface RowReason {
   readonly status: Status
   readonly text: ReactNode
+  /** Follows the text, and stays visible if the text is truncated. */
+  readonly link?: ReactNode
 }
 
 export interface TableSort {
