@@ -1,9 +1,10 @@
 // Runs axe twice on every page and dialog. One run uses light mode and a typical window size. The other uses
 // dark mode and the smallest size. Other combinations are skipped, because violations rarely depend on both
-// color and size.
+// color and size. Also checks that no screen has more than one filled button.
 import type { Page } from '@playwright/test'
 import axe from 'axe-core'
 import { expect, test } from '../fixtures/swarmdeck.ts'
+import { findFilledButtons } from '../pages/filledButtons.ts'
 import { Welcome } from '../pages/welcome.ts'
 import { StackScreen } from '../pages/stackScreen.ts'
 
@@ -38,7 +39,11 @@ for (const { colorScheme, ...size } of windows) {
     await page.setViewportSize(size)
     await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' })
     const found: string[] = []
-    const scan = async (label: string) => void found.push(...(await findViolations(page, label)))
+    const scan = async (label: string) => {
+      found.push(...(await findViolations(page, label)))
+      const filled = await findFilledButtons(page)
+      if (filled.length > 1) found.push(`${label}: several filled buttons: ${filled.join(', ')}`)
+    }
 
     await expect(page.getByRole('button', { name: 'Open the demo swarm' })).toBeVisible()
     await scan('welcome, empty')
@@ -65,6 +70,7 @@ for (const { colorScheme, ...size } of windows) {
       await screen.goTo(route)
       await expect(screen.main.getByRole('grid').getByRole('row').nth(1)).toBeVisible()
       await scan(route)
+      expect(await findFilledButtons(page), route).toEqual(['Deploy'])
     }
     await screen.goTo('apps/shop_web')
     await expect(screen.main.getByRole('log')).toContainText('npm run build')
@@ -214,6 +220,8 @@ for (const { colorScheme, ...size } of windows) {
     const form = page.getByRole('form', { name: 'New service' })
     await expect(form).toBeVisible()
     await scan('new service')
+    const folded = form.getByRole('heading').getByRole('button', { expanded: false })
+    while ((await folded.count()) > 0) await folded.first().click()
     for (const noun of ['port', 'variable', 'mount', 'label', 'constraint']) {
       await form.getByRole('button', { name: `Add ${noun}`, exact: true }).click()
     }
@@ -245,7 +253,7 @@ for (const { colorScheme, ...size } of windows) {
     await screen.dialog.getByRole('button', { name: 'Cancel' }).click()
     await expect(screen.dialog).toBeHidden()
 
-    await screen.goTo('cluster')
+    await screen.goTo('cluster?open=advanced')
     await expect(screen.region('Raft and scheduling').getByText('Snapshot interval')).toBeVisible()
     await scan('cluster')
     for (const button of ['Rotate the CA…', 'Edit the settings…', 'Leave swarm…', 'Add a node…']) {

@@ -109,7 +109,8 @@ export const theme = createTheme({
   variantColorResolver,
   components: {
     Button: Button.extend({
-      defaultProps: { size: 'sm' },
+      // Mantine sets `data-variant` only for an explicit variant. The header's Deploy button depends on it.
+      defaultProps: { size: 'sm', variant: 'filled' },
       classNames: { root: classes.button, loader: classes.buttonLoader, section: classes.buttonSection },
       vars: (_theme, props) => {
         const size = sizeOf(props.size)

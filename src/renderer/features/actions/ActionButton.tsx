@@ -14,8 +14,6 @@ export interface ActionButtonProps {
   /** Why this action is disabled. Cluster-wide reasons, such as a lost connection, are checked automatically. */
   readonly disabledReason?: string | null
   readonly size?: 'xs' | 'sm'
-  /** Highlights the button. A view should have at most one primary button. */
-  readonly isPrimary?: boolean
 }
 
 export function ActionButton({
@@ -25,14 +23,13 @@ export function ActionButton({
   color,
   disabledReason = null,
   size = 'sm',
-  isPrimary = false,
 }: ActionButtonProps) {
   const act = useActionDialog()
   const blocked = useDisabledReason(getRequiredAccess([action].flat()))
   return (
     <DisabledReason reason={blocked ?? disabledReason}>
       <Button
-        variant={isPrimary ? 'filled' : 'default'}
+        variant="default"
         size={size}
         leftSection={icon}
         {...(color === undefined ? {} : { color })}

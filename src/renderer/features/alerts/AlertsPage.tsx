@@ -67,6 +67,7 @@ export function AlertsPage() {
           canViewRules && (
             <DisabledReason reason={rulesBlocked}>
               <Button
+                variant="default"
                 leftSection={<IconPlus size={14} stroke={1.8} aria-hidden />}
                 disabled={rules.data === undefined}
                 onClick={() => {

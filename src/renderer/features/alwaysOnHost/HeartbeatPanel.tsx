@@ -165,7 +165,7 @@ function UrlForm({ onClose }: { readonly onClose: () => void }) {
         error={form.failure?.message}
       />
       <div className={classes.buttons}>
-        <Button type="submit" loading={form.isPending}>
+        <Button variant="default" type="submit" loading={form.isPending}>
           Save heartbeat
         </Button>
         <Button variant="default" onClick={onClose}>

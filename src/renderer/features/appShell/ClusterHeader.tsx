@@ -35,7 +35,7 @@ export function ClusterHeader() {
         <Button
           component={Link}
           to={address.deploy(connection.id)}
-          flex="none"
+          className={classes.deploy}
           leftSection={<IconPlus size={14} stroke={1.8} aria-hidden />}
         >
           Deploy

@@ -26,7 +26,7 @@ export function ClusterPlaceholder({ state }: { readonly state: ClusterSnapshot 
           <EmptyState
             isPage
             title={`${connection.name} is not connected`}
-            action={<ConnectButton connectionId={connection.id} />}
+            action={<ConnectButton variant="filled" connectionId={connection.id} />}
           >
             Connect to see this cluster. Swarmdeck does not keep a cluster’s state after disconnecting.
           </EmptyState>
@@ -54,7 +54,13 @@ export function ClusterPlaceholder({ state }: { readonly state: ClusterSnapshot 
             error={link.error}
             title={titleOf(link.error.code, connection.name)}
             action={
-              <ConnectionFixButtons connection={connection} error={link.error} onRetry={retry} withEdit />
+              <ConnectionFixButtons
+                variant="filled"
+                connection={connection}
+                error={link.error}
+                onRetry={retry}
+                withEdit
+              />
             }
           />
         ) : (

@@ -73,6 +73,7 @@ export function AppsPage() {
   const createButton = (
     <DisabledReason reason={blocked}>
       <Button
+        variant="default"
         component={Link}
         to={address.newApp(connection.id)}
         leftSection={<IconPlus size={14} stroke={1.8} aria-hidden />}

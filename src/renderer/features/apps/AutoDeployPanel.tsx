@@ -160,7 +160,7 @@ export function AutoDeployPanel({ app, isRouted }: AutoDeployPanelProps) {
           >
             <Button
               size="xs"
-              variant={commitStatus.commit === null ? 'default' : 'filled'}
+              variant="default"
               loading={deploy.isPending}
               onClick={() => deploy.mutate(null)}
             >

@@ -144,7 +144,7 @@ function Traffic({ app, next }: { readonly app: App; readonly next: Canary }) {
         </ActionButton>
         <ActionButton
           size="xs"
-          isPrimary={percent === 100}
+
           action={{ kind: 'app.settle', app: app.name, keep: 'next' }}
           disabledReason={notReadyReason}
         >

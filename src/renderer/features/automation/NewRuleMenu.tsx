@@ -15,6 +15,7 @@ export function NewRuleMenu(props: NewRuleMenuProps) {
   const blocked = useRoleBlock()
   const button = (
     <Button
+      variant="default"
       leftSection={<IconPlus size={15} stroke={2} aria-hidden />}
       rightSection={<IconChevronDown size={14} stroke={2} aria-hidden />}
     >

@@ -127,7 +127,14 @@ function Destination({ destination, onEdit, onRemove }: DestinationProps) {
         <Button key="keep" size="xs" variant="default" onClick={() => setConfirming(false)} autoFocus>
           Keep
         </Button>
-        <Button key="remove" size="xs" color="red" aria-label={`Remove ${name}`} onClick={onRemove}>
+        <Button
+          variant="default"
+          key="remove"
+          size="xs"
+          color="red"
+          aria-label={`Remove ${name}`}
+          onClick={onRemove}
+        >
           Remove
         </Button>
       </li>

@@ -1,12 +1,12 @@
 // Lists the cluster's volumes, host folders and databases with their backup status.
 import { Button, Menu } from '@mantine/core'
 import { IconArchive } from '@tabler/icons-react'
-import { useCallback, useEffect, useEffectEvent, useMemo, useState } from 'react'
-import { useSearchParams } from 'react-router'
+import { useCallback, useMemo, useState } from 'react'
 import type { DataWithBackups } from '../../../shared/storage/backupOverview.ts'
 import { isHostPath } from '../../../shared/storage/hostPaths.ts'
 import { useClusterSelect, useConnectionId, useOperations } from '../../api/clusterHooks.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
+import { useOpenLink } from '../../ui/navigation/useOpenLink.ts'
 import { EmptyState } from '../../ui/page/EmptyState.tsx'
 import { ListPage } from '../../ui/page/ListPage.tsx'
 import type { Facet, RowReason } from '../../ui/table/column.ts'
@@ -173,7 +173,7 @@ export function BackupsPage() {
             <RebuildButton />
             <DisabledReason reason={blocked}>
               <Button
-                variant={offersSetup ? 'default' : 'filled'}
+                variant="default"
                 leftSection={<IconArchive size={14} stroke={1.6} aria-hidden />}
                 onClick={() => backUpRows([])}
               >
@@ -244,21 +244,6 @@ export function BackupsPage() {
       </details>
     </ListPage>
   )
-}
-
-/** Calls the handler that a link names in `?open=`, and removes the parameter. */
-function useOpenLink(handlers: Readonly<Record<string, () => void>>): void {
-  const [params, setParams] = useSearchParams()
-  const name = params.get('open')
-  const open = useEffectEvent((key: string) => {
-    const rest = new URLSearchParams(params)
-    rest.delete('open')
-    setParams(rest, { replace: true })
-    if (Object.hasOwn(handlers, key)) handlers[key]?.()
-  })
-  useEffect(() => {
-    if (name !== null) open(name)
-  }, [name])
 }
 
 interface RowItemsProps {

@@ -26,11 +26,10 @@ import { SwarmPortsPanel } from '../exposureReview/SwarmPortsPanel.tsx'
 import { AddNodeButton } from '../nodes/addNode/AddNodeButton.tsx'
 import { JoinTokensButton } from '../nodes/JoinTokensButton.tsx'
 import { SiteChecksPanel } from '../siteChecks/SiteChecksPanel.tsx'
+import { AdvancedSection } from './AdvancedSection.tsx'
 import { AutolockPanel } from './AutolockPanel.tsx'
-import { CertificatesPanel } from './CertificatesPanel.tsx'
 import classes from './Cluster.module.css'
 import { ManagersPanel } from './ManagersPanel.tsx'
-import { RaftPanel } from './RaftPanel.tsx'
 import { SharedHistoryPanel } from './SharedHistoryPanel.tsx'
 import { StaleAddressNotice } from './recovery/StaleAddressNotice.tsx'
 import { useSwarmDetails } from '../../api/useSwarmDetails.ts'
@@ -70,7 +69,6 @@ export function ClusterPage() {
           <>
             <JoinTokensButton />
             <AddNodeButton onClick={() => void navigate(address.addNode(id))} />
-            <ActionButton action={{ kind: 'swarm.leave', force: true }}>Leave swarm…</ActionButton>
           </>
         }
       />
@@ -94,15 +92,22 @@ export function ClusterPage() {
           <SwarmPortsPanel />
           <ExposurePanel />
           <ManagersPanel />
-          {!failedToLoad && <CertificatesPanel {...panels} />}
           <SiteChecksPanel />
         </div>
         <div className={classes.column}>
           {!failedToLoad && <AutolockPanel {...panels} />}
-          {!failedToLoad && <RaftPanel {...panels} />}
           {!failedToLoad && <SharedHistoryPanel connectionId={id} />}
           <EnginesPanel />
         </div>
+      </div>
+      {!failedToLoad && <AdvancedSection {...panels} />}
+      <div className={classes.leave}>
+        <ActionButton color="red" action={{ kind: 'swarm.leave', force: true }}>
+          Leave swarm…
+        </ActionButton>
+        <p className={classes.description}>
+          Takes the connected manager out of the swarm and stops its tasks.
+        </p>
       </div>
     </Page>
   )
@@ -124,7 +129,11 @@ function OldAddressNotice({
       title={`Docker sends new managers to ${name}’s old address`}
       actions={
         <DisabledReason reason={blocked}>
-          <Button size="xs" onClick={() => act({ kind: 'swarm.renewAddress', node: nodeId })}>
+          <Button
+            variant="default"
+            size="xs"
+            onClick={() => act({ kind: 'swarm.renewAddress', node: nodeId })}
+          >
             Update address…
           </Button>
         </DisabledReason>

@@ -13,7 +13,7 @@ export function BackendLostBanner() {
     <Banner
       status="bad"
       actions={
-        <Button size="xs" onClick={api.reconnect}>
+        <Button variant="default" size="xs" onClick={api.reconnect}>
           Try now
         </Button>
       }

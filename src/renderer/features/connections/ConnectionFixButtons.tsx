@@ -16,6 +16,7 @@ export interface ConnectionFixProps {
   readonly error: AppErrorData
   readonly onRetry: () => void
   readonly withEdit?: boolean
+  readonly variant?: 'default' | 'filled'
 }
 
 /** Picks the most useful action for the error. */
@@ -37,12 +38,12 @@ export function useConnectionFix({ connection, error, onRetry }: ConnectionFixPr
 }
 
 export function ConnectionFixButtons(props: ConnectionFixProps) {
-  const { connection, withEdit = false } = props
+  const { connection, withEdit = false, variant = 'default' } = props
   const dialogs = useConnectionDialogs()
   const { label, run } = useConnectionFix(props)
   return (
     <>
-      <Button size="xs" onClick={run}>
+      <Button variant={variant} size="xs" onClick={run}>
         {label}
       </Button>
       {withEdit && !connection.demo && (

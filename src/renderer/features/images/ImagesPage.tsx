@@ -106,6 +106,7 @@ export function ImagesPage() {
           </DisabledReason>
           <DisabledReason reason={blocked}>
             <Button
+              variant="default"
               leftSection={<IconTrash size={14} stroke={1.6} aria-hidden />}
               onClick={openFreeSpaceDialog}
             >

@@ -9,11 +9,10 @@ import classes from './LabelEditor.module.css'
 
 interface LabelEditorProps {
   readonly current: Labels
-  readonly saveVariant?: 'default'
   readonly onSave: (labels: Labels, from: Labels) => void
 }
 
-export function LabelEditor({ current, saveVariant, onSave }: LabelEditorProps) {
+export function LabelEditor({ current, onSave }: LabelEditorProps) {
   const blocked = useDisabledReason()
   const { pairs, from, edited, change, discard } = useLabelEdit(current)
   const errors = labelErrors(pairs)
@@ -32,7 +31,7 @@ export function LabelEditor({ current, saveVariant, onSave }: LabelEditorProps) 
       />
       <div className={classes.buttons}>
         <DisabledReason reason={blocked ?? disabledReason}>
-          <Button {...(saveVariant && { variant: saveVariant })} onClick={() => onSave(labels, from)}>
+          <Button variant="default" onClick={() => onSave(labels, from)}>
             Save labels…
           </Button>
         </DisabledReason>

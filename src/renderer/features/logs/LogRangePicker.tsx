@@ -63,7 +63,9 @@ export function LogRangePicker({ range, onRange }: LogRangePickerProps) {
         <form className={classes.custom} onSubmit={form.onSubmit(choose)}>
           <TextInput label="Since" placeholder="15m, 2h, 2026-01-31T10:00:00Z" {...form.text('since')} />
           <TextInput label="Lines per task" placeholder="all" inputMode="numeric" {...form.text('tail')} />
-          <Button type="submit">Load</Button>
+          <Button variant="default" type="submit">
+            Load
+          </Button>
         </form>
       </Popover.Dropdown>
     </Popover>

@@ -221,6 +221,7 @@ function FollowButton({ following, ended, onFollow }: LogToolbarProps) {
   }
   return (
     <Button
+      variant="default"
       leftSection={<IconPlayerPlay size={14} stroke={1.8} aria-hidden />}
       onClick={() => onFollow(true)}
     >

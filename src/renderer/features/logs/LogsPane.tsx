@@ -201,6 +201,7 @@ export function LogsPane({ target }: LogsPaneProps) {
             />
             {!following && waiting > 0 && (
               <Button
+                variant="default"
                 className={classes.waiting}
                 leftSection={<IconArrowDown size={14} stroke={1.8} aria-hidden />}
                 onClick={() => follow(true)}

@@ -42,6 +42,7 @@ export function NetworksPage() {
   const create = (
     <DisabledReason reason={blocked}>
       <Button
+        variant="default"
         leftSection={<IconPlus size={14} stroke={1.8} aria-hidden />}
         onClick={() => openCreateNetwork(connection.id, networks)}
       >

@@ -89,7 +89,13 @@ export function ConnectNodesDialog({ connectionId, onClose }: ConnectNodesDialog
             Close
           </Button>
           {unconnected.length > keys.length && (
-            <Button type="submit" size="md" loading={busy} disabled={ready.length === 0}>
+            <Button
+              variant={keys.length > 0 ? 'default' : 'filled'}
+              type="submit"
+              size="md"
+              loading={busy}
+              disabled={ready.length === 0}
+            >
               {ready.length === 0 ? 'Connect' : `Connect ${formatPlural(ready.length, 'node')}`}
             </Button>
           )}

@@ -36,7 +36,9 @@ function PromptForm({ connectionId, nodeId, question }: PromptFormProps) {
     <div className={classes.question} role="group" aria-label={`Prompt from ${question.host}`}>
       {title !== '' && <p>{title}</p>}
       <AuthPromptFields prompts={prompts} answers={answers} onChange={setAnswers} onEnter={submitAnswers} />
-      <Button onClick={submitAnswers}>Answer</Button>
+      <Button variant="default" onClick={submitAnswers}>
+        Answer
+      </Button>
     </div>
   )
 }

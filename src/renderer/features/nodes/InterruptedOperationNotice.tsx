@@ -47,7 +47,7 @@ export function InterruptedOperationNotice({ connectionId, node }: InterruptedNo
           <>
             {retryAction !== null && (
               <DisabledReason reason={blocked}>
-                <Button size="xs" onClick={() => act(retryAction)}>
+                <Button variant="default" size="xs" onClick={() => act(retryAction)}>
                   Resume {activity}…
                 </Button>
               </DisabledReason>

@@ -5,7 +5,7 @@ import { useState } from 'react'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { NodeConnectionInfo } from '../../../shared/model/nodeConnection.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useClusterSelect, useTransportStatus } from '../../api/clusterHooks.ts'
+import { useTransportStatus } from '../../api/clusterHooks.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
 import { DescriptionList } from '../../ui/DescriptionList.tsx'
@@ -37,7 +37,6 @@ type OpenDialog = 'way' | 'key' | null
 export function NodeConnectionPanel({ connectionId, node, link }: NodeConnectionPanelProps) {
   const client = useClient()
   const transport = useTransportStatus()
-  const demo = useClusterSelect(({ connection }) => connection.demo)
   const [open, setOpen] = useState<OpenDialog>(null)
   const [busy, setBusy] = useState<'test' | 'forget' | null>(null)
   const blocked = transport.state === 'open' ? null : 'The page has lost its connection to Swarmdeck'
@@ -80,7 +79,7 @@ export function NodeConnectionPanel({ connectionId, node, link }: NodeConnection
             action={
               hostKey !== null && (
                 <>
-                  <Button size="xs" onClick={() => setOpen('key')}>
+                  <Button variant="default" size="xs" onClick={() => setOpen('key')}>
                     Verify host key…
                   </Button>
                   <Button size="xs" variant="default" onClick={test}>
@@ -96,17 +95,13 @@ export function NodeConnectionPanel({ connectionId, node, link }: NodeConnection
       <div className={classes.actions}>
         {failure === null && (
           <DisabledReason reason={blocked}>
-            <Button
-              variant={state.state === 'untested' ? 'filled' : 'default'}
-              loading={testing}
-              onClick={test}
-            >
+            <Button variant="default" loading={testing} onClick={test}>
               Test connection
             </Button>
           </DisabledReason>
         )}
         <DisabledReason reason={blocked}>
-          <Button variant={hasNoRoute && !demo ? 'filled' : 'default'} onClick={() => setOpen('way')}>
+          <Button variant="default" onClick={() => setOpen('way')}>
             Set custom route…
           </Button>
         </DisabledReason>

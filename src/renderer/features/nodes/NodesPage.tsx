@@ -143,7 +143,7 @@ export function NodesPage() {
         <>
           <ManageNodesMenu onConnect={connect.open} />
           <JoinTokensButton />
-          <AddNodeButton isPrimary onClick={() => setAddStep('choose')} />
+          <AddNodeButton onClick={() => setAddStep('choose')} />
         </>
       }
       empty={<EmptyState title="No nodes">Select “Add a node” to add a server to the swarm.</EmptyState>}

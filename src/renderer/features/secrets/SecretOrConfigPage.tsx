@@ -168,7 +168,7 @@ function ObjectLabels({ object }: { readonly object: SwarmObject }) {
   }
   return (
     <Panel title="Labels" count={Object.keys(object.labels).length}>
-      <LabelEditor current={object.labels} saveVariant="default" onSave={save} />
+      <LabelEditor current={object.labels} onSave={save} />
     </Panel>
   )
 }

@@ -107,7 +107,7 @@ function CreateButtons({ connectionId, only }: { readonly connectionId: string; 
         </DisabledReason>
       )}
       <DisabledReason reason={blocked}>
-        <Button leftSection={plus} onClick={() => openCreate(connectionId, 'secret')}>
+        <Button variant="default" leftSection={plus} onClick={() => openCreate(connectionId, 'secret')}>
           New secret…
         </Button>
       </DisabledReason>

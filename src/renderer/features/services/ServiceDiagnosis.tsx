@@ -30,12 +30,12 @@ export interface ServiceDiagnosisProps {
   readonly service: Service
   /** Includes stopped tasks. Null while loading. */
   readonly tasks: readonly Task[] | null
-  /** Shows only the summary line until the user expands it. */
+  /** Also folds the first fix, and truncates the summary to one line. */
   readonly isCollapsed?: boolean
 }
 
 export function ServiceDiagnosis({ service, tasks, isCollapsed = false }: ServiceDiagnosisProps) {
-  const [isOpen, setOpen] = useState(!isCollapsed)
+  const [isOpen, setOpen] = useState(false)
   const state = useCluster()
   const { reason } = service
   // A global service with no eligible node shows as stopped, because Swarm creates no pending tasks for it.
@@ -62,45 +62,42 @@ export function ServiceDiagnosis({ service, tasks, isCollapsed = false }: Servic
   const summary =
     memory === null ? cause : cause.replace('(killed)', `(out of memory, limit ${formatBytes(memory.limit)})`)
   const isCrashLooping = service.crashLoop !== null
+  const [firstRemedy, ...otherRemedies] = remedies
+  const hasEvidence = placement !== null || isCrashLooping || reason.engine !== null
+  const isOneLine = isCollapsed && !isOpen
   return (
     <section
       className={classes.reason}
       data-status={status}
       aria-label={`Why ${service.name} needs attention`}
     >
-      <p className={classes.plain}>
+      <p className={classes.plain} data-one-line={isOneLine || undefined}>
         <StatusGlyph status={status} size={16} />
-        {summary}
-        {isCollapsed && (
+        <span>{summary}</span>
+        {(isCollapsed || hasEvidence || otherRemedies.length > 0) && (
           <UnstyledButton className={classes.fold} aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
             {isOpen ? 'Hide details' : 'Show details'}
           </UnstyledButton>
         )}
       </p>
+      {!isOneLine && firstRemedy !== undefined && (
+        <ul className={classes.help} aria-label="Suggested fixes">
+          <Remedy remedy={firstRemedy} />
+          {isOpen && otherRemedies.map((remedy) => <Remedy key={remedy.title} remedy={remedy} />)}
+        </ul>
+      )}
       {isOpen && (
-        <div className={classes.body}>
-          <div className={classes.evidence}>
-            {placement !== null && <PlacementMatrix table={placement} />}
-            {isCrashLooping && tasks !== null && <RecentTaskExits service={service} tasks={tasks} />}
-            {reason.engine !== null && <p className={classes.engine}>{reason.engine}</p>}
-          </div>
-          {remedies.length > 0 && (
-            <div className={classes.help}>
-              <h2>{placement === null ? 'Suggested fixes' : 'How to get the service scheduled'}</h2>
-              <ul>
-                {remedies.map((remedy, index) => (
-                  <Remedy key={remedy.title} remedy={remedy} isFirst={index === 0} />
-                ))}
-              </ul>
-            </div>
-          )}
-        </div>
+        <>
+          {placement !== null && <PlacementMatrix table={placement} />}
+          {isCrashLooping && tasks !== null && <RecentTaskExits service={service} tasks={tasks} />}
+          {reason.engine !== null && <p className={classes.engine}>{reason.engine}</p>}
+        </>
       )}
     </section>
   )
 }
 
-function Remedy({ remedy, isFirst }: { readonly remedy: PlacementRemedy; readonly isFirst: boolean }) {
+function Remedy({ remedy }: { readonly remedy: PlacementRemedy }) {
   const connectionId = useConnectionId()
   const {
     title,
@@ -115,16 +112,11 @@ function Remedy({ remedy, isFirst }: { readonly remedy: PlacementRemedy; readonl
           <p>{detail}</p>
         </div>
         {'open' in does ? (
-          <Button
-            component={Link}
-            to={hrefOf(connectionId, does)}
-            size="xs"
-            variant={isFirst ? 'filled' : 'default'}
-          >
+          <Button component={Link} to={hrefOf(connectionId, does)} size="xs" variant="default">
             {label}
           </Button>
         ) : (
-          <ActionButton action={does} size="xs" isPrimary={isFirst}>
+          <ActionButton action={does} size="xs">
             {label}
           </ActionButton>
         )}

@@ -73,6 +73,7 @@ function NewServiceButton({ connectionId }: { readonly connectionId: string }) {
   return (
     <DisabledReason reason={blocked}>
       <Button
+        variant="default"
         leftSection={<IconPlus size={15} stroke={2} aria-hidden />}
         data-href={address.newService(connectionId)}
         onClick={() => void navigate(address.newService(connectionId))}

@@ -32,6 +32,7 @@ export function StacksPage() {
   const columns = useMemo(() => stackColumns(connection.id, sortMetrics), [connection.id, sortMetrics])
   const newStack = (
     <Button
+      variant="default"
       component={Link}
       to={address.deploy(connection.id)}
       leftSection={<IconPlus size={15} stroke={1.8} aria-hidden />}

@@ -288,7 +288,7 @@ function ShareTestPanel({
             <DisabledReason reason={blocked ?? (image === '' ? 'Enter an image' : null)}>
               <Button
                 size="xs"
-                variant={test === null ? 'filled' : 'default'}
+                variant="default"
                 leftSection={<IconPlayerPlay size={13} stroke={1.6} aria-hidden />}
                 onClick={() => run.start({ share, password, profile, image })}
               >
@@ -318,7 +318,7 @@ function ShareTestPanel({
         )}
         {fix !== undefined && (
           <div>
-            <Button size="xs" onClick={applyFix}>
+            <Button variant="default" size="xs" onClick={applyFix}>
               {fix.kind === 'use-nfs3' ? 'Use version 3' : 'Create the folder'} and test again
             </Button>
           </div>

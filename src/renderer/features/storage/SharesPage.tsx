@@ -64,6 +64,7 @@ export function SharesPage() {
   const profiles = useQuery(shareProfilesQuery(useClient()))
   const newShare = (
     <Button
+      variant="default"
       component={Link}
       to={address.newVolume(connectionId)}
       leftSection={<IconPlus size={14} stroke={1.8} aria-hidden />}

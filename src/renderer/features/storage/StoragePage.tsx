@@ -121,6 +121,7 @@ export function StoragePage() {
                 New volume
               </Button>{' '}
               <Button
+                variant="default"
                 component={Link}
                 to={address.newVolume(connectionId)}
                 leftSection={<IconPlus size={14} stroke={1.8} aria-hidden />}
@@ -136,7 +137,7 @@ export function StoragePage() {
           title="No volumes"
           action={
             hasClusterAccess && (
-              <Button component={Link} to={address.newVolume(connectionId)}>
+              <Button variant="default" component={Link} to={address.newVolume(connectionId)}>
                 New NFS volume
               </Button>
             )

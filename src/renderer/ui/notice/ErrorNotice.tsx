@@ -47,6 +47,7 @@ export function ErrorNotice({
         <div className={classes.actions}>
           {onRetry !== undefined && (
             <Button
+              variant="default"
               size="xs"
               leftSection={<IconRefresh size={13} stroke={1.8} aria-hidden />}
               onClick={onRetry}

@@ -104,6 +104,7 @@ function UrlCredentialsNotice({ login: credentials, onSaved }: UrlCredentialsNot
       title="The password in this URL would be visible to anyone who can view the app’s service"
       actions={
         <Button
+          variant="default"
           size="xs"
           loading={save.isPending}
           onClick={() => save.mutate(undefined, { onSuccess: onSaved })}
@@ -143,6 +144,7 @@ function RepositoryStatus({ source, repository }: Omit<RepositoryPanelProps, 'on
         title={`${compose} describes several services, so it must be deployed as a stack`}
         actions={
           <Button
+            variant="default"
             component={Link}
             to={address.stackFromAppDraft(connectionId, search.get('again') ?? '')}
             size="xs"

@@ -179,6 +179,7 @@ function StartDockerButton({ connection, manager }: StartDockerButtonProps) {
     <>
       <DisabledReason reason={blocked ?? (isStarting ? 'Docker is starting' : null)}>
         <Button
+          variant="default"
           size="xs"
           loading={isStarting}
           onClick={() =>

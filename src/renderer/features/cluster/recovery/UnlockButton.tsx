@@ -4,7 +4,7 @@ import { useActionDialog } from '../../actions/useActionDialog.tsx'
 export function UnlockButton({ connectionId }: { readonly connectionId: string }) {
   const act = useActionDialog(connectionId)
   return (
-    <Button size="xs" onClick={() => act({ kind: 'swarm.unlock', allManagers: true })}>
+    <Button variant="default" size="xs" onClick={() => act({ kind: 'swarm.unlock', allManagers: true })}>
       Unlock managers…
     </Button>
   )

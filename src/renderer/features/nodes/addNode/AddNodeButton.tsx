@@ -4,15 +4,14 @@ import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { useDisabledReason } from '../../actions/useDisabledReason.ts'
 
 interface AddNodeButtonProps {
-  readonly isPrimary?: boolean
   readonly onClick: () => void
 }
 
-export function AddNodeButton({ isPrimary = false, onClick }: AddNodeButtonProps) {
+export function AddNodeButton({ onClick }: AddNodeButtonProps) {
   return (
     <DisabledReason reason={useDisabledReason('admin')}>
       <Button
-        variant={isPrimary ? 'filled' : 'default'}
+        variant="default"
         leftSection={<IconPlus size={14} stroke={1.6} aria-hidden />}
         onClick={onClick}
       >

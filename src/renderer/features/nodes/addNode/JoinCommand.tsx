@@ -80,7 +80,7 @@ export function JoinCommand({ connectionId, role, masked: maskedToken, joinAddre
         </ActionIcon>
       </DisabledReason>
       <DisabledReason reason={blocked}>
-        <Button size="xs" flex="none" onClick={copy}>
+        <Button variant="default" size="xs" flex="none" onClick={copy}>
           {copied ? 'Copied' : 'Copy'}
         </Button>
       </DisabledReason>

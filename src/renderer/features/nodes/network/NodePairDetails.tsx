@@ -165,7 +165,7 @@ function OpenPortForm({ remedy, port, name }: OpenPortFormProps) {
       )}
       <div>
         <DisabledReason reason={blocked}>
-          <Button loading={run.isPending} onClick={() => run.mutate()}>
+          <Button variant="default" loading={run.isPending} onClick={() => run.mutate()}>
             {remedy.label}
           </Button>
         </DisabledReason>

@@ -77,6 +77,7 @@ function PasteVariables({
           onChange={(event) => setText(event.currentTarget.value)}
         />
         <Button
+          variant="default"
           mt={8}
           disabled={variables.length === 0}
           onClick={() => {

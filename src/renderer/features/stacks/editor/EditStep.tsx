@@ -140,7 +140,11 @@ export function EditStep(props: EditStepProps) {
             <DisabledReason
               reason={roleDisabledReason ?? (isNameTouched || stack !== null ? nameError : null)}
             >
-              <Button leftSection={<IconListCheck size={15} stroke={1.6} aria-hidden />} onClick={plan}>
+              <Button
+                variant={isAdapting ? 'default' : 'filled'}
+                leftSection={<IconListCheck size={15} stroke={1.6} aria-hidden />}
+                onClick={plan}
+              >
                 Plan
               </Button>
             </DisabledReason>

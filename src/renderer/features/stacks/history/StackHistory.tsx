@@ -42,7 +42,7 @@ export function StackHistory({ connectionId, stack }: StackHistoryProps) {
       <EmptyState
         title="No revisions yet"
         action={
-          <Button component={Link} to={address.editStack(connectionId, stack)}>
+          <Button variant="default" component={Link} to={address.editStack(connectionId, stack)}>
             Edit {stack}
           </Button>
         }
