@@ -33,13 +33,15 @@ test('every place shows the same number of problems, before and after muting', a
   await expectOneCount({ isMuted: false })
 
   await bell.click()
-  await demo.dialog.getByRole('button', { name: /^More actions: shop_search/ }).click()
+  await demo.dialog.getByRole('button', { name: /^Details: shop_search/ }).click()
+  await demo.dialog.getByRole('button', { name: 'Mute', exact: true }).click()
   await page.getByRole('menuitem', { name: 'Mute until resolved' }).click()
   await bell.click()
   await expectOneCount({ isMuted: true })
 
   await demo.main.getByRole('button', { name: '1 muted' }).click()
-  await demo.main.getByRole('button', { name: /^More actions: shop_search/ }).click()
+  await demo.main.getByRole('button', { name: /^Details: shop_search/ }).click()
+  await demo.main.getByRole('button', { name: 'Muted until resolved' }).click()
   await page.getByRole('menuitem', { name: 'Unmute' }).click()
   await expectOneCount({ isMuted: false })
 })

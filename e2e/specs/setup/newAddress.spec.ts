@@ -26,8 +26,9 @@ test('rejoins a worker whose address has changed', { tag: '@lab' }, async ({ mac
 
   const old = machines.address('node2')
   await machines.lab('readdress', 'node2', '52')
-  await expect(screen.main).toContainText('If it has a new IP address, rejoin it', slow)
-  await screen.main.getByRole('button', { name: 'Rejoin' }).click()
+  await screen.button('Recover…').click(slow)
+  await expect(screen.dialog).toContainText('If it has a new IP address, rejoin it', slow)
+  await screen.dialog.getByRole('button', { name: 'Rejoin' }).click()
   await setup.check(machines.address('node2'))
   await setup.compareKeys(1)
   const leave = page.getByRole('checkbox', { name: /^Leave and rejoin/ })

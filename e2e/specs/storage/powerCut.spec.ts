@@ -98,6 +98,9 @@ test('a service stays with its data', { tag: '@lab' }, async ({ swarmdeck, machi
   await test.step('another service stays on its new node, without a restart', async () => {
     const before = await locate('blog')
     await findProblem('blog')
+      .getByRole('button', { name: /^Details/ })
+      .click()
+    await findProblem('blog')
       .getByRole('button', { name: `Stay on ${before.node}…` })
       .click()
     await expect(screen.dialog).toContainText('No tasks will restart.')

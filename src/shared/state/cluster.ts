@@ -98,6 +98,9 @@ export const healthReason = z.object({
   alternative: z.object({ label: z.string(), action }).optional(),
   /** Set if rejoining the server with the setup wizard can help. `address` is its new address, if known. */
   rejoin: z.object({ address: z.string().nullable() }).optional(),
+  /** The names of the services and nodes that the problem affects, apart from `link`. */
+  services: z.array(z.string()).optional(),
+  nodes: z.array(z.string()).optional(),
   link: z.object({ kind: z.enum(['node', 'service']), id: z.string(), name: z.string() }).nullable(),
 })
 export type HealthReason = z.infer<typeof healthReason>

@@ -15,8 +15,11 @@ export const problem = alert
     rejoin: healthReason.shape.rejoin,
     /** When a failed operation started. */
     startedAt: z.string().optional(),
-    /** The services whose deploy failed. */
-    services: z.array(z.string()).optional(),
+    /** Set for a node that is down. The outage may have started earlier. */
+    downSince: z.string().optional(),
+    /** For a failure, the services whose deploy failed. */
+    services: healthReason.shape.services,
+    nodes: healthReason.shape.nodes,
     mutedUntil: alert.shape.mutedUntil,
   })
 export type Problem = z.infer<typeof problem>
@@ -27,7 +30,14 @@ export const problemRow = z.object({
   /** The cause comes first. */
   problems: z.array(problem),
   /** The services that lack replicas because of this row's node. */
-  affected: z.array(z.object({ id: z.string(), name: z.string() })),
+  affected: z.array(
+    z.object({
+      id: z.string(),
+      name: z.string(),
+      stack: z.string().nullish(),
+      isDown: z.boolean().optional(),
+    }),
+  ),
   /** Null unless every problem in the row is muted. */
   mutedUntil: alert.shape.mutedUntil,
 })

@@ -1,4 +1,5 @@
 // Formats the alerts of one cluster as a message, with text for people and structured data for scripts.
+import { toLine, toSentences } from '../../../shared/text/toSentences.ts'
 import { NO_CLUSTER, type Alert } from '../../../shared/state/alert.ts'
 import { isUnreachableAlert } from './problemKey.ts'
 
@@ -167,24 +168,6 @@ function describeEnd({ alert, isMissed = false }: AlertNotification): string {
 }
 
 const isLate = (time: string): boolean => Date.now() - Date.parse(time) > LATE_AFTER_MS
-
-const toLine = (text: string): string => text.replaceAll(/[\s\p{Cc}]+/gu, ' ').trim()
-
-/** Other words keep their case, because they can be the name of a node or service. */
-const SENTENCE_START = /(?<=^|\. )(?=(?:the|an?|its?|this|no|none|too|port|encrypted|exited|exits) )[a-z]/g
-
-/** A cause is a clause or an error message. Its error codes and chains of colons are for the window and scripts. */
-function toSentences(because: string | null): string {
-  if (!because) return ''
-  return toLine(because)
-    .replaceAll(/ \(E[A-Z_]{3,}\)|rpc error: code = \w+ desc = /g, '')
-    .replace(/^heartbeat failure.*/, 'It has stopped reporting to the managers')
-    .split('. ')
-    .map((sentence) => sentence.replaceAll(/: (?=.*?: )/g, '. '))
-    .join('. ')
-    .replaceAll(SENTENCE_START, (letter) => letter.toUpperCase())
-    .replace(/(?<![.!?…])$/, '.')
-}
 
 /** Never splits a surrogate pair, because Telegram rejects invalid Unicode. */
 export const truncate = (text: string, maxLength: number): string =>

@@ -38,7 +38,7 @@ function describeRows(
 ) {
   const state = sampleState({ nodes, services })
   const mutes = new Map(muted.map((key) => [key, UNTIL_RESOLVED]))
-  return groupProblems(state, clusterHealth(state), { reported, mutes }).map(
+  return groupProblems(state, clusterHealth(state), { reported, mutes, alerts: [] }).map(
     ({ row: { severity, mutedUntil, problems, affected } }) =>
       `${mutedUntil === null ? severity : 'muted'}: ${[problems.map(({ key }) => key).join(' + '), ...affected.map(({ name }) => name)].join(' > ')}`,
   )
@@ -49,6 +49,21 @@ test('a lost node is one row with the services that it affects', () => {
     'critical: lost nodeDown + cluster quorumTight > db',
     'critical: web serviceDown',
   ])
+})
+
+test('a later change to a lost node does not shorten its outage', () => {
+  const state = sampleState({
+    nodes: [sampleNode({ id: 'lost', state: 'down', updatedAt: '2040-01-02T00:00:00Z' })],
+  })
+  const findStart = (...starts: string[]) => {
+    const alerts = starts.map((since) => ({ id: 1, key: 'lost nodeDown', since }))
+    return groupProblems(state, clusterHealth(state), { reported: [], mutes: new Map(), alerts }).flatMap(
+      ({ members }) => members.flatMap(({ downSince }) => downSince ?? []),
+    )
+  }
+  expect(findStart()).toEqual(['2040-01-02T00:00:00Z'])
+  expect(findStart('2040-01-01T00:00:00Z')).toEqual(['2040-01-01T00:00:00Z'])
+  expect(findStart('2040-01-03T00:00:00Z')).toEqual(['2040-01-02T00:00:00Z'])
 })
 
 test('a service that waits for the old entry of a rejoined server keeps its own row', () => {

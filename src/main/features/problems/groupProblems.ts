@@ -12,6 +12,8 @@ export interface ProblemSources {
   readonly reported: readonly Problem[]
   /** The end of each current mute, by problem key. */
   readonly mutes: ReadonlyMap<string, string>
+  /** This installation's open alerts, with their problem keys. */
+  readonly alerts: ReadonlyArray<{ readonly id: number; readonly key: string; readonly since: string }>
 }
 
 export interface ProblemGroup {
@@ -32,7 +34,7 @@ const isCritical = ({ severity }: Pick<Problem, 'severity'>): boolean => severit
 export function groupProblems(
   cluster: Cluster,
   { reasons, ongoing }: Pick<ClusterHealth, 'reasons' | 'ongoing'>,
-  { reported, mutes }: ProblemSources,
+  { reported, mutes, alerts }: ProblemSources,
 ): ProblemGroup[] {
   const fromFinding = (finding: HealthReason): Problem => {
     const { subject: _subject, cause: _cause, ...details } = finding
@@ -41,6 +43,14 @@ export function groupProblems(
   }
   const problems = reasons.map(fromFinding)
   const byKey = new Map(problems.map((each) => [each.key, each]))
+  const alertStarts = new Map(alerts.map(({ key, since }) => [key, since]))
+  for (const each of problems) {
+    const node = each.kind === 'nodeDown' ? cluster.nodes.get(each.link?.id ?? '') : undefined
+    if (node === undefined) continue
+    // Docker records only a node's last change, which can also be a drain or a new label.
+    const since = alertStarts.get(each.key) ?? node.updatedAt
+    each.downSince = Date.parse(since) < Date.parse(node.updatedAt) ? since : node.updatedAt
+  }
   for (const each of reported) {
     const known = byKey.get(each.key)
     if (known === undefined) {
@@ -88,7 +98,7 @@ export function groupProblems(
   for (const each of problems) if (each.kind === 'failure') mergeFailure(each, groups, rowOfService)
 
   return [...groups]
-    .map(([id, group]) => toGroup(id, group, effects.get(id) ?? []))
+    .map(([id, group]) => toGroup(id, group, effects.get(id) ?? [], cluster))
     .sort((a, b) => Number(isCritical(b.row)) - Number(isCritical(a.row)))
 }
 
@@ -127,9 +137,14 @@ function isLeftBroken({ id, name, stack, updatedAt }: Service, failure: Problem)
   return Date.parse(updatedAt) >= Date.parse(startedAt ?? '') || blamesService(failure, name)
 }
 
-function toGroup(id: string, problems: Problem[], effects: readonly Problem[]): ProblemGroup {
+function toGroup(
+  id: string,
+  problems: Problem[],
+  effects: readonly Problem[],
+  { services }: Cluster,
+): ProblemGroup {
   const members = [...problems, ...effects]
-  const names = new Map(effects.flatMap(({ link }) => (link === null ? [] : [[link.id, link.name] as const])))
+  const affected = new Set(effects.flatMap(({ link }) => services.get(link?.id ?? '') ?? []))
   const [firstEnd = null] = members.flatMap(({ mutedUntil }) => mutedUntil ?? []).sort()
   return {
     members,
@@ -137,7 +152,12 @@ function toGroup(id: string, problems: Problem[], effects: readonly Problem[]): 
       id,
       severity: members.some(isCritical) ? 'critical' : 'degraded',
       problems,
-      affected: [...names].map(([serviceId, name]) => ({ id: serviceId, name })),
+      affected: [...affected].map((each) => ({
+        id: each.id,
+        name: each.name,
+        stack: each.stack,
+        isDown: each.running === 0,
+      })),
       mutedUntil: members.some(isCounted) ? null : firstEnd,
     },
   }

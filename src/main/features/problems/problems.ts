@@ -11,8 +11,8 @@ import type { Clusters } from '../../core/state/clusters.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { clusterHealth } from '../../core/state/health/health.ts'
 import { getStateForCaller } from '../../core/state/scopedState.ts'
-import { groupProblems, type ProblemGroup } from './groupProblems.ts'
-import { canUseHost, isInScope, readSources, type SourceDeps, type Sources } from './readSources.ts'
+import { groupProblems, type ProblemGroup, type ProblemSources } from './groupProblems.ts'
+import { canUseHost, isInScope, readSources, type SourceDeps } from './readSources.ts'
 
 interface ProblemsDeps extends SourceDeps {
   readonly clusters: Pick<Clusters, 'snapshot' | 'all' | 'onChange'>
@@ -22,7 +22,7 @@ interface ProblemsDeps extends SourceDeps {
 /** Another process can write alerts and failures, so they are polled. */
 const POLL_INTERVAL_MS = 2_000
 
-const groupState = memoize((sources: Sources, state: ClusterState) =>
+const groupState = memoize((sources: ProblemSources, state: ClusterState) =>
   groupProblems(state, state.synced ? clusterHealth(state) : { reasons: [], ongoing: [] }, sources),
 )
 
@@ -30,7 +30,10 @@ export class Problems {
   readonly #deps: ProblemsDeps
   readonly #listeners = new Set<() => void>()
   /** By cluster and viewer. Filled only while there are listeners. */
-  readonly #cache = new Map<string, { readonly sources: Sources; readonly read: () => Sources }>()
+  readonly #cache = new Map<
+    string,
+    { readonly sources: ProblemSources; readonly read: () => ProblemSources }
+  >()
   #stopPolling = (): void => {}
   #goneAtLastCheck = new Set<string>()
 
@@ -108,7 +111,7 @@ export class Problems {
     this.#goneAtLastCheck = gone
   }
 
-  #group(connectionId: string, caller: Caller, sources: Sources): ProblemGroup[] {
+  #group(connectionId: string, caller: Caller, sources: ProblemSources): ProblemGroup[] {
     const state = this.#deps.clusters.snapshot(connectionId)
     return state === null ? [] : groupState(sources, getStateForCaller(caller, state))
   }

@@ -21,11 +21,6 @@ export interface SourceDeps {
   readonly operations: () => readonly Operation[]
 }
 
-export interface Sources extends ProblemSources {
-  /** This installation's open alerts, with their problem keys. */
-  readonly alerts: ReadonlyArray<{ readonly id: number; readonly key: string }>
-}
-
 export type Viewer = Pick<Caller, 'via' | 'access'>
 
 /** The link has admin rights on the host, so only the desktop window may use it. */
@@ -37,7 +32,7 @@ export const isInScope = (
   problem: Pick<Problem, 'link' | 'concerns'>,
 ): boolean => access?.stacks?.has(connectionId, alertResources(problem)) ?? true
 
-export function readSources(deps: SourceDeps, connectionId: string, viewer: Viewer): Sources {
+export function readSources(deps: SourceDeps, connectionId: string, viewer: Viewer): ProblemSources {
   const { store, mutes: muteStore, findSnapshot } = deps.alerts
   const snapshot = findSnapshot(connectionId)
   if (snapshot === undefined) return { reported: [], mutes: new Map(), alerts: [] }
@@ -93,7 +88,7 @@ export function readSources(deps: SourceDeps, connectionId: string, viewer: View
   return {
     reported: reported.filter((each) => isInScope(viewer, connectionId, each)),
     mutes: new Map([...ends].filter(([, until]) => Date.parse(until) > now)),
-    alerts: open.map(({ alert: { id }, key }) => ({ id, key })),
+    alerts: open.map(({ alert: { id, since }, key }) => ({ id, key, since })),
   }
 }
 

@@ -18,7 +18,7 @@ import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
 import type { LabeledStatus } from '../../ui/status/status.ts'
 import { formatLatency } from '../connections/latency.ts'
 import { useNodeConnections } from '../nodeConnections/useNodeConnections.ts'
-import { describeQuorum } from '../overview/describeQuorum.ts'
+import { describeQuorum } from './describeQuorum.ts'
 import { stripCommonPrefix } from '../../ui/shortHostnames.ts'
 import classes from './Cluster.module.css'
 

@@ -1,4 +1,4 @@
-// Shows a few nodes with their tasks, and the quorum if a manager is unreachable.
+// Shows a few nodes with their tasks.
 import { memo, useMemo } from 'react'
 import { Link, useNavigate } from 'react-router'
 import type { ClusterSnapshot } from '../../api/clusterHooks.ts'
@@ -10,7 +10,6 @@ import { useProblems } from '../problems/useProblems.ts'
 import classes from './Overview.module.css'
 import { NodeTile } from './NodeTile.tsx'
 import { nodeTiles } from './nodeTiles.ts'
-import { QuorumTile } from './QuorumTile.tsx'
 import { Section } from './Section.tsx'
 
 const MAX_TILES = 8
@@ -18,17 +17,14 @@ const MAX_TILES = 8
 const TRUNCATED_TILES = 4
 
 export const NodeMap = memo(function Nodes({ state }: { readonly state: ClusterSnapshot }) {
-  const { connection, nodes, tasksByNode, health } = state
+  const { connection, nodes, tasksByNode } = state
   const navigate = useNavigate()
-  const { rows } = useProblems()
-  const { tiles, hidden, hiddenUnhealthy } = useMemo(() => {
-    const problemIds = new Set(rows.flatMap(({ problems }) => problems.map(({ link }) => link?.id)))
-    return nodeTiles(
-      { nodes, tasksByNode },
-      nodes.length > MAX_TILES ? TRUNCATED_TILES : MAX_TILES,
-      problemIds,
-    )
-  }, [nodes, tasksByNode, rows])
+  const { severities } = useProblems()
+  const { tiles, hidden, hiddenUnhealthy } = useMemo(
+    () =>
+      nodeTiles({ nodes, tasksByNode }, nodes.length > MAX_TILES ? TRUNCATED_TILES : MAX_TILES, severities),
+    [nodes, tasksByNode, severities],
+  )
   const cores = formatCores(nodes.reduce((sum, node) => sum + node.nanoCpus, 0))
   const memory = formatBytes(nodes.reduce((sum, node) => sum + node.memoryBytes, 0))
   const isScoped = connection.stacks !== undefined
@@ -45,12 +41,9 @@ export const NodeMap = memo(function Nodes({ state }: { readonly state: ClusterS
         )
       }
     >
-      {health !== null && health.quorum.reachable < health.quorum.managers && (
-        <QuorumTile quorum={health.quorum} nodes={nodes} />
-      )}
       <ul className={classes.nodes} data-count={tiles.length}>
-        {tiles.map(({ node, status, tasks, hasProblem }) => (
-          <NodeTile key={node.id} node={node} tasks={tasks} {...status} hasProblem={hasProblem} />
+        {tiles.map(({ node, status, tasks, severity }) => (
+          <NodeTile key={node.id} node={node} tasks={tasks} {...status} severity={severity} />
         ))}
       </ul>
       {hidden > 0 && (

@@ -9,17 +9,18 @@ import { formatBytes, formatCores } from '../../ui/format.ts'
 import type { LabeledStatus } from '../../ui/status/status.ts'
 import { NodeGauges } from '../metrics/MetricCells.tsx'
 import { formatNoTasks } from '../nodeConnections/nodeHelpers.ts'
+import type { Severity } from '../problems/problemSeverities.ts'
 import classes from './Overview.module.css'
 import { CardStatus } from './CardStatus.tsx'
 import { CardTasks } from './CardTasks.tsx'
 
 interface NodeTileProps extends LabeledStatus {
   readonly node: SwarmNode
-  readonly hasProblem: boolean
+  readonly severity: Severity | null
   readonly tasks: readonly Task[]
 }
 
-export const NodeTile = memo(function Tile({ node, status, word, tasks, hasProblem }: NodeTileProps) {
+export const NodeTile = memo(function Tile({ node, status, word, tasks, severity }: NodeTileProps) {
   const { hostname, manager } = node
   const connectionId = useConnectionId()
   const hasMetrics = useStacksBlock() === null
@@ -33,7 +34,7 @@ export const NodeTile = memo(function Tile({ node, status, word, tasks, hasProbl
         <span className={classes.note}>
           {manager === null ? 'Worker' : manager.leader ? 'Leader' : 'Manager'}
         </span>
-        <CardStatus status={status} word={word} hasProblem={hasProblem} />
+        <CardStatus status={status} word={word} severity={severity} />
       </div>
       {tasks.length === 0 ? (
         <span className={classes.note}>{formatNoTasks(node)}</span>

@@ -13,6 +13,7 @@ import { ServicesLoad } from '../metrics/MetricCells.tsx'
 import { ServicesTrend } from '../metrics/ServicesTrend.tsx'
 import { toStackRow } from '../stacks/stackRows.ts'
 import { stackStatus } from '../stacks/stackStatus.ts'
+import type { Severity } from '../problems/problemSeverities.ts'
 import classes from './Overview.module.css'
 import { CardStatus } from './CardStatus.tsx'
 import { CardTasks } from './CardTasks.tsx'
@@ -22,14 +23,10 @@ import type { Workload } from './workloads.ts'
 interface WorkloadCardProps {
   readonly workload: Workload
   readonly state: ClusterSnapshot
-  readonly hasProblem: boolean
+  readonly severity: Severity | null
 }
 
-export function WorkloadCard({
-  workload: { kind, id, name, services },
-  state,
-  hasProblem,
-}: WorkloadCardProps) {
+export function WorkloadCard({ workload: { kind, id, name, services }, state, severity }: WorkloadCardProps) {
   const { connection, tasksByService } = state
   const totals = toStackRow(name, services, [])
   const status = stackStatus(totals)
@@ -47,7 +44,7 @@ export function WorkloadCard({
             <Link to={page} className={classes.name} title={name}>
               {name}
             </Link>
-            <CardStatus {...status} hasProblem={hasProblem} />
+            <CardStatus {...status} severity={severity} />
           </div>
           {url === null ? (
             <div className={classes.note}>{text}</div>

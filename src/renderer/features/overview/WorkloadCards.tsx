@@ -8,15 +8,15 @@ import { useStableList } from '../problems/useStableList.ts'
 import classes from './Overview.module.css'
 import { Section } from './Section.tsx'
 import { WorkloadCard } from './WorkloadCard.tsx'
-import { groupWorkloads, hasProblem, pickWorkloads } from './workloads.ts'
+import { findSeverity, groupWorkloads, pickWorkloads } from './workloads.ts'
 
 const MAX_CARDS = 6
 
 export const WorkloadCards = memo(function Cards({ state }: { readonly state: ClusterSnapshot }) {
   const { connection, services } = state
-  const problems = useProblems()
+  const { severities } = useProblems()
   const all = groupWorkloads(services)
-  const picked = pickWorkloads(all, problems, MAX_CARDS)
+  const picked = pickWorkloads(all, severities, MAX_CARDS)
   const { items, handlers } = useStableList(picked, ({ id }) => id)
   if (all.length === 0) return null
   const stackCount = all.filter(({ kind }) => kind === 'stack').length
@@ -38,7 +38,7 @@ export const WorkloadCards = memo(function Cards({ state }: { readonly state: Cl
             key={workload.id}
             workload={workload}
             state={state}
-            hasProblem={hasProblem(workload, problems)}
+            severity={findSeverity(workload, severities)}
           />
         ))}
       </ul>

@@ -1,7 +1,7 @@
 import { screen, within } from '@testing-library/react'
 import { expect, it } from 'vitest'
 import { STOPPED_LABEL } from '../../../shared/model/swarm/service.ts'
-import { health, service } from '../../../testing/renderer/apiFixtures.ts'
+import { reason, service } from '../../../testing/renderer/apiFixtures.ts'
 import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { address } from '../../api/pageUrls.ts'
 import { OverviewPage } from './OverviewPage.tsx'
@@ -29,12 +29,20 @@ it('offers to start a stopped stack', () => {
   expect(region('Stacks and apps').getByRole('button', { name: 'Start…' })).toBeVisible()
 })
 
-it('explains the quorum only if a manager is unreachable', () => {
-  const withReachable = (reachable: number) => ({
-    health: health({ quorum: { ...health().quorum, managers: 3, needed: 2, reachable } }),
-  })
-  const page = renderCluster(<OverviewPage />, { snapshot: withReachable(3) })
-  expect(region('Nodes').queryByText(/^Quorum/)).toBeNull()
-  page.setSnapshot(withReachable(1))
-  expect(region('Nodes').getByRole('link', { name: 'What to do' })).toBeVisible()
+it.each([
+  ['warn', { severity: 'degraded', services: ['shop_web'] }],
+  ['warn', { severity: 'degraded', concerns: [{ kind: 'service', id: 'shop_web' }] }],
+  ['warn', { severity: 'degraded', key: 'deploy shop_web' }],
+  ['bad', { severity: 'critical', link: { kind: 'service', id: 's1', name: 'shop_web' } }],
+])('a running stack is marked %s if a problem has %j', async (status, fields) => {
+  const problem = { ...reason({ link: null }), key: 'key', mutedUntil: null, ...fields }
+  const row = { id: 'row', severity: fields.severity, problems: [problem], affected: [], mutedUntil: null }
+  const services = [
+    service({ id: 's1', name: 'shop_web', stack: 'shop' }),
+    service({ id: 's2', name: 'blog_web', stack: 'blog' }),
+  ]
+  renderCluster(<OverviewPage />, { snapshot: { services }, answers: { 'problems.watch': () => [[row]] } })
+  const label = await region('Stacks and apps').findByTitle('Problem')
+  expect(label.closest('li')).toHaveTextContent('shop')
+  expect(label.querySelector('[data-status]')).toHaveAttribute('data-status', status)
 })

@@ -28,7 +28,7 @@ test('if the map is truncated, down nodes come before healthy nodes', () => {
 })
 
 test('a ready node with a problem stays visible', () => {
-  const { tiles } = nodeTiles(objects({ nodes }), 2, new Set(['a']))
+  const { tiles } = nodeTiles(objects({ nodes }), 2, new Map([['node a', 'degraded']]))
   expect(tiles.map((tile) => tile.node.id)).toEqual(['d', 'a'])
 })
 

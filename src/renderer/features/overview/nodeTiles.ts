@@ -5,10 +5,11 @@ import { byName } from '../../../shared/text/naturalSort.ts'
 import type { ClusterObjects } from '../../api/applyClusterChanges.ts'
 import { currentTasks } from '../../ui/status/taskPhases.ts'
 import { nodeStatus, type LabeledStatus } from '../../ui/status/status.ts'
+import { findWorstSeverity, type Severities, type Severity } from '../problems/problemSeverities.ts'
 
 export interface NodeTileData {
   readonly node: SwarmNode
-  readonly hasProblem: boolean
+  readonly severity: Severity | null
   readonly status: LabeledStatus
   /** Excludes finished tasks. */
   readonly tasks: readonly Task[]
@@ -25,22 +26,21 @@ export interface NodeTiles {
 /**
  * Returns up to `max` tiles, with managers first and then by name. If not all nodes fit, unhealthy nodes move
  * to the front so that they stay visible.
- * @param problemIds the objects that have a problem, such as a ready node with a full disk
  */
 export function nodeTiles(
   objects: Pick<ClusterObjects, 'nodes' | 'tasksByNode'>,
   max: number,
-  problemIds?: ReadonlySet<string | undefined>,
+  severities: Severities = new Map(),
 ): NodeTiles {
-  const rank = ({ hasProblem, status: { status } }: NodeTileData): number =>
-    status === 'bad' ? 0 : hasProblem ? 1 : status === 'ok' ? 3 : 2
+  const rank = ({ severity, status: { status } }: NodeTileData): number =>
+    status === 'bad' ? 0 : severity !== null ? 1 : status === 'ok' ? 3 : 2
   const all = objects.nodes.map((node): NodeTileData => {
     const tasks = currentTasks(objects.tasksByNode.get(node.id) ?? [])
     return {
       node,
       tasks,
       status: nodeStatus(node, tasks.length),
-      hasProblem: problemIds?.has(node.id) === true,
+      severity: findWorstSeverity(severities, [`node ${node.id}`, `node ${node.hostname}`]),
     }
   })
   const sorted = [...all].sort(

@@ -22,7 +22,11 @@ test('picks problems, then websites, then the largest, and shows stopped stacks 
     service({ stack: 'broken', desired: 1 }),
     service({ stack: null, id: 'x', name: 'alone', desired: 1 }),
   ])
-  const picked = pickWorkloads(all, { stacks: new Set(['broken']), serviceIds: new Set(['x', 'y']) }, 6)
+  const picked = pickWorkloads(
+    all,
+    new Map(['stack broken', 'service alone', 'service y'].map((key) => [key, 'degraded'])),
+    6,
+  )
   expect(picked.map(({ name }) => name)).toEqual(['degraded', 'broken', 'alone', 'site', 'large', 'stopped'])
 })
 

@@ -3,6 +3,7 @@ import { isApp } from '../../../shared/apps/appStateLabels.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { mayHaveSites } from '../../../shared/network/siteCheckUrls.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
+import { findWorstSeverity, type Severities, type Severity } from '../problems/problemSeverities.ts'
 
 export interface Workload {
   /** An app that belongs to a stack is part of the stack's card. */
@@ -13,11 +14,6 @@ export interface Workload {
   readonly services: readonly Service[]
 }
 
-interface Affected {
-  readonly serviceIds: ReadonlySet<string>
-  readonly stacks: ReadonlySet<string>
-}
-
 export const groupWorkloads = memoize((all: readonly Service[]): Workload[] =>
   [...Map.groupBy(all, (service) => service.stack ?? service)].map(([key, services]) =>
     typeof key === 'string'
@@ -26,15 +22,20 @@ export const groupWorkloads = memoize((all: readonly Service[]): Workload[] =>
   ),
 )
 
-export const hasProblem = ({ id, services }: Workload, { stacks, serviceIds }: Affected): boolean =>
-  stacks.has(id) || services.some((service) => serviceIds.has(service.id))
+export const findSeverity = ({ id, services }: Workload, severities: Severities): Severity | null =>
+  severities.size === 0
+    ? null
+    : findWorstSeverity(severities, [
+        `stack ${id}`,
+        ...services.flatMap((each) => [`service ${each.id}`, `service ${each.name}`]),
+      ])
 
 /** Picks the workloads with problems, then the websites, and then the largest. Stopped ones are shown last. */
 export const pickWorkloads = memoize(
-  (all: readonly Workload[], affected: Affected, max: number): Workload[] =>
+  (all: readonly Workload[], severities: Severities, max: number): Workload[] =>
     all
       .map((workload) => {
-        const rank = hasProblem(workload, affected) ? 0 : workload.services.some(mayHaveSites) ? 1 : 2
+        const rank = findSeverity(workload, severities) ? 0 : workload.services.some(mayHaveSites) ? 1 : 2
         const tasks = workload.services.reduce((sum, { desired }) => sum + desired, 0)
         return { workload, rank, tasks, isLast: rank > 0 && tasks === 0 }
       })

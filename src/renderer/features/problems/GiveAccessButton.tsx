@@ -13,14 +13,15 @@ interface GiveAccessButtonProps {
 export function GiveAccessButton({ action, label }: GiveAccessButtonProps) {
   const connectionId = useConnectionId()
   const link = useNodeConnections(connectionId).links?.get(action.node)
-  const reason =
-    link && link.state.state !== 'ready' ? `Connect this computer to ${link.hostname} first.` : null
+  const isUnconnected = link !== undefined && link.state.state !== 'ready'
   return (
     <>
-      <ConnectNodesButton connectionId={connectionId} size="xs" hidden={reason === null} />
-      <ActionButton action={action} size="xs" disabledReason={reason}>
-        {label}
-      </ActionButton>
+      <ConnectNodesButton connectionId={connectionId} size="xs" hidden={!isUnconnected} />
+      {!isUnconnected && (
+        <ActionButton action={action} size="xs">
+          {label}
+        </ActionButton>
+      )}
     </>
   )
 }

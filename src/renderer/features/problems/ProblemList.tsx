@@ -1,22 +1,22 @@
-// Shows problems or suggestions, each with its explanation and its fix.
+// Shows problems or suggestions, each with its explanation and its fix. A problem starts folded to two lines.
 import { ActionIcon, Button } from '@mantine/core'
-import { IconDots } from '@tabler/icons-react'
+import { IconChevronDown, IconChevronUp } from '@tabler/icons-react'
 import { Fragment, useState } from 'react'
 import { Link } from 'react-router'
 import { capitalize } from '../../../shared/text/strings.ts'
 import { useConnectionId } from '../../api/clusterHooks.ts'
 import { address } from '../../api/pageUrls.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
-import { formatClock, formatCount } from '../../ui/format.ts'
+import { formatAge, formatClock, formatCount, formatExact } from '../../ui/format.ts'
+import { useNowSelector } from '../../ui/useNow.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
-import { ActionButton } from '../actions/ActionButton.tsx'
 import { useRoleBlock } from '../actions/useDisabledReason.ts'
-import { PinButton } from '../dataPins/PinButton.tsx'
-import { GiveAccessButton } from './GiveAccessButton.tsx'
 import type { ListLine, ListRow } from './listRows.ts'
 import { MuteMenu } from './MuteMenu.tsx'
-import { RejoinButton } from './RejoinButton.tsx'
+import { findNextStep } from './problemSteps.ts'
+import { StepButton } from './StepButton.tsx'
+import { summarizeProblem } from './summarizeProblem.ts'
 import { useStableList } from './useStableList.ts'
 import classes from './Problems.module.css'
 import { UNTIL_RESOLVED } from '../../../shared/state/alert.ts'
@@ -25,7 +25,7 @@ import { Evidence } from '../../ui/notice/Evidence.tsx'
 
 const FIRST_ROWS = 6
 const MORE_ROWS = 50
-const FIRST_LINES = 3
+const FIRST_LINES = 5
 const MAX_AFFECTED_NAMES = 8
 
 export interface ProblemListProps {
@@ -47,7 +47,16 @@ export function ProblemList({ label, rows, ...callbacks }: ProblemListProps) {
     <>
       <ul className={classes.list} aria-label={label} {...handlers}>
         {items.slice(0, limit).map((row) => (
-          <Row key={row.id} row={row} {...callbacks} />
+          <li key={row.id} className={classes.item}>
+            <StatusGlyph status={row.status} size={15} />
+            <div className={classes.lines}>
+              {row.problem === undefined ? (
+                row.lines.map((line) => <Line key={line.id} line={line} {...callbacks} />)
+              ) : (
+                <FoldedProblem problem={row.problem} lines={row.lines} {...callbacks} />
+              )}
+            </div>
+          </li>
         ))}
       </ul>
       {hidden > 0 && (
@@ -61,127 +70,127 @@ export function ProblemList({ label, rows, ...callbacks }: ProblemListProps) {
   )
 }
 
-function Row({ row: { id, status, lines, problem }, ...callbacks }: Callbacks & { readonly row: ListRow }) {
+type FoldedProblemProps = Callbacks & Required<Pick<ListRow, 'lines' | 'problem'>>
+
+function FoldedProblem({ lines, problem, onAction }: FoldedProblemProps) {
+  const [isOpen, setOpen] = useState(false)
   const [limit, setLimit] = useState(FIRST_LINES)
-  const { affected = [], mutedUntil = null } = problem ?? {}
+  const { id, affected, mutedUntil } = problem
+  const next = lines[findNextStep(problem.problems)]?.steps[0]
+  const [first, ...related] = lines.map((line) => ({
+    ...line,
+    steps: line.steps.filter((step) => step !== next),
+  }))
+  if (first === undefined) return null
+  const Chevron = isOpen ? IconChevronUp : IconChevronDown
+  const toggle = { 'aria-expanded': isOpen, onClick: () => setOpen(!isOpen) }
+  const summary = summarizeProblem(problem)
   return (
-    <li className={classes.item}>
-      <StatusGlyph status={status} size={15} />
-      <div className={classes.lines}>
-        {lines.slice(0, limit).map((line, index) => (
-          <Line
-            key={`${line.id} ${index}`}
-            line={line}
-            affected={index === 0 ? affected : []}
-            {...callbacks}
-          />
-        ))}
-        {lines.length > limit && (
-          <Button size="xs" variant="subtle" mr="auto" onClick={() => setLimit(limit + MORE_ROWS)}>
-            Show more
-          </Button>
-        )}
-        {mutedUntil !== null && (
-          <p>Muted until {mutedUntil === UNTIL_RESOLVED ? 'resolved' : formatClock(mutedUntil)}</p>
-        )}
-      </div>
-      {problem !== undefined && (
-        <MuteMenu ids={[id]} isMuted={mutedUntil !== null}>
-          <ActionIcon size="xs" aria-label={`More actions: ${lines[0]?.text}`}>
-            <IconDots size={16} stroke={1.6} aria-hidden />
+    <>
+      <div className={classes.text} data-folded={!isOpen || undefined}>
+        <div className={classes.line}>
+          <Title line={first} />
+          {next !== undefined && <StepButton step={next} onAction={onAction} />}
+          {next === undefined && Boolean(problem.problems[0]?.remedy) && (
+            <Button size="xs" variant="default" {...toggle}>
+              {isOpen ? 'Hide fix' : 'Show fix'}
+            </Button>
+          )}
+          <ActionIcon size="xs" aria-label={`Details: ${first.text}`} {...toggle}>
+            <Chevron size={16} stroke={1.6} aria-hidden />
           </ActionIcon>
-        </MuteMenu>
+        </div>
+        {isOpen && affected.length > 0 && <AffectedServices affected={affected} />}
+        {isOpen ? <Details line={first} /> : <p title={summary}>{summary}</p>}
+      </div>
+      {isOpen && (
+        <>
+          {related.slice(0, limit).map((line, index) => (
+            <Line key={`${line.id} ${index}`} line={line} onAction={onAction} />
+          ))}
+          <div className={classes.line}>
+            {related.length > limit && (
+              <Button size="xs" variant="subtle" onClick={() => setLimit(limit + MORE_ROWS)}>
+                Show more
+              </Button>
+            )}
+            {first.steps.map((step, index) => (
+              <StepButton key={index} step={step} onAction={onAction} />
+            ))}
+            <MuteMenu ids={[id]} isMuted={mutedUntil !== null}>
+              <Button size="xs" variant="default" rightSection={<IconChevronDown size={13} aria-hidden />}>
+                {mutedUntil === null
+                  ? 'Mute'
+                  : `Muted until ${mutedUntil === UNTIL_RESOLVED ? 'resolved' : formatClock(mutedUntil)}`}
+              </Button>
+            </MuteMenu>
+          </div>
+        </>
       )}
-    </li>
+    </>
   )
 }
 
-interface LineProps extends Pick<ProblemRow, 'affected'>, Callbacks {
+interface LineProps {
   readonly line: ListLine
 }
 
-function Line({ line, affected, onDismiss, onAction }: LineProps) {
-  const { text, subject, details, evidence, action, alternative, page, findingId, at } = line
-  const connectionId = useConnectionId()
+function Line({ line, onDismiss, onAction }: LineProps & Callbacks) {
+  const { text, steps, findingId } = line
   const blocked = useRoleBlock()
   return (
-    <div className={classes.line}>
-      <div className={classes.text}>
-        {subject !== null && text.startsWith(subject.name) ? (
-          <>
-            <Link
-              to={
-                subject.kind === 'node'
-                  ? address.node(connectionId, subject.id)
-                  : address.service(connectionId, subject.name)
-              }
+    <div className={classes.text}>
+      <div className={classes.line}>
+        <Title line={line} />
+        {steps.map((step, index) => (
+          <StepButton key={index} step={step} onAction={onAction} />
+        ))}
+        {findingId !== undefined && (
+          <DisabledReason reason={blocked}>
+            <Button
+              size="xs"
+              variant="subtle"
+              aria-label={`Dismiss: ${text}`}
+              onClick={() => onDismiss?.(findingId)}
             >
-              {subject.name}
-            </Link>
-            {text.slice(subject.name.length)}
-          </>
-        ) : (
-          <strong>{line.isVerbatim === true ? text : capitalize(text)}</strong>
-        )}
-        {affected.length > 0 && <AffectedServices affected={affected} />}
-        {at === undefined ? (
-          details.map((detail) => <p key={detail}>{detail}</p>)
-        ) : (
-          <p>
-            <RelativeTime at={at} suffix="ago" />, {details.join(' ')}
-          </p>
-        )}
-        {Boolean(evidence) && (
-          <details>
-            <summary>Output</summary>
-            <Evidence text={evidence} />
-          </details>
+              Dismiss
+            </Button>
+          </DisabledReason>
         )}
       </div>
-      {action !== null && (
-        <div className={classes.line} role="presentation" onClick={onAction}>
-          {action.action.kind === 'alwaysOn.authorize' ? (
-            <GiveAccessButton action={action.action} label={action.label} />
-          ) : (
-            <ActionButton action={action.action} size="xs">
-              {action.label}
-            </ActionButton>
-          )}
-        </div>
-      )}
-      {alternative && (
-        <div className={classes.line} role="presentation" onClick={onAction}>
-          <ActionButton action={alternative.action} size="xs">
-            {alternative.label.replace(/…?$/, '…')}
-          </ActionButton>
-        </div>
-      )}
-      {line.rejoin && <RejoinButton {...line.rejoin} />}
-      {page !== null && (
-        <Button
-          component={Link}
-          to={page.to}
-          variant="default"
-          size="xs"
-          aria-label={[page.label === 'Logs' ? 'Logs of' : page.label, subject?.name ?? ''].join(' ').trim()}
-        >
-          {page.label}
-        </Button>
-      )}
-      {line.pins && <PinButton pins={line.pins} />}
-      {findingId !== undefined && (
-        <DisabledReason reason={blocked}>
-          <Button
-            size="xs"
-            variant="subtle"
-            aria-label={`Dismiss: ${text}`}
-            onClick={() => onDismiss?.(findingId)}
-          >
-            Dismiss
-          </Button>
-        </DisabledReason>
-      )}
+      <Details line={line} />
     </div>
+  )
+}
+
+function Title({ line: { text, subject, isVerbatim, downSince } }: LineProps) {
+  const connectionId = useConnectionId()
+  const age = useNowSelector((now) => (downSince === undefined ? '' : formatAge(downSince, now)))
+  if (subject === null || !text.startsWith(subject.name))
+    return <strong className={classes.title}>{isVerbatim === true ? text : capitalize(text)}</strong>
+  const { kind, id, name } = subject
+  return (
+    <div className={classes.title} title={downSince && `Since ${formatExact(downSince)}, or earlier`}>
+      <Link to={kind === 'node' ? address.node(connectionId, id) : address.service(connectionId, name)}>
+        {name}
+      </Link>
+      {/^\d/.test(age) ? ` has been down for ${age}` : text.slice(name.length)}
+    </div>
+  )
+}
+
+function Details({ line: { details, evidence, at } }: LineProps) {
+  return (
+    <>
+      {at === undefined ? (
+        details.map((detail) => <p key={detail}>{detail}</p>)
+      ) : (
+        <p>
+          <RelativeTime at={at} suffix="ago" />, {details.join(' ')}
+        </p>
+      )}
+      <Evidence text={evidence} />
+    </>
   )
 }
 
@@ -189,7 +198,7 @@ function AffectedServices({ affected }: Pick<ProblemRow, 'affected'>) {
   const connectionId = useConnectionId()
   const hidden = affected.length - MAX_AFFECTED_NAMES
   return (
-    <div>
+    <div className={classes.affected}>
       This affects{' '}
       {affected.slice(0, MAX_AFFECTED_NAMES).map(({ id, name }, index) => (
         <Fragment key={id}>

@@ -6,7 +6,7 @@ import type { SinglePoint } from '../../../shared/state/nodeFailure.ts'
 import type { ClusterObjects } from '../../api/applyClusterChanges.ts'
 import { address } from '../../api/pageUrls.ts'
 import type { Status } from '../../ui/status/status.ts'
-import { getProblemPage } from './problemPage.ts'
+import { listSteps, type Finding, type Step } from './problemSteps.ts'
 import { isCounted, type Problem, type ProblemRow } from '../../../shared/state/problem.ts'
 import { formatPlural } from '../../ui/format.ts'
 
@@ -20,12 +20,8 @@ export interface ListLine {
   /** The explanation and the fix. */
   readonly details: readonly string[]
   readonly evidence?: Problem['evidence']
-  readonly action: HealthReason['action']
-  readonly alternative?: HealthReason['alternative']
-  readonly rejoin?: HealthReason['rejoin']
-  readonly page: { readonly label: string; readonly to: string } | null
-  /** Shows a button that pins these services. */
-  readonly pins?: ActionOf<'service.pin'>['pins']
+  readonly steps: readonly Step[]
+  readonly downSince?: Problem['downSince']
   /** Set if the user can dismiss the line. */
   readonly findingId?: string
   /** Set for a past failure. */
@@ -49,7 +45,9 @@ interface UncountedSources {
   /** Newest first. */
   readonly events: readonly SwarmEvent[]
   readonly singlePoints: readonly SinglePoint[]
-  readonly unpinned?: (Required<Pick<ListLine, 'pins' | 'details'>> & { readonly title: string }) | null
+  readonly unpinned?:
+    | (Pick<ActionOf<'service.pin'>, 'pins'> & Pick<ListLine, 'details'> & { readonly title: string })
+    | null
   /** The problems, including muted ones. */
   readonly rows: readonly ProblemRow[]
   readonly now: number
@@ -130,35 +128,18 @@ const toGroup = (rows: readonly ListRow[], singular: string, plural = singular) 
   rows,
 })
 
-function toLine(
-  problem: Omit<Problem, 'key' | 'mutedUntil'>,
-  status: Status,
-  connectionId: string,
-): ListLine {
-  const { kind, text, because, remedy, evidence, action = null, alternative, link, host } = problem
-  // A row stays short if its action or its linked page has the fix. A node's page has none, and a share's action
-  // is only part of its fix.
-  const isShare = kind === 'shareHung' || kind === 'shareSplit'
-  const hasFix = (action !== null && !isShare) || (link !== null && link.kind !== 'node')
-  const details = hasFix ? [because ?? remedy] : [because, remedy]
+function toLine(problem: Finding, status: Status, connectionId: string): ListLine {
+  const { kind, text, because, remedy, evidence, link, host, downSince } = problem
   return {
     id: `${kind} ${link?.id ?? text}`,
     status,
     text,
     isVerbatim: kind === 'failure' || kind === 'alert',
     subject: link?.kind === 'node' || link?.kind === 'service' ? { ...link, kind: link.kind } : null,
-    details: [
-      ...details.filter((each) => each !== null),
-      ...(host === undefined ? [] : [`Reported by ${host}`]),
-    ],
-    evidence: hasFix && kind !== 'failure' && kind !== 'alert' ? null : evidence,
-    action: action && { ...action, label: action.label.replace(/…?$/, '…') },
-    alternative,
-    rejoin: problem.rejoin,
-    page:
-      action !== null && (link?.kind === 'node' || alternative)
-        ? null
-        : getProblemPage(connectionId, problem),
+    details: [because, remedy, host && `Reported by ${host}`].flatMap((each) => each ?? []),
+    evidence,
+    steps: listSteps(problem, connectionId),
+    downSince,
   }
 }
 
@@ -171,8 +152,7 @@ const fromExposure = (
   text: title,
   subject: service && { kind: 'service', ...service },
   details: [reason, fix],
-  action,
-  page: null,
+  steps: action === null ? [] : [action],
   findingId: id,
 })
 
@@ -193,10 +173,11 @@ function fromFailure(
     text: `${name} ${isNode ? summary.replace(/^is /, 'was ') : summary}`,
     subject: { kind: isNode ? 'node' : 'service', id: actorId, name },
     details: [last === undefined ? 'recovered' : `${last}; recovered`],
-    action: null,
-    page: isNode
-      ? { label: 'Open', to: address.node(connectionId, actorId) }
-      : { label: 'Logs', to: address.service(connectionId, name, 'logs') },
+    steps: [
+      isNode
+        ? { label: 'Show node', to: address.node(connectionId, actorId), subject: name }
+        : { label: 'Logs', to: address.service(connectionId, name, 'logs'), subject: name },
+    ],
     at,
   }
 }
@@ -234,9 +215,7 @@ const fromUnpinned = ({ title, details, pins }: NonNullable<UncountedSources['un
   text: title,
   subject: null,
   details,
-  action: null,
-  page: null,
-  pins,
+  steps: [{ pins }],
   findingId: PIN_SUGGESTION_ID,
 })
 
@@ -255,10 +234,11 @@ function fromSinglePoint(
           : { kind: 'node', ...node }
         : { kind: 'service', ...service },
     details: [effect, ...new Set(causes.map(({ remedy }) => remedy))],
-    action: causes.find(({ action }) => action !== null)?.action ?? null,
-    page:
+    steps: [
+      causes.find(({ action }) => action !== null)?.action ?? [],
       service === null && node !== undefined
-        ? { label: 'Open', to: address.node(connectionId, node.id, 'failure') }
-        : null,
+        ? { label: 'Show node', to: address.node(connectionId, node.id, 'failure'), subject: node.name }
+        : [],
+    ].flat(),
   }
 }

@@ -7,7 +7,9 @@ export function getProblemPage(
   { kind, link }: Pick<Problem, 'kind' | 'link'>,
 ): { readonly label: string; readonly to: string } | null {
   if (kind === 'host') return { label: 'Show host', to: address.settings }
-  if (kind === 'networkBroken') return { label: 'Network test', to: address.networkTest(connectionId) }
+  if (kind === 'quorumLost') return { label: 'Recover', to: address.recovery(connectionId) }
+  if (kind === 'networkBroken' || kind === 'managerUnreachable')
+    return { label: 'Network test', to: address.networkTest(connectionId) }
   if (kind === 'notBackedUp' || link?.kind === 'backups')
     return { label: 'Show backups', to: address.backups(connectionId) }
   if (kind === 'shareHung' || kind === 'shareFull' || kind === 'shareSplit')
@@ -17,7 +19,7 @@ export function getProblemPage(
   if (link.kind === 'rule') return { label: 'Show runs', to: address.rule(connectionId, link.id) }
   if (link.kind === 'stack')
     return { label: 'Show plan', to: address.newestPlan(connectionId, link.name, true) }
-  if (link.kind === 'node') return { label: 'Open', to: address.node(connectionId, link.id) }
+  if (link.kind === 'node') return { label: 'Show node', to: address.node(connectionId, link.id) }
   return {
     label: kind === 'serviceUpdating' ? 'Follow' : 'Why?',
     to: address.service(connectionId, link.name),

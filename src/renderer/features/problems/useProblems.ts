@@ -9,13 +9,10 @@ import type { ClusterStore } from '../../api/clusterStore.ts'
 import { keepStreamOpen } from '../../api/keepStreamOpen.ts'
 import type { LiveApi } from '../../api/liveApi.ts'
 import { liveValue } from '../../api/liveValue.ts'
+import { listSeverities } from './problemSeverities.ts'
 
 function summarize(all: readonly ProblemRow[] | null, error: AppErrorData | null = null) {
   const rows = all?.filter(isCounted) ?? []
-  const resources = rows.flatMap(({ problems }) =>
-    problems.flatMap(({ link, concerns }) => [link ?? [], concerns ?? []].flat()),
-  )
-  const listIds = (wanted: string) => resources.flatMap(({ kind, id }) => (kind === wanted ? id : []))
   return {
     isLoaded: all !== null,
     error,
@@ -23,12 +20,7 @@ function summarize(all: readonly ProblemRow[] | null, error: AppErrorData | null
     rows,
     count: rows.length,
     muted: all?.filter((row) => !isCounted(row)) ?? [],
-    serviceIds: new Set([
-      ...listIds('service'),
-      ...rows.flatMap(({ affected }) => affected.map(({ id }) => id)),
-    ]),
-    /** The names of the stacks whose deploy or other operation failed. */
-    stacks: new Set(listIds('stack')),
+    severities: listSeverities(rows),
   }
 }
 

@@ -205,6 +205,8 @@ function checkRoutingMesh(state: ClusterState): Finding[] {
       kind: 'meshMissing',
       text: `published ports of ${labels} are not responding on ${nodes.length > 3 ? `${nodes.length} nodes` : nodes.join(', ')}`,
       because: meshCause,
+      services: meshServices.map(({ name }) => name),
+      nodes,
       remedy: `${meshRemedy}.`,
     }),
   ]

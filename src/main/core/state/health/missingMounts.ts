@@ -88,7 +88,10 @@ export function listHostPaths({ data, declaredData = data }: Service): string[] 
 export const needsHostPaths = ({ phase, state }: Task, { running, desired }: Service): boolean =>
   phase === 'running' || (running < desired && (state === 'rejected' || state === 'failed'))
 
-type MountFinding = Pick<HealthReason, 'severity' | 'kind' | 'link' | 'text' | 'because' | 'remedy'>
+type MountFinding = Pick<
+  HealthReason,
+  'severity' | 'kind' | 'link' | 'text' | 'because' | 'remedy' | 'services'
+>
 
 /** Reports the first missing mount of each node. */
 export function missingMountFindings({ dataFacts, nodes, services, tasks }: ClusterState): MountFinding[] {
@@ -116,6 +119,7 @@ export function missingMountFindings({ dataFacts, nodes, services, tasks }: Clus
       text: message.slice(0, -1),
       because: `this affects ${listNames(found.flatMap((each) => (each.message === message ? each.name : [])))}`,
       remedy: hint,
+      services: [...new Set(found.map(({ name }) => name))],
     }))
   })
 }

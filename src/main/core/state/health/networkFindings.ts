@@ -12,7 +12,7 @@ import type { ClusterState } from '../clusterState.ts'
 
 type NetworkFinding = Pick<
   HealthReason,
-  'kind' | 'text' | 'because' | 'evidence' | 'remedy' | 'action' | 'link'
+  'kind' | 'text' | 'because' | 'evidence' | 'remedy' | 'action' | 'link' | 'services'
 >
 
 const MAX_NAMES = 3
@@ -83,6 +83,7 @@ function computeFindings(
           ? `${nameOf(id)} cannot reach ${peerNames} on ${portLabel}`
           : `${nameOf(id)} gets no packets from ${peerNames} on ${portLabel}`,
         because: `${cause.replace(/\.$/, '')}${impact}`,
+        services: affected,
         evidence: first.rule === '' ? null : first.rule,
         remedy:
           remedy === undefined

@@ -84,6 +84,7 @@ export function meshTestFindings({ overlayTest, nodes, services }: ClusterState)
       ...failure,
       severity: isUnused ? 'ongoing' : 'degraded',
       kind: 'meshMissing',
+      nodes: results.flatMap(({ cause, name }) => (cause === failure.subject ? name : [])),
       alternative: { label: 'Test overlay…', action: { kind: 'cluster.testOverlay', image } },
     }),
   )

@@ -14,7 +14,7 @@ import { volumeNames, type Service } from '../../../../shared/model/swarm/servic
 import { STALE_REMEDY } from './mountFailure.ts'
 
 type ShareFinding = Pick<HealthReason, 'severity' | 'kind' | 'subject' | 'text' | 'because' | 'remedy'> &
-  Partial<Pick<HealthReason, 'action'>>
+  Partial<Pick<HealthReason, 'action' | 'services'>>
 
 const MAX_NAMES = 3
 /** A share with less free space than this counts as full. */
@@ -55,11 +55,18 @@ export const offerRemount = (volumes: readonly string[]) => ({
 export function shareFindings({
   shares = [],
   nodes,
-}: Pick<ClusterState, 'shares' | 'nodes'>): ShareFinding[] {
+  services,
+}: Pick<ClusterState, 'shares' | 'nodes' | 'services'>): ShareFinding[] {
   const current = shares.filter(({ nodeId }) => nodes.get(nodeId)?.state === 'ready')
   const hostname = ({ nodeId }: MountedShare): string => nodes.get(nodeId)?.hostname ?? nodeId
   const volumesOf = (group: readonly MountedShare[]): string =>
     listNames(group.flatMap(({ volumes }) => volumes))
+  const listUsers = (group: readonly MountedShare[]): string[] => {
+    const names = new Set(group.flatMap(({ volumes }) => volumes))
+    return [...services.values()].flatMap(({ name, data }) =>
+      volumeNames(data).some((each) => names.has(each)) ? name : [],
+    )
+  }
   return [...Map.groupBy(current, ({ server }) => server)].flatMap(([server, group]) => {
     const findings: ShareFinding[] = []
     const hung = group.filter(({ problem, isStale }) => problem !== null && isStale !== true)
@@ -72,6 +79,7 @@ export function shareFindings({
         severity: 'critical',
         kind: 'shareHung',
         subject: server,
+        services: listUsers(hung),
         text: `the file server ${server} is not responding to ${listNames(hung.map(hostname))}`,
         because: `${hung[0].problem}; this blocks ${volumesOf(hung)}`,
         remedy: `${hungShareRemedy(server)} If the server has a new address, change the location.`,
@@ -88,6 +96,7 @@ export function shareFindings({
         severity: 'critical',
         kind: 'shareHung',
         subject: server,
+        services: listUsers(stale),
         text: `the mount of ${volumesOf(stale)} is stale on ${listNames(stale.map(hostname))}`,
         because: `the folder was replaced, moved or unexported on ${server}`,
         ...offerRemount(stale.flatMap(({ volumes }) => volumes)),
@@ -103,6 +112,7 @@ export function shareFindings({
         severity: isFull ? 'critical' : 'degraded',
         kind: 'shareFull',
         subject: server,
+        services: listUsers(full),
         text: `the share ${address} ${isFull ? 'is full' : `has ${formatPreciseBytes(freeBytes ?? 0)} left`}`,
         because: `${usedPercent(full[0])}% of ${formatPreciseBytes(totalBytes ?? 0)} is used; this affects ${volumesOf(full)}`,
         remedy: `Free up space on ${server}, or raise the share's quota.`,

@@ -37,6 +37,7 @@ function checkUnfinished({ services, asOf }: ClusterState): Finding[] {
       severity: isLate ? 'critical' : 'ongoing',
       kind: 'shareSplit',
       subject: names,
+      services: waiting.map(({ service }) => service.name),
       text: `recreating ${names} has not finished`,
       because: `${listNames(waiting.map(({ service }) => service.name))} will stay stopped until then`,
       remedy: 'If the operation has failed or was interrupted, run it again.',
@@ -65,6 +66,9 @@ function checkSplits({ splitShares = [], services, nodes }: ClusterState): Findi
         severity: 'degraded',
         kind: 'shareSplit',
         subject: volume,
+        services: visible.flatMap((each) =>
+          each.volume === volume ? (services.get(each.serviceId)?.name ?? []) : [],
+        ),
         text: `the volume ${volume} has more than one location`,
         because: `it points to ${places.join(' and to ')}${expected === undefined ? '' : `, but ${services.get(serviceId)?.name} specifies ${expected}`}`,
         remedy:

@@ -30,7 +30,10 @@ export function siteFindings({
         ...new Set(group.map(({ url, service }) => url.replace(/^https?:\/\//, '') || `of ${service}`)),
       ]
       const link = { kind: 'service' as const, id, name: services.get(id)?.name ?? id }
-      return group[0] === undefined ? [] : { ...describe(group[0], listNames(names), names.length), link }
+      const users = [...new Set(group.map(({ service }) => service))]
+      return group[0] === undefined
+        ? []
+        : { ...describe(group[0], listNames(names), names.length), link, services: users }
     })
   return [
     ...report(
