@@ -26,12 +26,12 @@ const CHECK_TIMEOUT_MS = 30_000
 /** Limits concurrency, because each check runs several commands on the host. */
 const MAX_PARALLEL_CHECKS = 4
 /** Smaller offsets cannot be distinguished from network latency. */
-const MAX_CLOCK_SKEW_MS = 5_000
+export const MAX_CLOCK_SKEW_MS = 5_000
 /**
  * Nodes renew their certificate 50% to 80% of the way through its lifetime. Past 85%, the renewal is assumed
  * to have failed.
  */
-const RENEWAL_OVERDUE_RATIO = 0.85
+export const RENEWAL_OVERDUE_RATIO = 0.85
 
 export class HostMonitor {
   readonly #getHost: (nodeId: string, signal: AbortSignal) => Promise<Host>

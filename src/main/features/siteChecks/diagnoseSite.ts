@@ -70,7 +70,7 @@ export const isGatewayError = (code: number): boolean => code === 502 || code ==
 
 /** By default, Traefik renews a 90-day certificate this long before it expires. */
 const RENEW_BEFORE_EXPIRY_MS = 30 * DAY_MS
-const WARN_BEFORE_EXPIRY_MS = 14 * DAY_MS
+export const WARN_BEFORE_EXPIRY_MS = 14 * DAY_MS
 
 /**
  * A certificate counts as expiring soon only in the last sixth of its lifetime. Otherwise a short-lived

@@ -22,7 +22,7 @@ const MAX_SLOT_TIME_MS = 1000
  * A site is reported as down after this many consecutive failures. The retries are spread over half a check
  * interval, which gives a task time to restart without raising an alert.
  */
-const FAILURES_TO_CONFIRM = 3
+export const FAILURES_TO_CONFIRM = 3
 
 export interface SiteMonitorDeps {
   readonly check: (site: ListedSite, history: SiteHistory, signal: AbortSignal) => Promise<SiteResult>

@@ -13,7 +13,7 @@ const names = Object.entries(document.paths).flatMap(([path, methods]) =>
 
 it('has the same routes in the OpenAPI document and docs/api.md, each once', () => {
   const manual = readFileSync(new URL('../../../../docs/api.md', import.meta.url), 'utf8')
-  const documented = [...manual.matchAll(/^\| `(GET|POST|PUT|PATCH|DELETE) ([^`?]+)/gm)].map(
+  const documented = [...manual.matchAll(/^(GET|POST|PUT|PATCH|DELETE) +(\/\S+)/gm)].map(
     ([, method, path = '']) => `${method} ${path.replaceAll(/[A-Z]+/g, '*')}`,
   )
   expect(names).toHaveLength(routes.length)

@@ -195,12 +195,12 @@ export type MountedShare = z.infer<typeof mountedShare>
 
 type ShareSpace = Pick<MountedShare, 'totalBytes' | 'freeBytes'>
 
-const NEARLY_FULL_PERCENT = 90
+export const NEARLY_FULL_PERCENT = 90
 /**
  * A share with at least this much free space is never reported as nearly full, regardless of the percentage
  * in use.
  */
-const PLENTY_FREE_BYTES = 100 * 1024 ** 3
+export const PLENTY_FREE_BYTES = 100 * 1024 ** 3
 
 export const usedPercent = ({ totalBytes, freeBytes }: ShareSpace): number =>
   !totalBytes || freeBytes === null ? 0 : Math.floor((100 * (totalBytes - freeBytes)) / totalBytes)

@@ -152,7 +152,7 @@ function checkHostAccess({ hostAccessFailures = [], nodes }: ClusterState): Find
   })
 }
 
-const CERTIFICATE_WARNING_DAYS = 14
+export const CERTIFICATE_WARNING_DAYS = 14
 
 /** Warns before a TLS connection's certificate expires, because it is not renewed automatically. */
 function checkCertificate({ link, asOf }: ClusterState): Finding[] {
@@ -171,7 +171,7 @@ function checkCertificate({ link, asOf }: ClusterState): Finding[] {
 }
 
 /** A wrong local clock affects only the displayed times, because health checks use the manager's clock. */
-const MAX_CLOCK_SKEW_SECONDS = 60
+export const MAX_CLOCK_SKEW_SECONDS = 60
 
 function checkLocalClock({ info }: ClusterState): Finding[] {
   const ahead = info?.clockAhead ?? 0

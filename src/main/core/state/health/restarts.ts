@@ -281,8 +281,8 @@ export const countRestarts = (slots: ReturnType<typeof getCurrentExits>): Count 
 })
 
 /** A service is crash looping if it exits `MIN_LOOP_EXITS` times within this period. */
-const LOOP_WINDOW_MS = 10 * MINUTE_MS
-const MIN_LOOP_EXITS = 3
+export const LOOP_WINDOW_MS = 10 * MINUTE_MS
+export const MIN_LOOP_EXITS = 3
 /**
  * A crash loop is not reported until this long after the first crash, because the service's dependencies may
  * still be starting.
