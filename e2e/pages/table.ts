@@ -39,11 +39,11 @@ export class Table {
       .getByRole('button', { name: new RegExp(`^${value}\\b`) })
   }
 
-  /** Selects a value in a filter menu. */
+  /** Toggles a value in a filter menu. */
   async choose(label: string, value: string): Promise<void> {
     await this.#page
       .getByRole('toolbar', { name: 'Table' })
-      .getByRole('button', { name: label, exact: true })
+      .getByRole('button', { name: new RegExp(`^${label}\\b`) })
       .click()
     await this.#page.getByRole('menuitemcheckbox', { name: value }).click()
     await this.#page.keyboard.press('Escape')

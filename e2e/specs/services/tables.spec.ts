@@ -56,11 +56,13 @@ test('filters nodes by role and label, and sorts them by tasks', async ({ cluste
   await nodes.header('Tasks').click()
   await expect(nodes.rows.first()).toContainText('node2')
   await screen.page.setViewportSize({ width: 1600, height: 900 })
-  await nodes.choose('Role', 'Worker')
+  // A short list shows only the filter menus that the URL uses.
+  await screen.goTo('nodes?role=Worker')
   await expect(nodes.rows).toHaveCount(2)
-  await nodes.choose('Label', 'zone=a')
+  await screen.goTo('nodes?role=Worker&label=zone%3Da')
   await expect(nodes.rows).toContainText(['node3'])
-  expect(screen.page.url()).toContain('role=Worker')
+  await nodes.choose('Label', 'zone=a')
+  await expect(nodes.rows).toHaveCount(2)
 })
 
 test('a stack groups its services and networks', async ({ cluster, docker, swarm }) => {
@@ -86,6 +88,7 @@ test('a stack groups its services and networks', async ({ cluster, docker, swarm
   await screen.go('Services')
   await screen.page.setViewportSize({ width: 1600, height: 900 })
   await docker.run('lone', web)
-  await screen.table('Services').choose('Stack', 'shop')
+  await expect(screen.table('Services').rows).toHaveCount(3)
+  await screen.goTo('services?stack=shop')
   await expect(screen.table('Services').rows).toHaveCount(2)
 })

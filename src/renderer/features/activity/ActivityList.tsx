@@ -55,6 +55,7 @@ export function ActivityList({
     return service === undefined ? all : filterByService(all, service.name, service.stack)
   }, [events, entries, show, filterText, service])
   const isLoading = (events === null && error === null) || audit.isPending
+  const hasFailed = audit.isError || (events === null && error !== null && show !== 'deeds')
   const hasMore = Math.max(events?.length ?? 0, entries?.length ?? 0) >= limit && limit < MAX_LIMIT
   return (
     <>
@@ -73,7 +74,11 @@ export function ActivityList({
         <Timeline entries={visibleEntries} connectionId={connectionId} at={linkedTime} />
       )}
       {visibleEntries.length === 0 &&
-        (isLoading ? <LoadingRows label="Loading activity" rows={10} /> : !isHostMissing(host) && empty)}
+        (isLoading ? (
+          <LoadingRows label="Loading activity" rows={10} />
+        ) : (
+          !hasFailed && !isHostMissing(host) && empty
+        ))}
       {hasMore && (
         <div className={classes.more}>
           <Button variant="default" onClick={() => setLimit(MAX_LIMIT)}>

@@ -11,11 +11,12 @@ import { useClusterSelect, useConnectionId } from '../../api/clusterHooks.ts'
 import { siteQuery } from '../../api/queries.ts'
 import { formatAge } from '../../ui/format.ts'
 import { Panel } from '../../ui/page/Panel.tsx'
+import { WhenLoaded } from '../../ui/page/WhenLoaded.tsx'
 import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import { useNow } from '../../ui/useNow.ts'
 import classes from './AppsPage.module.css'
 import { siteStatus } from '../siteChecks/SiteList.tsx'
-import { useSites } from '../siteChecks/useSites.ts'
+import { useSites, useSitesQuery } from '../siteChecks/useSites.ts'
 import { SiteLink } from '../siteChecks/SiteLink.tsx'
 
 const BATCH_SIZE = 10
@@ -55,11 +56,17 @@ export function CertificateLine({ app, domain }: SiteProps) {
 
 export function AddressListPanel({ apps }: { readonly apps: readonly App[] }) {
   const [visibleCount, setVisibleCount] = useState(BATCH_SIZE)
-  const sites = useSites(useClusterSelect((state) => state.services))
+  const services = useClusterSelect((state) => state.services)
+  const sites = useSites(services)
+  const query = useSitesQuery(services)
   return (
-    <Panel title="Addresses and certificates" count={sites.length} flush={sites.length > 0}>
+    <Panel title="Addresses and certificates" count={sites.length || undefined} flush={sites.length > 0}>
       {sites.length === 0 ? (
-        <p className={classes.faint}>No app has a domain yet. Apps without a domain use a published port.</p>
+        <WhenLoaded query={query} subject="addresses">
+          <p className={classes.faint}>
+            No app has a domain yet. Apps without a domain use a published port.
+          </p>
+        </WhenLoaded>
       ) : (
         <ul className={classes.list} aria-label="Addresses and certificates">
           {sites.slice(0, visibleCount).map((site) => (

@@ -8,6 +8,7 @@ import { address } from '../../api/pageUrls.ts'
 import { useCluster } from '../../api/clusterHooks.ts'
 import { DetailPage } from '../../ui/page/DetailPage.tsx'
 import { EmptyState } from '../../ui/page/EmptyState.tsx'
+import { WhenLoaded } from '../../ui/page/WhenLoaded.tsx'
 import { serviceStatus } from '../../ui/status/status.ts'
 import { LogsPane } from '../logs/LogsPane.tsx'
 import type { LogTarget } from '../logs/logSource.ts'
@@ -23,7 +24,7 @@ import { PreviewsPanel } from './previewEnvironments/PreviewsPanel.tsx'
 import { WebhookPanel } from './previewEnvironments/WebhookPanel.tsx'
 import { ReplicasPanel } from './ReplicasPanel.tsx'
 import { CanaryTrafficPanel } from './CanaryTrafficPanel.tsx'
-import { useAppBuilds, useLatestOperation } from './useApps.ts'
+import { useAppBuildsQuery, useLatestOperation } from './useApps.ts'
 import { VersionsPanel } from './VersionsPanel.tsx'
 import { HealthProblemNotice } from '../actions/HealthProblemNotice.tsx'
 
@@ -32,33 +33,35 @@ export function AppPage() {
   const { connection, services, nodes, tasksByService } = useCluster()
   const app = appsOf(services, nodes, (id) => tasksByService.get(id)).find((each) => each.name === name)
   const service = services.find(({ id }) => id === app?.serviceId)
-  const builds = useAppBuilds()
+  const buildsQuery = useAppBuildsQuery()
   const deploy = useLatestOperation(name, 'app.deploy')
   const removal = useLatestOperation(name, 'app.remove')
   if (app === undefined || service === undefined) {
-    const build = builds.find((each) => each.app === name)
+    const build = buildsQuery.data?.find((each) => each.app === name)
     const wasDeployed = deploy?.state !== 'running' && build?.state === 'deployed'
     const isRemoved = wasDeployed || (removal?.startedAt ?? '') > (deploy?.startedAt ?? build?.at ?? '')
     if (!isRemoved && (deploy !== undefined || build !== undefined))
       return <FirstDeploy name={name} operation={deploy} build={build} />
     return (
-      <EmptyState
-        isPage
-        title={
-          isRemoved
-            ? `${name} ${removal?.state === 'running' ? 'is being' : 'was'} removed`
-            : `There is no app named ${name}`
-        }
-        action={
-          <Button component={Link} to={address.apps(connection.id)} variant="default">
-            Show apps
-          </Button>
-        }
-      >
-        {isRemoved
-          ? 'The app’s repository was not changed.'
-          : 'The app may have been removed, or the URL may be incorrect.'}
-      </EmptyState>
+      <WhenLoaded query={buildsQuery} subject="builds">
+        <EmptyState
+          isPage
+          title={
+            isRemoved
+              ? `${name} ${removal?.state === 'running' ? 'is being' : 'was'} removed`
+              : `There is no app named ${name}`
+          }
+          action={
+            <Button component={Link} to={address.apps(connection.id)} variant="default">
+              Show apps
+            </Button>
+          }
+        >
+          {isRemoved
+            ? 'The app’s repository was not changed.'
+            : 'The app may have been removed, or the URL may be incorrect.'}
+        </EmptyState>
+      </WhenLoaded>
     )
   }
   if (tab === 'logs')

@@ -66,3 +66,12 @@ it('offers to use the detected port and to rebuild a version whose image was rem
     ]),
   )
 })
+
+it('does not report a lack of builds while loading them, or if that fails', async () => {
+  renderCluster(<BuildLogPanel name="shop" app={null} />, {
+    answers: { 'apps.builds': () => Promise.reject(new Error('Timed out')) },
+  })
+  expect(screen.queryByText(/No builds yet/)).toBeNull()
+  expect(await screen.findByText('The builds could not be loaded.')).toBeVisible()
+  expect(screen.queryByText(/No builds yet/)).toBeNull()
+})

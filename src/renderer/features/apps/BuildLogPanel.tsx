@@ -13,6 +13,7 @@ import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
 import { formatClock, formatList, formatSeconds } from '../../ui/format.ts'
 import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
 import { Panel } from '../../ui/page/Panel.tsx'
+import { WhenLoaded } from '../../ui/page/WhenLoaded.tsx'
 import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
@@ -21,7 +22,7 @@ import { operationStatus } from '../operations/operationStatus.ts'
 import classes from './Apps.module.css'
 import { BuildSettings } from './BuildSettings.tsx'
 import { buildStateLabels, currentVersion } from './appDisplay.ts'
-import { useAppBuilds, useDeployCommit, useLatestOperation } from './useApps.ts'
+import { useAppBuildsQuery, useDeployCommit, useLatestOperation } from './useApps.ts'
 import { useStopOperation } from '../operations/useStopOperation.ts'
 
 const buildLabel = ({ commit, state, at }: AppBuild): string =>
@@ -37,7 +38,8 @@ export interface BuildPanelProps {
 
 export function BuildLogPanel({ name, app, isHealthy = false }: BuildPanelProps) {
   const latestDeploy = useLatestOperation(name, 'app.deploy')
-  const builds = useAppBuilds().filter((each) => each.app === name)
+  const buildsQuery = useAppBuildsQuery()
+  const builds = (buildsQuery.data ?? []).filter((each) => each.app === name)
   // Keep showing the log of a finished deploy until its build appears in the build history.
   const isListed = builds.some(({ at }) => at >= (latestDeploy?.startedAt ?? ''))
   const activeDeploy = latestDeploy?.state === 'running' || !isListed ? latestDeploy : undefined
@@ -80,9 +82,11 @@ export function BuildLogPanel({ name, app, isHealthy = false }: BuildPanelProps)
   if (build === undefined)
     return (
       <Panel title="Build" action={app !== null && <BuildSettings app={app} />}>
-        <p className={classes.faint}>
-          No builds yet. Builds from other Swarmdeck installations are not shown here.
-        </p>
+        <WhenLoaded query={buildsQuery} subject="builds">
+          <p className={classes.faint}>
+            No builds yet. Builds from other Swarmdeck installations are not shown here.
+          </p>
+        </WhenLoaded>
       </Panel>
     )
   const { status, word } = buildStateLabels[build.state]

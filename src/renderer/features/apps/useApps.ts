@@ -14,8 +14,9 @@ const none: readonly never[] = []
 export const useAppCommits = (): readonly AppCommits[] =>
   useQuery(appCommitsQuery(useClient(), useConnectionId())).data ?? none
 
-export const useAppBuilds = (): readonly AppBuild[] =>
-  useQuery(appBuildsQuery(useClient(), useConnectionId())).data ?? none
+export const useAppBuildsQuery = () => useQuery(appBuildsQuery(useClient(), useConnectionId()))
+
+export const useAppBuilds = (): readonly AppBuild[] => useAppBuildsQuery().data ?? none
 
 export function useRunningOperation(app: string, kind: 'app.deploy' | 'app.beside' | 'app.settle') {
   const connectionId = useConnectionId()

@@ -17,3 +17,9 @@ it('offers only the setup before the first backup, and a way to existing backups
   for (const label of ['Restore a cluster…', 'Destinations…'])
     expect(screen.getAllByText(label)).toEqual([existing.getByText(label)])
 })
+
+it('does not ask about existing backups while loading, but already offers a restore', () => {
+  renderCluster(<BackupsPage />)
+  expect(screen.queryByText('Already have backups?')).toBeNull()
+  for (const label of ['Restore a cluster…', 'Destinations…']) expect(screen.getByText(label)).toBeVisible()
+})

@@ -90,8 +90,9 @@ export function BackupsPage() {
     reading?.data.every(({ cluster, copies }) => cluster !== null || copies.length === 0) === true
   const offersSetup = status !== null && status.nextRule === undefined && reading?.missingHost === undefined
   const hasBackups = reading?.data.some(({ copies }) => copies.length > 0) === true
-  // Also true while loading, so that buttons do not appear and then vanish.
-  const isFirstUse = !hasBackups && (status === null || (offersSetup && status.kind === 'none'))
+  const isFirstUse = !hasBackups && offersSetup && status.kind === 'none'
+  // False while loading, so that buttons do not appear and then vanish.
+  const offersBackUp = hasBackups || (status !== null && !isFirstUse)
   const backUp = useBackUpDialog()
   const blocked = useDisabledReason()
   const restore = useCallback((data: DataWithBackups) => openRestore(connectionId, data), [connectionId])
@@ -113,11 +114,11 @@ export function BackupsPage() {
         blocked,
         isQuiet,
         isAllBackedUp,
-        onBackUp: isFirstUse ? null : (data) => backUpRows([data]),
+        onBackUp: offersBackUp ? (data) => backUpRows([data]) : null,
         onAcceptSize: acceptSize,
         onRestore: restore,
       }),
-    [blocked, isQuiet, isAllBackedUp, isFirstUse, backUpRows, acceptSize, restore],
+    [blocked, isQuiet, isAllBackedUp, offersBackUp, backUpRows, acceptSize, restore],
   )
   const bulk = useCallback(
     (rows: readonly DataWithBackups[]) => {
@@ -168,9 +169,9 @@ export function BackupsPage() {
       onRetry={refresh}
       loading={isLoading ? formatReadProgress(reading?.nodes ?? []) : null}
       create={
-        !isFirstUse && (
-          <>
-            <RebuildButton />
+        <>
+          {!isFirstUse && <RebuildButton />}
+          {offersBackUp && (
             <DisabledReason reason={blocked}>
               <Button
                 variant="default"
@@ -180,8 +181,8 @@ export function BackupsPage() {
                 Back up all…
               </Button>
             </DisabledReason>
-          </>
-        )
+          )}
+        </>
       }
       note={
         <>

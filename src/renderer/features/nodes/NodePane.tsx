@@ -137,7 +137,8 @@ const MAX_ALERTS = 4
 function NodeAlerts({ node: { id } }: SectionProps) {
   const { connection } = useCluster()
   const host = useClusterHost()
-  const alerts = (useAlerts().value ?? []).filter(({ link }) => link?.id === id).slice(0, MAX_ALERTS)
+  const { value, error } = useAlerts()
+  const alerts = (value ?? []).filter(({ link }) => link?.id === id).slice(0, MAX_ALERTS)
   return (
     <section>
       <h3>
@@ -145,7 +146,8 @@ function NodeAlerts({ node: { id } }: SectionProps) {
         <Link to={address.alerts(connection.id)}>Alert rules</Link>
       </h3>
       <HostNotice subject="alerts" />
-      {alerts.length === 0 && !isHostMissing(host) && <p>No alerts in the last 30 days.</p>}
+      {value === null && error !== null && <p>The alerts could not be loaded. {error.message}</p>}
+      {value !== null && alerts.length === 0 && !isHostMissing(host) && <p>No alerts in the last 30 days.</p>}
       {alerts.map(({ id: alertId, text, since, endedAt, severity }) => (
         <p key={alertId} className={classes.alert}>
           <StatusGlyph

@@ -26,7 +26,7 @@ export function SiteChecksPanel() {
   return (
     <Panel
       title="Site checks"
-      count={sites.length}
+      count={sites.length || undefined}
       action={
         <Switch
           label="Check every minute"

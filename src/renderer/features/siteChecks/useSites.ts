@@ -6,10 +6,13 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/clusterHooks.ts'
 import { sitesQuery } from '../../api/queries.ts'
 
+export const useSitesQuery = (services: readonly Service[]) =>
+  useQuery({ ...sitesQuery(useClient(), useConnectionId()), enabled: services.some(mayHaveSites) })
+
 /** Returns the monitored URLs of the given services. Sites that are down come first. */
 export function useSites(services: readonly Service[]): MonitoredSite[] {
   const ids = new Set(services.filter(mayHaveSites).map(({ id }) => id))
-  const { data = [] } = useQuery({ ...sitesQuery(useClient(), useConnectionId()), enabled: ids.size > 0 })
+  const { data = [] } = useSitesQuery(services)
   return data
     .filter(({ serviceId }) => ids.has(serviceId))
     .sort((a, b) => Number(b.state === 'down') - Number(a.state === 'down'))

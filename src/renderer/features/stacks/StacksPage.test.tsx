@@ -1,6 +1,8 @@
-// Tests the list of removed stacks and drafts, and the notice about new commits.
+// Tests the stack list, the list of removed stacks and drafts, and the notice about new commits.
 import { screen } from '@testing-library/react'
+import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
+import { service } from '../../../testing/renderer/apiFixtures.ts'
 import { renderCluster } from '../../../testing/renderer/renderCluster.tsx'
 import { operation } from '../../../testing/renderer/clusterFixtures.ts'
 import { fakeDrafts } from '../../../testing/renderer/fakeDrafts.ts'
@@ -44,4 +46,18 @@ it('links to the plan for new commits once the draft is deployed', async () => {
     'href',
     expect.stringContaining('files=newest'),
   )
+})
+
+it('shows addresses instead of disk rates, and finds a stack by its domain', async () => {
+  const labels = { 'traefik.http.routers.web.rule': 'Host(`store.example.test`)' }
+  const services = [
+    service({ id: 'a', stack: 'shop', labels }),
+    service({ id: 'b', stack: 'jobs', ports: [] }),
+  ]
+  renderCluster(<StacksPage />, { snapshot: { services } })
+  expect(screen.queryByText('Disk, MiB/s')).toBeNull()
+  expect(screen.getByRole('grid')).toHaveAttribute('aria-rowcount', '3')
+  await userEvent.type(screen.getByLabelText('Filter'), 'store')
+  expect(screen.getByRole('grid')).toHaveAttribute('aria-rowcount', '2')
+  expect(screen.getByText('store.example.test')).toHaveAttribute('href', 'http://store.example.test')
 })

@@ -14,6 +14,7 @@ import { RowLink } from '../../ui/table/RowLink.tsx'
 import { servicesLoadColumns } from '../metrics/metricColumns.tsx'
 import { RestartCount } from '../services/RestartCount.tsx'
 import { statusOrder } from '../services/serviceColumns.tsx'
+import { addressColumn } from './addressColumn.tsx'
 import type { StackRow } from './stackRows.ts'
 import { stackStatus } from './stackStatus.ts'
 
@@ -50,10 +51,12 @@ export function stackColumns(
         </RowLink>
       ),
     },
+    addressColumn,
     {
       id: 'services',
       label: 'Services',
       width: 90,
+      priority: 2,
       align: 'right',
       sortBy: (stack) => stack.services.length,
       cell: (stack) => formatCount(stack.services.length),
@@ -65,7 +68,10 @@ export function stackColumns(
       sortBy: (stack) => stack.desired,
       cell: (stack) => <ReplicaBar running={stack.running} desired={stack.desired} noun="tasks" />,
     },
-    ...servicesLoadColumns<StackRow>((stack) => stack.services, sortMetrics),
+    ...servicesLoadColumns<StackRow>((stack) => stack.services, sortMetrics).map((column) => ({
+      ...column,
+      hidden: column.id === 'diskLoad',
+    })),
     {
       id: 'restarts',
       label: 'Restarts',

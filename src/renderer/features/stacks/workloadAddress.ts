@@ -1,4 +1,4 @@
-// Finds the one address that a card shows for a stack, an app or a service.
+// Finds the one address to show for a stack, an app or a service.
 import { nonDatabasePorts } from '../../../shared/databases/databasePorts.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { findProxyOf } from '../../../shared/network/findProxyOf.ts'
@@ -14,6 +14,8 @@ export interface WorkloadAddress {
   readonly url: string | null
 }
 
+export const NO_ADDRESS: WorkloadAddress = { text: 'No public address', url: null }
+
 type Cluster = Pick<ClusterObjects, 'nodes' | 'servicesById' | 'tasksByService'>
 
 /** SSH, mail, DNS, MQTT and AMQP. */
@@ -27,7 +29,7 @@ export function findWorkloadAddress(all: readonly Service[], cluster: Cluster): 
   const ports = new Set(
     services.flatMap((service) => service.ports.flatMap(({ published }) => published ?? [])),
   )
-  if (ports.size === 0) return { text: 'No public address', url: null }
+  if (ports.size === 0) return NO_ADDRESS
   return { text: `${ports.size === 1 ? 'Port' : 'Ports'} ${[...ports].join(', ')}`, url: null }
 }
 

@@ -111,7 +111,7 @@ export function MigrateVolumeDialog({ connectionId, volume, control }: MigrateVo
               {...form.select('to')}
             />
           </div>
-          {(profiles.data?.length ?? 0) === 0 && (
+          {profiles.data?.length === 0 && (
             <p className={classes.description}>
               To migrate to an NFS or CIFS share, first add it under Storage ▸ Shares.
             </p>

@@ -178,6 +178,7 @@ function MapView({ topology, facets, end }: ViewProps) {
         filter={state.filter}
         onFilter={set.setFilter}
         onEnterTable={() => map.current?.querySelector<SVGGElement>('[tabindex="0"]')?.focus()}
+        rowCount={Math.max(topology.services.length, topology.nodes.length)}
         facets={facets}
         optionsOf={({ id }) => optionsOf(topology, id)}
         totalOf={() => topology.services.length}

@@ -23,7 +23,13 @@ export function ListPage<Row extends object>(props: ListPageProps<Row>) {
   return (
     <Page className={className}>
       <LoadError error={error} errorTitle={errorTitle} onRetry={onRetry} />
-      <DataTable key={tableKey} label={table.title} {...table} loading={error === null ? loading : null} />
+      <DataTable
+        key={tableKey}
+        label={table.title}
+        {...table}
+        loading={error === null ? loading : null}
+        empty={error === null ? table.empty : null}
+      />
       {children}
     </Page>
   )

@@ -221,6 +221,7 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
           filter={state.filter}
           onFilter={set.setFilter}
           onEnterTable={() => enter.current()}
+          rowCount={rows.length}
           facets={facets}
           optionsOf={optionsOf}
           totalOf={model.totalOf}

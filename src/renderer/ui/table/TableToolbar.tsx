@@ -1,7 +1,7 @@
 // The toolbar above a table: title, filter, facets, column picker and create button.
 import { Kbd, TextInput } from '@mantine/core'
 import { IconSearch } from '@tabler/icons-react'
-import { useContext, useEffect, useRef, type ReactNode, type RefObject } from 'react'
+import { useContext, useEffect, useRef, useState, type ReactNode, type RefObject } from 'react'
 import { FilterGroup, FacetMenu, MoreFacets, type FacetChoice, type FacetOption } from './FilterGroup.tsx'
 import type { Facet } from './column.ts'
 import { TableTitleSuffixContext } from './TableTitleSuffixContext.ts'
@@ -16,6 +16,8 @@ export interface TableToolbarProps<Row> {
   readonly onFilter: (filter: string) => void
   /** Called when ArrowDown is pressed in the filter. */
   readonly onEnterTable: () => void
+  /** The number of rows before filtering. */
+  readonly rowCount: number
   readonly facets: readonly Facet<Row>[]
   readonly optionsOf: (facet: Facet<Row>) => readonly FacetOption[]
   readonly totalOf: (facet: Facet<Row>) => number
@@ -28,6 +30,8 @@ export interface TableToolbarProps<Row> {
 
 /** How many buttons of a filter group stay visible when the toolbar is narrow. */
 const MAX_NARROW_OPTIONS = 2
+/** A shorter list can be read at a glance. */
+const MIN_ROWS_FOR_MENUS = 10
 
 /**
  * Pressing `/` anywhere on the page focuses the filter field. Esc clears the field. If the field is already
@@ -36,6 +40,7 @@ const MAX_NARROW_OPTIONS = 2
 export function TableToolbar<Row>(props: TableToolbarProps<Row>) {
   const input = useRef<HTMLInputElement>(null)
   useFilterShortcut(input)
+  const facets = useVisibleFacets(props)
   const choiceOf = (facet: Facet<Row>): FacetChoice => ({
     label: facet.label,
     options: () => props.optionsOf(facet),
@@ -85,7 +90,7 @@ export function TableToolbar<Row>(props: TableToolbarProps<Row>) {
           }
         }}
       />
-      {props.facets.map((facet) => {
+      {facets.map((facet) => {
         const choice = choiceOf(facet)
         if (facet.kind === 'joined') {
           const options = props.optionsOf(facet).filter((option, index) => fits(facet, option, index))
@@ -93,10 +98,21 @@ export function TableToolbar<Row>(props: TableToolbarProps<Row>) {
         }
         return props.narrow && choice.selected.length === 0 ? null : <FacetMenu key={facet.id} {...choice} />
       })}
-      <MoreFacets facets={props.narrow ? props.facets.flatMap(getOverflow) : []} />
+      <MoreFacets facets={props.narrow ? facets.flatMap(getOverflow) : []} />
       <div className={classes.toolbarEnd}>{props.end}</div>
       {props.tabs}
     </div>
+  )
+}
+
+/** A short list has no filter menus, and an empty list has no filter buttons either, unless the filter is in use. */
+function useVisibleFacets<Row>({ facets, selected, rowCount }: TableToolbarProps<Row>) {
+  // A cleared filter stays, so that it does not vanish while it has the focus.
+  const [usedIds, setUsedIds] = useState<readonly string[]>([])
+  const newIds = Object.keys(selected).filter((id) => !usedIds.includes(id))
+  if (newIds.length > 0) setUsedIds([...usedIds, ...newIds])
+  return facets.filter(
+    ({ id, kind }) => usedIds.includes(id) || rowCount >= (kind === 'menu' ? MIN_ROWS_FOR_MENUS : 1),
   )
 }
 

@@ -28,8 +28,10 @@ export function ImageDistributionPanel({ edits, errors, onChange }: ImageDistrib
   const { registry = null, buildOn = '' } = edits
   const readyNodes = nodes.filter(({ state, availability }) => state === 'ready' && availability === 'active')
   const disconnectedNodes = readyNodes.filter(({ id }) => missing.has(id))
-  const savedCredentials = useQuery(registriesQuery(useClient())).data ?? []
-  const servers = [...new Set(savedCredentials.map(({ server }) => server))].filter((server) => server !== '')
+  const savedCredentials = useQuery(registriesQuery(useClient())).data
+  const servers = [...new Set(savedCredentials?.map(({ server }) => server))].filter(
+    (server) => server !== '',
+  )
   const hasSwarmRegistry = findRegistryStore(services) !== undefined
   const server = registry?.split('/')[0] ?? ''
   return (
@@ -85,7 +87,7 @@ export function ImageDistributionPanel({ edits, errors, onChange }: ImageDistrib
               classNames={{ input: classes.mono ?? '' }}
               spellCheck={false}
             />
-            {server !== '' && (
+            {server !== '' && savedCredentials !== undefined && (
               <p className={classes.faint}>
                 {servers.includes(server) ? (
                   `The image will be pushed with the credentials saved for ${server}.`
