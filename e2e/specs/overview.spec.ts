@@ -11,6 +11,7 @@ test('explains why a service is down, and links to it', { tag: '@core' }, async 
   await expect(screen.region('Problems')).toContainText('node.labels.disk==ssd')
   await screen.region('Problems').getByRole('link', { name: 'Why? stuck' }).click()
   await expect(screen.title).toHaveText('stuck')
+  await screen.region('Why stuck needs attention').getByRole('button', { name: 'Show details' }).click()
   await expect(screen.region('Why stuck needs attention')).toContainText(
     'no suitable node (scheduling constraints not satisfied on 3 nodes)',
   )

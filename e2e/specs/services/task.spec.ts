@@ -83,6 +83,7 @@ test('inspects a task, transfers files, and replaces the task', async ({ swarmde
   await page.keyboard.press('Enter')
   await expect(files.row('index.html')).toBeVisible()
 
+  await screen.tab('Metrics').click()
   const container = await screen.fact('Container').innerText()
   await screen.button('Replace task…').click()
   const dialog = new ActionDialog(page)

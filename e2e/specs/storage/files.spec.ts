@@ -24,6 +24,7 @@ test('fixes the files that make a service crash', { tag: '@lab' }, async ({ clus
 
   await test.step('the volume’s page starts no container', async () => {
     await screen.main.getByRole('link', { name: 'web', exact: true }).click()
+    await screen.button('Show details').click(timeout)
     await expect(screen.main.getByRole('link', { name: 'Open files' })).toBeVisible(timeout)
     expect(await listTemporaryContainers()).toBe('')
   })
@@ -44,6 +45,7 @@ test('fixes the files that make a service crash', { tag: '@lab' }, async ({ clus
     await expect
       .poll(() => sh('docker ps -qf name=^web | xargs -rn1 docker top || true'), timeout)
       .toMatch(/\d\s+sleep 9999/)
+    await screen.tab('Tasks').click()
     await expect(screen.fact('Replicas')).toContainText('1/1')
   })
 

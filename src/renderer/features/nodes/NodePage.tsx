@@ -94,16 +94,20 @@ function Detail({ node }: { readonly node: SwarmNode }) {
         />
       }
     >
-      <InterruptedOperationNotice connectionId={connectionId} node={node} />
-      <HealthProblemNotice kind="nodeLeft" id={node.id} />
-      <HealthProblemNotice kind="nodeLabels" id={node.id} />
-      {node.state === 'down' && <LostNodeNotice node={node} />}
-      <NodeFacts node={node} tasks={liveTasks} />
-      {status === 'bad' && node.message !== '' && <p className={classes.message}>{node.message}</p>}
       <DetailTabs
         current={tab}
         href={(id) => address.node(connectionId, node.id, id === 'tasks' ? undefined : id)}
         onChange={(id) => setSearch(id === 'tasks' ? {} : { tab: id }, { replace: true })}
+        summary={
+          <>
+            <InterruptedOperationNotice connectionId={connectionId} node={node} />
+            <HealthProblemNotice kind="nodeLeft" id={node.id} />
+            <HealthProblemNotice kind="nodeLabels" id={node.id} />
+            {node.state === 'down' && <LostNodeNotice node={node} />}
+            <NodeFacts node={node} tasks={liveTasks} />
+            {status === 'bad' && node.message !== '' && <p className={classes.message}>{node.message}</p>}
+          </>
+        }
         tabs={[
           {
             id: 'tasks',
@@ -135,7 +139,7 @@ function Detail({ node }: { readonly node: SwarmNode }) {
               </>
             ),
           },
-          { id: 'logs', label: 'Logs', content: <LogsPane target={logs} /> },
+          { id: 'logs', label: 'Logs', needsHeight: true, content: <LogsPane target={logs} /> },
           {
             id: 'metrics',
             label: 'Metrics',

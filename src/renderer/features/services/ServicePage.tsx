@@ -74,31 +74,33 @@ function Detail({ service, connectionId }: DetailProps) {
     address.service(connectionId, service.name, name === 'tasks' ? undefined : name)
   return (
     <DetailPage head={<ServiceHeader service={service} connectionId={connectionId} />}>
-      {/* The form and its preview need the full height. */}
-      {!isEditing && (
-        <>
-          <ServiceFacts service={service} connectionId={connectionId} />
-          <HealthProblemNotice kind="dataLeft" id={service.id} />
-          <HealthProblemNotice kind="dataNotInVolume" id={service.id} />
-          {service.reason === null && <HealthProblemNotice kind="outOfMemory" id={service.id} />}
-          <HealthProblemNotice kind="memoryNearLimit" id={service.id} />
-          <HealthProblemNotice kind="throttled" id={service.id} />
-          <HealthProblemNotice kind="siteDown" id={service.id} />
-          <HealthProblemNotice kind="siteCertificate" id={service.id} />
-          {service.ports.some(({ mode }) => mode === 'ingress') && (
-            <HealthProblemNotice kind="meshMissing" id={null} />
-          )}
-          <ServiceDiagnosis
-            key={tab === 'tasks' ? 'whole' : 'folded'}
-            service={service}
-            tasks={tasks}
-            isCollapsed={tab !== 'tasks'}
-          />
-        </>
-      )}
       <DetailTabs
         current={tab}
         href={tabHref}
+        // The form and its preview need the full height.
+        diagnosis={
+          !isEditing && (
+            <ServiceDiagnosis key={tab} service={service} tasks={tasks} isCollapsed={tab !== 'tasks'} />
+          )
+        }
+        summary={
+          !isEditing && (
+            <>
+              {/* Files keeps the notices, because they warn about a volume with the wrong data. */}
+              {tab !== 'files' && <ServiceFacts service={service} connectionId={connectionId} />}
+              <HealthProblemNotice kind="dataLeft" id={service.id} />
+              <HealthProblemNotice kind="dataNotInVolume" id={service.id} />
+              {service.reason === null && <HealthProblemNotice kind="outOfMemory" id={service.id} />}
+              <HealthProblemNotice kind="memoryNearLimit" id={service.id} />
+              <HealthProblemNotice kind="throttled" id={service.id} />
+              <HealthProblemNotice kind="siteDown" id={service.id} />
+              <HealthProblemNotice kind="siteCertificate" id={service.id} />
+              {service.ports.some(({ mode }) => mode === 'ingress') && (
+                <HealthProblemNotice kind="meshMissing" id={null} />
+              )}
+            </>
+          )
+        }
         tabs={[
           {
             id: 'tasks',
@@ -114,6 +116,7 @@ function Detail({ service, connectionId }: DetailProps) {
                   tasks={tasks}
                   showStopped={showStopped}
                   of="service"
+                  diagnosis={service.reason}
                 />
               </>
             ),
@@ -121,7 +124,9 @@ function Detail({ service, connectionId }: DetailProps) {
           {
             id: 'logs',
             label: 'Logs',
-            content: <ServiceLogs service={service} tasks={tasks} />,
+            needsHeight: true,
+            tools: <LogScope tasks={tasks} />,
+            content: <ServiceLogs service={service} />,
           },
           {
             id: 'metrics',
@@ -186,14 +191,9 @@ function Detail({ service, connectionId }: DetailProps) {
   )
 }
 
-interface ServiceLogsProps {
-  readonly service: Service
-  readonly tasks: readonly Task[] | null
-}
-
 /** Shows a service's logs, or one task's logs if the URL has a `task` parameter. */
-function ServiceLogs({ service, tasks }: ServiceLogsProps) {
-  const [params, setParams] = useSearchParams()
+function ServiceLogs({ service }: { readonly service: Service }) {
+  const [params] = useSearchParams()
   const taskId = params.get('task')
   const target = useMemo(
     () =>
@@ -202,18 +202,20 @@ function ServiceLogs({ service, tasks }: ServiceLogsProps) {
         : ({ kind: 'task', id: taskId } as const),
     [taskId, service.id],
   )
+  return <LogsPane key={taskId ?? 'all'} target={target} />
+}
+
+function LogScope({ tasks }: { readonly tasks: readonly Task[] | null }) {
+  const [params, setParams] = useSearchParams()
+  const taskId = params.get('task')
+  if (taskId === null) return null
   return (
-    <>
-      {taskId !== null && (
-        <div className={classes.scope}>
-          Showing only {tasks?.find((task) => task.id === taskId)?.name ?? shortId(taskId)}
-          <Button size="xs" variant="default" onClick={() => setParams({})}>
-            All tasks
-          </Button>
-        </div>
-      )}
-      <LogsPane key={taskId ?? 'all'} target={target} />
-    </>
+    <div className={classes.scope}>
+      <span>Showing only {tasks?.find((task) => task.id === taskId)?.name ?? shortId(taskId)}</span>
+      <Button size="xs" variant="default" onClick={() => setParams({})}>
+        All tasks
+      </Button>
+    </div>
   )
 }
 

@@ -29,12 +29,20 @@ export function ServicePane({ row: service, isBeside, onClose }: PaneProps<Servi
       onClose={onClose}
     >
       <ServiceFacts service={service} connectionId={connectionId} />
-      <ServiceDiagnosis service={service} tasks={tasks} />
+      <div className={classes.diagnosis}>
+        <ServiceDiagnosis service={service} tasks={tasks} />
+      </div>
       <div className={classes.panels}>
         <PaneList rows={visibleTaskCount}>
           <Panel title="Tasks" count={visibleTaskCount} flush grow>
             {error === null ? (
-              <TaskTable label={`Tasks of ${service.name}`} tasks={tasks} showStopped={false} of="service" />
+              <TaskTable
+                label={`Tasks of ${service.name}`}
+                tasks={tasks}
+                showStopped={false}
+                of="service"
+                diagnosis={service.reason}
+              />
             ) : (
               <ErrorNotice error={error} title={`Could not load the tasks for ${service.name}.`} />
             )}

@@ -9,3 +9,13 @@ it('shows a task’s full name and ID in a tooltip', async () => {
   renderCluster(<TaskTable label="Tasks" tasks={[task({ id: 't1', name })]} showStopped of="node" />)
   expect(await screen.findByRole('link', { name })).toHaveAttribute('title', `${name}\nID t1`)
 })
+
+it('does not repeat the diagnosed error, but shows a different one', async () => {
+  const tasks = ['no suitable node', 'missing plugin'].map((error, index) =>
+    task({ id: `t${index}`, slot: index + 1, state: 'pending', phase: 'pending', error }),
+  )
+  const diagnosis = { plain: 'No node is suitable', engine: 'no suitable node' }
+  renderCluster(<TaskTable label="Tasks" tasks={tasks} showStopped of="service" diagnosis={diagnosis} />)
+  expect(await screen.findByText('missing plugin')).toBeVisible()
+  expect(screen.getByText('See above')).toHaveAttribute('title', 'no suitable node')
+})

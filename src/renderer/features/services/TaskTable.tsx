@@ -1,5 +1,6 @@
 // Lists the tasks of a service or node, including the reason for each failure.
 import { useMemo } from 'react'
+import type { Service } from '../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
 import { useCluster } from '../../api/clusterHooks.ts'
 import { useThrottledMetrics } from '../../api/useMetrics.ts'
@@ -20,6 +21,8 @@ export interface TaskTableProps {
    * column, and a node's table hides the Node column.
    */
   readonly of: 'service' | 'node'
+  /** The diagnosis above the table. Rows do not repeat its error. */
+  readonly diagnosis?: Service['reason']
   /** The title and description of the empty state. */
   readonly emptyText?: readonly [string, string]
 }
@@ -31,7 +34,14 @@ const defaultSort = { column: 'state', descending: false } as const
 const noTasks: readonly Task[] = []
 const defaultEmptyText = ['No tasks', 'No tasks are currently running.'] as const
 
-export function TaskTable({ label, tasks, showStopped, of, emptyText = defaultEmptyText }: TaskTableProps) {
+export function TaskTable({
+  label,
+  tasks,
+  showStopped,
+  of,
+  diagnosis,
+  emptyText = defaultEmptyText,
+}: TaskTableProps) {
   const { connection, nodesById, servicesById } = useCluster()
   const replacedTaskIds = useMemo(() => findReplacedTasks(tasks ?? noTasks), [tasks])
   const rows = useMemo(
@@ -42,6 +52,7 @@ export function TaskTable({ label, tasks, showStopped, of, emptyText = defaultEm
   const id = tasks?.[0]?.[of === 'service' ? 'serviceId' : 'nodeId'] ?? null
   const taskOwner = useMemo(() => (id === null ? null : { kind: of, id }), [of, id])
   const metrics = useThrottledMetrics(taskOwner)
+  const diagnosedError = diagnosis?.engine ?? null
   const columns = useMemo(
     () =>
       taskColumns({
@@ -52,8 +63,9 @@ export function TaskTable({ label, tasks, showStopped, of, emptyText = defaultEm
         of,
         settled: metrics,
         tasksOf: taskOwner,
+        diagnosedError,
       }),
-    [connection.id, nodesById, servicesById, replacedTaskIds, of, metrics, taskOwner],
+    [connection.id, nodesById, servicesById, replacedTaskIds, of, metrics, taskOwner, diagnosedError],
   )
   return (
     <DataTable

@@ -33,6 +33,8 @@ export interface TaskColumnsInput extends Pick<ClusterSnapshot, 'nodesById' | 's
   /** The task metrics used to sort rows by CPU or memory usage. */
   readonly settled: ThrottledMetrics
   readonly tasksOf: TaskScope | null
+  /** A task error that the page already explains above the table. */
+  readonly diagnosedError: string | null
 }
 
 /** Links to a current task by its slot, so that the URL still works after the task is replaced. */
@@ -161,7 +163,13 @@ export function taskColumns(input: TaskColumnsInput): readonly Column<Task>[] {
       cell: (task) => {
         const text =
           explainTaskState(task) ?? getMissingDataWarning(task, servicesById.get(task.serviceId), nodesById)
-        return text === null ? <Dash label="no reason" /> : <span className={classes.reason}>{text}</span>
+        if (text === null) return <Dash label="no reason" />
+        if (task.error === null || replacedTaskIds.has(task.id)) return <span>{text}</span>
+        return (
+          <span className={classes.error} title={text}>
+            {task.error === input.diagnosedError ? 'See above' : text}
+          </span>
+        )
       },
     },
     {

@@ -85,18 +85,24 @@ export function StackPage() {
   }
   return (
     <DetailPage head={<StackHeader name={name} stack={stack ?? null} connectionId={connection.id} />}>
-      <DeployInProgressNotice connectionId={connection.id} stack={name} />
-      {stack !== undefined && <DriftNotice connectionId={connection.id} stack={name} />}
-      {stack !== undefined && <NewCommitsNotice connectionId={connection.id} stack={name} />}
-      {stack !== undefined && <TemplateUpdateNotice connectionId={connection.id} stack={name} />}
-      {stack !== undefined && <FirstVisitNotice connectionId={connection.id} stack={name} collapsible />}
-      {stack !== undefined && <StackFacts stack={stack} connectionId={connection.id} />}
-      {stack !== undefined && (
-        <StackMountFailures connectionId={connection.id} stack={name} services={stack.services} />
-      )}
       <DetailTabs
         current={currentTab}
         href={tabHref}
+        summary={
+          <>
+            <DeployInProgressNotice connectionId={connection.id} stack={name} />
+            {stack !== undefined && <DriftNotice connectionId={connection.id} stack={name} />}
+            {stack !== undefined && <NewCommitsNotice connectionId={connection.id} stack={name} />}
+            {stack !== undefined && <TemplateUpdateNotice connectionId={connection.id} stack={name} />}
+            {stack !== undefined && (
+              <FirstVisitNotice connectionId={connection.id} stack={name} collapsible />
+            )}
+            {stack !== undefined && <StackFacts stack={stack} connectionId={connection.id} />}
+            {stack !== undefined && (
+              <StackMountFailures connectionId={connection.id} stack={name} services={stack.services} />
+            )}
+          </>
+        }
         tabs={[
           {
             id: 'services',
@@ -105,7 +111,7 @@ export function StackPage() {
             command: shellLine(['docker', 'stack', 'services', name]),
             content: stack !== undefined && <StackServices stack={stack} connectionId={connection.id} />,
           },
-          { id: 'logs', label: 'Logs', content: <LogsPane key={name} target={logs} /> },
+          { id: 'logs', label: 'Logs', needsHeight: true, content: <LogsPane key={name} target={logs} /> },
           {
             id: 'metrics',
             label: 'Metrics',

@@ -106,11 +106,13 @@ function Detail({ service, task, tasks, connectionId }: DetailProps) {
     address.task(connectionId, service.name, params['task'] ?? '', name === 'logs' ? undefined : name)
   return (
     <DetailPage head={<Header service={service} task={task} connectionId={connectionId} />}>
-      <TaskFacts connectionId={connectionId} task={task} />
-      <TaskNotice service={service} task={task} slotTasks={slotTasks} connectionId={connectionId} />
       <DetailTabs
         current={tab}
         href={tabHref}
+        summary={<TaskFacts connectionId={connectionId} task={task} />}
+        diagnosis={
+          <TaskNotice service={service} task={task} slotTasks={slotTasks} connectionId={connectionId} />
+        }
         // If tabs were activated on focus, moving past the Terminal tab with the arrow keys would open a shell.
         activateOnFocus={false}
         onChange={(next) => {
@@ -120,10 +122,16 @@ function Detail({ service, task, tasks, connectionId }: DetailProps) {
           void navigate(tabHref(next), { replace: true })
         }}
         tabs={[
-          { id: 'logs', label: 'Logs', content: <LogsPane key={task.id} target={target} /> },
+          {
+            id: 'logs',
+            label: 'Logs',
+            needsHeight: true,
+            content: <LogsPane key={task.id} target={target} />,
+          },
           {
             id: 'terminal',
             label: 'Terminal',
+            needsHeight: true,
             content: <TaskTerminal connectionId={connectionId} task={task} />,
           },
           {
@@ -140,6 +148,7 @@ function Detail({ service, task, tasks, connectionId }: DetailProps) {
           {
             id: 'files',
             label: 'Files',
+            needsHeight: true,
             content:
               task.containerId === null ? (
                 <EmptyState title="No files">{task.name} has no container.</EmptyState>

@@ -46,6 +46,8 @@ export interface DetailTab<Id extends string = string> {
   readonly command?: string | readonly string[]
   /** If true, the tab is not listed in the tab bar, but can still be opened by its URL. */
   readonly hidden?: boolean
+  /** If true, a short window hides the page's `summary` while this tab is open. */
+  readonly needsHeight?: boolean
   /** Mounted only while the tab is open. */
   readonly content: ReactNode
 }
@@ -53,6 +55,10 @@ export interface DetailTab<Id extends string = string> {
 export interface DetailTabsProps<Id extends string = string> {
   readonly tabs: readonly DetailTab<Id>[]
   readonly current: string
+  /** The object's facts and notices. They follow the tab bar, so that hiding them does not move the tabs. */
+  readonly summary?: ReactNode
+  /** Why the object is unhealthy. Shown on every tab. */
+  readonly diagnosis?: ReactNode
   readonly href: (id: Id) => string
   /** Replaces the default navigation to `href`. */
   readonly onChange?: (id: Id) => void
@@ -63,6 +69,8 @@ export interface DetailTabsProps<Id extends string = string> {
 export function DetailTabs<Id extends string>({
   tabs,
   current,
+  summary,
+  diagnosis,
   href,
   onChange,
   activateOnFocus = true,
@@ -92,6 +100,12 @@ export function DetailTabs<Id extends string>({
             ))}
           </Tabs.List>
           {activeTab?.tools}
+        </div>
+        <div className={classes.intro}>
+          {diagnosis}
+          <div className={classes.summary} data-optional={activeTab?.needsHeight}>
+            {summary}
+          </div>
         </div>
         {tabs.map(({ id, content }) => (
           <Tabs.Panel key={id} value={id} className={classes.panel}>
