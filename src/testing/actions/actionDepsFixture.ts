@@ -62,6 +62,7 @@ export function toolsWith(overrides: Partial<AllTools>): AllTools {
     history: localHistory,
     variables: {
       saveShared: unexpected('variables to save'),
+      isSaved: unexpected('saved variables'),
       getKnown: unexpected('saved variables'),
       save: unexpected('variables to save'),
       forget: unexpected('variables to delete'),

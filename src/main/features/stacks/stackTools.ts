@@ -41,6 +41,8 @@ export interface VariableStore {
   /** Saves the values from a record in the swarm. They may be incomplete, so they never replace those of `save`. */
   saveShared(revisionId: string, env: Readonly<Record<string, string>>): Promise<void>
   forget(revisionId: string): void
+  /** False if the revision has no values, or has them only in memory. */
+  isSaved(revisionId: string): boolean
   /** Returns the available values, even if some are lost. */
   getKnown(revisionId: string): Readonly<Record<string, string>>
   /** Returns null if the value of any variable is lost. */
@@ -60,7 +62,9 @@ const stringMap = z.record(z.string(), z.string())
 const FINGERPRINTS_SLOT = 1
 const SHARED_VARIABLES_SLOT = 2
 
-export function createVariableStore(secrets: Pick<Secrets, 'save' | 'get' | 'forgetAll'>): VariableStore {
+export function createVariableStore(
+  secrets: Pick<Secrets, 'save' | 'get' | 'forgetAll' | 'isSaved'>,
+): VariableStore {
   const read = (revisionId: string, slot: number): Record<string, string> | null => {
     const text = secrets.get(owners.revision(revisionId), slot)
     return text === null ? null : stringMap.parse(JSON.parse(text))
@@ -75,6 +79,8 @@ export function createVariableStore(secrets: Pick<Secrets, 'save' | 'get' | 'for
         await secrets.save(owners.revision(revisionId), SHARED_VARIABLES_SLOT, JSON.stringify(env))
     },
     forget: (revisionId) => secrets.forgetAll(owners.revision(revisionId)),
+    isSaved: (revisionId) =>
+      [0, SHARED_VARIABLES_SLOT].some((slot) => secrets.isSaved(owners.revision(revisionId), slot)),
     getKnown: (revisionId) => read(revisionId, 0) ?? readShared(revisionId),
     get: (revisionId, names) => {
       if (names.length === 0) return {}

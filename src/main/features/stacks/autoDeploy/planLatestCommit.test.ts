@@ -45,7 +45,7 @@ it('a renamed config keeps its name until its content changes', async () => {
   const fake = await fakeEngine(({ path }) => ({ body: path === '/configs' ? [config] : [] }))
   cleanups.push(() => fake.close())
   const revisions = revisionTable(openDatabase(folder()))
-  const secrets = { save: async () => {}, get: () => null, forgetAll: () => {} }
+  const secrets = { save: async () => {}, get: () => null, isSaved: () => true, forgetAll: () => {} }
   const named = file('web:1', '    name: shop_page_v2\n')
   revisions.add('', {
     stack: 'shop',

@@ -4,20 +4,22 @@ import { isInSwarmRegistry, registryStack } from '../../../../shared/apps/swarmR
 import type { Engine } from '../../../core/docker/engine.ts'
 import { publishedPorts } from '../../services/index.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
-import type { ActionTools } from '../../../core/actions/actionTools.ts'
+import type { StackActionTools } from '../stackActionTools.ts'
 import { consequence, pluralize, formatList } from '../../../core/actions/previewText.ts'
 import { loadRemovalPlan } from './removeStack.ts'
+import { findUnsavedVariables } from './findUnsavedVariables.ts'
 
 /** Throws AppError `engine.notFound` if the stack does not exist. */
 export async function stackRemovalPreview(
   engine: Engine,
   getState: () => Promise<ClusterState>,
   action: ActionOf<'stack.remove'>,
-  _tools: ActionTools,
+  tools: StackActionTools,
   signal: AbortSignal,
 ): Promise<Omit<ActionPreview, 'asOf'>> {
   const { stack } = action
   const [removal, state] = await Promise.all([loadRemovalPlan(engine, action, signal), getState()])
+  const unsaved = await findUnsavedVariables(state.info?.swarmId ?? '', stack, tools, signal)
   const { services, usedByOthers } = removal
   const keptIds = new Set(usedByOthers.map(({ id }) => id))
   const isRemoved = ({ id }: { readonly id: string }): boolean => !keptIds.has(id)
@@ -94,6 +96,15 @@ export async function stackRemovalPreview(
               'bad',
               `The ${secrets.length === 1 ? 'value of 1 secret' : `values of ${secrets.length} secrets`} will be lost.`,
               `You will need ${secrets.length === 1 ? 'it' : 'them'} to deploy the stack again.`,
+            ),
+          ]),
+      ...(unsaved.length === 0
+        ? []
+        : [
+            consequence(
+              'warn',
+              `The ${unsaved.length === 1 ? 'value' : 'values'} of ${formatList(unsaved, 8)} will be lost when Swarmdeck quits.`,
+              'The swarm’s copy will be deleted, and Swarmdeck cannot save variables without a keychain or key file. First copy any password that the volumes need.',
             ),
           ]),
       ...(registryUsers.length === 0

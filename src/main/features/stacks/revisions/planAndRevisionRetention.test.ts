@@ -165,6 +165,7 @@ describe('a revision’s variables', () => {
     const variables = createVariableStore({
       save: async (owner, _, text) => void sealed.set(owner, text),
       get: (owner) => sealed.get(owner) ?? null,
+      isSaved: () => true,
       forgetAll: (owner) => void sealed.delete(owner),
     })
     await variables.save('r1', { TAG: '2', TOKEN: 'hush' })

@@ -50,6 +50,7 @@ async function setUpStack(live: Live = {}) {
   const secrets = {
     save: async (owner: string, hop: number, text: string) => void sealed.set(`${owner} ${hop}`, text),
     get: (owner: string, hop = 0) => sealed.get(`${owner} ${hop}`) ?? null,
+    isSaved: () => true,
     forgetAll: (owner: string) => void [0, 1].map((hop) => sealed.delete(`${owner} ${hop}`)),
   }
   const stacks = {

@@ -17,6 +17,7 @@ import { expireRecords } from './expireRecords.ts'
 import { DISABLED_NAME, RECORD_PREFIX, toConfigName, withLabelPrefix } from './recordFormat.ts'
 import { SwarmHistory } from './sharedHistory.ts'
 import { z } from 'zod'
+import { keychain } from '../../../../testing/appFixture.ts'
 
 beforeAll(startFastClock)
 
@@ -275,6 +276,20 @@ test('removing a stack deletes its values at once, and its records after 30 days
   ])
   expect(await countOn(81)).toBe(0)
   expect((await rollBack(ada, 1)).state).toBe('converged')
+})
+
+test('a removal warns only about values that are then left in memory alone', async () => {
+  const { ada, connect } = await start()
+  const listWarnings = async (each: Installation) =>
+    (await each.preview({ kind: 'stack.remove', stack: 'shop' })).consequences.flatMap(({ tone, text }) =>
+      tone === 'warn' ? text : [],
+    )
+  await ada.deploy(version(1, compose.replace(/ +environment.*\n/, '')))
+  expect(await listWarnings(ada)).toEqual([])
+  await ada.deploy(version(2))
+  for (const each of [ada, await connect('bob')])
+    expect(await listWarnings(each)).toEqual(['The value of DB_PASSWORD will be lost when Swarmdeck quits.'])
+  expect(await listWarnings(await connect('eve', { secrets: keychain }))).toEqual([])
 })
 
 test('a removal keeps the values of a deploy that started in the meantime', async () => {

@@ -17,7 +17,7 @@ async function start(readOnly = false) {
     method === 'GET' ? { body: [] } : { status: 500, body: { message: 'no space' } },
   )
   onTestFinished(() => fake.close())
-  const secrets = { save: async () => {}, get: () => null, forgetAll: () => {} }
+  const secrets = { save: async () => {}, get: () => null, isSaved: () => true, forgetAll: () => {} }
   const revisions = revisionTable(openMemoryDatabase())
   const source = stackSource.parse({
     files: [{ path: 'a', text: 'services: {web: {image: web}}' }],
