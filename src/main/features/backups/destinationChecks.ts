@@ -133,10 +133,11 @@ export function describeLastBackup(backups: readonly StoredBackup[], dueSince = 
     ([newest]) => newest?.createdAt ?? [],
   )
   const time = times.find((each) => each < dueSince) ?? times[0]
-  return `Last good backup: ${time === undefined ? 'none' : `${formatAge(Date.now() - Date.parse(time))} ago`}.`
+  return `Last good backup: ${time === undefined ? 'none' : `${formatBackupAge(time)} ago`}.`
 }
 
-function formatAge(ms: number): string {
+export function formatBackupAge(createdAt: string): string {
+  const ms = Date.now() - Date.parse(createdAt)
   if (ms >= 2 * DAY_MS) return pluralize(Math.floor(ms / DAY_MS), 'day')
   if (ms >= HOUR_MS) return pluralize(Math.floor(ms / HOUR_MS), 'hour')
   return pluralize(Math.max(1, Math.floor(ms / MINUTE_MS)), 'minute')

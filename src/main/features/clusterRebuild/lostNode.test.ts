@@ -137,6 +137,14 @@ test('proposes the full backup before a size drop, and asks', async () => {
   expect(text).toContain('Backed up on lost at 2026-01-01')
 })
 
+test('gives the age of the oldest restored backup in the main text', async () => {
+  const backups = Object.entries({ uploads: 2, pages: 5 }).map(([name, hours]) =>
+    backup(name, 1, { createdAt: new Date(Date.now() - hours * 3_600_000).toISOString() }),
+  )
+  const { intro } = await plan({ services: [service('web', ['uploads', 'pages'], [PINNED])], backups })
+  expect(intro).toContain('is 5 hours old.')
+})
+
 test('trusts the backups of a removed node, and names a service that it cannot attribute', async () => {
   const { result, text } = await plan({
     nodes: live,

@@ -14,6 +14,7 @@ import { createBatchReader } from '../../core/actions/watchServiceUpdate.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { imageOf, readService, replicasOf } from '../../core/state/read/rawService.ts'
 import { labelsOf } from '../apps/index.ts'
+import { formatBackupAge } from '../backups/index.ts'
 import { constraintsOf, movedSpec, restartServicesStep, stopServiceStep, usesPath } from '../storage/index.ts'
 import { syncStacks } from '../stacks/index.ts'
 import { findLostData, type LostNodeImpact } from './findLostData.ts'
@@ -222,9 +223,14 @@ function describeMoves(plan: MovePlan, tools: RebuildTools): Omit<RebuildPlan, '
     pluralize(restores.length - pathCount, 'volume'),
     ...(pathCount === 0 ? [] : [pluralize(pathCount, 'host path')]),
   ]
+  const [oldest] = restores.map(({ backup }) => backup.createdAt).toSorted()
+  const age =
+    oldest === undefined
+      ? ''
+      : ` ${restores.length === 1 ? 'The backup' : 'The oldest of these backups'} is ${formatBackupAge(oldest)} old.`
   return {
     title: `Restore everything from ${hostname}?`,
-    intro: `The newest backups of ${hostname} will be restored to ${node.hostname}, and the services will start there.`,
+    intro: `The newest backups of ${hostname} will be restored to ${node.hostname}, and the services will start there.${age}`,
     result: `Restored ${formatList(restored)} on ${node.hostname}${skipped.length === 0 ? '' : `; skipped ${formatList(namesOf(skipped), 12)}`}`,
     risks: [...plan.risks, ...moves.flatMap(({ service }) => findLaterWrites(service, plan))],
     offers: { dropConstraints: [], useCurrentImages: images.services },
