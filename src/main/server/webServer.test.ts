@@ -5,13 +5,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { WebSocket } from 'ws'
-import { contract } from '../../shared/contract/index.ts'
+import { contract, type HandlerContext } from '../../shared/contract/index.ts'
 import { createClient } from '../../shared/rpc/client.ts'
 import { MAX_CLIENT_FRAME_LENGTH } from '../../shared/rpc/frames.ts'
 import { TransportListeners, type RpcTransport } from '../../shared/rpc/transport.ts'
 import { loadAssets } from './assets.ts'
 import type { WebHost } from './webServer.ts'
-import { startTestHost, token } from '../../testing/server/webHostFixture.ts'
+import { sendRequest, startTestHost, token } from '../../testing/server/webHostFixture.ts'
+import { stub } from '../../testing/stub.ts'
 
 const signals: AbortSignal[] = []
 const info = {
@@ -233,4 +234,25 @@ describe('a WebSocket transport', () => {
     expect(await closed).toBe(1006)
     host = originalHost
   })
+})
+
+it('accepts a user’s name only with the owner’s token, and only as user@computer', async () => {
+  const users: string[] = []
+  const list = async (_: void, { caller }: HandlerContext) => {
+    users.push(caller.user)
+    return []
+  }
+  const people = { authenticate: () => ({ caller: { user: 'ci' }, leave: () => {} }) }
+  const server = await startTestHost({ connections: { list } }, stub({ people }))
+  onTestFinished(() => server.close())
+  for (const [name, bearer] of [
+    ['bob@laptop', token],
+    ['a rule', token],
+    ['bob@laptop', 'a-named-token'],
+  ] as const)
+    await sendRequest(server, 'GET', '/api/connections', undefined, {
+      authorization: `Bearer ${bearer}`,
+      'swarmdeck-user': btoa(name),
+    })
+  expect(users).toEqual(['bob@laptop', 'ada', 'ci'])
 })

@@ -22,6 +22,7 @@ import {
 } from '../features/accessTokens/index.ts'
 import { handleWebhook, parseWebhookPath } from './webhookRoute.ts'
 import { acceptWebSocketTransports, rejectUpgrade } from './webSocketTransport.ts'
+import { readDesktopUser } from '../core/platform/desktopUser.ts'
 
 export interface WebHostOptions {
   readonly handlers: Handlers
@@ -56,13 +57,17 @@ export async function startWebHost(options: WebHostOptions): Promise<WebHost> {
   const clientOf = (caller: TokenSession['caller']) =>
     localClient(contract, handlers, { via: 'rest', ...caller }, { onInternalError: logInternalError })
   const allowedHostnames = new Set([listen.toLowerCase(), hostname().toLowerCase()])
+  const identifyOwner = ({ headers }: IncomingMessage) => {
+    const name = readDesktopUser(headers)
+    return name === null ? { user } : { user: name, author: name }
+  }
   const authenticate = (
     presentedToken: string,
     request: IncomingMessage,
     disconnect: () => void,
   ): TokenSession | null =>
     tokensMatch(presentedToken, token)
-      ? { caller: { user }, leave: () => {} }
+      ? { caller: identifyOwner(request), leave: () => {} }
       : (options.people?.authenticate(presentedToken, describeClient(request), disconnect) ?? null)
   const transports = acceptWebSocketTransports(authenticate, (transport, { caller }) => {
     serve(contract, handlers, transport, { via: 'browser', ...caller }, { onInternalError: logInternalError })

@@ -14,7 +14,7 @@ import type { Log } from '../../core/deps.ts'
 import { generateToken } from './token.ts'
 
 export interface TokenSession {
-  readonly caller: Pick<Caller, 'user' | 'access'>
+  readonly caller: Pick<Caller, 'user' | 'access' | 'author'>
   readonly leave: () => void
 }
 

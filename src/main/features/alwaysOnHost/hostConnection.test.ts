@@ -1,4 +1,5 @@
 // Tests the requests that the desktop app and the host refuse.
+import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
@@ -89,6 +90,17 @@ describe('connecting to the service', { tags: 'linux' }, () => {
     const remote = await connectRemoteHost(await createInstalledServer({}), signal)
     remote.close()
     expect(remote).toMatchObject({ name: 'server', uiUrl: expect.stringMatching(/^http:\/\/127\.0\.0\.1:/) })
+  })
+
+  it('makes changes under the desktop user’s name', async () => {
+    const remove = vi.fn(async (_input: unknown, _context: unknown) => {})
+    const remote = await connectRemoteHost(
+      await createInstalledServer({ heartbeat: { remove } }),
+      signal,
+      'zoë',
+    )
+    await remote.client.heartbeat.remove().finally(() => remote.close())
+    expect(remove.mock.lastCall?.[1]).toMatchObject({ caller: { user: `zoë@${hostname()}` } })
   })
 
   it.each([

@@ -108,7 +108,7 @@ export class HostConnection {
     const host = this.#core.openHost(endpoint, secrets)
     const signal = abortAfter(CONNECT_TIMEOUT_MS)
     try {
-      return { host, remote: await connectRemoteHost(host, signal) }
+      return { host, remote: await connectRemoteHost(host, signal, this.#core.deps.user) }
     } catch (error) {
       await host.close()
       if (!signal.aborted) throw error

@@ -19,6 +19,7 @@ import {
   STATE_DIR,
   UNIT_FILE,
 } from '../../core/platform/servicePaths.ts'
+import { toDesktopUserHeaders } from '../../core/platform/desktopUser.ts'
 
 export interface RemoteHost {
   /** The server's hostname. */
@@ -103,8 +104,9 @@ const CONNECT_TIMEOUT_MS = 20_000
 
 /**
  * Throws AppError `port.closed` if the Swarmdeck service is not running. `ssh.*` and `host.*` errors are passed on.
+ * @param user the host records changes under this name instead of its own account
  */
-export async function connectRemoteHost(host: Host, signal: AbortSignal): Promise<RemoteHost> {
+export async function connectRemoteHost(host: Host, signal: AbortSignal, user?: string): Promise<RemoteHost> {
   const shell = await host.shell(signal)
   const lines = new ScriptLines(await shell.runOrThrow(READ_INSTALLATION_SCRIPT, { signal, asRoot: true }))
   const token = lines.first('token')
@@ -152,7 +154,9 @@ export async function connectRemoteHost(host: Host, signal: AbortSignal): Promis
   }
   const address = `127.0.0.1:${localPort}`
   try {
-    const webSocket = new WebSocket(`ws://${address}/wire`, ['swarmdeck', `swarmdeck.token.${token}`])
+    const webSocket = new WebSocket(`ws://${address}/wire`, ['swarmdeck', `swarmdeck.token.${token}`], {
+      headers: user === undefined ? {} : toDesktopUserHeaders(user),
+    })
     const transport = createSocketTransport(webSocket, PING_INTERVAL_MS)
     await once(webSocket, 'open', { signal })
     return {
