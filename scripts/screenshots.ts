@@ -29,7 +29,7 @@ const manual = ['README.md', ...readdirSync(join(root, 'docs')).map((name) => `d
 const inManual = new Set(manual.flatMap((text) => text.match(/(?<=screenshots\/)[\w-]+\.png/g) ?? []))
 mkdirSync(folder, { recursive: true })
 await ensureBuilt()
-const session = await startDesktopSession()
+const session = await startDesktopSession('ada')
 const camera = new Camera(folder, positionals[0] === undefined ? inManual : null)
 const failed: string[] = []
 try {

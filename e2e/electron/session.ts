@@ -50,8 +50,11 @@ export interface DesktopSession {
   close(): Promise<void>
 }
 
-/** Rejects with the reason if Electron cannot run on this machine. */
-export async function startDesktopSession(): Promise<DesktopSession> {
+/**
+ * Rejects with the reason if Electron cannot run on this machine.
+ * @param userName the account name that the app sees, except on Windows
+ */
+export async function startDesktopSession(userName?: string): Promise<DesktopSession> {
   const original = await obtainRuntime()
   const user = findNonRootUser()
   const display = await openDisplay()
@@ -92,7 +95,10 @@ export async function startDesktopSession(): Promise<DesktopSession> {
   const asUser =
     user === null ? [] : ['setpriv', `--reuid=${user.uid}`, `--regid=${user.gid}`, '--clear-groups']
   const launcher = join(scratch, 'electron')
-  const command = [...asUser, executable, '-r', loader].map(quoteForShell).join(' ')
+  const preloads = userName === undefined ? [loader] : [loader, writeUserNameScript(scratch, userName)]
+  const command = [...asUser, executable, ...preloads.flatMap((path) => ['-r', path])]
+    .map(quoteForShell)
+    .join(' ')
   writeFileSync(launcher, `#!/bin/sh\nexec ${command} "$@"\n`, { mode: 0o755 })
 
   return {
@@ -123,6 +129,17 @@ function findNonRootUser(): DesktopSession['user'] {
   const name = process.env.SWARMDECK_E2E_USER || 'nobody'
   const id = (flag: string): number => Number(execFileSync('id', [flag, name], { encoding: 'utf8' }))
   return { uid: id('-u'), gid: id('-g') }
+}
+
+function writeUserNameScript(folder: string, userName: string): string {
+  const path = join(folder, 'userName.cjs')
+  const script = `const os = require('node:os')
+const info = { ...os.userInfo(), username: ${JSON.stringify(userName)} }
+os.userInfo = () => info
+require('node:module').syncBuiltinESMExports()
+`
+  writeFileSync(path, script, { mode: 0o644 })
+  return path
 }
 
 const quoteForShell = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`
