@@ -187,7 +187,9 @@ const setupMachine = z.object({
  */
 const setupFields = { setup: z.string().min(1).max(64), machines: z.array(setupMachine).max(200).default([]) }
 const machineNames = (machines: readonly z.infer<typeof setupMachine>[]): string =>
-  machines.length > 3 ? `${machines.length} servers` : machines.map(({ name }) => name).join(', ')
+  machines.length > 3
+    ? `${machines.length} servers`
+    : machines.map(({ name }) => name).join(', ') || 'servers'
 
 /** Prepares the servers and joins them to the swarm. If there is no swarm yet, creates it on the first server. */
 export const addMachines = describeAction(

@@ -23,7 +23,7 @@ export type TargetKind = z.infer<typeof targetKind>
 export interface ActionLabels {
   /** For example, `Scaling web to 5`. */
   readonly title: string
-  /** Describes the action in the audit log, such as `scale to 5 replicas`. */
+  /** Describes the action in the audit log, such as `scale to 5 replicas`. See `auditSentence.ts`. */
   readonly clause: string
   readonly target: { readonly kind: TargetKind; readonly id: string | null; readonly name: string }
 }

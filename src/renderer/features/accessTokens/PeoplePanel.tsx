@@ -20,6 +20,7 @@ import { useNow } from '../../ui/useNow.ts'
 import { useGlobalRoleBlock } from '../actions/useDisabledReason.ts'
 import { formatDay, roleNames } from './roleLabels.ts'
 import classes from './People.module.css'
+import { toAuditSentence } from '../../../shared/text/auditSentence.ts'
 
 export function PeoplePanel({ onNew }: { readonly onNew: () => void }) {
   const people = useQuery(peopleQuery(useClient()))
@@ -199,8 +200,11 @@ function RevokeForm({ person, onClose }: { readonly person: Person; readonly onC
             {lastAuditEntry !== undefined && (
               <>
                 {' '}
-                The last change made with this token was <RelativeTime at={lastAuditEntry.at} suffix="ago" />,
-                to {lastAuditEntry.target}: {lastAuditEntry.text}.
+                The last change made with this token was <RelativeTime
+                  at={lastAuditEntry.at}
+                  suffix="ago"
+                />:{' '}
+                {toAuditSentence(lastAuditEntry).parts.join('')}.
               </>
             )}
           </>

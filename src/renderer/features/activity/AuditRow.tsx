@@ -6,6 +6,8 @@ import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import type { LabeledStatus } from '../../ui/status/status.ts'
 import classes from './Timeline.module.css'
 import { operationStatuses } from '../operations/operationStatus.ts'
+import { toAuditSentence } from '../../../shared/text/auditSentence.ts'
+import { formatActor } from './formatActor.ts'
 
 export interface AuditRowProps {
   readonly entry: AuditEntry
@@ -19,7 +21,9 @@ export interface AuditRowProps {
 
 export function AuditRow({ entry, withCluster = false, isCurrent = false, children }: AuditRowProps) {
   const { status, word } = auditStatus(entry)
-  const targetsCluster = entry.target === entry.connectionName
+  const { parts, detail } = toAuditSentence(entry)
+  const [before, target, after] = parts
+  const targetsCluster = target === entry.connectionName
   return (
     <li className={classes.row} aria-current={isCurrent || undefined} tabIndex={isCurrent ? -1 : undefined}>
       <StatusGlyph status={status} size={14} label={word} />
@@ -30,13 +34,13 @@ export function AuditRow({ entry, withCluster = false, isCurrent = false, childr
         <span className={classes.cluster}>{entry.connectionName}</span>
       )}
       <span className={classes.what} title={entry.command ?? undefined}>
-        <b>{entry.target}</b>: {entry.text}
-        {entry.detail === '' ? '' : ` · ${entry.detail}`}
+        {before}
+        <b>{target}</b>
+        {after}
+        {detail === '' ? '' : ` · ${detail}`}
       </span>
       {children}
-      <span className={classes.who}>
-        {entry.who} · {entry.host ?? entry.via}
-      </span>
+      <span className={classes.who}>{formatActor(entry.who, entry.via, entry.host)}</span>
     </li>
   )
 }

@@ -8,6 +8,7 @@ import { formatClock, shortId } from '../../ui/format.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import classes from './Timeline.module.css'
+import { formatActor } from './formatActor.ts'
 
 const typePrefixes: Readonly<Partial<Record<SwarmEvent['type'], string>>> = {
   secret: 'secret ',
@@ -78,7 +79,7 @@ export function EventRow({ event, connectionId, isCurrent = false, children }: E
       {children}
       {isRevision && (
         <span className={classes.who}>
-          {event.attributes['author']} · {event.attributes['via']}
+          {formatActor(event.attributes['author'] ?? '', event.attributes['via'])}
         </span>
       )}
     </li>

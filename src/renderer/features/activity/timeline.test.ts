@@ -48,6 +48,13 @@ test('filters by type and requires every word to match', () => {
   expect(buildTimeline([early, late], [auditEntry], 'events', 'api')).toMatchObject([{ at: late.at }])
 })
 
+test('finds the displayed sentence and actor', () => {
+  const failed = { ...auditEntry, outcome: 'failed', host: 'node1' } as const
+  expect(
+    buildTimeline([], [auditEntry, failed], 'all', 'Failed to scale web by anna on node1'),
+  ).toMatchObject([{ entry: failed }])
+})
+
 test('a service has its own changes and those of its stack', () => {
   const others = [
     { ...auditEntry, id: 2, what: 'stack.deploy', target: 'shop' },

@@ -1,6 +1,8 @@
 // Merges cluster events and audit entries into one timeline.
 import type { AuditEntry } from '../../../shared/model/audit.ts'
 import type { SwarmEvent } from '../../../shared/state/cluster.ts'
+import { toAuditSentence } from '../../../shared/text/auditSentence.ts'
+import { formatActor } from './formatActor.ts'
 
 export type TimelineEntry =
   | { readonly kind: 'event'; readonly at: string; readonly event: SwarmEvent }
@@ -92,10 +94,19 @@ function textOf(item: TimelineEntry): string {
           item.event.actorName,
           item.event.text,
           item.event.type,
-          item.event.attributes['author'] ?? '',
+          item.event.attributes['author'] === undefined
+            ? ''
+            : formatActor(item.event.attributes['author'], item.event.attributes['via']),
           ...(item.event.changes ?? []),
         ]
-      : [item.entry.target, item.entry.text, item.entry.who, item.entry.command ?? '', item.entry.detail]
+      : [
+          toAuditSentence(item.entry).parts.join(''),
+          formatActor(item.entry.who, item.entry.via, item.entry.host),
+          item.entry.target,
+          item.entry.text,
+          item.entry.command ?? '',
+          item.entry.detail,
+        ]
   return fields.join(' ').toLowerCase()
 }
 

@@ -26,6 +26,7 @@ import { readPlan } from '../inventory/readDataInventory.ts'
 import { withTransferProgress } from '../transferProgress.ts'
 import type { BackupTools } from '../backupTools.ts'
 import { isTransientError } from '../../../core/jobs/retryPolicy.ts'
+import { isHostPath } from '../../../../shared/storage/hostPaths.ts'
 
 type ReadableItem = Extract<BackupItem, { kind: 'database' | 'volume' }>
 
@@ -120,7 +121,7 @@ export async function createBackups(
     [
       items.length === 0
         ? 'There is no data to back up'
-        : `Backed up ${written.size === 1 && items.length === 1 ? name : `${written.size} of ${pluralize(items.length, 'item')}`}${bytes === 0 ? '' : ` (${formatPreciseBytes(bytes)})`}`,
+        : `Backed up ${written.size === items.length ? describeItems(items) : `${written.size} of ${pluralize(items.length, 'item')}`}${bytes === 0 ? '' : ` (${formatPreciseBytes(bytes)})`}`,
       ...(definition === null ? [] : [definition.describe()]),
       ...omissions.map(({ summary }) => summary),
     ].join('; ')
@@ -136,6 +137,13 @@ export async function createBackups(
     action,
     leftovers: () => [...unpauseCommands.values()],
   }
+}
+
+/** For example, `uploads` or `2 volumes and 1 database`. */
+function describeItems(items: readonly BackupItem[]): string {
+  if (items.length === 1) return nameOf(items[0])
+  const byNoun = Map.groupBy(items, (item) => (isHostPath(nameOf(item)) ? 'host path' : item.kind))
+  return formatList([...byNoun].map(([noun, { length }]) => pluralize(length, noun)))
 }
 
 interface Omission {
