@@ -19,7 +19,7 @@ const getSearchText = memoize((service: Service): string =>
 export const addressColumn: Column<StackRow> = {
   id: 'address',
   label: 'Address',
-  width: 170,
+  width: 160,
   grow: true,
   text: ({ services }) => services.map((service) => getSearchText(service)).join(' '),
   cell: ({ services }) => <StackAddress services={services} />,

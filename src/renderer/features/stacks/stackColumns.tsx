@@ -39,7 +39,7 @@ export function stackColumns(
     {
       id: 'name',
       label: 'Name',
-      width: 170,
+      width: 110,
       characters: (stack) => stack.name.length + 3,
       hideable: false,
       sortBy: (stack) => stack.name,
@@ -70,6 +70,7 @@ export function stackColumns(
     },
     ...servicesLoadColumns<StackRow>((stack) => stack.services, sortMetrics).map((column) => ({
       ...column,
+      priority: Math.max(1, column.priority ?? 0),
       hidden: column.id === 'diskLoad',
     })),
     {

@@ -14,7 +14,6 @@ import {
 import { DetailHeader } from '../../ui/page/DetailHeader.tsx'
 import { DetailPage, DetailTabs } from '../../ui/page/DetailPage.tsx'
 import { EmptyState } from '../../ui/page/EmptyState.tsx'
-import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
 import { Pill } from '../../ui/status/Pill.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { taskStatus } from '../../ui/status/status.ts'
@@ -72,7 +71,8 @@ function TaskLoader({ service, reference, connectionId }: TaskLoaderProps) {
   useTerminalOnPage()
   const task = resolveTask(tasks ?? activeTasks, reference)
   if (task !== null) return <Detail service={service} task={task} tasks={tasks} connectionId={connectionId} />
-  if (tasks === null && error === null) return <LoadingRows label="Loading task" rows={8} />
+  if (tasks === null)
+    return <DetailPage loading="Loading task" error={error} errorTitle="The task could not be loaded." />
   return (
     <EmptyState title={`${service.name} has no such task`}>
       Swarm keeps only the latest tasks of each replica.{' '}
