@@ -18,6 +18,7 @@ const routes = [
   'secrets/secret/auth_db-password',
   'storage/auth_db-data',
   'backups?open=advanced',
+  'cluster?open=advanced',
 ]
 const dialogRoutes = ['backups?open=setup', 'nodes?add=command']
 

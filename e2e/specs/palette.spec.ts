@@ -80,7 +80,7 @@ test('the palette knows the panels and the buttons of objects', async ({ swarmde
     for (const heading of headings.filter((each) => each !== 'Git servers' && each !== 'History'))
       await expect.soft(section(heading), url).toBeAttached()
     if (url === address.cluster(id) || url === address.settings)
-      expect.soft(headings).toEqual(expect.arrayContaining(await screen.main.locator('h2').allInnerTexts()))
+      expect.soft(headings).toEqual(expect.arrayContaining(await screen.main.locator('h2').allTextContents()))
   }
 
   for (const [pages, name] of [
@@ -105,6 +105,8 @@ test('the palette knows the panels and the buttons of objects', async ({ swarmde
   await expect(screen.region('Keyboard')).toBeFocused()
   await expect(section('Keyboard')).toBeInViewport()
   await screen.goTo('overview')
+  await choose(page, 'raft and scheduling')
+  await expect(screen.region('Raft and scheduling')).toBeFocused()
   await choose(page, 'shop_api environment')
   await expect(section('Environment').locator('..')).toBeFocused()
   await choose(page, 'export shop_api')

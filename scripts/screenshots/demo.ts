@@ -103,7 +103,7 @@ const screenshots: readonly Screenshot[] = [
     path: 'cluster',
     act: (page) => page.getByRole('switch', { name: 'Autolock' }).press('Space'),
   },
-  { name: 'swarm-settings', path: 'cluster', act: press('Edit the settings…') },
+  { name: 'swarm-settings', path: 'cluster?open=advanced', act: press('Edit the settings…') },
   { name: 'back-up', path: 'backups?open=advanced', act: press('Back up Raft state…') },
   { name: 'leave', path: 'cluster', act: press('Leave swarm…') },
   { name: 'palette', path: 'overview', act: (page) => page.keyboard.press('Control+K') },

@@ -35,7 +35,7 @@ test.describe('on new servers', () => {
       await expect(page.dialog.root.getByLabel('Advertise address')).toHaveValue(first)
       await expect(page.dialog.commands).toHaveText([`docker swarm init --advertise-addr ${first}`])
       await page.dialog.confirm('Create swarm')
-      await expect(screen.region('Raft and scheduling')).toBeVisible(longTimeout)
+      await expect(screen.region('Autolock')).toBeVisible(longTimeout)
       expect(await readSwarmState('node1')).toBe(`active true ${first}`)
 
       // Join from the second host, first with a wrong token and then with the right one.

@@ -38,6 +38,7 @@ test(
     expect(await page.clipboard()).toBe(line(await token('manager')))
     await screen.go('Cluster')
 
+    await screen.main.getByText('Advanced', { exact: true }).click()
     const raft = screen.region('Raft and scheduling')
     await screen.button('Edit the settings…').click()
     await dialog.field('Snapshot interval').fill('0')

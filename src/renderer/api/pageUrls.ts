@@ -103,6 +103,8 @@ export const address = {
   rule: (connectionId: string, id: string) =>
     `${clusterPath(connectionId, 'automation')}?rule=${encodeURIComponent(id)}`,
   cluster: (connectionId: string) => clusterPath(connectionId, 'cluster'),
+  /** The Cluster page with its certificates and Raft settings shown. */
+  clusterAdvanced: (connectionId: string) => `${clusterPath(connectionId, 'cluster')}?open=advanced`,
   recovery: (connectionId: string) => clusterPath(connectionId, 'cluster', 'recovery'),
 } as const
 

@@ -1,7 +1,7 @@
 // Shows the root CA, the expiry of each node certificate and the progress of a CA rotation.
 import { Button } from '@mantine/core'
 import { IconRotateClockwise2 } from '@tabler/icons-react'
-import { useState, useCallback } from 'react'
+import { useState, useCallback, useEffect } from 'react'
 import { Link } from 'react-router'
 import type { SwarmDetails } from '../../../shared/model/swarm/swarm.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
@@ -34,12 +34,14 @@ import { useSwarmOperations } from '../../api/useSwarmDetails.ts'
 export interface CertificatesPanelProps {
   readonly connectionId: string
   readonly details: SwarmDetails | null
+  /** Called when a renewal becomes overdue or a CA rotation starts. Keep the function stable. */
+  readonly onAttention?: () => void
 }
 
 /** The certificate expiry bars change slowly, so updating once a minute is enough. */
 const CLOCK_STEP_MS = 60_000
 
-export function CertificatesPanel({ connectionId, details }: CertificatesPanelProps) {
+export function CertificatesPanel({ connectionId, details, onAttention }: CertificatesPanelProps) {
   const client = useClient()
   const act = useActionDialog()
   const blocked = useDisabledReason('admin')
@@ -52,6 +54,10 @@ export function CertificatesPanel({ connectionId, details }: CertificatesPanelPr
   )
   const rows = value === null ? null : certificateRows(value, now)
   const rotating = details?.ca.rotating === true
+  const isLate = rows?.some((row) => row.isLate) === true
+  useEffect(() => {
+    if (isLate || rotating) onAttention?.()
+  }, [isLate, rotating, onAttention])
   return (
     <Panel
       title="Certificates"

@@ -14,27 +14,44 @@ import { preview } from '../../../testing/renderer/previewFixture.ts'
 
 const answers: FakeHandlers = {
   'swarm.details': () => details(),
-  'swarm.certificates': () => [[certificate()]],
+  'swarm.certificates': () => [[certificate({ until: '2999-01-01T00:00:00.000Z' })]],
   'actions.preview': () => preview({ title: 'Leave the swarm?', confirm: 'Leave swarm', typedName: 'prod' }),
 }
 
 it('shows every panel under its heading', async () => {
   renderCluster(<ClusterPage />, { answers })
+  expect(await screen.findByLabelText('Node certificates')).not.toBeVisible()
+  await userEvent.click(screen.getByText('Advanced'))
   expect(await screen.findByRole('region', { name: 'Raft and scheduling' })).toBeVisible()
   expect(screen.getAllByRole('heading', { level: 2 }).map((each) => each.textContent)).toEqual([
     'Swarm ports',
     'Exposure',
     'Managers',
-    'Certificates',
     'Site checks',
     'Autolock',
-    'Raft and scheduling',
     'Shared stack history',
     'Engines',
+    'Certificates',
+    'Raft and scheduling',
   ])
   expect(await screen.findByText('kx2m9v7q1t4w')).toBeVisible()
   expect(await screen.findByRole('list', { name: 'Node certificates' })).toBeVisible()
   expect(await accessibilityFindings()).toEqual([])
+})
+
+it.each([
+  [
+    'an expired certificate',
+    {
+      'swarm.certificates': () => [
+        [certificate({ from: '2020-01-01T00:00:00.000Z', until: '2020-04-01T00:00:00.000Z' })],
+      ],
+    },
+  ],
+  ['a CA rotation', { 'swarm.details': () => details({ ca: { ...details().ca, rotating: true } }) }],
+])('opens Advanced for %s', async (_, overrides) => {
+  renderCluster(<ClusterPage />, { answers: { ...answers, ...overrides } })
+  await waitFor(() => expect(screen.getByLabelText('Node certificates')).toBeVisible())
 })
 
 it('shows a load error once and keeps the panels that do not depend on it', async () => {

@@ -199,6 +199,8 @@ function targetAddress({ connectionId, target, action }: Operation): string {
   // These operations open the setup page, which shows each server's progress and then links to the cluster.
   if (action.kind === 'swarm.addMachines' || action.kind === 'swarm.removeMachines')
     return address.setup(action.setup)
+  if (action.kind === 'swarm.rotateCa' || action.kind === 'swarm.settings')
+    return address.clusterAdvanced(connectionId)
   switch (target.kind) {
     case 'node':
       return target.id === null ? address.nodes(connectionId) : address.node(connectionId, target.id)

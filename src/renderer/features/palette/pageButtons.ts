@@ -133,7 +133,7 @@ export const pageButtons: readonly PageButton[] = [
   {
     label: 'Change swarm settings…',
     keywords: 'raft edit history limit',
-    page: address.cluster,
+    page: address.clusterAdvanced,
     buttonLabel: 'Edit the settings…',
   },
 ]
