@@ -23,6 +23,11 @@ export class CreateService {
     return this.form.getByRole('region', { name, exact: true })
   }
 
+  async expand(...sections: readonly string[]): Promise<void> {
+    for (const name of sections)
+      await this.form.getByRole('button', { name, exact: true, expanded: false }).press('Enter')
+  }
+
   /** Fills in fields by label, within a section or row. */
   async fill(within: Locator, values: Readonly<Record<string, string>>): Promise<void> {
     for (const [label, value] of Object.entries(values)) {

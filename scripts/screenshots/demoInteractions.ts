@@ -38,6 +38,7 @@ export async function fillForm(page: Page): Promise<void> {
   await page.getByLabel('Replicas', { exact: true }).last().fill('3')
   await page.getByRole('button', { name: 'Add port' }).click()
   await page.getByLabel('Container port').first().fill('8080')
+  for (const name of ['Placement', 'Resources']) await press(name)(page)
   await page.getByRole('button', { name: 'Add constraint' }).click()
   await page.getByRole('combobox', { name: 'Constraint 1' }).fill('node.labels.disk==ssd')
   await page.keyboard.press('Escape')

@@ -28,6 +28,7 @@ test('the form and the Docker command that it shows create the same service', as
   await form.choose(folder, 'Type', 'Folder')
   await form.fill(folder, { 'Folder on the node': '/tmp', 'Container path': '/host' })
   await folder.getByRole('checkbox', { name: 'Read-only' }).check()
+  await form.expand('Networks', 'Labels', 'Placement', 'Resources', 'Health check')
   await form.choose(form.section('Networks'), 'Attached to', 'back')
   await screen.page.keyboard.press('Escape')
   await form.addPair('Labels', 'label', 'team', 'blue')

@@ -18,7 +18,7 @@ const mono = { input: classes.mono ?? '' }
 /** The first section of the Create page. The Edit page shows `ImageSection` instead. */
 export function BasicsSection({ form }: SectionProps) {
   return (
-    <FormSection title="Basics" fields={['name', 'image', 'replicas', 'command', 'args']}>
+    <FormSection title="Basics" fields={['name', 'image', 'replicas', 'command', 'args']} isOpen>
       <FieldRow label="Name" path="name">
         {(id) => (
           <TextInput
@@ -130,8 +130,8 @@ export function CommandSection({ form }: SectionProps) {
   return (
     <FormSection
       title={isNew ? 'Container' : 'Command'}
-      fields={[...fieldsInSection('command'), ...fieldsInSection('container')]}
-      summary={isNew ? '' : line === '' ? 'image default' : <code>{line}</code>}
+      fields={[...(isNew ? [] : fieldsInSection('command')), ...fieldsInSection('container')]}
+      summary={isNew ? 'user, hostname, DNS and more' : line === '' ? 'image default' : <code>{line}</code>}
     >
       {!isNew && <SettingRows form={form} section="command" />}
       <SettingRows form={form} section="container" />

@@ -133,8 +133,8 @@ export function CreateServicePage() {
   )
   const invalidPaths = Object.keys(form.errors).join(' ')
   const pageState = useMemo(
-    () => ({ ...newServicePageState, invalidPaths: invalidPaths.split(' ') }),
-    [invalidPaths],
+    () => ({ ...newServicePageState, invalidPaths: invalidPaths.split(' '), values: form.values }),
+    [invalidPaths, form.values],
   )
 
   return (

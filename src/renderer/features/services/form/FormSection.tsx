@@ -3,6 +3,7 @@ import { IconChevronDown, IconChevronRight } from '@tabler/icons-react'
 import { useId, useState, type ReactNode } from 'react'
 import { formatPlural } from '../../../ui/format.ts'
 import { matchesQuery, FormPageContext, isWithin, getFieldChanges, useFormPage } from './formPageContext.ts'
+import { hasCustomValue } from './hasCustomValue.ts'
 import classes from './ServiceForm.module.css'
 
 export interface FormSectionProps {
@@ -12,21 +13,26 @@ export interface FormSectionProps {
   readonly fields: readonly string[]
   /** Shown at the right end of the header. */
   readonly action?: ReactNode
-  /** If true, the section starts expanded on the Edit page. On the Create page, every section starts expanded. */
+  /** If true, the section starts expanded even if it has only default values. */
   readonly isOpen?: boolean
   readonly children: ReactNode
 }
 
 export function FormSection({ title, summary, fields, action, isOpen = false, children }: FormSectionProps) {
   const pageState = useFormPage()
-  const { isNew, query, invalidPaths } = pageState
+  const { query, invalidPaths } = pageState
   const id = useId()
-  const [open, setOpen] = useState(isNew || isOpen)
+  const [open, setOpen] = useState(isOpen)
   const changes = fields.flatMap((field) => getFieldChanges(pageState, field))
   const needsAttention =
     changes.some(([, { conflict }]) => conflict !== null) ||
     invalidPaths.some((path) => fields.some((field) => isWithin(path, field)))
-  const isExpanded = open || query !== '' || needsAttention
+  const hasValues = changes.length > 0 || fields.some((field) => hasCustomValue(pageState, field))
+  const [hadValues, setHadValues] = useState(false)
+  if (hasValues !== hadValues) setHadValues(hasValues)
+  // Only the user collapses a section, because they may still be typing after a value or error is gone.
+  if (!open && (needsAttention || (hasValues && !hadValues))) setOpen(true)
+  const isExpanded = open || query !== ''
   const Chevron = isExpanded ? IconChevronDown : IconChevronRight
   const titleMatches = query !== '' && matchesQuery(query, title)
   return (

@@ -14,6 +14,7 @@ export function MountsSection({ form }: SectionProps) {
       title="Mounts"
       fields={['mounts']}
       summary={mounts.length === 0 ? 'none' : <code>{mounts.map(formatListItem).join(', ')}</code>}
+      isOpen
     >
       <FieldList label="Mounts" path="mounts">
         {mounts.map((mount, index) => (

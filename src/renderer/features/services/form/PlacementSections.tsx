@@ -140,7 +140,6 @@ export function ResourcesSection({ form, peaks = {} }: ResourcesSectionProps) {
       title="Resources"
       fields={['limits', 'reservations']}
       summary={`${limitLabels.length === 0 ? 'no limit' : `at most ${limitLabels.join(', ')}`}${reserved.length === 0 ? '' : `; ${reserved.join(', ')} reserved`}`}
-      isOpen
     >
       <SettingRows
         form={form}

@@ -16,7 +16,9 @@ export function RestartSection({ form }: SectionProps) {
     <FormSection
       title="Restart"
       fields={['restart']}
-      summary={set ? `${outcome.toLowerCase()}${condition === 'none' ? '' : `, after ${delayNs}`}` : ''}
+      summary={
+        set ? `${outcome.toLowerCase()}${condition === 'none' ? '' : `, after ${delayNs}`}` : 'default'
+      }
       action={
         isNew && (
           <Switch
@@ -81,7 +83,7 @@ function PolicySection({ form, field, title, defaultText }: PolicyProps) {
       summary={
         set
           ? `${pace}${/^0s?$/.test(delayNs) ? '' : `, ${delayNs} apart`}, ${order === 'start-first' ? 'start first' : 'stop first'}; on failure: ${getChoiceLabel(`${field}.onFailure`, onFailure).toLowerCase()}`
-          : ''
+          : 'default'
       }
       action={
         isNew && (

@@ -17,6 +17,7 @@ export function PortsSection({ form }: SectionProps) {
       title="Ports"
       fields={['ports', 'endpointMode']}
       summary={ports.length === 0 ? 'none published' : <code>{ports.map(formatListItem).join(', ')}</code>}
+      isOpen
     >
       <FieldList label="Ports" path="ports">
         {ports.map((_, index) => (

@@ -93,7 +93,6 @@ it.each([
       }),
     },
   })
-  fireEvent.click((await screen.findAllByText('Mounts'))[0]!)
   fireEvent.click(await screen.findByText('Add mount'))
   fireEvent.change(screen.getByPlaceholderText('anonymous volume'), { target: { value: 'data' } })
   fireEvent.change(screen.getByLabelText('Container path'), { target: { value: '/data' } })
@@ -108,4 +107,33 @@ it.each([
   })
   await screen.findByText('Storage node')
   await waitFor(() => expect(view.inputsOf('actions.run')).toMatchObject(expected))
+})
+
+it('expands only the common sections and the sections with custom values', async () => {
+  const web = service({ name: 'shop_web' })
+  const Spec = {
+    Name: 'shop_web',
+    Labels: { 'com.docker.stack.namespace': 'shop' },
+    UpdateConfig: {
+      Parallelism: 1,
+      FailureAction: 'pause',
+      Monitor: 5e9,
+      MaxFailureRatio: 0,
+      Order: 'stop-first',
+    },
+    TaskTemplate: { ContainerSpec: { Image: 'web', Init: false }, RestartPolicy: { Condition: 'none' } },
+  }
+  renderCluster(<ServiceEditor service={web} />, {
+    snapshot: { services: [web] },
+    answers: { 'services.inspect': () => ({ Spec }) },
+  })
+  await screen.findByText('Add mount')
+  const expanded = [...document.querySelectorAll('h2 [aria-expanded=true]')]
+  expect(expanded.map((each) => each.textContent)).toEqual([
+    'Image',
+    'Environment',
+    'Ports',
+    'Mounts',
+    'Restart',
+  ])
 })

@@ -157,8 +157,14 @@ function Editor({ service, live: currentSpec, names }: EditorProps) {
 
   const invalidPaths = Object.keys(form.errors).join(' ')
   const pageState = useMemo<FormPageState>(
-    () => ({ isNew: false, query: query.trim(), marks, invalidPaths: invalidPaths.split(' ') }),
-    [query, marks, invalidPaths],
+    () => ({
+      isNew: false,
+      query: query.trim(),
+      marks,
+      invalidPaths: invalidPaths.split(' '),
+      values: form.values,
+    }),
+    [query, marks, invalidPaths, form.values],
   )
   return (
     <form

@@ -1,5 +1,6 @@
 // Page state that all sections of the service form share.
 import { createContext, useContext } from 'react'
+import { emptyForm, type FormValues } from './formValues.ts'
 
 export interface FieldChange {
   /** The previous value, formatted for display. */
@@ -21,6 +22,7 @@ export interface FormPageState {
   /** The user's changes, keyed by field path, such as `limits.memoryBytes` or `env.LOG_LEVEL`. */
   readonly marks: ReadonlyMap<string, FieldChange>
   readonly invalidPaths: readonly string[]
+  readonly values: FormValues
 }
 
 export const newServicePageState: FormPageState = {
@@ -28,6 +30,7 @@ export const newServicePageState: FormPageState = {
   query: '',
   marks: new Map(),
   invalidPaths: [],
+  values: emptyForm,
 }
 export const FormPageContext = createContext<FormPageState>(newServicePageState)
 export const useFormPage = (): FormPageState => useContext(FormPageContext)
