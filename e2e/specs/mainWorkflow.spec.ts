@@ -82,10 +82,9 @@ test(
       await expect(new Logs(page).lines).toContainText('response:200')
     })
 
-    await test.step('reconnect after a restart, without prompts', async () => {
+    await test.step('reopen the cluster after a restart, without prompts', async () => {
       await desktop.stop()
       const again = await show()
-      await again.welcome.openCluster('prod')
       await again.connection.expectConnected()
     })
   },

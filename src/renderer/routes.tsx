@@ -7,6 +7,7 @@ import { Frame } from './features/appShell/Frame.tsx'
 import { NotFoundPage } from './features/appShell/NotFoundPage.tsx'
 import { PageError } from './features/appShell/PageError.tsx'
 import { OverviewPage } from './features/overview/OverviewPage.tsx'
+import { LaunchRedirect } from './features/welcome/LaunchRedirect.tsx'
 import { WelcomePage } from './features/welcome/WelcomePage.tsx'
 
 export const clusterRoutes: RouteObject[] = [
@@ -173,6 +174,7 @@ const routes: RouteObject[] = [
         children: [
           { index: true, element: <WelcomePage /> },
           { path: 'demo', element: <DemoRedirect /> },
+          { path: 'launch/:lastCluster', element: <LaunchRedirect /> },
           {
             path: 'settings',
             lazy: async () => ({

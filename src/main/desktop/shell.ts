@@ -100,7 +100,7 @@ export async function startShell({ options, dataDir, outDir }: ShellOptions): Pr
     else if (second?.hidden !== true) showWindow()
   })
 
-  if (!isHidden) windows.open(options.demo ? '/demo' : '/')
+  if (!isHidden) windows.open(options.demo ? '/demo' : undefined)
   startBackground({
     application: await application,
     windows,

@@ -2,7 +2,13 @@ import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { fitBounds, readWindowState, updateWindowState } from './windowState.ts'
+import {
+  fitBounds,
+  readLaunchRoute,
+  readWindowState,
+  rememberCluster,
+  updateWindowState,
+} from './windowState.ts'
 
 const screen = { x: 0, y: 0, width: 1920, height: 1080 }
 const bounds = { x: 10, y: 20, width: 1200, height: 800 }
@@ -23,6 +29,13 @@ it('makes an existing file private', { tags: 'posix' }, () => {
   writeFileSync(join(folder, 'window.json'), '{}', { mode: 0o644 })
   updateWindowState(folder, { maximized: false })
   expect(statSync(join(folder, 'window.json')).mode & 0o777).toBe(0o600)
+})
+
+it('launches with the last cluster that was shown', () => {
+  expect(readLaunchRoute(folder)).toBe('/')
+  for (const route of ['/c/a/nodes', '/c/b/services?filter=web', '/settings', '/'])
+    rememberCluster(folder, route)
+  expect(readLaunchRoute(folder)).toBe('/launch/b')
 })
 
 it('ignores a damaged file', () => {

@@ -1,4 +1,4 @@
-// The size and position of the window, saved in the data folder.
+// The size, position and last cluster of the window, saved in the data folder.
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
@@ -20,6 +20,8 @@ const windowState = z.object({
   trayNoticeShown: z.boolean().default(false),
   /** A copy of the page's color scheme, so that the next window has it before the page loads. */
   theme: nativeThemeSource.optional(),
+  /** The connection ID as it appears in a route. */
+  lastCluster: z.string().optional(),
 })
 type WindowState = z.infer<typeof windowState>
 
@@ -43,6 +45,18 @@ export function updateWindowState(dataDir: string, changes: Partial<WindowState>
   } catch {
     // Ignore the error: at worst, the window has the default size at the next start.
   }
+}
+
+/** Saves the route's cluster for the next launch. Other pages, such as Settings, keep the previous cluster. */
+export function rememberCluster(dataDir: string, route: string): void {
+  const lastCluster = /^\/c\/([^/?]+)/.exec(route)?.[1]
+  if (lastCluster !== undefined && lastCluster !== readWindowState(dataDir).lastCluster)
+    updateWindowState(dataDir, { lastCluster })
+}
+
+export function readLaunchRoute(dataDir: string): string {
+  const { lastCluster } = readWindowState(dataDir)
+  return lastCluster === undefined ? '/' : `/launch/${lastCluster}`
 }
 
 /**

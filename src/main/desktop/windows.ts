@@ -7,7 +7,14 @@ import { AppWindow } from './appWindow.ts'
 import { openInBrowser } from './dialogs.ts'
 import { contextMenuTemplate } from './menu.ts'
 import { APP_ORIGIN, isAppUrl, restrictNavigation, SECURE_PREFERENCES } from './sessionSecurity.ts'
-import { fitBounds, MIN_SIZE, readWindowState, updateWindowState } from './windowState.ts'
+import {
+  fitBounds,
+  MIN_SIZE,
+  readLaunchRoute,
+  readWindowState,
+  rememberCluster,
+  updateWindowState,
+} from './windowState.ts'
 
 /** A new window is offset from the current one, so that both stay visible. */
 const CASCADE_PX = 28
@@ -27,12 +34,13 @@ export class Windows {
   #open: AppWindow[] = []
   /** Events that occurred while no window was open. */
   readonly #pending: DesktopEvent[] = []
-  /** The route to restore when a window is reopened from the tray. */
-  #lastRoute = '/'
+  /** The route of the first window, or of a window that is reopened from the tray. */
+  #lastRoute: string
   #manual: BrowserWindow | null = null
 
   constructor(deps: WindowsDeps) {
     this.#deps = deps
+    this.#lastRoute = readLaunchRoute(deps.dataDir)
     nativeTheme.themeSource = readWindowState(deps.dataDir).theme ?? 'system'
   }
 
@@ -67,6 +75,7 @@ export class Windows {
     native.on('focus', () => (this.#open = [...others(), window]))
     native.on('closed', () => (this.#open = others()))
     native.on('close', () => this.#saveState(native))
+    native.webContents.on('did-navigate-in-page', (_event, url) => rememberCluster(dataDir, routeOf(url)))
     for (const event of this.#pending.splice(0)) window.send(event)
     onOpened(window)
     native

@@ -36,7 +36,7 @@ const setupKeys = {
 
 const RUNNING_POLL_INTERVAL_MS = 3_000
 
-const setupsQuery = (client: Client) =>
+export const setupsQuery = (client: Client) =>
   queryOptions({
     queryKey: setupKeys.list,
     queryFn: ({ signal }) => client.setup.list(undefined, { signal }),

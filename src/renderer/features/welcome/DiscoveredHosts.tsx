@@ -32,7 +32,7 @@ const icons: Readonly<Record<DiscoveredEndpoint['source'], TablerIcon>> = {
   sshConfig: IconTerminal,
 }
 
-export function DiscoveredHosts() {
+export function DiscoveredHosts({ isFirstRun }: { readonly isFirstRun: boolean }) {
   const dialogs = useConnectionDialogs()
   return (
     <Panel
@@ -40,15 +40,21 @@ export function DiscoveredHosts() {
       flush
       action={
         <Button
-          variant="subtle"
+          variant="default"
           size="xs"
           leftSection={<IconPlugConnected size={14} stroke={1.6} aria-hidden />}
           onClick={() => dialogs.add()}
         >
-          By address
+          Add by address…
         </Button>
       }
     >
+      {isFirstRun && (
+        <p className={classes.intro}>
+          Already have a swarm? Connect to a manager, a server that controls it. Swarmdeck installs nothing
+          there.
+        </p>
+      )}
       <DiscoveredHostList />
     </Panel>
   )

@@ -2,6 +2,7 @@
 import { useQueries } from '@tanstack/react-query'
 import { Link } from 'react-router'
 import type { DraftId } from '../../../shared/contract/drafts.ts'
+import type { Client } from '../../../shared/contract/index.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnections } from '../../api/clusterHooks.ts'
 import { matchClusterPage } from '../../api/clusterPages.ts'
@@ -41,6 +42,13 @@ export function DraftList() {
     </Panel>
   )
 }
+
+/** Whether the list has a row for this cluster. */
+export const hasListedDrafts = (client: Client, connectionId: string): Promise<boolean> =>
+  client.drafts.list({ connectionId }).then(
+    (drafts) => drafts.some((draft) => toLink(draft) !== null),
+    () => false,
+  )
 
 /** Returns null for the draft of a dialog, which has no URL. */
 function toLink({ connectionId, form, subject }: DraftId): { label: string; to: string } | null {

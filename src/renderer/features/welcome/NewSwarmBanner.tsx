@@ -32,7 +32,7 @@ export function NewSwarmBanner({ isFirst = false }: { readonly isFirst?: boolean
   )
 }
 
-export function HeroMark() {
+function HeroMark() {
   return (
     <svg
       className={classes.heroMark}

@@ -10,10 +10,9 @@ import { LoadingRows } from '../../ui/page/LoadingRows.tsx'
 import { PageHeader } from '../../ui/page/PageHeader.tsx'
 import { EmptyState } from '../../ui/page/EmptyState.tsx'
 import { useGlobalRoleBlock } from '../actions/useDisabledReason.ts'
-import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
 import { formatStatusCounts } from '../../../shared/state/connectionStatus.ts'
 import { usePageTitle } from '../../ui/page/usePageTitle.ts'
-import { HeroMark, NewSwarmBanner } from './NewSwarmBanner.tsx'
+import { NewSwarmBanner } from './NewSwarmBanner.tsx'
 import { SetupList } from '../setup/SetupList.tsx'
 import { DraftList } from './DraftList.tsx'
 import { ClusterCard } from './ClusterCard.tsx'
@@ -51,7 +50,7 @@ export function WelcomePage() {
           <>
             <NewSwarmBanner isFirst />
             <SetupList />
-            <DemoInvitation isFirst />
+            <DemoInvitation />
           </>
         )}
         {list !== null && list.length > 0 && (
@@ -71,27 +70,22 @@ export function WelcomePage() {
       </div>
       {isAdmin && (
         <aside className={classes.aside} aria-label="Add a cluster">
-          <DiscoveredHosts />
+          <DiscoveredHosts isFirstRun={isFirstRun} />
         </aside>
       )}
     </div>
   )
 }
 
-// Invites the user to try the demo swarm. On the first run, it also explains how to add a cluster.
-
-function DemoInvitation({ isFirst: isFirstRun = false }: { readonly isFirst?: boolean }) {
-  const dialogs = useConnectionDialogs()
+function DemoInvitation() {
   const { openDemo, busy } = useOpenDemo()
   return (
     <section className={classes.hero}>
-      <HeroMark />
       <div className={classes.heroWords}>
-        <h2>{isFirstRun ? 'Connect to a swarm, or explore the demo' : 'Explore a demo swarm'}</h2>
+        <h2>Explore a demo swarm</h2>
         <p>
-          {isFirstRun
-            ? 'To add a cluster, connect to a manager (a server that controls the swarm). Pick a host found on this computer or enter an address. Swarmdeck installs nothing on the host. The demo swarm is simulated inside Swarmdeck, so you can safely try everything.'
-            : 'The demo swarm is simulated inside Swarmdeck. Tasks start, fail and move, and you can safely try everything.'}
+          The demo swarm is simulated inside Swarmdeck. Tasks start, fail and move, and you can safely try
+          everything.
         </p>
       </div>
       <div className={classes.heroActions}>
@@ -104,11 +98,6 @@ function DemoInvitation({ isFirst: isFirstRun = false }: { readonly isFirst?: bo
         >
           Open the demo swarm
         </Button>
-        {isFirstRun && (
-          <Button size="md" variant="default" onClick={() => dialogs.add()}>
-            Add by address…
-          </Button>
-        )}
       </div>
     </section>
   )
