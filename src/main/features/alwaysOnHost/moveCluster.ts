@@ -138,7 +138,9 @@ export async function prepareMove(
       await verify(draft)
     } catch (error) {
       if (!isUnreachable(error)) throw error
-      const message = [error.message, ...problems].join('\n')
+      // If the server is down, adding the key failed for the same reason.
+      const reason = `: ${errorMessage(error.cause)}`
+      const message = [error.message, ...problems.map((each) => each.replace(reason, '.'))].join('\n')
       throw new AppError(error.code, message, { hint: error.hint, cause: error })
     }
     if (remoteConnection === undefined) remoteId = (await remote.client.connections.add(draft)).id

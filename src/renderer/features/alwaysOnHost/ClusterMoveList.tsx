@@ -130,7 +130,7 @@ function MoveResult({ outcome }: { readonly outcome: MoveOutcome | undefined }) 
   const { state, detail, error } = operation
   return (
     <div className={classes.result}>
-      <OperationSteps operation={operation} />
+      <OperationSteps operation={operation} shown={state === 'running' ? '' : detail} />
       {state === 'failed' && error !== null ? (
         <ErrorNotice error={error} />
       ) : (

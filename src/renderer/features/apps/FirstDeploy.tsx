@@ -67,7 +67,7 @@ export function FirstDeploy({ name, operation, build }: FirstDeployProps) {
         {operation !== undefined && operation.steps.length > 0 && (
           <div className={classes.column}>
             <Panel title="Steps">
-              <OperationSteps operation={operation} />
+              <OperationSteps operation={operation} shown={operation.error?.message} />
             </Panel>
           </div>
         )}

@@ -98,6 +98,7 @@ export function AutomationPage() {
     },
     [selectedRuleId, setParams],
   )
+  const reason = useCallback((rule: RuleRow) => reasonOf(rule, rule.id === selectedRuleId), [selectedRuleId])
   const menu = useMemo(() => ruleMenu(showRuns), [showRuns])
   const autoDeployedStacks = rows.flatMap(({ when, actions: [action] }) =>
     when.kind === 'commit' && action?.kind === 'stack.deployNewest' ? action.stack : [],
@@ -122,8 +123,7 @@ export function AutomationPage() {
       rowId={idOf}
       rowName={nameOf}
       defaultSort={DEFAULT_SORT}
-      reason={reasonOf}
-
+      reason={reason}
       onOpen={({ id }) => showRuns(id)}
       pane={RuleRunsPane}
       menu={menu}

@@ -28,6 +28,7 @@ import classes from './Automation.module.css'
 import { HostNotice } from '../../ui/notice/HostNotice.tsx'
 import { useClusterHost } from '../../api/useClusterHost.ts'
 import { isHostMissing } from '../../../shared/state/clusterHost.ts'
+import { withoutShownError } from '../operations/repeatedErrors.ts'
 
 const OUTCOMES: Readonly<Record<AutomationRun['outcome'], LabeledStatus>> = {
   running: { status: 'busy', word: 'Running' },
@@ -110,14 +111,16 @@ function describeFirstRun({ on, when, nextAt }: RuleRow): string {
 }
 
 function Run({ run, isNewest }: { readonly run: AutomationRun; readonly isNewest: boolean }) {
-  const { outcome, beganAt, endedAt, detail, why, exitCode, log, results = [] } = run
+  const { outcome, beganAt, endedAt, detail, why, exitCode, results = [] } = run
+  const log =
+    outcome === 'failed' ? run.log.flatMap((line) => withoutShownError(line, detail) || []) : run.log
   return (
     <details open={isNewest}>
       <summary>
         <IconChevronRight size={14} stroke={1.6} aria-hidden />
         <StatusLabel status={OUTCOMES[outcome].status}>{OUTCOMES[outcome].word}</StatusLabel>
         <RelativeTime at={beganAt} suffix="ago" />
-        <span>{detail === '' ? why : detail}</span>
+        <span className={classes.runResult}>{detail === '' ? why : detail}</span>
         <span>{exitCode !== undefined && `exit code ${exitCode}`}</span>
         <span>{endedAt !== null && formatSeconds((Date.parse(endedAt) - Date.parse(beganAt)) / 1000)}</span>
       </summary>

@@ -135,8 +135,8 @@ describe('the run history of a rule', () => {
     }
     const problem = { code: 'tokenRevoked', text: 'Token gone', since: failedRun.beganAt }
     const { inputsOf } = renderPage({ on: false, problem }, {}, <Linked />)
-    await runs()
-    expect(await screen.findByRole('row', { name: /^Blocked/ })).toHaveTextContent('Token gone')
+    expect(await runs()).toHaveTextContent('Token gone')
+    expect(await screen.findByRole('row', { name: /^Blocked/ })).not.toHaveTextContent('Token gone')
     await press('Take ownership and turn on')
     expect(inputsOf('automation.change')).toEqual([{ id: 'r1', to: { on: true } }])
   })

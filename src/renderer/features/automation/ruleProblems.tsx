@@ -11,6 +11,7 @@ import type { RowReason } from '../../ui/table/column.ts'
 import { useRoleBlock } from '../actions/useDisabledReason.ts'
 import { notifyError } from '../../ui/notice/notifyError.ts'
 import { isOrphanedRule } from '../ruleTriggers/ruleLabels.ts'
+import { withoutShownError } from '../operations/repeatedErrors.ts'
 
 const TAKE_OVER_HINT = 'Check what the rule does. If you turn it on, you become its owner.'
 
@@ -29,20 +30,24 @@ const PROBLEM_HINTS: Partial<Record<RuleProblem['code'], string>> = {
   hostForgotten: 'Check the rule and turn it on, or remove it.',
 }
 
-/** Returns the warning or error to show below a rule's table row, if any. */
-export function reasonOf(rule: AutomationState): RowReason | null {
+/**
+ * Returns the warning or error to show below a rule's table row, if any.
+ * @param isOpen whether the rule's pane is open, which shows the problem and the last run itself
+ */
+export function reasonOf(rule: AutomationState, isOpen: boolean): RowReason | null {
   const { on, last, problem, connectionId } = rule
   if (problem !== null && (isOrphanedRule(rule) || (on && last?.outcome !== 'failed')))
-    return { status: 'warn', text: problem.text }
+    return isOpen && problem.code !== 'backupRetry' ? null : { status: 'warn', text: problem.text }
   if (!on) return null
-  if (problem?.code === 'backupRetry') return { status: 'bad', text: problem.text }
-  if (last?.outcome === 'missed') return { status: 'warn', text: `Missed: ${last.detail}` }
+  if (problem?.code === 'backupRetry')
+    return { status: 'bad', text: withoutShownError(problem.text, isOpen ? (last?.detail ?? '') : '') }
+  if (last?.outcome === 'missed' && !isOpen) return { status: 'warn', text: `Missed: ${last.detail}` }
   if (last?.outcome !== 'failed') return null
   const [action] = rule.actions
-  if (action?.kind !== 'stack.deployNewest') return { status: 'bad', text: last.detail }
+  if (action?.kind !== 'stack.deployNewest') return isOpen ? null : { status: 'bad', text: last.detail }
   return {
     status: 'bad',
-    text: last.detail,
+    text: isOpen ? 'The deploy failed.' : last.detail,
     link: <Link to={address.newestPlan(connectionId, action.stack, true)}>See the plan</Link>,
   }
 }

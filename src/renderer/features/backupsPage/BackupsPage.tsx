@@ -34,6 +34,7 @@ import { BackupStatusBar } from './BackupStatusBar.tsx'
 import { getClusterBackupStatus } from './clusterBackupStatus.ts'
 import { ClusterDefinitionList, useDefinitions } from './ClusterDefinitionList.tsx'
 import classes from './BackupsPage.module.css'
+import { withoutShownError } from '../operations/repeatedErrors.ts'
 
 const nameOf = ({ name }: DataWithBackups): string => name
 const DEFAULT_SORT = { column: 'state', descending: false } as const
@@ -54,10 +55,13 @@ const facets: readonly Facet<DataWithBackups>[] = [
     of: ({ copies }) => (copies.length === 0 ? 'nowhere' : copies.map(({ destination }) => destination)),
   },
 ]
-const reasonOf = (data: DataWithBackups): RowReason | null =>
+const reasonOf = (data: DataWithBackups, shownError: string): RowReason | null =>
   data.why === null
     ? null
-    : { status: data.state === 'backedUp' ? 'warn' : getDataStatus(data).status, text: data.why }
+    : {
+        status: data.state === 'backedUp' ? 'warn' : getDataStatus(data).status,
+        text: withoutShownError(data.why, shownError),
+      }
 
 const rowMenu = (onAcceptSize: RowItemsProps['onAcceptSize']) => (data: DataWithBackups) => (
   <RowItems data={data} onAcceptSize={onAcceptSize} />
@@ -93,6 +97,8 @@ export function BackupsPage() {
   const isFirstUse = !hasBackups && offersSetup && status.kind === 'none'
   // False while loading, so that buttons do not appear and then vanish.
   const offersBackUp = hasBackups || (status !== null && !isFirstUse)
+  const shownError = status?.kind === 'problem' ? status.detail : ''
+  const reason = useCallback((data: DataWithBackups) => reasonOf(data, shownError), [shownError])
   const backUp = useBackUpDialog()
   const blocked = useDisabledReason()
   const restore = useCallback((data: DataWithBackups) => openRestore(connectionId, data), [connectionId])
@@ -160,7 +166,7 @@ export function BackupsPage() {
       rowId={idOf}
       rowName={nameOf}
       defaultSort={DEFAULT_SORT}
-      {...(!isQuiet && { reason: reasonOf })}
+      {...(!isQuiet && { reason })}
       onOpen={(data) => (data.copies.length > 0 ? restore(data) : backUpRows([data]))}
       menu={menu}
       bulk={bulk}

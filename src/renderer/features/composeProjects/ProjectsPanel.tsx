@@ -25,6 +25,7 @@ import { operationStatus } from '../operations/operationStatus.ts'
 import classes from './Standalone.module.css'
 import { StartProjectDialog } from './StartProjectDialog.tsx'
 import { useStopOperation } from '../operations/useStopOperation.ts'
+import { withoutShownError } from '../operations/repeatedErrors.ts'
 
 /** Swarmdeck does not watch Docker events for Compose containers, so the list of projects is polled. */
 const POLL_INTERVAL_MS = 3000
@@ -236,7 +237,9 @@ function ProjectOutput({ operation }: { readonly operation: Operation }) {
   const { isStopping, stop } = useStopOperation(operation.id)
   const { status, word } = operationStatus(operation)
   const isRunning = operation.state === 'running'
-  const text = operation.log.map((line) => line.text).join('\n')
+  const text = operation.log
+    .map((line) => withoutShownError(line.text, operation.error?.message ?? ''))
+    .join('\n')
   useEffect(() => {
     const element = outputRef.current
     // Keep the latest output in view, like a terminal.

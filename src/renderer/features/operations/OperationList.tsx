@@ -23,6 +23,7 @@ import { OperationProgress } from './OperationProgress.tsx'
 import { byRelevance, needsAttention, operationStatus } from './operationStatus.ts'
 import classes from './Operations.module.css'
 import { HostNotice } from '../../ui/notice/HostNotice.tsx'
+import { withoutShownError } from './repeatedErrors.ts'
 
 export interface OperationListProps {
   readonly operations: readonly Operation[]
@@ -82,7 +83,14 @@ function OperationRow({ operation, cluster }: OperationRowProps) {
   const hasFailure = operation.error !== null || operation.evidence !== undefined
   const [isOpen, setOpen] = useState((hasFailure && !isSuperseded) || hasStepsToShow(operation))
   const { status, word } = operationStatus(operation)
-  const { undo, error, commands, log } = operation
+  const { undo, commands } = operation
+  const error = isOpen && !wasInterrupted(operation) ? operation.error : null
+  const shown = error?.message ?? operation.detail
+  const detail = error?.message.includes(operation.detail) ? '' : operation.detail
+  const log = operation.log.flatMap(({ at, text }) => {
+    const rest = hasFailed(operation) ? withoutShownError(text, shown) : text
+    return rest === '' ? [] : { at, text: rest }
+  })
   const isRunning = operation.state === 'running'
   const retryAction = isSuperseded ? null : getRetryAction(operation)
   const retryLabel = operation.state === 'failed' ? 'Try again' : 'Continue'
@@ -113,9 +121,7 @@ function OperationRow({ operation, cluster }: OperationRowProps) {
             <RelativeTime at={operation.startedAt} suffix="ago" />
           </span>
           <div className={classes.rowDetail}>
-            {isRunning
-              ? operation.detail
-              : `${word}${operation.detail === '' ? '' : `: ${operation.detail}`}`}
+            {isRunning ? operation.detail : `${word}${detail === '' ? '' : `: ${detail}`}`}
           </div>
           {cluster !== null && <OperationAdvice operation={operation} />}
         </div>
@@ -163,8 +169,8 @@ function OperationRow({ operation, cluster }: OperationRowProps) {
       </div>
       {isOpen && (
         <div className={classes.log}>
-          {error !== null && !wasInterrupted(operation) && <ErrorNotice error={error} />}
-          <OperationSteps operation={operation} />
+          {error !== null && <ErrorNotice error={error} />}
+          <OperationSteps operation={operation} shown={shown} />
           <CommandOutput results={commandResults(operation)} />
           <ol className={classes.lines}>
             {log.map((line, index) => (
@@ -191,6 +197,8 @@ function OperationRow({ operation, cluster }: OperationRowProps) {
     </li>
   )
 }
+
+const hasFailed = ({ state }: Operation): boolean => ['failed', 'paused', 'rolledBack'].includes(state)
 
 /** A running multi-step operation starts expanded, because its steps are more informative than its summary. */
 const hasStepsToShow = ({ state, steps }: Operation): boolean => state === 'running' && steps.length > 1

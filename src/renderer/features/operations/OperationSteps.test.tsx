@@ -111,3 +111,21 @@ test('a failed step stays visible with its reason', () => {
   expect(screen.getByText('No second task runs elsewhere. node3 is paused.')).toBeVisible()
   expect(screen.queryByRole('button', { name: /^Stop/ })).toBeNull()
 })
+
+test('an error appears once, although the step, the log and the result all have it', () => {
+  const reason = 'There is no route to node3.'
+  const detail = `${reason} node3 is paused.`
+  const at = '2026-01-01T10:01:00.000Z'
+  show(
+    operation({
+      state: 'failed',
+      endedAt: at,
+      detail,
+      steps: [{ title: 'Drain node3', state: 'failed', detail: reason }],
+      log: [`Drain node3 failed: ${reason}`, detail].map((text) => ({ at, text })),
+      error: new AppError('engine.failed', detail).toData(),
+    }),
+  )
+  expect(screen.getAllByText(/no route/)).toHaveLength(1)
+  expect(screen.getByRole('alert')).toHaveTextContent(detail)
+})

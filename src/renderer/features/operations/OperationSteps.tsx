@@ -3,6 +3,7 @@ import type { Operation, OperationStep } from '../../../shared/state/operation.t
 import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import type { LabeledStatus } from '../../ui/status/status.ts'
 import classes from './Operations.module.css'
+import { withoutShownReasons } from './repeatedErrors.ts'
 
 const states: Readonly<Record<OperationStep['state'], LabeledStatus>> = {
   waiting: { status: 'idle', word: 'Waiting' },
@@ -14,13 +15,16 @@ const states: Readonly<Record<OperationStep['state'], LabeledStatus>> = {
 
 export function OperationSteps({
   operation: { title, steps },
+  shown,
 }: {
   readonly operation: Pick<Operation, 'title' | 'steps'>
+  /** The error or result that the screen shows elsewhere. The steps do not repeat it. */
+  readonly shown?: string | undefined
 }) {
   if (steps.length === 0) return null
   return (
     <ol className={classes.steps} aria-label={`Steps of ${title}`}>
-      {steps.map((step, index) => {
+      {withoutShownReasons(steps, shown).map((step, index) => {
         const { status, word } = states[step.state]
         return (
           <li

@@ -42,7 +42,8 @@ export function CheckPage() {
     () => machines.flatMap((each) => findSecretPrompt(setup, each) ?? []),
     [setup, machines],
   )
-  const groupedSteps = useMemo(() => groupSteps(names, operation), [names, operation])
+  const shownError = setup.state === 'stopped' ? operation?.error?.message : undefined
+  const groupedSteps = useMemo(() => groupSteps(names, operation, shownError), [names, operation, shownError])
   // If the setup was interrupted, it may have applied some fixes since the last check.
   const isPending = ({ machineId, title }: Repair) =>
     groupedSteps.byMachine.get(machineId)?.some((step) => step.state === 'done' && step.title === title) !==

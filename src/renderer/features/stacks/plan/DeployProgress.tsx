@@ -61,6 +61,7 @@ export function DeployProgress(props: DeployProgressProps) {
     )
   }
   const { status, word } = operationStatus(operation)
+  const detail = operation.error?.message.includes(operation.detail) ? '' : operation.detail
   const links = getLinks(operation)
   return (
     <>
@@ -69,8 +70,8 @@ export function DeployProgress(props: DeployProgressProps) {
         <span>{describeOutcome(stack, operation)}</span>
         <OperationProgress operation={operation} />
         <span>
-          {operation.detail}
-          {operation.detail === '' ? '' : ' · '}
+          {detail}
+          {detail === '' ? '' : ' · '}
           <RelativeTime at={operation.endedAt ?? operation.startedAt} suffix="ago" />
         </span>
       </div>
@@ -82,7 +83,7 @@ export function DeployProgress(props: DeployProgressProps) {
           action={operation.state === 'running' && <StopButton operation={operation} />}
         >
           {operation.error !== null && <Failure error={operation.error} files={files} />}
-          <OperationSteps operation={operation} />
+          <OperationSteps operation={operation} shown={operation.error?.message ?? detail} />
           <Evidence text={operation.evidence} />
           <OperationAdvice operation={operation} />
           {operation.steps.length === 0 && <span className={typography.faint}>Starting…</span>}
