@@ -64,7 +64,7 @@ export function describeProbeError(node: LostNode, thrown: unknown): LostNodeDia
     return {
       probeResult: 'it is not responding to Swarmdeck either',
       fix: {
-        remedy: `Check the server’s power and network. If it has a new IP address, rejoin it. If it is gone permanently, remove ${name} from the swarm.`,
+        remedy: 'Check the server’s power and network. If it has a new IP address, rejoin it.',
         rejoin: { address: null },
       },
     }

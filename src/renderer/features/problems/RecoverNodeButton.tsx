@@ -2,6 +2,7 @@
 import { Button, Group } from '@mantine/core'
 import { useEffect, type ReactNode } from 'react'
 import { useLocation } from 'react-router'
+import type { ActionInput } from '../../../shared/actions/index.ts'
 import { isWaitingForNode } from '../../../shared/swarm/lostNode.ts'
 import { toSentences } from '../../../shared/text/toSentences.ts'
 import { ClusterContext, useCluster, useClusterStore } from '../../api/clusterHooks.ts'
@@ -50,6 +51,14 @@ function Choices({ nodeId, openedOn, onClose }: ChoicesProps) {
   if (isOver) return null
   const { because, remedy, action, rejoin } = finding
   const waiting = services.filter((service) => isWaitingForNode(service, node)).map(({ name }) => name)
+  // Otherwise, this dialog would return after the action's own, and offer a removal during a restore.
+  const renderButton = (label: string, input: ActionInput) => (
+    <div role="presentation" onClick={({ defaultPrevented }) => defaultPrevented || onClose()}>
+      <ActionButton size="xs" action={input} {...(input.kind === 'node.remove' && { color: 'red' })}>
+        {label}
+      </ActionButton>
+    </div>
+  )
   return (
     <>
       <ol className={classes.steps}>
@@ -57,11 +66,7 @@ function Choices({ nodeId, openedOn, onClose }: ChoicesProps) {
           title="Bring it back"
           text={`${toSentences(because)} ${remedy ?? 'Check the server’s power and network, and that Docker is running.'}`}
         >
-          {action !== null && (
-            <ActionButton size="xs" action={action.action}>
-              {action.label}
-            </ActionButton>
-          )}
+          {action !== null && renderButton(action.label, action.action)}
           {rejoin && <RejoinButton {...rejoin} />}
         </Choice>
         {waiting.length > 0 && (
@@ -69,21 +74,17 @@ function Choices({ nodeId, openedOn, onClose }: ChoicesProps) {
             title="Restore its data on another node"
             text={`It has the data of ${formatList(waiting, 3)}. Changes since the last backup will be missing.`}
           >
-            <ActionButton
-              size="xs"
-              action={{ kind: 'cluster.rebuild', scope: { kind: 'node', node: nodeId } }}
-            >
-              Restore everything…
-            </ActionButton>
+            {renderButton('Restore everything…', {
+              kind: 'cluster.rebuild',
+              scope: { kind: 'node', node: nodeId },
+            })}
           </Choice>
         )}
         <Choice
           title="Remove it from the swarm"
           text={`Do this only if it will not return. Then ${node.manager === null ? 'add a replacement' : 'promote a worker, or add a manager'}.`}
         >
-          <ActionButton size="xs" color="red" action={toRemoveAction(node)}>
-            Remove…
-          </ActionButton>
+          {renderButton('Remove…', toRemoveAction(node))}
         </Choice>
       </ol>
       <Group justify="flex-end" mt="sm">
