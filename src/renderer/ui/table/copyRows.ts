@@ -9,7 +9,7 @@ export function copyRows(event: ClipboardEvent): void {
   const selectedContent = selection.getRangeAt(0).cloneContents()
   const rows = selectedContent.querySelectorAll('tr')
   const lines = [...(rows.length === 0 ? [selectedContent] : rows)].map((row) =>
-    [...row.querySelectorAll(`:is(td, th):not(.${classes.tick})`)].map((cell) => cell.textContent),
+    [...row.querySelectorAll(`:is(td, th):not(.${classes.tick})`)].map((cell) => cell.textContent.trim()),
   )
   if (lines.every((cells) => cells.length < 2)) return
   event.preventDefault()
