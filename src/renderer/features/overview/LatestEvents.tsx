@@ -34,7 +34,10 @@ export function LatestEvents({ history: { events: all, error } }: { readonly his
         const isResolved = (event.tone === 'bad' || event.tone === 'warn') && !unhealthy.has(event.actorId)
         return isResolved ? { ...event, tone: 'idle' } : event
       })
-    const changes = (actions ?? []).filter(({ what }) => !what.startsWith('connection.'))
+    const changes = (actions ?? [])
+      .filter(({ what }) => !what.startsWith('connection.'))
+      // The problem list above gives the reason for a failure.
+      .map((entry) => (['failed', 'rolledBack'].includes(entry.outcome) ? { ...entry, detail: '' } : entry))
     return buildTimeline(events, changes, 'all', '')
   }, [all, actions, reasons])
   const rows = useTimelineRows(entries)
