@@ -51,7 +51,7 @@ test(
 
     await machines.lab('kill', 'node3')
     await deploy('blog', { entrypoint: ['sh', '-c', 'echo no configuration; exit 1'] })
-    await screen.go('Automation')
+    await screen.goTo('automation')
     await screen.main.getByRole('row', { name: /Back up all data/ }).click({ button: 'right' })
     await page.getByRole('menuitem', { name: 'Run now' }).click()
     await screen.go('Overview')
