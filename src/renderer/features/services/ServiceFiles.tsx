@@ -58,6 +58,14 @@ export function ServiceFiles({ service, tasks }: ServiceFilesProps) {
   const isBind = mount.type === 'bind'
   const taskNodes = findTaskNodes(tasks).filter((nodeId) => nodes.some(({ id }) => id === nodeId))
   const lastNode = nodes.find(({ id }) => id === taskNodes[0])
+  if (!isBind && lastNode === undefined && volumes.reading === null && volumes.error !== null)
+    return (
+      <LoadError
+        error={volumes.error}
+        errorTitle="The volumes could not be read."
+        onRetry={volumes.refresh}
+      />
+    )
   const findNodes = () => {
     if (isBind) return findHostFolderNodes(taskNodes, nodes, service.constraints)
     if (lastNode === undefined && volumes.reading?.ended !== true && volumes.error === null) return null
