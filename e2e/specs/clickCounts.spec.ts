@@ -39,12 +39,11 @@ test('everyday tasks stay within their click limits', { tag: '@core' }, async ({
       await page.keyboard.press('Escape')
     })
 
-  await task('fix a degraded service', 3, async (mouse) => {
-    await mouse.click(main.getByRole('link', { name: 'Why? shop_search' }))
+  await task('fix a degraded service', 2, async (mouse) => {
     await mouse.click(button('Allow 2 per node…'))
     await mouse.click(button('Update shop_search', dialog))
     await new Operations(page).expectDone('shop_search', 120_000)
-    await expect(main.getByText('3/3')).toBeVisible()
+    await expect(main.getByRole('button', { name: /^Details: shop_search/ })).toBeHidden()
   })
 
   await task('scale a service', 2, async (mouse) => {
