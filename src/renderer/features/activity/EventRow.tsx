@@ -8,12 +8,13 @@ import { formatClock, shortId } from '../../ui/format.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import classes from './Timeline.module.css'
+import { toEventPredicate } from './eventPredicate.ts'
 import { formatActor } from './formatActor.ts'
 
 const typePrefixes: Readonly<Partial<Record<SwarmEvent['type'], string>>> = {
-  secret: 'secret ',
-  config: 'config ',
-  network: 'network ',
+  secret: 'Secret ',
+  config: 'Config ',
+  network: 'Network ',
 }
 
 export interface EventRowProps {
@@ -64,7 +65,7 @@ export function EventRow({ event, connectionId, isCurrent = false, children }: E
         ) : (
           <b>{name}</b>
         )}{' '}
-        {isExpanded ? `updated: ${changes.join(', ')}` : event.text}
+        {toEventPredicate(isExpanded ? `updated: ${changes.join(', ')}` : event.text)}
       </span>
       {changes.length > 1 && (
         <button

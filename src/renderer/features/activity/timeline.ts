@@ -2,6 +2,7 @@
 import type { AuditEntry } from '../../../shared/model/audit.ts'
 import type { SwarmEvent } from '../../../shared/state/cluster.ts'
 import { toAuditSentence } from '../../../shared/text/auditSentence.ts'
+import { toEventPredicate } from './eventPredicate.ts'
 import { formatActor } from './formatActor.ts'
 
 export type TimelineEntry =
@@ -92,7 +93,7 @@ function textOf(item: TimelineEntry): string {
     item.kind === 'event'
       ? [
           item.event.actorName,
-          item.event.text,
+          toEventPredicate(item.event.text),
           item.event.type,
           item.event.attributes['author'] === undefined
             ? ''
