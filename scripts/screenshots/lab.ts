@@ -6,6 +6,7 @@ import { promisify } from 'node:util'
 import type { DesktopSession } from '../../e2e/electron/session.ts'
 import { saveConnection } from '../../e2e/fixtures/browserHost.ts'
 import { freshLab, type FreshLab, type FreshLabOptions } from '../../e2e/lab/freshLab.ts'
+import { makeBase } from '../lab/labControl.ts'
 import { root } from '../nodeVersion.mjs'
 import { type Camera, withWindow } from './takeScreenshot.ts'
 import { captureSetup } from './setup.ts'
@@ -47,6 +48,8 @@ async function withLab(
     process.stderr.write(`Skipped the screenshots that need real servers: ${problem}\n`)
     return
   }
+  // The first build of a system takes longer than a lab waits for a host.
+  await Promise.all(['sid', ...Object.values(options.more ?? {})].map(makeBase))
   const machines = await freshLab(options)
   try {
     session.giveToUser(machines.key)
