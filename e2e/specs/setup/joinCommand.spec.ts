@@ -82,6 +82,12 @@ test(
       await tokens.button('Show the tokens').click()
       await expect(tokens.root).toContainText('only from an allowed address')
       await expect(joinAsManager()).rejects.toThrow(/Timeout was reached|timeout/)
+      await machines.exec(
+        'node4',
+        'bash',
+        '-ec',
+        await tokens.root.getByText('docker swarm leave').innerText(),
+      )
     })
 
     await test.step('the server joins as a manager with the displayed commands', async () => {
@@ -89,8 +95,7 @@ test(
       await tokens.address.fill(machines.address('node4'))
       await tokens.button('Allow address').click()
       await expect(tokens.root).toContainText('is allowed on 3 of 3 nodes', longTimeout)
-      for (const command of [tokens.firewallCommand, tokens.root.getByText('docker swarm leave')])
-        await machines.exec('node4', 'bash', '-ec', await command.innerText())
+      await machines.exec('node4', 'bash', '-ec', await tokens.firewallCommand.innerText())
       await joinAsManager()
       await expect(tokens.root).toContainText('node4 joined the swarm', longTimeout)
       await tokens.button('Done').click()

@@ -129,8 +129,8 @@ export function JoinInstructions({ role, allowedAddress, onBack, onClose, childr
       {/* Only a server that is in no swarm can time out. Without --force, a manager refuses to leave. */}
       {canJoin && joined.length === 0 && (
         <p className={dialog.intro}>
-          If the join times out and the node does not appear, check the firewalls. Run{' '}
-          <code>docker swarm leave</code> on the new server before you try again.
+          If the join times out and the node does not appear, run <code>docker swarm leave</code> on the new
+          server, because it keeps trying. Then check the firewalls, and try again.
         </p>
       )}
       <Details>
