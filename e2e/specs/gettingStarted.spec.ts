@@ -14,8 +14,8 @@ import { StackScreen } from '../pages/stackScreen.ts'
 const NODES = ['node1', 'node2', 'node3']
 /** Alert rules are evaluated every 5 seconds. */
 const ALERT_DELAY_MS = 15_000
-/** The footer only counts the problem. The spec ends by checking its row on Overview. */
-const NO_IPVS_PATTERN = /ip_vs|^1 problem$/i
+/** The footer and the cards do not name the problem. The spec ends by checking its row on Overview. */
+const NO_IPVS_PATTERN = /ip_vs|^(1 )?problem$/i
 const REGISTRY = 'registry.lab:5000'
 
 /** The servers cannot reach Docker Hub, so their registry mirrors it with substitutes for the guide's images. */
