@@ -53,6 +53,7 @@ export function TableToolbar<Row>(props: TableToolbarProps<Row>) {
   const getOverflow = (facet: Facet<Row>): readonly FacetChoice[] => {
     const choice = choiceOf(facet)
     if (facet.kind === 'menu') return choice.selected.length === 0 ? [choice] : []
+    if (props.rowCount < MIN_ROWS_FOR_MENUS) return []
     const options = props.optionsOf(facet).filter((option, index) => !fits(facet, option, index))
     return options.length === 0 ? [] : [{ ...choice, options: () => options }]
   }
