@@ -2,6 +2,7 @@
 // an idle one or waits briefly, and then uses another connection.
 import { AppError } from '../../../shared/errors.ts'
 import { pause } from '../../../shared/util/pause.ts'
+import { SESSION_RELEASE_MS } from './commandSlots.ts'
 import type { Channel, HopClient } from './hopClient.ts'
 import type { LostLogins } from './lostLogins.ts'
 import type { SshSession } from './sshSession.ts'
@@ -16,8 +17,6 @@ const CLOSE_IDLE_INTERVAL_MS = 500
 const ADD_CONNECTION_AFTER_MS = 1500
 /** Longer than a wait for the connection budget. */
 const QUEUE_TIMEOUT_MS = 40_000
-/** How long sshd may keep counting a closed session. */
-const SESSION_RELEASE_MS = 2000
 
 type OpenSession = (canReuse: (session: SshSession) => boolean) => Promise<SshSession>
 
