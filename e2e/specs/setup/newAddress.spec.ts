@@ -42,6 +42,7 @@ test('rejoins a worker whose address has changed', { tag: '@lab' }, async ({ mac
   await expect(screen.title).toHaveText('No problems', slow)
   await screen.main.getByRole('button', { name: /\d ongoing/ }).click()
   await screen.main.getByRole('button', { name: 'Remove old entry…' }).click()
+  await screen.dialog.getByRole('textbox', { name: 'Type node2 to confirm' }).fill('node2', slow)
   await screen.dialog.getByRole('button', { name: /^Remove/, disabled: false }).click(slow)
   await screen.operations.expectDone('Removing node2')
   expect((await cli('node1', 'node', 'ls', '--format', '{{.Status}}')).split(/\s+/).filter(Boolean)).toEqual([
