@@ -51,6 +51,8 @@ export async function captureSetup({ page, machines, camera }: LabContext): Prom
 
   await machines.lab('start', 'node3')
   await page.getByRole('button', { name: 'Run again' }).click()
+  // The wizard first warns that node2's firewall rules are not saved.
+  await page.getByRole('button', { name: 'Open the cluster' }).click(longWait)
   await page.getByRole('heading', { name: /What do you want to run/ }).waitFor(longWait)
   await waitForRender(page)
   await camera.take(page, 'setup-done', { narrow: true })
