@@ -51,7 +51,7 @@ test('rejoins a worker whose address has changed', { tag: '@lab' }, async ({ mac
     'Ready',
   ])
   for (const node of nodes) {
-    const rules = await machines.exec(node, 'sh', '-c', 'ufw show added; cat /etc/swarmdeck-firewall/allowed')
+    const rules = await machines.exec(node, 'ufw', 'show', 'added')
     expect(rules).toContain(machines.address('node2'))
     expect(rules).not.toContain(old)
   }
