@@ -50,7 +50,7 @@ test('rejoins a worker whose address has changed', { tag: '@lab' }, async ({ mac
     'Ready',
     'Ready',
   ])
-  for (const node of nodes) {
+  for (const node of ['node1', 'node3']) {
     const rules = await machines.exec(node, 'ufw', 'show', 'added')
     expect(rules).toContain(machines.address('node2'))
     expect(rules).not.toContain(old)
