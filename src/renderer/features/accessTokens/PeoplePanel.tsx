@@ -20,7 +20,7 @@ import { useNow } from '../../ui/useNow.ts'
 import { useGlobalRoleBlock } from '../actions/useDisabledReason.ts'
 import { formatDay, roleNames } from './roleLabels.ts'
 import classes from './People.module.css'
-import { toAuditSentence } from '../../../shared/text/auditSentence.ts'
+import { toAuditSentence } from '../../../shared/actions/auditSentence.ts'
 
 export function PeoplePanel({ onNew }: { readonly onNew: () => void }) {
   const people = useQuery(peopleQuery(useClient()))

@@ -6,7 +6,7 @@ import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import type { LabeledStatus } from '../../ui/status/status.ts'
 import classes from './Timeline.module.css'
 import { operationStatuses } from '../operations/operationStatus.ts'
-import { toAuditSentence } from '../../../shared/text/auditSentence.ts'
+import { toAuditSentence } from '../../../shared/actions/auditSentence.ts'
 import { formatActor } from './formatActor.ts'
 
 export interface AuditRowProps {

@@ -1,7 +1,7 @@
 // Merges cluster events and audit entries into one timeline.
 import type { AuditEntry } from '../../../shared/model/audit.ts'
 import type { SwarmEvent } from '../../../shared/state/cluster.ts'
-import { toAuditSentence } from '../../../shared/text/auditSentence.ts'
+import { toAuditSentence } from '../../../shared/actions/auditSentence.ts'
 import { toEventPredicate } from './eventPredicate.ts'
 import { formatActor } from './formatActor.ts'
 

@@ -1,7 +1,7 @@
 // Builds a sentence from an audit entry. The stored clause has neither the target nor the outcome, and earlier
 // releases and the always-on host write it too, so the sentence is built for display only.
 import type { AuditEntry } from '../model/audit.ts'
-import { capitalize } from './strings.ts'
+import { capitalize } from '../text/strings.ts'
 
 type Entry = Pick<AuditEntry, 'what' | 'target' | 'text' | 'outcome' | 'detail'>
 type VerbForms = readonly [base: string, past: string, gerund: string]
