@@ -35,7 +35,7 @@ const verbsByWord = new Map(VERBS.flatMap((forms) => [forms[0], forms[1]].map((w
 /** Marks the target's position. No name or path can contain it. */
 const TARGET = '\0'
 
-/** Entries whose `what` and text match are rewritten, with `@` for the target. The first match applies. */
+/** In the first row whose patterns both match, `phrase` replaces the matched text. `@` is the target's name. */
 const PHRASES: ReadonlyArray<readonly [what: RegExp, text: RegExp, phrase: string]> = [
   [/^swarm\./, /^(unlock|change)(?: the)?/, '$1 the swarm'],
   [/^swarm\.startEngine|^image\.prune|^alwaysOn\.(authorize|forget|\w*install|update)/, /$/, ' on @'],
@@ -105,7 +105,7 @@ const OUTCOMES: Readonly<
 }
 
 export interface AuditSentence {
-  /** Joined, they are the sentence. The target is empty if the sentence does not need it. */
+  /** The sentence, split so that the target's name can be bold. `target` is empty if it is not named. */
   readonly parts: readonly [before: string, target: string, after: string]
   readonly detail: string
 }

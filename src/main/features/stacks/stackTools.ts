@@ -41,7 +41,7 @@ export interface VariableStore {
   /** Saves the values from a record in the swarm. They may be incomplete, so they never replace those of `save`. */
   saveShared(revisionId: string, env: Readonly<Record<string, string>>): Promise<void>
   forget(revisionId: string): void
-  /** False if the revision has no values, or has them only in memory. */
+  /** Whether the revision has variable values that survive a restart of Swarmdeck. */
   isSaved(revisionId: string): boolean
   /** Returns the available values, even if some are lost. */
   getKnown(revisionId: string): Readonly<Record<string, string>>

@@ -25,7 +25,7 @@ export function listSteps(problem: Finding, connectionId: string): Step[] {
   )
 }
 
-/** Returns the index of the problem whose first step comes next, or -1 if the user must read the remedy first. */
+/** Returns the index of the problem that provides the row's button, or -1 to offer “Show fix” instead. */
 export function findNextStep(problems: readonly Problem[]): number {
   const [first] = problems
   // A share's action is only part of its fix, and testing the mesh again fixes nothing.

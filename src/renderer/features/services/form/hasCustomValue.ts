@@ -3,7 +3,7 @@ import type { FormPageState } from './formPageContext.ts'
 import { emptyForm, type FormValues } from './formValues.ts'
 import { getFormValue } from './specFormMapping.ts'
 
-/** An existing service has no Set switches, so its policies always count as set. */
+/** The edit form always has `set: true` for these policies, so that flag alone is not a custom value. */
 const editDefaults: FormValues = {
   ...emptyForm,
   restart: { ...emptyForm.restart, set: true },
