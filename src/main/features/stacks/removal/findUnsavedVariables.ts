@@ -1,3 +1,4 @@
+import { MAX_RECORDS_PER_STACK } from '../sharedHistory/publishRevisions.ts'
 import { toShareableContent } from '../sharedHistory/shareableContent.ts'
 import type { StackActionTools } from '../stackActionTools.ts'
 
@@ -9,13 +10,17 @@ export async function findUnsavedVariables(
   signal: AbortSignal,
 ): Promise<string[]> {
   await history.sync(connection.id, stack, signal)
-  const newest = revisions
-    .listAll(swarmId, stack)
-    .find(({ isShared, document }) => isShared && document.variables.length > 0)
-  if (newest === undefined || variables.isSaved(newest.revision.id)) return []
-  const env = variables.getKnown(newest.revision.id)
-  const content = await toShareableContent(newest, env, signal)
-  // The record outlives the stack, with values such as image tags.
-  const kept = content?.record.values?.env ?? {}
-  return Object.keys(content?.values.env ?? env).filter((name) => !Object.hasOwn(kept, name))
+  const unsaved = new Set<string>()
+  // A volume can still need a password that only an earlier revision has.
+  for (const stored of revisions.listAll(swarmId, stack).slice(0, MAX_RECORDS_PER_STACK)) {
+    const { isShared, document, revision } = stored
+    if (!isShared || document.variables.length === 0 || variables.isSaved(revision.id)) continue
+    const env = variables.getKnown(revision.id)
+    const content = await toShareableContent(stored, env, signal)
+    // The record outlives the stack, with values such as image tags.
+    const kept = content?.record.values?.env ?? {}
+    for (const name of Object.keys(content?.values.env ?? env))
+      if (!Object.hasOwn(kept, name)) unsaved.add(name)
+  }
+  return [...unsaved]
 }

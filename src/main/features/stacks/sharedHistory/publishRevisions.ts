@@ -17,7 +17,7 @@ import {
 } from './recordFormat.ts'
 import { toShareableContent } from './shareableContent.ts'
 
-const MAX_RECORDS_PER_STACK = 5
+export const MAX_RECORDS_PER_STACK = 5
 
 /**
  * Call this after `importRecords`. Returns false if it wrote the newest revision without its files.

@@ -284,9 +284,11 @@ test('a removal warns only about values that are then left in memory alone', asy
     (await each.preview({ kind: 'stack.remove', stack: 'shop' })).consequences.flatMap(({ tone, text }) =>
       tone === 'warn' ? text : [],
     )
-  await ada.deploy(version(1, compose.replace(/ +environment.*\n/, '')))
+  const withoutPassword = compose.replace(/ +environment.*\n/, '')
+  await ada.deploy(version(1, withoutPassword))
   expect(await listWarnings(ada)).toEqual([])
   await ada.deploy(version(2))
+  await ada.deploy(version(3, withoutPassword))
   for (const each of [ada, await connect('bob')])
     expect(await listWarnings(each)).toEqual(['The value of DB_PASSWORD will be lost when Swarmdeck quits.'])
   expect(await listWarnings(await connect('eve', { secrets: keychain }))).toEqual([])
