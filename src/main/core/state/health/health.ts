@@ -11,11 +11,16 @@ import { serviceFindings } from './serviceFindings.ts'
 import { networkFindings } from './networkFindings.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'
-import { meshCause, meshRemedy, findNodesWithoutMesh, meshTestFindings } from './routingMesh.ts'
+import {
+  meshCause,
+  meshRemedy,
+  findNodesWithoutMesh,
+  listMeshServices,
+  meshTestFindings,
+} from './routingMesh.ts'
 import { shareFindings } from './shareFindings.ts'
 import { siteFindings } from './siteFindings.ts'
 import { describeExpiry, describePressure } from './resourcePressure.ts'
-import { nonDatabasePorts } from '../../../../shared/databases/databasePorts.ts'
 import { DAY_MS } from '../../../../shared/util/unitSizes.ts'
 import { shareLocationFindings } from './shareLocationFindings.ts'
 import { missingMountFindings } from './missingMounts.ts'
@@ -191,21 +196,16 @@ function checkLocalClock({ info }: ClusterState): Finding[] {
 function checkRoutingMesh(state: ClusterState): Finding[] {
   const nodes = findNodesWithoutMesh(state)
   if (nodes.length === 0) return []
-  const meshServices = [...state.services.values()].filter((service) =>
-    nonDatabasePorts(service).some(({ mode }) => mode === 'ingress'),
-  )
+  const meshServices = listMeshServices(state.services)
   if (meshServices.length === 0) return []
-  const labels =
-    meshServices.length > 3
-      ? `${meshServices.length} services`
-      : meshServices.map(({ name }) => name).join(', ')
+  const labels = meshServices.length > 3 ? `${meshServices.length} services` : meshServices.join(', ')
   return [
     finding({
       severity: 'degraded',
       kind: 'meshMissing',
       text: `published ports of ${labels} are not responding on ${nodes.length > 3 ? `${nodes.length} nodes` : nodes.join(', ')}`,
       because: meshCause,
-      services: meshServices.map(({ name }) => name),
+      services: meshServices,
       nodes,
       remedy: `${meshRemedy}.`,
     }),

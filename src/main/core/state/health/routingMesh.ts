@@ -1,4 +1,5 @@
 // Finds nodes on which virtual IPs or published ports do not work, and explains the causes.
+import { nonDatabasePorts } from '../../../../shared/databases/databasePorts.ts'
 import type { MeshCause, MeshResult } from '../../../../shared/model/setup/networkTest.ts'
 import { defaultVerifyImage } from '../../../../shared/model/setup/setupChoices.ts'
 import type { ClusterState } from '../clusterState.ts'
@@ -15,6 +16,12 @@ export const findNodesWithoutMesh = ({ nodes, pressures = [] }: MeshState): stri
     const node = kind === 'noMesh' ? nodes.get(id) : undefined
     return node?.state === 'ready' ? [node.hostname] : []
   })
+
+/** Returns the names of the services that publish a port through the routing mesh. */
+export const listMeshServices = (services: ClusterState['services']): string[] =>
+  [...services.values()]
+    .filter((service) => nonDatabasePorts(service).some(({ mode }) => mode === 'ingress'))
+    .map(({ name }) => name)
 
 export const meshCause = 'the routing mesh needs the kernel module ip_vs, which is missing'
 export const meshRemedy =
@@ -84,6 +91,7 @@ export function meshTestFindings({ overlayTest, nodes, services }: ClusterState)
       ...failure,
       severity: isUnused ? 'ongoing' : 'degraded',
       kind: 'meshMissing',
+      services: listMeshServices(services),
       nodes: results.flatMap(({ cause, name }) => (cause === failure.subject ? name : [])),
       alternative: { label: 'Test overlay…', action: { kind: 'cluster.testOverlay', image } },
     }),

@@ -161,6 +161,13 @@ it('reports a broken routing mesh once per cause, unless no service needs it', (
     },
   ])
   expect(findProblems({ services: new Map([['web', sampleService({ isDnsrr: true })]]) })).toEqual([])
+  const services = new Map(
+    (['ingress', 'host'] as const).map((mode) => [
+      mode,
+      sampleService({ name: mode, ports: [{ mode, protocol: 'tcp', published: 80, target: 80 }] }),
+    ]),
+  )
+  expect(findProblems({ services })).toMatchObject([{ services: ['ingress'] }])
 })
 
 describe('lost packets', () => {
