@@ -66,6 +66,7 @@ it("shows each app's pending commits, certificate status and repository errors",
     snapshot: { services: [app('returns'), app('shop', route)] },
   })
   const table = within(screen.getByRole('grid', { name: 'Apps' }))
+  expect(table.queryByText('Not checked yet')).toBeNull()
   expect(await table.findByText('New commit bbbbbbb')).toBeVisible()
   expect(await table.findByText('renews in 31 d')).toBeVisible()
   expect(table.getByText(/Not checked since/)).toBeVisible()

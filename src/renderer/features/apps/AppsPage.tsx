@@ -19,7 +19,7 @@ import { appColumns, appStatus, type AppRow } from './appColumns.tsx'
 import classes from './AppsPage.module.css'
 import { AddressListPanel } from './AddressListPanel.tsx'
 import { InfrastructurePanel } from './InfrastructurePanel.tsx'
-import { getCommitStatus, typeNames } from './appDisplay.ts'
+import { getCommitStatus, LOADING_COMMITS, typeNames } from './appDisplay.ts'
 import { RecentBuildsPanel } from './RecentBuildsPanel.tsx'
 import { useAppBuilds, useAppCommits } from './useApps.ts'
 
@@ -41,7 +41,7 @@ const facets: readonly Facet<AppRow>[] = [
 
 export function AppsPage() {
   const { connection, services, nodes, tasksByService } = useCluster()
-  const commits = useAppCommits()
+  const { commits, isPending } = useAppCommits()
   const builds = useAppBuilds()
   const operations = useOperations()
   const runningDeploys = useMemo(
@@ -63,10 +63,12 @@ export function AppsPage() {
     return apps.flatMap((app): AppRow[] => {
       const service = byId.get(app.serviceId)
       if (service === undefined) return []
-      const commitStatus = getCommitStatus(app, commitsByApp.get(app.name), builds, formatClock)
+      const commitStatus = isPending
+        ? LOADING_COMMITS
+        : getCommitStatus(app, commitsByApp.get(app.name), builds, formatClock)
       return [{ app, service, commitStatus, isDeploying: deploying.has(app.name) }]
     })
-  }, [apps, services, commits, builds, runningDeploys])
+  }, [apps, services, commits, isPending, builds, runningDeploys])
   const metrics = useThrottledMetrics()
   const columns = useMemo(() => appColumns(connection.id, metrics), [connection.id, metrics])
   const blocked = useDisabledReason()

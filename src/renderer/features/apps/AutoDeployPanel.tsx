@@ -16,7 +16,7 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import classes from './Apps.module.css'
-import { getCommitStatus, formatSource } from './appDisplay.ts'
+import { getCommitStatus, LOADING_COMMITS, formatSource } from './appDisplay.ts'
 import { GitCredentialsForm } from './GitCredentialsForm.tsx'
 import { SettingsForm, validateSettings } from './SettingsForm.tsx'
 import { useClusterHost } from '../../api/useClusterHost.ts'
@@ -39,11 +39,12 @@ interface AutoDeployPanelProps {
 export function AutoDeployPanel({ app, isRouted }: AutoDeployPanelProps) {
   const blocked = useDisabledReason()
   const connectionId = useConnectionId()
-  const commits = useAppCommits().find((each) => each.app === app.name)
+  const { commits: allCommits, isPending } = useAppCommits()
+  const commits = allCommits.find((each) => each.app === app.name)
   const host = useClusterHost()
   const builds = useAppBuilds()
   const running = useRunningOperation(app.name, 'app.deploy')
-  const commitStatus = getCommitStatus(app, commits, builds, formatClock)
+  const commitStatus = isPending ? LOADING_COMMITS : getCommitStatus(app, commits, builds, formatClock)
   const pending = running === undefined && commits !== undefined ? pendingCommits(app, commits) : []
   const change = useRunWithoutConfirm()
   const check = useCheckCommits(app.name)
@@ -75,7 +76,9 @@ export function AutoDeployPanel({ app, isRouted }: AutoDeployPanelProps) {
             : []),
           {
             label: 'Last checked',
-            value: (
+            value: isPending ? (
+              LOADING_COMMITS.text
+            ) : (
               <>
                 {commits?.readAt ? <RelativeTime at={commits.readAt} suffix="ago" /> : 'not yet'}
                 <span className={classes.faint}> (every {app.autoDeploy ? 'minute' : '10 min'})</span>

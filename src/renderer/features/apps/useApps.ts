@@ -11,8 +11,10 @@ import { notifyError } from '../../ui/notice/notifyError.ts'
 
 const none: readonly never[] = []
 
-export const useAppCommits = (): readonly AppCommits[] =>
-  useQuery(appCommitsQuery(useClient(), useConnectionId())).data ?? none
+export function useAppCommits(): { readonly commits: readonly AppCommits[]; readonly isPending: boolean } {
+  const { data, isPending } = useQuery(appCommitsQuery(useClient(), useConnectionId()))
+  return { commits: data ?? none, isPending }
+}
 
 export const useAppBuildsQuery = () => useQuery(appBuildsQuery(useClient(), useConnectionId()))
 
