@@ -31,8 +31,7 @@ export function WorkloadCard({ workload: { kind, id, name, services }, state, se
   const totals = toStackRow(name, services, [])
   const status = stackStatus(totals)
   const page = address[kind](connection.id, name)
-  // The demo's node addresses are fictional, so its ports get no links.
-  const { text, url } = findWorkloadAddress(services, connection.demo ? { ...state, nodes: [] } : state)
+  const { text, url } = findWorkloadAddress(services, state)
   const ids = services.map((service) => service.id)
   const tasks = ids.flatMap((serviceId) => currentTasks(tasksByService.get(serviceId) ?? []))
   return (

@@ -30,9 +30,10 @@ test('picks problems, then websites, then the largest, and shows stopped stacks 
   expect(picked.map(({ name }) => name)).toEqual(['degraded', 'broken', 'alone', 'site', 'large', 'stopped'])
 })
 
-const addressOf = (overrides: Partial<Service>, address = '10.0.0.1') =>
+const addressOf = (overrides: Partial<Service>, address = '10.0.0.1', demo = false) =>
   findWorkloadAddress([service({ ports: [], ...overrides })], {
     nodes: [node({ address, ...(address === '10.0.0.1' && { access: { address, isDirect: true } }) })],
+    connection: { demo },
     servicesById: new Map(),
     tasksByService: new Map(),
   })
@@ -41,6 +42,7 @@ test('links to a domain, or else to a web port', () => {
   const ports = [22, 5432, 80].map(publish)
   expect(addressOf({ ports, labels: route }).url).toBe('https://shop.example.test')
   expect(addressOf({ ports }).url).toBe('http://10.0.0.1:81')
+  expect(addressOf({ ports }, '10.0.0.1', true).url).toBeNull()
 })
 
 test('does not link to an unreachable port, Traefik, a health endpoint or an invalid URL', () => {

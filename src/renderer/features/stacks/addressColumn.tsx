@@ -26,9 +26,7 @@ export const addressColumn: Column<StackRow> = {
 }
 
 function StackAddress({ services }: Pick<StackRow, 'services'>) {
-  const state = useCluster()
-  // The demo's node addresses are fictional, so its ports get no links.
-  const address = findWorkloadAddress(services, state.connection.demo ? { ...state, nodes: [] } : state)
+  const address = findWorkloadAddress(services, useCluster())
   if (address === NO_ADDRESS) return <Dash label={address.text} />
   return (
     <span title={address.text}>{address.url === null ? address.text : <SiteLink url={address.url} />}</span>

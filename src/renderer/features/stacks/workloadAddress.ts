@@ -16,7 +16,9 @@ export interface WorkloadAddress {
 
 export const NO_ADDRESS: WorkloadAddress = { text: 'No public address', url: null }
 
-type Cluster = Pick<ClusterObjects, 'nodes' | 'servicesById' | 'tasksByService'>
+type Cluster = Pick<ClusterObjects, 'nodes' | 'servicesById' | 'tasksByService'> & {
+  readonly connection: { readonly demo: boolean }
+}
 
 /** SSH, mail, DNS, MQTT and AMQP. */
 const NON_HTTP_PORTS = new Set([22, 25, 53, 143, 465, 587, 993, 1883, 2222, 5672])
@@ -43,7 +45,12 @@ function findSiteUrl(services: readonly Service[], { servicesById }: Cluster): s
   return (homePage ?? sites.find(({ router }) => router !== null))?.url
 }
 
-function findPortUrl(services: readonly Service[], { nodes, tasksByService }: Cluster): string | undefined {
+function findPortUrl(
+  services: readonly Service[],
+  { connection, nodes, tasksByService }: Cluster,
+): string | undefined {
+  // The demo's node addresses are fictional.
+  if (connection.demo) return undefined
   // Traefik responds with 404 to a request without a domain.
   for (const service of services.filter(({ image }) => !isTraefik(image)))
     for (const port of nonDatabasePorts(service)) {
