@@ -104,6 +104,7 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
     storage = await openDestination(destination)
     await storage.addTo(lab)
     deployByCli(stack, { 'stack.yml': file('node2'), 'db.txt': 'geheim' })
+    // node2 pulls the images and initializes three databases.
     await eventually(() => {
       sql(
         'CREATE TABLE IF NOT EXISTS items AS SELECT id, md5(id::text) AS name FROM generate_series(1, 50000) AS id',
@@ -118,7 +119,7 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
         '-c',
         'mkdir -p /data/a && echo hello >/data/a/hello && chown 33:33 /data/a/hello && chmod 640 /data/a/hello',
       )
-    })
+    }, 600_000)
   }, 900_000)
   afterAll(async () => {
     await removeStack(stack)
