@@ -105,6 +105,10 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
     const planned = await plan(text, options)
     return lab.runToEnd({ kind: 'stack.deploy', stack, plan: planned.id })
   }
+  const deploySuccessfully = async (text: string): Promise<void> => {
+    const done = await deploy(text)
+    expect(done.state, formatOperation(done)).toBe('converged')
+  }
   const revisions = () =>
     lab.app.handlers.stacks.revisions({ connectionId: lab.connectionId, stack }, lab.context)
   const verbs = (stackPlan: StackPlan): Record<string, string> =>
@@ -168,7 +172,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
     stop_grace_period: 1s
     networks: [front]
     deploy: { replicas: 1 }`
-    expect((await deploy(stackFile({ extra }))).state).toBe('converged')
+    await deploySuccessfully(stackFile({ extra }))
     const talk = inspect('talk').version
 
     const next = await plan(stackFile({ version: '2.0', replicas: 3, motd: 'wild' }), { prune: true })
@@ -204,10 +208,10 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
     const image = (): unknown =>
       docker('service', 'inspect', '--format', '{{.Spec.TaskTemplate.ContainerSpec.Image}}', 'labst_tool')
     push('1.0')
-    expect((await deploy(text)).state).toBe('converged')
+    await deploySuccessfully(text)
     const [originalImage, first] = [image(), (await revisions())[0]?.id ?? '']
     push('2.0')
-    expect((await deploy(text)).state).toBe('converged')
+    await deploySuccessfully(text)
     expect(image()).not.toBe(originalImage)
 
     const { connectionId } = lab
@@ -220,7 +224,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
   })
 
   it('reports a service that Docker rolls back, and keeps the others', async () => {
-    expect((await deploy(stackFile())).state).toBe('converged')
+    await deploySuccessfully(stackFile())
     const done = await deploy(
       stackFile().replace('web:1.0', 'crash:1.0').replace('test: [CMD, ls]', 'test: [CMD, ls, /]'),
     )
@@ -231,7 +235,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
   })
 
   it('detects drift, and refuses to overwrite changes made after the plan', async () => {
-    expect((await deploy(stackFile())).state).toBe('converged')
+    await deploySuccessfully(stackFile())
     docker('service', 'scale', '--detach', 'labst_web=1')
     const result = await plan(stackFile())
     expect(result.items.find(({ name }) => name === 'labst_web')?.fields).toEqual([
@@ -255,7 +259,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
   })
 
   it('rejects missing external networks, and changed secrets or configs with the same name', async () => {
-    expect((await deploy(stackFile())).state).toBe('converged')
+    await deploySuccessfully(stackFile())
     const config = await plan(stackFile(), { files: { 'motd.txt': 'goodbye' } })
     expect(config).toMatchObject({ blocked: true })
     expect(config.findings[0]).toMatchObject({
@@ -351,7 +355,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
     const byCli = (): string => deployByCli(stack, files)
     const tasks = (): string => docker('service', 'ps', '-q', 'labst_web')
 
-    expect((await deploy(text)).state).toBe('converged')
+    await deploySuccessfully(text)
     const [ours, running] = [inspect('web').spec, tasks()]
     byCli()
     expect(inspect('web').spec).toEqual(ours)
@@ -374,7 +378,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
   })
 
   it('removes a stack with its volumes', async () => {
-    expect((await deploy(stackFile())).state).toBe('converged')
+    await deploySuccessfully(stackFile())
     const volumeNodes = [1, 2, 3].filter((node) =>
       dockerOn(node, 'volume', 'ls', '-q').includes('labst_data'),
     )
@@ -398,7 +402,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
   })
 
   it('keeps resources that another service uses, and removes them once it is gone', async () => {
-    expect((await deploy(stackFile())).state).toBe('converged')
+    await deploySuccessfully(stackFile())
     const other = ['--name', 'labother', '--network', 'labst_front', '--secret', 'labst_key']
     docker('service', 'create', '--detach', ...other, 'registry.lab:5000/chatty:1.0')
     try {
@@ -460,7 +464,7 @@ networks:
       )
     await logIn('hush-one')
     try {
-      expect((await deploy(stackFile())).state).toBe('converged')
+      await deploySuccessfully(stackFile())
       expect(Object.values(verbs(await plan(stackFile())))).not.toContain('update')
       const running = docker('stack', 'ps', '-q', stack)
 
