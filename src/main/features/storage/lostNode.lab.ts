@@ -32,8 +32,10 @@ describe.skipIf(!canStartLab)('losing a node while a service is stopped', { time
   const isStopped = async () =>
     (await sh('node1', `docker service inspect -f '{{.Spec.Mode.Replicated.Replicas}}' ${service.name}`)) ===
     '0'
-  const isCopying = (filter: string) => async () =>
-    (await sh(service.node, `docker ps -aq --filter ${filter}`)) !== ''
+  const isCopying =
+    (filter: string, containers = 1) =>
+    async () =>
+      Number(await sh(service.node, `docker ps -aq --filter ${filter} | wc -l`)) >= containers
 
   async function create(name: string, node: string, megabytes: number, script = ':'): Promise<void> {
     await sh(
@@ -106,7 +108,9 @@ describe.skipIf(!canStartLab)('losing a node while a service is stopped', { time
     'ends a backup (%s) after the connections were dropped',
     async (meanwhile) => {
       await create(meanwhile, 'node2', 100)
-      const isReading = isCopying(meanwhile === 'pause' ? 'status=paused' : 'name=swarmdeck-backup')
+      // The first helper container checks the files while the service still runs. The second reads them.
+      const isReading =
+        meanwhile === 'pause' ? isCopying('status=paused') : isCopying('name=swarmdeck-backup', 2)
       await expectRecovery(backUp(meanwhile), isReading, dropConnections)
     },
   )
