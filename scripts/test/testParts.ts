@@ -82,6 +82,7 @@ export function requirementsOf(file: string, source: string): Requirements {
     trixie: /(system|node\d): 'trixie'/,
     databases: /\('databases'\)/,
     'databases-newer': /\('databases', 'newer'\)/,
+    'app-images': /\('base', 'app-images'\)/,
   }).flatMap(([base, pattern]) => (pattern.test(source) ? [base] : []))
   return { lab: labOf(file, source), bases }
 }
