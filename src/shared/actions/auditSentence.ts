@@ -35,7 +35,10 @@ const verbsByWord = new Map(VERBS.flatMap((forms) => [forms[0], forms[1]].map((w
 /** Marks the target's position. No name or path can contain it. */
 const TARGET = '\0'
 
-/** In the first row whose patterns both match, `phrase` replaces the matched text. `@` is the target's name. */
+/**
+ * Rules that reword an audit entry. The first rule that matches the entry's `what` and `text` replaces the
+ * matched text with `phrase`, in which `@` stands for the target's name.
+ */
 const PHRASES: ReadonlyArray<readonly [what: RegExp, text: RegExp, phrase: string]> = [
   [/^swarm\./, /^(unlock|change)(?: the)?/, '$1 the swarm'],
   [/^swarm\.startEngine|^image\.prune|^alwaysOn\.(authorize|forget|\w*install|update)/, /$/, ' on @'],
@@ -105,7 +108,7 @@ const OUTCOMES: Readonly<
 }
 
 export interface AuditSentence {
-  /** The sentence, split so that the target's name can be bold. `target` is empty if it is not named. */
+  /** The sentence, split so that the target's name can be bold. `target` is empty if the sentence omits it. */
   readonly parts: readonly [before: string, target: string, after: string]
   readonly detail: string
 }

@@ -3,7 +3,7 @@ import type { FormPageState } from './formPageContext.ts'
 import { emptyForm, type FormValues } from './formValues.ts'
 import { getFormValue } from './specFormMapping.ts'
 
-/** The edit form always has `set: true` for these policies, so that flag alone is not a custom value. */
+/** The edit form sets `set: true` on these policies even if they have Docker's default values. */
 const editDefaults: FormValues = {
   ...emptyForm,
   restart: { ...emptyForm.restart, set: true },
