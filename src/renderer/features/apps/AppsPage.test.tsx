@@ -105,6 +105,32 @@ const returnsPage = (
   </Routes>
 )
 
+it.each([
+  ['list', <AppsPage key="list" />],
+  ['page', returnsPage],
+])('shows on the app %s that the commits could not be loaded', async (_, page) => {
+  renderCluster(page, {
+    answers: { ...answers, 'apps.commits': () => Promise.reject(new Error('The database is locked.')) },
+    snapshot: { services: [app('returns')] },
+  })
+  expect(await screen.findByText('Commits unavailable')).toBeVisible()
+})
+
+it('does not count an app with an unreachable repository as up to date', async () => {
+  const names = Array.from({ length: 12 }, (_, index) => `web${index}`)
+  const all = [
+    ...names.map((name) => commits(name, {})),
+    commits('shop', { problem: 'No response.', readAt: null }),
+  ]
+  renderCluster(<AppsPage />, {
+    answers: { ...answers, 'apps.commits': () => all },
+    snapshot: { services: all.map((each) => app(each.app)) },
+  })
+  expect(await screen.findByText('1 repository could not be read')).toBeVisible()
+  await userEvent.click(screen.getByRole('button', { name: /^Commits/ }))
+  expect((await screen.findByText('Up to date')).closest('[role]')).toHaveTextContent('12')
+})
+
 it('shows that a previously deployed app was removed', async () => {
   const build = { id: 1, app: 'returns', commit: 'aaaaaaaaaaaa', subject: '', by: 'mia', at, seconds: 60 }
   const builds = [{ ...build, state: 'deployed' as const, detail: '', node: '', listensOn: null }]

@@ -9,7 +9,6 @@ import { useCluster, useOperations } from '../../api/clusterHooks.ts'
 import { useThrottledMetrics } from '../../api/useMetrics.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/page/EmptyState.tsx'
-import { formatClock } from '../../ui/format.ts'
 import { ListPage } from '../../ui/page/ListPage.tsx'
 import type { Facet } from '../../ui/table/column.ts'
 import type { RowMenu } from '../../ui/table/RowMenu.tsx'
@@ -19,7 +18,7 @@ import { appColumns, appStatus, type AppRow } from './appColumns.tsx'
 import classes from './AppsPage.module.css'
 import { AddressListPanel } from './AddressListPanel.tsx'
 import { InfrastructurePanel } from './InfrastructurePanel.tsx'
-import { getCommitStatus, LOADING_COMMITS, typeNames } from './appDisplay.ts'
+import { typeNames } from './appDisplay.ts'
 import { RecentBuildsPanel } from './RecentBuildsPanel.tsx'
 import { useAppBuilds, useAppCommits } from './useApps.ts'
 
@@ -33,7 +32,8 @@ const facets: readonly Facet<AppRow>[] = [
     id: 'commits',
     label: 'Commits',
     kind: 'menu',
-    of: ({ commitStatus }) => (commitStatus.commit === null ? 'Up to date' : 'Pending commits'),
+    of: ({ commitStatus: { commit, status } }) =>
+      commit !== null ? 'Pending commits' : status === 'ok' ? 'Up to date' : 'Not checked or skipped',
   },
   { id: 'stack', label: 'Stack', kind: 'menu', of: ({ service }) => service.stack ?? 'No stack' },
   { id: 'type', label: 'Type', kind: 'menu', of: ({ app }) => typeNames[app.type] },
@@ -41,7 +41,7 @@ const facets: readonly Facet<AppRow>[] = [
 
 export function AppsPage() {
   const { connection, services, nodes, tasksByService } = useCluster()
-  const { commits, isPending } = useAppCommits()
+  const { commits, statusOf } = useAppCommits()
   const builds = useAppBuilds()
   const operations = useOperations()
   const runningDeploys = useMemo(
@@ -58,17 +58,13 @@ export function AppsPage() {
   )
   const rows = useMemo(() => {
     const byId = new Map(services.map((service) => [service.id, service]))
-    const commitsByApp = new Map(commits.map((each) => [each.app, each]))
     const deploying = new Set(runningDeploys.map(({ target }) => target.name))
     return apps.flatMap((app): AppRow[] => {
       const service = byId.get(app.serviceId)
       if (service === undefined) return []
-      const commitStatus = isPending
-        ? LOADING_COMMITS
-        : getCommitStatus(app, commitsByApp.get(app.name), builds, formatClock)
-      return [{ app, service, commitStatus, isDeploying: deploying.has(app.name) }]
+      return [{ app, service, commitStatus: statusOf(app), isDeploying: deploying.has(app.name) }]
     })
-  }, [apps, services, commits, isPending, builds, runningDeploys])
+  }, [apps, services, statusOf, runningDeploys])
   const metrics = useThrottledMetrics()
   const columns = useMemo(() => appColumns(connection.id, metrics), [connection.id, metrics])
   const blocked = useDisabledReason()

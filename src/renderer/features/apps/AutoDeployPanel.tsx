@@ -9,20 +9,18 @@ import { ErrorNotice } from '../../ui/notice/ErrorNotice.tsx'
 import { DescriptionList } from '../../ui/DescriptionList.tsx'
 import { plainText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
-import { formatClock } from '../../ui/format.ts'
 import { openDialog, type DialogControl } from '../../ui/dialog/openDialog.tsx'
 import { Panel } from '../../ui/page/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusLabel } from '../../ui/status/StatusLabel.tsx'
 import { useDisabledReason } from '../actions/useDisabledReason.ts'
 import classes from './Apps.module.css'
-import { getCommitStatus, LOADING_COMMITS, formatSource } from './appDisplay.ts'
+import { formatSource } from './appDisplay.ts'
 import { GitCredentialsForm } from './GitCredentialsForm.tsx'
 import { SettingsForm, validateSettings } from './SettingsForm.tsx'
 import { useClusterHost } from '../../api/useClusterHost.ts'
 import { AutoDeployLocation } from './AutoDeployLocation.tsx'
 import {
-  useAppBuilds,
   useAppCommits,
   useDeployCommit,
   useCheckCommits,
@@ -39,12 +37,11 @@ interface AutoDeployPanelProps {
 export function AutoDeployPanel({ app, isRouted }: AutoDeployPanelProps) {
   const blocked = useDisabledReason()
   const connectionId = useConnectionId()
-  const { commits: allCommits, isPending } = useAppCommits()
+  const { commits: allCommits, isLoaded, statusOf } = useAppCommits()
   const commits = allCommits.find((each) => each.app === app.name)
   const host = useClusterHost()
-  const builds = useAppBuilds()
   const running = useRunningOperation(app.name, 'app.deploy')
-  const commitStatus = isPending ? LOADING_COMMITS : getCommitStatus(app, commits, builds, formatClock)
+  const commitStatus = statusOf(app)
   const pending = running === undefined && commits !== undefined ? pendingCommits(app, commits) : []
   const change = useRunWithoutConfirm()
   const check = useCheckCommits(app.name)
@@ -76,9 +73,7 @@ export function AutoDeployPanel({ app, isRouted }: AutoDeployPanelProps) {
             : []),
           {
             label: 'Last checked',
-            value: isPending ? (
-              LOADING_COMMITS.text
-            ) : (
+            value: isLoaded && (
               <>
                 {commits?.readAt ? <RelativeTime at={commits.readAt} suffix="ago" /> : 'not yet'}
                 <span className={classes.faint}> (every {app.autoDeploy ? 'minute' : '10 min'})</span>

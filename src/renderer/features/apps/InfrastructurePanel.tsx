@@ -42,9 +42,9 @@ export function InfrastructurePanel({ apps, commits }: InfrastructurePanelProps)
   const buildHostnames = [...new Set(apps.map(({ buildOn }) => buildOn))].flatMap(
     (id) => nodes.find((node) => node.id === id)?.hostname ?? [],
   )
-  const unreadableRepositories = commits.filter(({ readAt, problem }) => problem !== null && readAt !== null)
+  const unreadableRepositories = commits.filter(({ problem }) => problem !== null)
   const [leastRecentlyChecked] = unreadableRepositories.toSorted((a, b) =>
-    String(a.readAt).localeCompare(String(b.readAt)),
+    (a.readAt ?? '').localeCompare(b.readAt ?? ''),
   )
   return (
     <Panel title="App infrastructure" flush>
@@ -80,7 +80,7 @@ export function InfrastructurePanel({ apps, commits }: InfrastructurePanelProps)
           <Item
             status="warn"
             name={`${formatPlural(unreadableRepositories.length, 'repository', 'repositories')} could not be read`}
-            detail={`${leastRecentlyChecked.app}: not checked since ${formatClock(leastRecentlyChecked.readAt ?? '')}`}
+            detail={`${leastRecentlyChecked.app}: not checked ${leastRecentlyChecked.readAt === null ? 'yet' : `since ${formatClock(leastRecentlyChecked.readAt)}`}`}
           />
         )}
       </ul>

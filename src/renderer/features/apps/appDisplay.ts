@@ -42,8 +42,6 @@ export interface CommitStatus {
   readonly detail: string
 }
 
-export const LOADING_COMMITS: CommitStatus = { status: 'idle', text: 'Loading…', commit: null, detail: '' }
-
 /** Summarizes the commits that have not been deployed yet. */
 export function getCommitStatus(
   app: App,

@@ -1,19 +1,33 @@
 // Queries and mutations shared by the app pages.
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
+import { useMemo } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { Client } from '../../../shared/contract/index.ts'
-import type { App, AppBuild, AppCommits } from '../../../shared/model/apps/app.ts'
+import type { App, AppBuild } from '../../../shared/model/apps/app.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId, useOperations } from '../../api/clusterHooks.ts'
+import { errorData } from '../../api/keepStreamOpen.ts'
 import { appBuildsQuery, appCommitsQuery, keys } from '../../api/queries.ts'
 import { useActionDialog } from '../actions/useActionDialog.tsx'
 import { notifyError } from '../../ui/notice/notifyError.ts'
+import { formatClock } from '../../ui/format.ts'
+import { getCommitStatus, type CommitStatus } from './appDisplay.ts'
 
 const none: readonly never[] = []
 
-export function useAppCommits(): { readonly commits: readonly AppCommits[]; readonly isPending: boolean } {
-  const { data, isPending } = useQuery(appCommitsQuery(useClient(), useConnectionId()))
-  return { commits: data ?? none, isPending }
+export function useAppCommits() {
+  const { data, error } = useQuery(appCommitsQuery(useClient(), useConnectionId()))
+  const builds = useAppBuilds()
+  return useMemo(() => {
+    const commitsByApp = new Map(data?.map((each) => [each.app, each]))
+    const statusOf = (app: App): CommitStatus => {
+      if (error !== null)
+        return { status: 'warn', text: 'Commits unavailable', commit: null, detail: errorData(error).message }
+      if (data === undefined) return { status: 'idle', text: 'Loading…', commit: null, detail: '' }
+      return getCommitStatus(app, commitsByApp.get(app.name), builds, formatClock)
+    }
+    return { commits: data ?? none, isLoaded: data !== undefined, statusOf }
+  }, [data, error, builds])
 }
 
 export const useAppBuildsQuery = () => useQuery(appBuildsQuery(useClient(), useConnectionId()))
