@@ -22,7 +22,7 @@ export async function prepareSiteCheck(
     title: 'Check the sites',
     async *run(_, stop) {
       const verdict = yield* runSiteGuard(guard, (detail) => ({ detail, log: [detail] }), stop)
-      if (verdict === null) return { state: 'skipped', detail: 'No site needs a check' }
+      if (verdict === null) return { state: 'skipped', detail: 'No working site to check' }
       if (verdict.state === 'stopped') return { state: 'stopped' }
       if (verdict.state !== 'converged')
         throw new AppError('operation.failed', `${verdict.detail}.`, {

@@ -26,9 +26,11 @@ const publish = (published: number): Partial<Service> => ({
 })
 
 interface Deploy {
-  /** The site's response, by seconds since the deploy converged. Before the deploy, it responds with `before`. */
+  /** The site's response, by seconds since the deploy converged. */
   readonly respond: (seconds: number, url: string) => ProbeResult
-  readonly before?: ProbeResult
+  /** The site's response before the deploy, by seconds since the first request. */
+  readonly before?: (seconds: number) => ProbeResult
+  readonly isExpectedUp?: boolean
   readonly web?: Partial<Service>
   /** If set, the deploy updates the proxy instead. */
   readonly proxy?: Partial<Service>
@@ -39,7 +41,8 @@ interface Deploy {
 
 async function deploy({
   respond,
-  before = answer(200),
+  before = () => answer(200),
+  isExpectedUp = true,
   web,
   proxy,
   refreshMs = 17_000,
@@ -49,7 +52,8 @@ async function deploy({
   vi.useFakeTimers()
   onTestFinished(() => void vi.useRealTimers())
   let convergedAt: number | null = null
-  const seconds = () => (Date.now() - (convergedAt ?? 0)) / 1000
+  const startedAt = Date.now()
+  const seconds = () => (Date.now() - (convergedAt ?? startedAt)) / 1000
   const readView = async () => {
     const isDeployed = convergedAt !== null
     const app = sampleService({
@@ -71,27 +75,30 @@ async function deploy({
     const state = sampleState({ services: [app, edge] })
     return { state, services: [proxy ? edge : app], sites: listSites(state) }
   }
-  const guard = await guardDeploy(
+  const prepared = guardDeploy(
     {
       readView,
       unchanged: [],
       tools: {
-        probe: async ({ url }) => (convergedAt === null ? before : respond(seconds(), url)),
+        probe: async ({ url }) => (convergedAt === null ? before(seconds()) : respond(seconds(), url)),
         engine: unavailable,
         host: unavailable,
       },
       readRefreshDelayMs: async () => refreshMs,
       isReachable: async () => !isOffline,
+      isExpectedUp: () => isExpectedUp,
       onLeftBroken: () => {},
       prepareRollback: rollBack ? async () => rollBack : null,
     },
     signal,
   )
-  convergedAt = Date.now()
   const readResult = async () => {
+    const guard = await prepared
+    const secondsBefore = seconds()
+    convergedAt = Date.now()
     for (const updates = runSiteGuard(guard, String, signal); ;) {
       const { done, value } = await updates.next()
-      if (done === true) return { ...value, seconds: seconds() }
+      if (done === true) return { ...value, secondsBefore, seconds: seconds() }
     }
   }
   const result = readResult()
@@ -118,7 +125,7 @@ test.each<[string, Deploy]>([
 })
 
 test.each<[string, Deploy, string | undefined]>([
-  ['an earlier failure', { before: answer(500), respond: () => answer(500) }, undefined],
+  ['an earlier failure', { before: () => answer(500), respond: () => answer(500) }, undefined],
   ['a removed route', { web: { labels: {} }, respond: () => answer(404) }, undefined],
   [
     'a stopped proxy',
@@ -141,6 +148,30 @@ test.each<[string, Deploy, string | undefined]>([
 ])('does not blame a deploy for %s', async (_, change, detail) => {
   expect((await deploy(change)).detail).toBe(detail)
 })
+
+test.each([answer(502), answer(404), stalled()])(
+  'checks a site whose task was replaced just before the deploy ($kind $code)',
+  async (outdated) => {
+    const before = (seconds: number) => (seconds < 17 ? outdated : answer(200))
+    expect(await deploy({ before, respond: () => answer(500) })).toMatchObject({ state: 'failed' })
+  },
+)
+
+test.each([
+  [0, answer(500), true],
+  [0, refused(), true],
+  [0, answer(502), false],
+  [20, answer(502), true],
+])(
+  'delays the deploy by %i s for %j if the site is expected to be up: %s',
+  async (delay, probe, isExpectedUp) => {
+    const respond = () => probe
+    expect(await deploy({ before: respond, respond, isExpectedUp })).toEqual({
+      secondsBefore: delay,
+      seconds: 0,
+    })
+  },
+)
 
 test('waits for Traefik only if its labels have changed', async () => {
   const respond = () => answer(200)

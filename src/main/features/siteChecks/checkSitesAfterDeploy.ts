@@ -13,6 +13,7 @@ import {
   type DeployView,
 } from './affectedSites.ts'
 import { checkSite, requestSite, type CheckTools } from './checkSite.ts'
+import { isGatewayError } from './diagnoseSite.ts'
 import type { ListedSite } from './listSites.ts'
 import { hasResponded, isWorking, type ProbeResult } from './probeSite.ts'
 import { isAnsweredByProxy } from './routerOptions.ts'
@@ -29,6 +30,8 @@ const ERRORS_TO_CONFIRM = 3
 /** Covers the time that Traefik needs to list the services and to build its routes. */
 const REFRESH_MARGIN_MS = 2000
 const MAX_REFRESH_MS = 5 * 60_000
+/** Covers Traefik's default refresh interval. */
+const BASELINE_RETRY_MS = 20_000
 
 /** Rolls back the deploy and returns the names of the affected services. */
 export type RollBack = (signal: AbortSignal) => Promise<string[]>
@@ -42,6 +45,7 @@ export interface DeployGuardDeps {
   readonly readRefreshDelayMs: (proxy: Service, signal: AbortSignal) => Promise<number>
   /** If the cluster is unreachable too, a missing response does not prove that a site is down. */
   readonly isReachable: (signal: AbortSignal) => Promise<boolean>
+  readonly isExpectedUp: (site: ListedSite) => boolean
   /** Called if the deploy broke the site and was not rolled back. */
   readonly onLeftBroken: (site: ListedSite) => void
   /**
@@ -69,16 +73,10 @@ const urlsOf = (sites: readonly ListedSite[]): string => formatList([...new Set(
 export async function guardDeploy(deps: DeployGuardDeps, signal: AbortSignal): Promise<SiteGuard> {
   const before = await deps.readView(signal)
   const baseline = await Promise.all(
-    listOwnSites(before, deps.unchanged).map(async (site) => {
-      const response = await requestSite(
-        site,
-        before.state,
-        deps.tools,
-        withTimeout(signal, REQUEST_TIMEOUT_MS),
-        null,
-      ).catch(() => null)
-      return { ...site, workingAddress: response?.workingAddress ?? null }
-    }),
+    listOwnSites(before, deps.unchanged).map(async (site) => ({
+      ...site,
+      workingAddress: await findWorkingAddress(site, before, deps, signal),
+    })),
   )
   const working = baseline.filter(({ workingAddress }) => workingAddress !== null)
   const rollBack = await deps.prepareRollback?.(
@@ -132,6 +130,30 @@ export async function guardDeploy(deps: DeployGuardDeps, signal: AbortSignal): P
       const reason = errorMessage(error).replace(/\.$/, '')
       return leaveBroken(`${problem}. ${advice}. The automatic rollback did not complete: ${reason}`)
     }
+  }
+}
+
+/**
+ * Returns null if the site does not work. Traefik's route is outdated for a moment after a task is replaced, so
+ * one failed request is no reason to deploy without a check.
+ */
+async function findWorkingAddress(
+  site: ListedSite,
+  { state }: DeployView,
+  { tools, isExpectedUp }: DeployGuardDeps,
+  signal: AbortSignal,
+): Promise<string | null> {
+  const deadline = Date.now() + (site.service.running > 0 && isExpectedUp(site) ? BASELINE_RETRY_MS : 0)
+  for (;;) {
+    const isLastAttempt = Date.now() >= deadline
+    const limit = withTimeout(signal, REQUEST_TIMEOUT_MS)
+    const response = await requestSite(site, state, tools, limit, null).catch(() => null)
+    if (response === null || signal.aborted) return null
+    const { probe, workingAddress } = response
+    const mayBeOutdated =
+      probe.kind === 'answer' ? probe.isPlain404 || isGatewayError(probe.code) : probe.kind === 'stalled'
+    if (isLastAttempt || !mayBeOutdated) return workingAddress
+    await pause(POLL_INTERVAL_MS, signal)
   }
 }
 

@@ -217,8 +217,10 @@ describe.skipIf(!hasLab || !hasTraefik)('site checks of deploys, on the lab', { 
   it('fails a rotation that breaks a site, and keeps the old version', async () => {
     labInput('X-Version: 1\n', 'exec', 'node1', 'docker', 'secret', 'create', 'header', '-')
     await deploy('keyed', routedService('keyed', { script: 'busybox cat /run/secrets/header' }))
+    await expectSite('keyed', { state: 'up', code: 200 })
+    // The rotation can start while Traefik still routes to the task that this update replaces.
     dockerOn(1, 'service', 'update', '--secret-add', 'header', 'keyed_web')
-    await expectSite('keyed', { state: 'up' })
+    await expectSite('keyed', { state: 'up', code: 200 })
     const rotation = { kind: 'secret.rotate', keep: 0, stackFile: false } as const
     const data = { from: 'text', text: 'Status: 500 Error\n' } as const
     const failed = await lab.runToEnd({ ...rotation, secret: 'header', data }, TIMEOUT_MS)
@@ -229,7 +231,7 @@ describe.skipIf(!hasLab || !hasTraefik)('site checks of deploys, on the lab', { 
     const old = { from: 'version', name: 'header' } as const
     const reverted = await lab.runToEnd({ ...rotation, secret: 'header_v2', data: old }, TIMEOUT_MS)
     expect(reverted.state, formatOperation(reverted)).toBe('converged')
-    await expectSite('keyed', { state: 'up' })
+    await expectSite('keyed', { state: 'up', code: 200 })
   })
 
   it.each(cases)('ends the automatic deploy "%s" as %s', async (stack, state, detail) => {

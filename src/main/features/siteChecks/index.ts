@@ -133,6 +133,7 @@ export function createSiteChecksFeature(core: Core, getTools: GetTools) {
       readRefreshDelayMs: (proxy, stop) =>
         readRefreshDelayMs(engine, proxy, stateOf(id), { nodeHost: host }, stop),
       isReachable: (stop) => isReachable(id, stop),
+      isExpectedUp: (site) => monitorOf(id).isExpectedUp(site),
       onLeftBroken: (site) => monitors.get(id)?.expectFailure(site),
       prepareRollback: shouldRollBack(deploy, caller)
         ? (services) =>

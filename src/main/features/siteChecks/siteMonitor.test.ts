@@ -92,6 +92,17 @@ test('checks once a minute, and reports a failure after 30 more seconds', async 
   expect(await respond(ok, 60)).toEqual([])
 })
 
+test('expects a site to be up from its first success until a confirmed failure, also after a restart', async () => {
+  const saved = {}
+  const first = startMonitor(saved)
+  const isExpectedUp = ({ monitor, sites } = first) => sites.some((site) => monitor.isExpectedUp(site))
+  expect(isExpectedUp()).toBe(false)
+  await first.respond(ok)
+  expect([isExpectedUp(), isExpectedUp(startMonitor(saved))]).toEqual([true, true])
+  await first.respond({ ...ok, code: 502 })
+  expect(isExpectedUp()).toBe(false)
+})
+
 test.each<[ProbeResult, ...string[]]>([
   [{ kind: 'noRecord' }, 'siteDown dns web'],
   [{ kind: 'silent', address: '203.0.113.10' }, 'siteDown dns web'],

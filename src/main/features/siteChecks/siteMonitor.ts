@@ -98,6 +98,13 @@ export class SiteMonitor {
     if (record.dueAt !== Infinity) record.dueAt = 0
   }
 
+  /** Whether the site has worked before and has no confirmed failure. */
+  isExpectedUp({ key }: ListedSite): boolean {
+    const record = this.#records.get(key)
+    if (record === undefined) return key in this.#savedAddresses
+    return record.workingAddress !== null && record.outcome.state !== 'down'
+  }
+
   describe(site: ListedSite): MonitoredSite {
     const { url, service, proxy } = site
     return {
