@@ -1,5 +1,5 @@
 // Compares container metrics with `docker stats` on the same node, over SSH and through a jump host.
-import { rmSync } from 'node:fs'
+import { readFileSync, rmSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { HandlerContext } from '../../../shared/contract/index.ts'
 import type { ClusterMetrics, TaskMetrics } from '../../../shared/model/metrics.ts'
@@ -23,6 +23,12 @@ function parseStats(output: string, name: string): { readonly cpu: number; reado
 
 const mean = (numbers: readonly number[]): number =>
   numbers.reduce((sum, number) => sum + number, 0) / numbers.length
+
+/** `docker stats` omits steal time from the elapsed time, so it overstates CPU usage on a busy hypervisor. */
+function readCpuTicks() {
+  const ticks = readFileSync('/proc/stat', 'utf8').split(/\s+/, 9).slice(1).map(Number)
+  return { total: ticks.reduce((sum, each) => sum + each), steal: ticks[7] ?? 0 }
+}
 
 describe.skipIf(!hasLab)('metrics on the lab', () => {
   let deps: TransportDeps
@@ -120,10 +126,12 @@ describe.skipIf(!hasLab)('metrics on the lab', () => {
     const seen = await collectUntil((_, samples) => {
       // Run `docker stats` between Swarmdeck's samples, so that both measure the same load.
       for (const node of nodes) {
+        const start = readCpuTicks()
         const output = dockerOn(node, 'stats', '--no-stream', '--format={{.Name}} {{.CPUPerc}} {{.MemUsage}}')
-        stats
-          .get(node)
-          ?.push({ cpu: parseStats(output, 'burn').cpu, memory: parseStats(output, 'hold').memory })
+        const end = readCpuTicks()
+        const stolen = (end.steal - start.steal) / (end.total - start.total)
+        const cpu = parseStats(output, 'burn').cpu * (1 - stolen)
+        stats.get(node)?.push({ cpu, memory: parseStats(output, 'hold').memory })
       }
       // `docker stats` measures only one second, so a busy host needs more samples for a stable mean.
       return samples.length === 16 || (samples.length >= 4 && findOutliers(samples).length === 0)
