@@ -10,12 +10,15 @@ it('shows a task’s full name and ID in a tooltip', async () => {
   expect(await screen.findByRole('link', { name })).toHaveAttribute('title', `${name}\nID t1`)
 })
 
-it('does not repeat the diagnosed error, but shows a different one', async () => {
-  const tasks = ['no suitable node', 'missing plugin'].map((error, index) =>
-    task({ id: `t${index}`, slot: index + 1, state: 'pending', phase: 'pending', error }),
-  )
-  const diagnosis = { plain: 'No node is suitable', engine: 'no suitable node' }
-  renderCluster(<TaskTable label="Tasks" tasks={tasks} showStopped of="service" diagnosis={diagnosis} />)
-  expect(await screen.findByText('missing plugin')).toBeVisible()
-  expect(screen.getByText('See above')).toHaveAttribute('title', 'no suitable node')
-})
+it.each([{ engine: 'no suitable node' }, { engine: 'update paused', taskError: 'no suitable node' }])(
+  'does not repeat the diagnosed error, but shows a different one ($engine)',
+  async (evidence) => {
+    const tasks = ['no suitable node', 'missing plugin'].map((error, index) =>
+      task({ id: `t${index}`, slot: index + 1, state: 'pending', phase: 'pending', error }),
+    )
+    const diagnosis = { plain: 'No node is suitable', ...evidence }
+    renderCluster(<TaskTable label="Tasks" tasks={tasks} showStopped of="service" diagnosis={diagnosis} />)
+    expect(await screen.findByText('missing plugin')).toBeVisible()
+    expect(screen.getByText('See above')).toHaveAttribute('title', 'no suitable node')
+  },
+)

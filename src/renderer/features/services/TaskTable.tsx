@@ -52,7 +52,7 @@ export function TaskTable({
   const id = tasks?.[0]?.[of === 'service' ? 'serviceId' : 'nodeId'] ?? null
   const taskOwner = useMemo(() => (id === null ? null : { kind: of, id }), [of, id])
   const metrics = useThrottledMetrics(taskOwner)
-  const diagnosedError = diagnosis?.engine ?? null
+  const diagnosedError = diagnosis?.taskError ?? diagnosis?.engine ?? null
   const columns = useMemo(
     () =>
       taskColumns({

@@ -255,6 +255,8 @@ export const service = z.object({
     .object({
       plain: z.string(),
       engine: z.string().nullable(),
+      /** The task error that `plain` explains, if `engine` holds the message of an update or a health check. */
+      taskError: z.string().nullish(),
       remedy: z.string().optional(),
       /** Set if the tasks lack a suitable node, a network address or, possibly, valid registry credentials. */
       lacks: z.enum(['node', 'address', 'credentials']).optional(),

@@ -122,6 +122,15 @@ describe('why a service is unhealthy', () => {
     })
   })
 
+  it('keeps the task’s error next to the output of its health check', () => {
+    const taskError = 'task: non-zero exit (137): dockerexec: unhealthy container'
+    const tasks = [failed(taskError, { healthCheck: 'exit code 1' })]
+    expect(explainServiceState(sampleService({ running: 0 }), tasks, nodes, now)).toMatchObject({
+      engine: 'Last health check, exit code 1',
+      taskError,
+    })
+  })
+
   it('keeps the message of a paused update and adds the cause', () => {
     const message = 'update paused due to failure or early termination of task t1'
     const update = { state: 'paused', message, startedAt: null, completedAt: null } as const
@@ -134,6 +143,7 @@ describe('why a service is unhealthy', () => {
     expect(reason).toMatchObject({
       plain: 'The update is paused: exits with code 3 right after start',
       engine: message,
+      taskError: 'task: non-zero exit (3)',
     })
     const back = { ...update, state: 'rollback_paused', message: '' } as const
     expect(explainServiceState(sampleService({ update: back }), [], nodes, now)).toEqual({

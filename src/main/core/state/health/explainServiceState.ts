@@ -70,7 +70,8 @@ function describePause(service: Service, cause: Reason | null): Reason {
   return {
     ...cause,
     plain: `${prefix}: ${why}`,
-    engine: cause.engine?.startsWith(HEALTH_CHECK_PREFIX) ? cause.engine : (engine ?? cause.engine),
+    ...(engine !== null &&
+      !cause.engine?.startsWith(HEALTH_CHECK_PREFIX) && { engine, taskError: cause.engine }),
   }
 }
 
@@ -100,7 +101,7 @@ function describeCrashLoop(
   const exitLabel = isUnhealthy(last) ? 'its health check fails' : formatExitCode(last)
   return {
     plain: `Crash looping: ${frequency}${exitLabel === null ? '' : `, ${exitLabel}`}`,
-    engine: evidenceOf(last),
+    ...describeEvidence(last),
     ...findStaleVolume(last),
     remedy: remedyFor(last),
   }
@@ -130,7 +131,7 @@ function describeFailure(task: Task, { ports }: Service, tasks: readonly Task[],
   const node = nodes.get(task.nodeId ?? '')?.hostname ?? null
   return {
     plain: describeTaskFailure(task, { node, ports }),
-    engine: evidenceOf(task),
+    ...describeEvidence(task),
     remedy: missingPathRemedy(task, previousNode?.hostname) ?? remedyFor(task),
     ...findStaleVolume(task),
     ...(lacksAddress(task) && { lacks: 'address' }),
@@ -147,6 +148,11 @@ const HEALTH_CHECK_PREFIX = 'Last health check, '
 
 export const evidenceOf = ({ healthCheck, error, message }: Task): string | null =>
   healthCheck === undefined ? (error ?? (message || null)) : HEALTH_CHECK_PREFIX + healthCheck
+
+const describeEvidence = (task: Task): Pick<Reason, 'engine' | 'taskError'> => ({
+  engine: evidenceOf(task),
+  ...(task.healthCheck !== undefined && { taskError: task.error }),
+})
 
 function describeAbandoned(service: Service, tasks: readonly Task[], nodes: Nodes): Reason | null {
   const [task] = findAbandonedTasks(service, tasks).toSorted((a, b) => b.since.localeCompare(a.since))
