@@ -26,9 +26,9 @@ const publish = (published: number): Partial<Service> => ({
 })
 
 interface Deploy {
-  /** The site's response, by seconds since the deploy converged. */
+  /** Returns the site's response at the given number of seconds after the deploy converged. */
   readonly respond: (seconds: number, url: string) => ProbeResult
-  /** The site's response before the deploy, by seconds since the first request. */
+  /** Like `respond`, but for requests before the deploy. The first request is at 0 seconds. */
   readonly before?: (seconds: number) => ProbeResult
   readonly isExpectedUp?: boolean
   readonly web?: Partial<Service>
@@ -172,6 +172,15 @@ test.each([
     })
   },
 )
+
+test.each([
+  [6, 4000],
+  [32, 30_000],
+  [40, 300_000],
+])('retries for %i s before the deploy if Traefik refreshes every %i ms', async (seconds, refreshMs) => {
+  const respond = () => answer(502)
+  expect((await deploy({ before: respond, respond, refreshMs })).secondsBefore).toBe(seconds)
+})
 
 test('waits for Traefik only if its labels have changed', async () => {
   const respond = () => answer(200)

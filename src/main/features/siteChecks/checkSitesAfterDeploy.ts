@@ -30,8 +30,8 @@ const ERRORS_TO_CONFIRM = 3
 /** Covers the time that Traefik needs to list the services and to build its routes. */
 const REFRESH_MARGIN_MS = 2000
 const MAX_REFRESH_MS = 5 * 60_000
-/** Covers Traefik's default refresh interval. */
-const BASELINE_RETRY_MS = 20_000
+/** The retries before a deploy count toward the time limit for starting an action. */
+const MAX_BASELINE_RETRY_MS = 40_000
 
 /** Rolls back the deploy and returns the names of the affected services. */
 export type RollBack = (signal: AbortSignal) => Promise<string[]>
@@ -140,19 +140,23 @@ export async function guardDeploy(deps: DeployGuardDeps, signal: AbortSignal): P
 async function findWorkingAddress(
   site: ListedSite,
   { state }: DeployView,
-  { tools, isExpectedUp }: DeployGuardDeps,
+  { tools, isExpectedUp, readRefreshDelayMs }: DeployGuardDeps,
   signal: AbortSignal,
 ): Promise<string | null> {
-  const deadline = Date.now() + (site.service.running > 0 && isExpectedUp(site) ? BASELINE_RETRY_MS : 0)
+  const shouldWork = site.service.running > 0 && isExpectedUp(site)
+  const startedAt = Date.now()
+  let refreshMs: number | undefined
   for (;;) {
-    const isLastAttempt = Date.now() >= deadline
+    const elapsedMs = Date.now() - startedAt
     const limit = withTimeout(signal, REQUEST_TIMEOUT_MS)
     const response = await requestSite(site, state, tools, limit, null).catch(() => null)
     if (response === null || signal.aborted) return null
     const { probe, workingAddress } = response
     const mayBeOutdated =
       probe.kind === 'answer' ? probe.isPlain404 || isGatewayError(probe.code) : probe.kind === 'stalled'
-    if (isLastAttempt || !mayBeOutdated) return workingAddress
+    if (!shouldWork || !mayBeOutdated || site.proxy === undefined) return workingAddress
+    refreshMs ??= await readRefreshDelayMs(site.proxy, limit)
+    if (elapsedMs >= Math.min(refreshMs + REFRESH_MARGIN_MS, MAX_BASELINE_RETRY_MS)) return null
     await pause(POLL_INTERVAL_MS, signal)
   }
 }

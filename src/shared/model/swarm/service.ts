@@ -255,7 +255,7 @@ export const service = z.object({
     .object({
       plain: z.string(),
       engine: z.string().nullable(),
-      /** The task error that `plain` explains, if `engine` holds the message of an update or a health check. */
+      /** The failed task's own error. Set only if `engine` has another message, such as a health check's output. */
       taskError: z.string().nullish(),
       remedy: z.string().optional(),
       /** Set if the tasks lack a suitable node, a network address or, possibly, valid registry credentials. */
