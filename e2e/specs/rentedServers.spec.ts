@@ -97,6 +97,7 @@ test(
       await screen.go('Nodes')
       await screen.button('Manage').click()
       await page.getByRole('menuitem', { name: 'Update nodes…' }).click()
+      await expect(dialog.warnings).toContainText(['You will not be able to manage the swarm'], longTimeout)
       await dialog.root.getByRole('checkbox', { name: 'Allow a temporary loss of quorum' }).check()
       await dialog.confirm('Update nodes')
       await screen.operations.expectDone('Updating nodes', 400_000)

@@ -18,8 +18,12 @@ export function useDialogAnchor(): RefObject<HTMLDivElement | null> {
     const setAnchor = ({ target }: Event): void => {
       if (target instanceof Element) anchor = { element: target, top: topOf(target) }
     }
+    const savePositions = (): void => {
+      footerTop = topOf(footer)
+      if (anchor !== null) anchor = { ...anchor, top: topOf(anchor.element) }
+    }
     let totalShift = 0
-    const observer = new ResizeObserver(() => {
+    const restorePosition = (): void => {
       if (anchor?.element.isConnected === false) anchor = null
       const displacement = footer.matches(':hover')
         ? topOf(footer) - footerTop
@@ -38,20 +42,33 @@ export function useDialogAnchor(): RefObject<HTMLDivElement | null> {
         totalShift += shift
         dialog.style.translate = `0 ${-totalShift}px`
       }
-      footerTop = topOf(footer)
-      if (anchor !== null) anchor = { ...anchor, top: topOf(anchor.element) }
-    })
-    observer.observe(dialog)
+      savePositions()
+    }
+    const resizeObserver = new ResizeObserver(restorePosition)
+    resizeObserver.observe(dialog)
     // Observe the form too, because it can grow inside a scrolling dialog without resizing the dialog.
-    if (footer.parentElement !== null) observer.observe(footer.parentElement)
-    dialog.addEventListener('pointerdown', setAnchor)
-    dialog.addEventListener('keydown', setAnchor)
+    if (footer.parentElement !== null) resizeObserver.observe(footer.parentElement)
+    // A resize is reported with the next frame. A click that ends before then would miss its control, so restore
+    // the position after every change while the mouse button is down.
+    const mutationObserver = new MutationObserver(restorePosition)
+    const onPress = (event: Event): void => {
+      setAnchor(event)
+      savePositions()
+      mutationObserver.observe(dialog, { subtree: true, childList: true, characterData: true })
+    }
+    const listeners = new AbortController()
+    const options = { signal: listeners.signal }
+    dialog.addEventListener('pointerdown', onPress, options)
+    for (const type of ['pointerup', 'pointercancel'])
+      window.addEventListener(type, () => mutationObserver.disconnect(), options)
+    dialog.addEventListener('keydown', setAnchor, options)
+    dialog.addEventListener('scroll', savePositions, options)
     return () => {
-      observer.disconnect()
+      listeners.abort()
+      resizeObserver.disconnect()
+      mutationObserver.disconnect()
       // Reset the offset, because the dialog may stay open with different content.
       dialog.style.translate = ''
-      dialog.removeEventListener('pointerdown', setAnchor)
-      dialog.removeEventListener('keydown', setAnchor)
     }
   }, [])
   return ref
