@@ -71,7 +71,7 @@ it("shows each app's pending commits, certificate status and repository errors",
   expect(await table.findByText('renews in 31 d')).toBeVisible()
   expect(table.getByText(/Not checked since/)).toBeVisible()
   const infrastructure = screen.getByRole('list', { name: 'App infrastructure' })
-  expect(infrastructure).toHaveTextContent(/1 repository could not be read.*shop: not checked since/)
+  expect(infrastructure).toHaveTextContent(/Commits could not be checked or deployed.*for shop/)
   expect(within(infrastructure).getByRole('button', { name: 'Set up Traefik…' })).toBeVisible()
   expect(await accessibilityFindings()).toEqual([])
 })
@@ -126,7 +126,7 @@ it('does not count an app with an unreachable repository as up to date', async (
     answers: { ...answers, 'apps.commits': () => all },
     snapshot: { services: all.map((each) => app(each.app)) },
   })
-  expect(await screen.findByText('1 repository could not be read')).toBeVisible()
+  expect(await screen.findByText('Commits could not be checked or deployed')).toBeVisible()
   await userEvent.click(screen.getByRole('button', { name: /^Commits/ }))
   expect((await screen.findByText('Up to date')).closest('[role]')).toHaveTextContent('12')
 })

@@ -18,7 +18,7 @@ import { useCluster } from '../../api/clusterHooks.ts'
 import { serviceInspectQuery } from '../../api/queries.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
-import { formatClock, formatList, formatPlural, imageParts } from '../../ui/format.ts'
+import { formatList, formatPlural, imageParts } from '../../ui/format.ts'
 import { openDialog, type DialogControl } from '../../ui/dialog/openDialog.tsx'
 import { Panel } from '../../ui/page/Panel.tsx'
 import { serviceStatus, type Status } from '../../ui/status/status.ts'
@@ -42,10 +42,7 @@ export function InfrastructurePanel({ apps, commits }: InfrastructurePanelProps)
   const buildHostnames = [...new Set(apps.map(({ buildOn }) => buildOn))].flatMap(
     (id) => nodes.find((node) => node.id === id)?.hostname ?? [],
   )
-  const unreadableRepositories = commits.filter(({ problem }) => problem !== null)
-  const [leastRecentlyChecked] = unreadableRepositories.toSorted((a, b) =>
-    (a.readAt ?? '').localeCompare(b.readAt ?? ''),
-  )
+  const failingApps = commits.flatMap(({ app, problem }) => (problem === null ? [] : app))
   return (
     <Panel title="App infrastructure" flush>
       <ul className={classes.list} aria-label="App infrastructure">
@@ -70,7 +67,7 @@ export function InfrastructurePanel({ apps, commits }: InfrastructurePanelProps)
               : 'other apps are built on the least loaded node'
           }
         />
-        {leastRecentlyChecked === undefined ? (
+        {failingApps.length === 0 ? (
           <Item
             status="ok"
             name="Repositories are checked for new commits every minute"
@@ -79,8 +76,8 @@ export function InfrastructurePanel({ apps, commits }: InfrastructurePanelProps)
         ) : (
           <Item
             status="warn"
-            name={`${formatPlural(unreadableRepositories.length, 'repository', 'repositories')} could not be read`}
-            detail={`${leastRecentlyChecked.app}: not checked ${leastRecentlyChecked.readAt === null ? 'yet' : `since ${formatClock(leastRecentlyChecked.readAt)}`}`}
+            name="Commits could not be checked or deployed"
+            detail={`for ${formatList(failingApps, 4)}`}
           />
         )}
       </ul>
