@@ -31,6 +31,7 @@ interface Deploy {
   /** Like `respond`, but for requests before the deploy. The first request is at 0 seconds. */
   readonly before?: (seconds: number) => ProbeResult
   readonly isExpectedUp?: boolean
+  readonly runningBefore?: number
   readonly web?: Partial<Service>
   /** If set, the deploy updates the proxy instead. */
   readonly proxy?: Partial<Service>
@@ -43,6 +44,7 @@ async function deploy({
   respond,
   before = () => answer(200),
   isExpectedUp = true,
+  runningBefore = 1,
   web,
   proxy,
   refreshMs = 17_000,
@@ -60,7 +62,7 @@ async function deploy({
       id: 'web',
       labels,
       networks: ['edge'],
-      running: 1,
+      running: isDeployed ? 1 : runningBefore,
       desired: 1,
       ...(isDeployed && web),
     })
@@ -172,6 +174,11 @@ test.each([
     })
   },
 )
+
+test('does not delay the deploy of a service that has no running task', async () => {
+  const respond = () => answer(502)
+  expect((await deploy({ before: respond, respond, runningBefore: 0 })).secondsBefore).toBe(0)
+})
 
 test.each([
   [6, 4000],

@@ -1,6 +1,6 @@
 // Deploys that break a site, behind a real Traefik with its default timing. Each case has its own stack, and all
 // cases run at the same time.
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { proxyImage } from '../../../shared/network/proxyService.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
 import { hasTraefik } from '../../../testing/apps/traefikBinary.ts'
@@ -218,12 +218,15 @@ describe.skipIf(!hasLab || !hasTraefik)('site checks of deploys, on the lab', { 
     labInput('X-Version: 1\n', 'exec', 'node1', 'docker', 'secret', 'create', 'header', '-')
     await deploy('keyed', routedService('keyed', { script: 'busybox cat /run/secrets/header' }))
     await expectSite('keyed', { state: 'up', code: 200 })
+    // A pipeline has a new data folder, so it has never seen the site work.
+    const siteChecks = { resolve: async () => ({ address: addressOfNode(1) }) }
+    const pipeline = await labApp([1, 2, 3], false, { siteChecks })
+    onTestFinished(() => pipeline.close())
     // The rotation can start while Traefik still routes to the task that this update replaces.
     dockerOn(1, 'service', 'update', '--secret-add', 'header', 'keyed_web')
-    await expectSite('keyed', { state: 'up', code: 200 })
     const rotation = { kind: 'secret.rotate', keep: 0, stackFile: false } as const
     const data = { from: 'text', text: 'Status: 500 Error\n' } as const
-    const failed = await lab.runToEnd({ ...rotation, secret: 'header', data }, TIMEOUT_MS)
+    const failed = await pipeline.runToEnd({ ...rotation, secret: 'header', data }, TIMEOUT_MS)
     expect(failed, formatOperation(failed)).toMatchObject({
       state: 'failed',
       detail: expect.stringMatching(/500 afterward.*keyed_web uses header_v2/),

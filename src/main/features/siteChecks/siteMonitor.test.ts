@@ -92,15 +92,16 @@ test('checks once a minute, and reports a failure after 30 more seconds', async 
   expect(await respond(ok, 60)).toEqual([])
 })
 
-test('expects a site to be up from its first success until a confirmed failure, also after a restart', async () => {
-  const saved = {}
-  const first = startMonitor(saved)
-  const isExpectedUp = ({ monitor, sites } = first) => sites.some((site) => monitor.isExpectedUp(site))
-  expect(isExpectedUp()).toBe(false)
-  await first.respond(ok)
-  expect([isExpectedUp(), isExpectedUp(startMonitor(saved))]).toEqual([true, true])
-  await first.respond({ ...ok, code: 502 })
-  expect(isExpectedUp()).toBe(false)
+test.each([
+  ['has not been checked', true, ok, 0],
+  ['works', true, ok, 120],
+  ['has failed once', true, { ...ok, code: 502 }, 5],
+  ['has a confirmed failure', false, { ...ok, code: 502 }, 120],
+  ['has always responded with 404', false, notFound, 120],
+])('expects a site that %s to be up: %s', async (_, expected, response, seconds) => {
+  const { monitor, sites, respond } = startMonitor()
+  await respond(response, seconds)
+  expect(sites.map((site) => monitor.isExpectedUp(site))).toEqual([expected])
 })
 
 test.each<[ProbeResult, ...string[]]>([

@@ -98,10 +98,10 @@ export class SiteMonitor {
     if (record.dueAt !== Infinity) record.dueAt = 0
   }
 
-  /** Whether the site has worked before and has no confirmed failure. */
+  /** True unless checks have shown that the site does not work. A pipeline starts without any results. */
   isExpectedUp({ key }: ListedSite): boolean {
     const record = this.#records.get(key)
-    if (record === undefined) return key in this.#savedAddresses
+    if (record === undefined || record.outcome.state === 'pending') return true
     return record.workingAddress !== null && record.outcome.state !== 'down'
   }
 
