@@ -42,7 +42,7 @@ export async function startDemoEngine(options: DemoEngineOptions): Promise<DemoE
   if (!(speed > 0 && speed <= 1000)) throw new RangeError('speed must be greater than 0 and at most 1000')
   const simulation = startSimulation({ ...options, now: Date.now() })
   const socket = await prepareSocketPath(options.socketPath)
-  const server = createEngineServer(simulation, Date.now)
+  const server = createEngineServer(simulation, () => Date.now())
   await new Promise<void>((listening, failed) => {
     server.once('error', failed)
     server.listen(socket.path, () => {
