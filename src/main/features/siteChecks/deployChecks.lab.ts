@@ -221,7 +221,7 @@ describe.skipIf(!hasLab || !hasTraefik)('site checks of deploys, on the lab', { 
     // A pipeline has a new data folder, so it has never seen the site work.
     const siteChecks = { resolve: async () => ({ address: addressOfNode(1) }) }
     const pipeline = await labApp([1, 2, 3], false, { siteChecks })
-    onTestFinished(() => pipeline.close())
+    onTestFinished(async () => void (await pipeline.close()))
     // The rotation can start while Traefik still routes to the task that this update replaces.
     dockerOn(1, 'service', 'update', '--secret-add', 'header', 'keyed_web')
     const rotation = { kind: 'secret.rotate', keep: 0, stackFile: false } as const
