@@ -30,7 +30,7 @@ const ERRORS_TO_CONFIRM = 3
 /** Covers the time that Traefik needs to list the services and to build its routes. */
 const REFRESH_MARGIN_MS = 2000
 const MAX_REFRESH_MS = 5 * 60_000
-/** The retries before a deploy count toward the time limit for starting an action. */
+/** How long to retry a site before a deploy. Keep it well below the timeout for starting an action. */
 const MAX_BASELINE_RETRY_MS = 40_000
 
 /** Rolls back the deploy and returns the names of the affected services. */
@@ -260,9 +260,7 @@ async function waitForSite(
     if (probe !== null && successes === 2)
       return { site, state: isAnsweredByProxy(probe, site, view.state) ? 'protected' : 'up' }
     const mayBeStarting =
-      probe !== null &&
-      site.problem === undefined &&
-      (probe.kind !== 'answer' || (probe.code >= 502 && probe.code <= 504))
+      probe !== null && site.problem === undefined && (probe.kind !== 'answer' || isGatewayError(probe.code))
     if (Date.now() >= deadlineAfter(mayBeStarting ? STARTUP_GRACE_MS : ERROR_GRACE_MS)) {
       if (probe === null) break
       if (errors >= ERRORS_TO_CONFIRM) return { site, state: 'down', probe }

@@ -218,7 +218,7 @@ describe.skipIf(!hasLab || !hasTraefik)('site checks of deploys, on the lab', { 
     labInput('X-Version: 1\n', 'exec', 'node1', 'docker', 'secret', 'create', 'header', '-')
     await deploy('keyed', routedService('keyed', { script: 'busybox cat /run/secrets/header' }))
     await expectSite('keyed', { state: 'up', code: 200 })
-    // A pipeline has a new data folder, so it has never seen the site work.
+    // Rotate from a second Swarmdeck instance that has no earlier check results, as in a CI job.
     const siteChecks = { resolve: async () => ({ address: addressOfNode(1) }) }
     const pipeline = await labApp([1, 2, 3], false, { siteChecks })
     onTestFinished(async () => void (await pipeline.close()))

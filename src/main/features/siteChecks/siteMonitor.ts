@@ -98,7 +98,7 @@ export class SiteMonitor {
     if (record.dueAt !== Infinity) record.dueAt = 0
   }
 
-  /** True unless checks have shown that the site does not work. A pipeline starts without any results. */
+  /** False if checks show that the site is down or has never worked. A site without a result counts as up. */
   isExpectedUp({ key }: ListedSite): boolean {
     const record = this.#records.get(key)
     if (record === undefined || record.outcome.state === 'pending') return true

@@ -48,8 +48,8 @@ export function useDialogAnchor(): RefObject<HTMLDivElement | null> {
     resizeObserver.observe(dialog)
     // Observe the form too, because it can grow inside a scrolling dialog without resizing the dialog.
     if (footer.parentElement !== null) resizeObserver.observe(footer.parentElement)
-    // A resize is reported with the next frame. A click that ends before then would miss its control, so restore
-    // the position after every change while the mouse button is down.
+    // ResizeObserver fires only at the next frame. If the user releases the mouse button before then, the control
+    // has moved and the click is lost. While the button is down, restore the position after every DOM change.
     const mutationObserver = new MutationObserver(restorePosition)
     const onPress = (event: Event): void => {
       setAnchor(event)
