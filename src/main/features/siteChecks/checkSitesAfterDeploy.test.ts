@@ -134,6 +134,7 @@ test.each<[string, Deploy, string | undefined]>([
     { proxy: { ...publish(81), mode: { kind: 'replicated', replicas: 0 } }, respond: refused },
     undefined,
   ],
+  ['a slow start with 503', { respond: after(100, 503, 200) }, 'The site check passed'],
   ['a slow start', { respond: after(100, 502, 200) }, 'The site check passed'],
   [
     'a task that Traefik finds late',
@@ -151,7 +152,7 @@ test.each<[string, Deploy, string | undefined]>([
   expect((await deploy(change)).detail).toBe(detail)
 })
 
-test.each([answer(502), answer(404), stalled()])(
+test.each([answer(502), answer(503), answer(404), stalled()])(
   'checks a site whose task was replaced just before the deploy ($kind $code)',
   async (outdated) => {
     const before = (seconds: number) => (seconds < 17 ? outdated : answer(200))

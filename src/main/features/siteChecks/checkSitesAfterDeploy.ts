@@ -13,7 +13,6 @@ import {
   type DeployView,
 } from './affectedSites.ts'
 import { checkSite, requestSite, type CheckTools } from './checkSite.ts'
-import { isGatewayError } from './diagnoseSite.ts'
 import type { ListedSite } from './listSites.ts'
 import { hasResponded, isWorking, type ProbeResult } from './probeSite.ts'
 import { isAnsweredByProxy } from './routerOptions.ts'
@@ -63,6 +62,8 @@ type Outcome = { readonly site: GuardedSite } & (
   | { readonly state: 'up' | 'protected' | 'unknown' }
   | { readonly state: 'down'; readonly probe: ProbeResult }
 )
+
+const isTemporaryError = (code: number): boolean => code >= 502 && code <= 504
 
 const urlsOf = (sites: readonly ListedSite[]): string => formatList([...new Set(sites.map(({ url }) => url))])
 
@@ -153,7 +154,7 @@ async function findWorkingAddress(
     if (response === null || signal.aborted) return null
     const { probe, workingAddress } = response
     const mayBeOutdated =
-      probe.kind === 'answer' ? probe.isPlain404 || isGatewayError(probe.code) : probe.kind === 'stalled'
+      probe.kind === 'answer' ? probe.isPlain404 || isTemporaryError(probe.code) : probe.kind === 'stalled'
     if (!shouldWork || !mayBeOutdated || site.proxy === undefined) return workingAddress
     refreshMs ??= await readRefreshDelayMs(site.proxy, limit)
     if (elapsedMs >= Math.min(refreshMs + REFRESH_MARGIN_MS, MAX_BASELINE_RETRY_MS)) return null
@@ -260,7 +261,9 @@ async function waitForSite(
     if (probe !== null && successes === 2)
       return { site, state: isAnsweredByProxy(probe, site, view.state) ? 'protected' : 'up' }
     const mayBeStarting =
-      probe !== null && site.problem === undefined && (probe.kind !== 'answer' || isGatewayError(probe.code))
+      probe !== null &&
+      site.problem === undefined &&
+      (probe.kind !== 'answer' || isTemporaryError(probe.code))
     if (Date.now() >= deadlineAfter(mayBeStarting ? STARTUP_GRACE_MS : ERROR_GRACE_MS)) {
       if (probe === null) break
       if (errors >= ERRORS_TO_CONFIRM) return { site, state: 'down', probe }
