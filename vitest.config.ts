@@ -9,6 +9,10 @@ const WORKER_BYTES = 1.2e9
 const workers = Math.max(1, Math.min(2 * availableParallelism(), Math.floor(totalmem() / 2 / WORKER_BYTES)))
 
 const slow = ['src/**/*.slow.test.ts']
+const integration = ['src/**/*.integration.test.ts']
+
+/** Imports take most of the time, so files share a process and its modules. Each file must clean up after itself. */
+const sharedProcess = { isolate: false, environment: 'node', setupFiles: ['src/testing/testSetup.ts'] }
 
 /**
  * Timeouts for tests on real Docker. An operation that is usually instant can take 90 seconds on the swarm
@@ -43,13 +47,15 @@ export default defineConfig({
         extends: true,
         test: {
           name: 'node',
-          // Imports take most of the time, so files share a process and its modules. Each file must clean up after itself.
-          isolate: false,
-          environment: 'node',
+          ...sharedProcess,
           include: ['src/**/*.test.ts', 'scripts/**/*.test.ts', 'e2e/{chaos,fixtures}/**/*.test.ts'],
-          exclude: slow,
-          setupFiles: ['src/testing/testSetup.ts'],
+          exclude: [...slow, ...integration],
         },
+      },
+      {
+        // These tests start the whole app, or take more than three seconds per file.
+        extends: true,
+        test: { name: 'integration', ...sharedProcess, include: integration },
       },
       {
         extends: true,

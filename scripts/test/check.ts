@@ -16,7 +16,7 @@ await Promise.all([
   changed.length > 0 &&
     run.part('lint', () => check('oxlint/bin/oxlint', '--deny-warnings', '--type-aware', ...changed)),
   changed.length > 0 && run.part('format', () => check('oxfmt/bin/oxfmt', '--check', ...changed)),
-  files.length > 0 && run.part('unit', () => vitest('unit', ['node', 'renderer'], { files })),
+  files.length > 0 && run.part('unit', () => vitest('unit', ['node', 'integration', 'renderer'], { files })),
 ])
 run.end()
 

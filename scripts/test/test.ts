@@ -38,7 +38,7 @@ const labTests = useLab
   : Promise.resolve()
 await Promise.all([
   labTests,
-  prepared.then(() => part('unit', () => vitest('unit', ['node', 'renderer'], { grep }))),
+  prepared.then(() => part('unit', () => vitest('unit', ['node', 'integration', 'renderer'], { grep }))),
   testBuild(),
   // Use one type checker thread. The default of four threads duplicates work and takes twice the CPU time.
   part('types', () => check('typescript/bin/tsc', '--noEmit', '--checkers', '1')),

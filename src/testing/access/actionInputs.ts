@@ -1,4 +1,4 @@
-// The input with which `secretLeaks.test.ts` previews each kind of action.
+// The input with which `secretLeaks.integration.test.ts` previews each kind of action.
 import type { ActionInput, ActionKind } from '../../shared/actions/index.ts'
 import { first, IMAGE as image, type MarkedApp, type Target } from './markedApp.ts'
 

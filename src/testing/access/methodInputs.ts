@@ -1,4 +1,4 @@
-// The inputs with which `secretLeaks.test.ts` calls each method. Aim the inputs of a new method at the markers.
+// The inputs with which `secretLeaks.integration.test.ts` calls each method. Aim the inputs of a new method at the markers.
 import { pathToFileURL } from 'node:url'
 import type { InputOf, Method } from '../../shared/contract/defineMethod.ts'
 import type { AppContract, Client } from '../../shared/contract/index.ts'

@@ -1,5 +1,5 @@
 // @module-tag linux
-// Any user can create files in /tmp, so a transfer must use only its own. `transfer.test.ts` tests whole pipes.
+// Any user can create files in /tmp, so a transfer must use only its own. `transfer.integration.test.ts` tests whole pipes.
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

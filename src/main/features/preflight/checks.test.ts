@@ -1,4 +1,4 @@
-// Tests the checks that only warn. See hazards.test.ts for the refusals.
+// Tests the checks that only warn. See hazards.integration.test.ts for the refusals.
 import { expect, it, onTestFinished } from 'vitest'
 import { runsServer } from '../../../shared/databases/databaseCommand.ts'
 import { checkProposal } from '../../../testing/actions/preflightFixture.ts'

@@ -1,4 +1,4 @@
-// Stops and starts a stack on a real swarm. See stopStack.test.ts for rules, plans and interruptions.
+// Stops and starts a stack on a real swarm. See stopStack.integration.test.ts for rules, plans and interruptions.
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'

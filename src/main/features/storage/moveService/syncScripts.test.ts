@@ -1,5 +1,5 @@
 // @module-tag linux
-// Runs single scripts. `volumeSync.test.ts` tests whole passes.
+// Runs single scripts. `volumeSync.integration.test.ts` tests whole passes.
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

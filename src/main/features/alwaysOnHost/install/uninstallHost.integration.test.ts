@@ -16,7 +16,7 @@ import * as transfer from './returnRules.ts'
 import * as runningService from './runningService.ts'
 import { createUninstallTask } from './uninstallHost.ts'
 
-// returnRules.test.ts covers the transfer itself.
+// returnRules.integration.test.ts covers the transfer itself.
 async function setUp() {
   const server = await createInstalledServer()
   const localClient = { backups: { destinations: async () => [] } }

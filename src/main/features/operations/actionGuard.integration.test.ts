@@ -1,5 +1,5 @@
 // Tests updating a service that has a local volume but no placement constraint, on the demo swarm. See
-// actionGuard.lab.ts for a real swarm, and hazards.test.ts for the changes that are refused.
+// actionGuard.lab.ts for a real swarm, and hazards.integration.test.ts for the changes that are refused.
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { toAppRecordLabel } from '../../../shared/apps/appStateLabels.ts'

@@ -1,4 +1,4 @@
-// Tests the conditions of each refusal. `hazards.test.ts` tests that every action passes the preflight.
+// Tests the conditions of each refusal. `hazards.integration.test.ts` tests that every action passes the preflight.
 import { beforeEach, describe, expect, it } from 'vitest'
 import { databaseLabel } from '../../../shared/databases/databaseStateLabels.ts'
 import {

@@ -1,4 +1,4 @@
-// The sources that tokens may still use. `server/secretLeaks.test.ts` covers the sources that they may not.
+// The sources that tokens may still use. `server/secretLeaks.integration.test.ts` covers the sources that they may not.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
