@@ -9,6 +9,8 @@ export interface RunOptions {
   readonly onOutput?: (text: string) => void
   /** The process and its children are killed after this many milliseconds. */
   readonly timeout?: number
+  /** `stopAll` lets the process finish. */
+  readonly outlivesParent?: boolean
 }
 export interface ProcessResult {
   readonly code: number
@@ -25,14 +27,14 @@ export function run(
   args: readonly string[],
   options: RunOptions = {},
 ): Promise<ProcessResult> {
-  const { show = false, onOutput, timeout, ...spawnOptions } = options
+  const { show = false, onOutput, timeout, outlivesParent = false, ...spawnOptions } = options
   // A separate process group lets `stop` kill the children too. On Windows, they would open console windows.
   const child = spawn(command, args, {
     ...spawnOptions,
     stdio: ['ignore', 'pipe', 'pipe'],
     detached: process.platform !== 'win32',
   })
-  running.add(child)
+  if (!outlivesParent) running.add(child)
   let output = ''
   let stdout = ''
   const capture = (target: NodeJS.WriteStream) => (chunk: Buffer) => {

@@ -1,8 +1,10 @@
 // Installs the Debian packages that the tests need. This requires root on a Debian-based system.
 import { spawnSync } from 'node:child_process'
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
-import { type ProcessResult, run } from '../processes.ts'
+import { run } from '../processes.ts'
+
+const INSTALL_SCRIPT = join(import.meta.dirname, 'installPackages.sh')
 
 /**
  * Maps each package to its programs or shared libraries. A package counts as installed if any of these files
@@ -41,13 +43,12 @@ export async function installMissing(required: RequiredPackages = labPackages): 
   if (missing.length === 0) return null
   const reason = whyNoApt()
   if (reason !== null) return `missing: ${missing.join(', ')}, and ${reason}`
-  process.stdout.write(`Installing ${missing.join(' ')} …\n`)
-  return await withoutDaemonAutostart(async () => {
-    if ((await install(missing)).code === 0) return null
-    await apt('update', '-q')
-    const { code, output } = await install(missing)
-    return code === 0 ? null : `apt-get could not install ${missing.join(' ')}:\n${output.trimEnd()}`
-  })
+  process.stdout.write(`Installing system packages with apt-get: ${missing.join(' ')} …\n`)
+  // An interrupted installation would leave packages unconfigured and the new daemons enabled.
+  const { code, output, stdout } = await run('sh', [INSTALL_SCRIPT, ...missing], { outlivesParent: true })
+  const disabled = stdout.trim().replaceAll('\n', ', ')
+  if (disabled !== '') process.stdout.write(`Disabled the units that these packages added: ${disabled}\n`)
+  return code === 0 ? null : `apt-get could not install ${missing.join(' ')}:\n${output.trim()}`
 }
 
 export function missingPackages(
@@ -58,15 +59,6 @@ export function missingPackages(
     .filter(([, programs]) => !programs.some(isInstalled))
     .map(([name]) => name)
 }
-
-// If Docker was installed from another repository, --no-remove stops apt from replacing it with docker.io.
-const install = (names: readonly string[]): Promise<ProcessResult> =>
-  apt('install', '-q', '-y', '--no-install-recommends', '--no-remove', ...names)
-
-const apt = (...args: string[]): Promise<ProcessResult> =>
-  run('apt-get', ['-o', 'DPkg::Lock::Timeout=300', ...args], {
-    env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive' },
-  })
 
 function whyNoApt(): string | null {
   if (process.platform !== 'linux') return `this is ${process.platform}`
@@ -86,20 +78,4 @@ export function isOnPath(program: string): boolean {
     '/bin',
   ]
   return folders.some((folder) => existsSync(join(folder, program)))
-}
-
-/**
- * Runs `work` with a policy-rc.d script that stops apt from starting newly installed daemons. The tests start
- * their own instances of these daemons.
- */
-async function withoutDaemonAutostart<T>(work: () => Promise<T>): Promise<T> {
-  const policy = '/usr/sbin/policy-rc.d'
-  const mark = '# Swarmdeck’s tests, while they install packages'
-  const hasOtherPolicy = existsSync(policy) && !readFileSync(policy, 'utf8').includes(mark)
-  if (!hasOtherPolicy) writeFileSync(policy, `#!/bin/sh\n${mark}\nexit 101\n`, { mode: 0o755 })
-  try {
-    return await work()
-  } finally {
-    if (!hasOtherPolicy) rmSync(policy, { force: true })
-  }
 }
