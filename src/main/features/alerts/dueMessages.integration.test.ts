@@ -15,7 +15,7 @@ import {
   startWithChannel,
   store,
 } from '../../../testing/alerts/alertsFixture.ts'
-import { sampleService } from '../../../testing/state/samples.ts'
+import { sampleManager, sampleService } from '../../../testing/state/samples.ts'
 import type { SelfCheck } from './evaluateSelfRules.ts'
 import type { WorkCheck } from './workCheck.ts'
 
@@ -60,6 +60,25 @@ it('holds the messages of a flapping problem, until it lasts or stays away', asy
   setNodesDown()
   expect(await wait(1)).toEqual([RESOLVED])
   expect(await readNotifications()).toEqual([...titles, DOWN, RESOLVED])
+})
+
+it('sends a cluster’s alert although another cluster has the same one', async () => {
+  const { wait } = await startWithChannel()
+  const endpoint = { kind: 'local', socket: '/nowhere' } as const
+  store.connections.insert({
+    id: 'b',
+    name: 'staging',
+    readOnly: false,
+    endpoint,
+    createdAt: new Date().toISOString(),
+  })
+  const withoutQuorum = { nodes: [sampleManager('m1', true, true), sampleManager('m2', false)] }
+  const staging = cluster('b', 'staging', withoutQuorum)
+  setClusters(cluster('a', 'prod', { nodes: nodes([]) }), staging)
+  const titles = await wait(5)
+  expect(titles).toContainEqual(expect.stringMatching(/staging.* 1 of 2 managers/))
+  setClusters(cluster('a', 'prod', withoutQuorum), staging)
+  expect(await wait(5)).toEqual(titles.map((title) => title.replace('staging', 'prod')))
 })
 
 it('sends one late message about an alert that ended while the channel was down', async () => {

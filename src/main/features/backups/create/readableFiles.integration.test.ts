@@ -1,4 +1,4 @@
-// @module-tag root
+// @module-tag linux
 import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
@@ -42,7 +42,7 @@ for (const [tools, link, options] of [
     needs('BusyBox', existsSync('/bin/busybox')),
   ],
 ] as const)
-  describe(`with ${tools}`, options, () => {
+  describe(`with ${tools}`, { tags: 'root', ...options }, () => {
     test.each([
       ['public files', 'mkfifo volume/pipe; ln -s missing volume/link; touch "volume/a\nb"', undefined],
       ['a private folder', PRIVATE, '33:33'],
@@ -95,7 +95,9 @@ test.each([
     'data: I/O error',
   ],
 ])('fails the archive if tar runs: %s', async (script, message) => {
-  await expect(createShare(`fake tar '${script}'`).list()).rejects.toThrow(message)
+  const { shell } = createSqliteVolume(`fake tar '${script}'`)
+  const archive = checkTarOutput(shell.exec(TAR_COMMAND, Readable.from([]), signal), 'data')
+  await expect(buffer(archive)).rejects.toThrow(message)
 })
 
 test('fails the archive if its exit code is unknown', async () => {
@@ -106,7 +108,7 @@ test('fails the archive if its exit code is unknown', async () => {
   await expect(buffer(checkTarOutput(tar(), 'data'))).rejects.toMatchObject({ code: 'link.lost' })
 })
 
-test('keeps the owner of a SQLite database that another user copies', async () => {
+test('keeps the owner of a SQLite database that another user copies', { tags: 'root' }, async () => {
   const { shell, sh } = createShare('database volume/app.db old; chown 1000:5 volume/app.db; chown 33 copies')
   await copyDatabases(asUser(shell, '33:33'), ['volume/app.db'], signal)
   await restoreCopyOwners(asUser(shell, '33:33'), shell, signal)

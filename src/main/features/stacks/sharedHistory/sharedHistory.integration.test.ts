@@ -132,6 +132,19 @@ test('a record without values rolls back only if its hashes confirm the values o
   })
 })
 
+test('a service without variables does not confirm another service’s password', async () => {
+  const { ada, connect, list, engine, readWeb } = await start()
+  const twoServices = `${compose}  api: {image: api, deploy: {replicas: 0}}\n`
+  await ada.deploy(version(1, twoServices))
+  for (const { id } of await list('env-')) await removeInternalConfig(engine, id, signal)
+  await ada.deploy(version(2, twoServices))
+  await expect(rollBack(await connect('bob'), 1)).rejects.toThrow('no longer available: DB_PASSWORD')
+  await ada.deploy({ ...version(1, twoServices), env: { TAG: '3.0', DB_PASSWORD: 'password-1' } })
+  await ada.deploy(version(4, twoServices))
+  await rollBack(await connect('cy'), 1)
+  expect((await readWeb()).Env).toContain('DB_PASSWORD=password-1')
+})
+
 test('a colleague’s deploy keeps the author’s comments and unused values, without deploying them', async () => {
   const { ada, connect } = await start()
   const dotEnv = '# LOG=debug\nMAIL=smtp\nWORKERS=4\n\nMODE=fast # or safe\n# The end\n'
