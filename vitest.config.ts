@@ -10,9 +10,16 @@ const workers = Math.max(1, Math.min(2 * availableParallelism(), Math.floor(tota
 
 const slow = ['src/**/*.slow.test.ts']
 const integration = ['src/**/*.integration.test.ts']
+/** The component tests that `npm test` runs. */
+const pages = ['src/renderer/**/{AddNodeDialog,OverviewPage,PlanStep,StacksPage}.test.tsx']
 
 /** Imports take most of the time, so files share a process and its modules. Each file must clean up after itself. */
 const sharedProcess = { isolate: false, environment: 'node', setupFiles: ['src/testing/testSetup.ts'] }
+const withDom = {
+  isolate: false,
+  environment: 'jsdom',
+  setupFiles: [...sharedProcess.setupFiles, 'src/testing/renderer/testSetup.ts'],
+}
 
 /**
  * Timeouts for tests on real Docker. An operation that is usually instant can take 90 seconds on the swarm
@@ -59,15 +66,18 @@ export default defineConfig({
       },
       {
         extends: true,
+        test: { name: 'pages', ...withDom, include: pages, maxWorkers: 1, sequence: { groupOrder: 1 } },
+      },
+      {
+        extends: true,
         test: {
           name: 'renderer',
-          isolate: false,
-          environment: 'jsdom',
+          ...withDom,
           // These tests hardly wait, and each worker needs seconds to load and warm up React and jsdom.
           maxWorkers: Math.ceil(workers / 2),
-          sequence: { groupOrder: 1 },
+          sequence: { groupOrder: 2 },
           include: ['src/renderer/**/*.test.tsx'],
-          setupFiles: ['src/testing/testSetup.ts', 'src/testing/renderer/testSetup.ts'],
+          exclude: pages,
         },
       },
       {

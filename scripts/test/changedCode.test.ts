@@ -18,16 +18,16 @@ test('lists the committed, edited and new code that origin/main lacks, or nothin
   write('old', 'same.ts', 'committed.ts', 'edited.tsx', 'deleted.ts')
   git('add', '.')
   git('commit', '-m', 'First')
-  expect(await findChangedCode(cwd)).toBeNull()
+  expect(await findChangedCode(cwd, 'origin/main')).toBeNull()
 
   git('update-ref', 'refs/remotes/origin/main', 'HEAD')
-  expect(await findChangedCode(cwd)).toEqual([])
+  expect(await findChangedCode(cwd, 'origin/main')).toEqual([])
 
   write('new', 'committed.ts')
   git('commit', '-am', 'Second')
   write('new', 'edited.tsx', 'new file.mjs', 'notes.md')
   rmSync(join(cwd, 'deleted.ts'))
-  expect(await findChangedCode(cwd)).toEqual(['committed.ts', 'edited.tsx', 'new file.mjs'])
+  expect(await findChangedCode(cwd, 'origin/main')).toEqual(['committed.ts', 'edited.tsx', 'new file.mjs'])
   expect(await findChangedCode(cwd, 'HEAD')).toEqual(['edited.tsx', 'new file.mjs'])
 })
 

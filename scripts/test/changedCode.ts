@@ -10,7 +10,7 @@ const MAX_FILES = 200
  * Returns the files that differ from `base`, including uncommitted and new files. Returns null if the
  * caller should check all files instead.
  */
-export async function findChangedCode(folder: string, base = 'origin/main'): Promise<string[] | null> {
+export async function findChangedCode(folder: string, base: string): Promise<string[] | null> {
   const git = (...args: string[]) =>
     run('git', [...args, '--', '*.ts', '*.tsx', '*.mjs', '*.cjs'], { cwd: folder })
   const lists = await Promise.all([
@@ -22,7 +22,7 @@ export async function findChangedCode(folder: string, base = 'origin/main'): Pro
   return files.length > MAX_FILES ? null : files
 }
 
-/** The files of the `node` and `renderer` projects in vitest.config.ts. */
+/** Unit, integration and component tests. */
 const UNIT_TEST = /^(?:src|scripts|e2e\/(?:chaos|fixtures))\/.*(?<!\.slow)\.test\.tsx?$/
 
 /** Imports are not followed, because over a hundred tests import the whole app. */

@@ -16,7 +16,8 @@ await Promise.all([
   changed.length > 0 &&
     run.part('lint', () => check('oxlint/bin/oxlint', '--deny-warnings', '--type-aware', ...changed)),
   changed.length > 0 && run.part('format', () => check('oxfmt/bin/oxfmt', '--check', ...changed)),
-  files.length > 0 && run.part('unit', () => vitest('unit', ['node', 'integration', 'renderer'], { files })),
+  files.length > 0 &&
+    run.part('unit', () => vitest('unit', ['node', 'integration', 'pages', 'renderer'], { files })),
 ])
 run.end()
 
@@ -24,6 +25,8 @@ async function findChanges(base: string | undefined): Promise<string[]> {
   const found = await findChangedCode(root, base ?? 'HEAD')
   if (found?.length === 0 && base === undefined) return await findChanges('HEAD~')
   if (found !== null) return found
-  process.stderr.write('Git does not know the revision, or too many files changed. Run npm test instead.\n')
+  process.stderr.write(
+    'Git does not know the revision, or too many files changed. Run npm run test:full instead.\n',
+  )
   return process.exit(2)
 }

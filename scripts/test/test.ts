@@ -1,34 +1,42 @@
-// `npm test`: the checks to run before each push. It checks types, lint and formatting, and runs the unit tests,
-// the tests in e2e/shell, and the main workflow in Electron on a real swarm. A failure does not stop the run.
-//   npm test -- --only unit,shell       only these parts: types lint format unit shell workflow
-//   npm test -- --only lab,e2e          the lab tests and specs tagged `core`; same as `npm run test:core`
-//   npm test -- --grep "drain"          only tests whose name contains this
-//   npm test -- --no-lab                skips the tests on a real swarm (by default, CI fails if none can start)
+// `npm test`, `npm run test:full` and `npm run test:core`. A failure does not stop the run.
+//   npm test -- --only types,unit         only these parts, which testSelection.ts lists
+//   npm test -- --grep "drain"            only tests whose name contains this
+//   npm run test:full -- --skip quick     only the parts that `npm test` leaves out
+//   npm run test:full -- --no-lab         skips the tests on a real swarm (by default, CI fails if none can start)
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
 import { needsVirtualDisplay } from '../../e2e/electron/display.ts'
-import { findChangedCode } from './changedCode.ts'
-import { root } from '../nodeVersion.mjs'
+import { errorMessage } from '../../src/shared/util/errorMessage.ts'
 import { filesTagged, isSpec, readSource, requirementsOf } from './testParts.ts'
 import { type LabEnvironment, TestRun } from './testRun.ts'
 import { check, failure, type Outcome, playwright, skipped, vitest } from './testRunners.ts'
-
-const defaultParts = ['types', 'lint', 'format', 'unit', 'shell', 'workflow'] as const
-const partNames = [...defaultParts, 'lab', 'e2e'] as const
-type PartName = (typeof partNames)[number]
+import { needsSystemPackages, OMITTED_PARTS, type PartName, selectParts } from './testSelection.ts'
 
 const MAIN_WORKFLOW = 'e2e/specs/mainWorkflow.spec.ts'
+const PROGRESS_INTERVAL_MS = 10_000
 
-const { only, grep, useLab } = parseOptions()
+const { only, isDefault, grep, useLab } = parseOptions()
 const run = new TestRun()
+/** The running parts, each with its progress. */
+const running = new Map<PartName, string>()
 const part = async (name: PartName, work: () => Promise<Outcome>): Promise<void> => {
-  if (only.has(name)) await run.part(name, work)
+  if (!only.has(name)) return
+  running.set(name, name)
+  await run.part(name, work)
+  running.delete(name)
 }
+const vitestPart = (name: PartName, projects: readonly string[]): Promise<void> =>
+  part(name, () =>
+    vitest(name, projects, { grep, onProgress: (text) => running.set(name, `${name} (${text})`) }),
+  )
 
-// Some unit tests use the lab's programs if they are installed.
-const prepared = (['workflow', 'lab', 'e2e'] as const).some((name) => only.has(name))
-  ? run.installPackages()
-  : Promise.resolve()
+console.log(`Running ${[...only].join(', ')}`)
+setInterval(() => {
+  if (running.size > 0)
+    console.log(`     ${Math.round(process.uptime())} s: ${[...running.values()].join(', ')}`)
+}, PROGRESS_INTERVAL_MS).unref()
+
+const prepared = needsSystemPackages(only) ? run.installPackages() : Promise.resolve()
 const coreFiles = filesTagged('core')
 const labFiles = coreFiles.filter((file) => !isSpec(file))
 const labTests = useLab
@@ -38,21 +46,20 @@ const labTests = useLab
   : Promise.resolve()
 await Promise.all([
   labTests,
-  prepared.then(() => part('unit', () => vitest('unit', ['node', 'integration', 'renderer'], { grep }))),
+  prepared
+    .then(() => vitestPart('unit', ['node', 'pages']))
+    .then(() => vitestPart('integration', ['integration', 'renderer'])),
   testBuild(),
   // Use one type checker thread. The default of four threads duplicates work and takes twice the CPU time.
   part('types', () => check('typescript/bin/tsc', '--noEmit', '--checkers', '1')),
-  part('lint', lint),
+  part('lint', () => check('oxlint/bin/oxlint', '--deny-warnings')),
+  part('fullLint', lintFully),
   part('format', () => check('oxfmt/bin/oxfmt', '--check')),
 ])
-run.end()
+run.end(isDefault ? OMITTED_PARTS : '')
 
-/** The rules that need types are slow, so they check only the changed files. `npm run lint` checks all files. */
-async function lint(): Promise<Outcome> {
-  const changed = await findChangedCode(root)
-  const oxlint = (...args: string[]) => check('oxlint/bin/oxlint', '--deny-warnings', ...args)
-  let outcome = await (changed === null ? oxlint('--type-aware') : oxlint())
-  if (outcome.counts.failed === 0 && changed?.length) outcome = await oxlint('--type-aware', ...changed)
+async function lintFully(): Promise<Outcome> {
+  const outcome = await check('oxlint/bin/oxlint', '--deny-warnings', '--type-aware')
   if (outcome.counts.failed > 0) return outcome
   return await check('knip/bin/knip.js', '--no-progress', '--cache')
 }
@@ -66,7 +73,7 @@ async function testBuild(): Promise<void> {
   } catch (error) {
     return await run.part('build', () => Promise.resolve(failure(String(error))))
   }
-  await part('shell', () => vitest('shell', ['shell'], { grep }))
+  await vitestPart('shell', ['shell'])
   if (useLab) await part('workflow', () => runLabSpecs('workflow', [MAIN_WORKFLOW]))
   if (!only.has('e2e')) return
   const hosts = await run.specHosts()
@@ -77,7 +84,14 @@ async function testBuild(): Promise<void> {
       playwright('demo', hosts, { tag: 'core', engine: 'demo', grep, show: true, workers }),
     ),
     useLab
-      ? labTests.then(() => run.part('e2e lab', () => runLabSpecs('smoke', coreFiles.filter(isSpec))))
+      ? labTests.then(() =>
+          run.part('e2e lab', () =>
+            runLabSpecs(
+              'smoke',
+              coreFiles.filter((file) => isSpec(file) && file !== MAIN_WORKFLOW),
+            ),
+          ),
+        )
       : null,
   ])
 }
@@ -98,26 +112,24 @@ async function onLab(
   return await run.withLab(async (env) => ('SWARMDECK_NO_LAB' in env ? skipped : await work(env)))
 }
 
-function parseOptions(): { only: ReadonlySet<PartName>; grep: string | undefined; useLab: boolean } {
-  const { values } = parseArgs({
-    options: {
-      only: { type: 'string' },
-      grep: { type: 'string', short: 'g' },
-      'no-lab': { type: 'boolean' },
-    },
-    strict: true,
-  })
-  const requested: readonly string[] = values.only?.split(',') ?? defaultParts
-  const unknown = requested.filter((each) => !partNames.some((name) => name === each))
-  if (unknown.length > 0) {
-    process.stderr.write(
-      `Unknown value for --only: ${unknown.join(', ')}. Valid values: ${partNames.join(', ')}. To list other tests: npm run test:all -- --list\n`,
-    )
-    process.exit(2)
-  }
-  return {
-    only: new Set(partNames.filter((name) => requested.includes(name))),
-    grep: values.grep,
-    useLab: !values['no-lab'],
+function parseOptions() {
+  try {
+    const { values } = parseArgs({
+      options: {
+        only: { type: 'string' },
+        skip: { type: 'string' },
+        grep: { type: 'string', short: 'g' },
+        'no-lab': { type: 'boolean' },
+      },
+    })
+    return {
+      only: selectParts(values),
+      isDefault: values.only === undefined,
+      grep: values.grep,
+      useLab: !values['no-lab'],
+    }
+  } catch (error) {
+    console.error(errorMessage(error))
+    return process.exit(2)
   }
 }

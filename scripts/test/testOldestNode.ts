@@ -23,7 +23,14 @@ if (node === null) process.exit(1)
 await buildOrExit()
 process.exitCode = await runInstead(
   node,
-  ['node_modules/vitest/vitest.mjs', 'run', '--project=node', '--project=shell', ...FILTERS],
+  [
+    'node_modules/vitest/vitest.mjs',
+    'run',
+    '--project=node',
+    '--project=integration',
+    '--project=shell',
+    ...FILTERS,
+  ],
   // Unit tests start worker threads from TypeScript files.
   { cwd: root, env: { ...process.env, NODE_OPTIONS: '--experimental-strip-types --no-warnings' } },
 )

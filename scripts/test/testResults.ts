@@ -36,8 +36,8 @@ export class TestResults {
     if (this.#strict) this.record(tool, failure(warning))
   }
 
-  /** Prints the summary and returns the exit code. */
-  finish(): number {
+  /** Prints the summary, which includes `note`, and returns the exit code. */
+  finish(note = ''): number {
     const tests = this.#parts.filter(({ isStaticCheck }) => !isStaticCheck)
     const hasOnlyChecks = tests.length === 0 && this.#parts.length > 0
     if (!hasOnlyChecks && tests.every(({ counts }) => counts.passed + counts.failed === 0))
@@ -48,6 +48,7 @@ export class TestResults {
     const sections = [
       formatSlowestFiles(this.#parts.flatMap(({ files = [] }) => files)),
       formatSkips(this.#parts.flatMap(({ skips = [] }) => skips)),
+      note,
       this.#warnings.length === 0 ? '' : [rule, ...this.#warnings, rule].join('\n'),
       formatFailures(this.#parts.flatMap(({ failures = [] }) => failures)),
       this.#parts.flatMap(({ name, counts }) => (counts.failed > 0 ? [`failed: ${name}`] : [])).join('\n'),

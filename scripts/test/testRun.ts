@@ -88,8 +88,8 @@ export class TestRun {
     this.#results.record(name, outcome, (performance.now() - start) / 1000)
   }
 
-  end(): void {
-    process.exitCode = this.#results.finish()
+  end(note?: string): void {
+    process.exitCode = this.#results.finish(note)
   }
 }
 

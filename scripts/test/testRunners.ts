@@ -4,9 +4,10 @@ import { findChromium } from '../../e2e/chromium.ts'
 import { obtainRuntime } from '../../e2e/electron/runtime.ts'
 import { describeBlockedSandbox, isSandboxBlocked } from '../../src/cli/launchProblems.ts'
 import { errorMessage } from '../../src/shared/util/errorMessage.ts'
-import { isLinux, isRoot } from '../../src/testing/platform/needs.ts'
+import { isLinux } from '../../src/testing/platform/needs.ts'
 import { root } from '../nodeVersion.mjs'
 import { type ProcessResult, run } from '../processes.ts'
+import { PROGRESS_LINE } from './progressReporter.ts'
 import { type Counts, type Failure, type FileTime, type Skip, zeroCounts, readReport } from './testReports.ts'
 
 const reports = join(root, 'test-results', 'reports')
@@ -51,6 +52,8 @@ interface RunnerOptions {
   readonly grep?: string | undefined
   /** Prints the output live, in addition to capturing it. */
   readonly show?: boolean
+  /** Receives Vitest's progress, such as `3 of 20 files`. */
+  readonly onProgress?: (text: string) => void
 }
 
 /** Runs a static check, which counts as one passed or failed test. */
@@ -74,6 +77,7 @@ export async function vitest(
       '--passWithNoTests',
       '--reporter=default',
       '--reporter=json',
+      ...(options.onProgress === undefined ? [] : ['--reporter=./scripts/test/progressReporter.ts']),
       `--outputFile.json=${report}`,
       ...projects.flatMap((each) => ['--project', each]),
       ...(options.tag === undefined ? [] : [`--tagsFilter=${options.tag}`]),
@@ -87,7 +91,7 @@ export async function vitest(
   // Vitest reports filtered-out tests as skipped. Do not count them.
   const isFiltered = options.tag !== undefined || options.grep !== undefined
   const withoutSkips = isFiltered && { counts: { ...results.counts, skipped: 0 }, skips: [] }
-  return requireTests({ output, ...results, ...withoutSkips }, options)
+  return requireTests({ output: output.replaceAll(PROGRESS_LINE, ''), ...results, ...withoutSkips }, options)
 }
 
 /** The environments (Electron, Chromium) in which Playwright tests can run on this computer. */
@@ -104,8 +108,7 @@ export async function prepareSpecHosts(): Promise<SpecHosts> {
   const browser = findChromium() === null ? [] : (['browser'] as const)
   try {
     const { distDir, executable, version } = await obtainRuntime()
-    if (isLinux && !isRoot && isSandboxBlocked(executable, '/'))
-      throw new Error(describeBlockedSandbox(executable))
+    if (isLinux && isSandboxBlocked(executable, '/')) throw new Error(describeBlockedSandbox(executable))
     process.stdout.write(`Specs run in Electron ${version}\n`)
     return {
       projects: ['electron', ...browser],
@@ -151,5 +154,15 @@ export async function playwright(
   return requireTests({ output, ...readReport(report, code) }, options)
 }
 
-const node = (args: readonly string[], { env, show = false }: RunnerOptions): Promise<ProcessResult> =>
-  run(process.execPath, args, { cwd: root, env: { ...process.env, ...sharedEnv, ...env }, show })
+const node = (
+  args: readonly string[],
+  { env, show = false, onProgress }: RunnerOptions,
+): Promise<ProcessResult> =>
+  run(process.execPath, args, {
+    cwd: root,
+    env: { ...process.env, ...sharedEnv, ...env },
+    show,
+    onOutput: (text) => {
+      for (const [, progress = ''] of text.matchAll(PROGRESS_LINE)) onProgress?.(progress)
+    },
+  })
