@@ -1,4 +1,5 @@
 # Runs every night: `npm run test:all` (one runner per part), `npm run test:package` and `npm run test:templates`.
+# It also lists outdated images, and audits the npm packages.
 name: nightly
 on:
   schedule: [{ cron: '17 2 * * *' }]
@@ -13,14 +14,28 @@ jobs:
     outputs:
       names: ${{ steps.list.outputs.names }}
     steps:
-      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
-      - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with: { node-version: 24, cache: npm }
       - run: npm ci
       # Skip `package`, which has its own job.
       - id: list
         run: echo "names=$(npm run --silent test:all -- --list | grep -vx package | jq -Rnc '[inputs]')" >>"$GITHUB_OUTPUT"
+
+  dependencies:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with: { persist-credentials: false }
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with: { node-version: 24, cache: npm }
+      - run: npm ci
+      - run: npm run images:outdated
+      # The bundled libraries are development dependencies too.
+      - run: npm audit --include=dev --audit-level=moderate
+        if: ${{ !cancelled() }}
 
   package:
     runs-on: ubuntu-24.04
@@ -35,9 +50,9 @@ jobs:
         run: |
           apt-get update -q
           apt-get install -q -y --no-install-recommends ca-certificates git
-      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
-      - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with: { node-version: 24, cache: npm }
       - run: npm ci
       - run: npm run test:package
@@ -47,7 +62,7 @@ jobs:
     timeout-minutes: 240
     container:
       image: debian:12
-      options: --privileged
+      options: --privileged --cgroupns=host
       volumes: ['/mnt/lab:/var/tmp']
     steps:
       - name: Install Git and CA certificates
@@ -55,9 +70,9 @@ jobs:
         run: |
           apt-get update -q
           apt-get install -q -y --no-install-recommends ca-certificates git
-      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
-      - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with: { node-version: 24, cache: npm }
       - run: npm ci
       # The lab's node copies this file, and cannot reach the container's resolver on 127.0.0.11.
@@ -74,9 +89,10 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     # The lab needs root, network namespaces and a real disk, because overlay2 does not work on overlayfs.
+    # In a private cgroup namespace, the job's processes occupy the root cgroup, which then cannot delegate limits.
     container:
       image: debian:12
-      options: --privileged
+      options: --privileged --cgroupns=host
       volumes: ['/mnt/lab:/var/tmp']
     steps:
       - name: Install Git and CA certificates
@@ -84,16 +100,16 @@ jobs:
         run: |
           apt-get update -q
           apt-get install -q -y --no-install-recommends ca-certificates git
-      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
-      - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with: { node-version: 24, cache: npm }
       - run: npm ci
       # The tests install SeaweedFS and Traefik from conda-forge.
-      - uses: mamba-org/setup-micromamba@add3a49764cedee8ee24e82dfde87f5bc2914462 # v2.0.7
+      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with: { init-shell: none, generate-run-shell: false }
       - run: npm run test:all -- "$PART"
         env: { PART: '${{ matrix.part }}' }
-      - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         if: failure()
         with: { name: 'test-results-${{ matrix.part }}', path: test-results, retention-days: 7 }

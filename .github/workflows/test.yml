@@ -13,27 +13,29 @@ concurrency:
 jobs:
   debian:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 90
     # The lab needs root, network namespaces and a real disk, because overlay2 does not work on overlayfs.
+    # In a private cgroup namespace, the job's processes occupy the root cgroup, which then cannot delegate limits.
     container:
       image: debian:12
-      options: --privileged
+      options: --privileged --cgroupns=host
       volumes: ['/mnt/lab:/var/tmp']
     steps:
-      - name: Install Git and CA certificates
+      # `npm test` installs nothing, and skips the tests of missing programs.
+      - name: Install Git and the programs that unit tests use
         env: { DEBIAN_FRONTEND: noninteractive }
         run: |
           apt-get update -q
-          apt-get install -q -y --no-install-recommends ca-certificates git
-      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+          apt-get install -q -y --no-install-recommends ca-certificates curl git openssh-client procps wget
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
-      - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with: { node-version: 24, cache: npm }
       # The S3 tests install SeaweedFS from conda-forge.
-      - uses: mamba-org/setup-micromamba@add3a49764cedee8ee24e82dfde87f5bc2914462 # v2.0.7
+      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with: { init-shell: none, generate-run-shell: false }
       - run: .ci/run
-      - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         if: failure()
         with: { name: test-results, path: test-results, retention-days: 7 }
 
@@ -43,12 +45,12 @@ jobs:
       fail-fast: false
       matrix: { os: [macos-15, windows-2025] }
     runs-on: ${{ matrix.os }}
-    timeout-minutes: 30
+    timeout-minutes: 60
     steps:
-      - uses: actions/checkout@11bd71901bbe5b1630ceea73d27597364c9af683 # v4.2.2
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
-      - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with: { node-version: 24, cache: npm }
       - run: npm ci
-      - run: npm test -- --no-lab
+      - run: npm run test:full -- --no-lab
       - run: npm run test:core -- --no-lab

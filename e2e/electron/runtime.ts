@@ -1,5 +1,5 @@
 // Obtains Electron for tests and benchmarks, with the system packages that it needs.
-import { chmodSync, existsSync, readFileSync, renameSync, rmSync } from 'node:fs'
+import { chmodSync, existsSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { obtainCondaPackage } from '../../scripts/lab/condaForge.ts'
 import { installMissing, type RequiredPackages } from '../../scripts/lab/debianPackages.ts'
@@ -33,11 +33,22 @@ export async function obtainRuntime(): Promise<ElectronRuntime> {
   if (process.platform === 'linux') {
     const problem = await installMissing({ ...packages, ...(needsVirtualDisplay() && displayPackages) })
     if (problem !== null) throw new Error(`Electron needs system packages (${problem})`)
+    if (process.getuid?.() === 0 && process.env.ELECTRON_OVERRIDE_DIST_PATH === undefined)
+      enableSandbox(executable)
   }
   const distDir = process.platform === 'darwin' ? join(executable, '../../../..') : dirname(executable)
   const versionFile = join(distDir, 'version')
   const version = existsSync(versionFile) ? readFileSync(versionFile, 'utf8').trim() : 'unknown'
   return { distDir, executable, version }
+}
+
+/** If the kernel denies user namespaces, as on Ubuntu, Chromium's sandbox needs a helper that is setuid root. */
+function enableSandbox(executable: string): void {
+  const helper = join(dirname(executable), 'chrome-sandbox')
+  const { uid, mode } = statSync(helper)
+  if (uid !== 0 || (mode & 0o4000) !== 0) return
+  process.stdout.write(`Making ${helper} setuid root\n`)
+  chmodSync(helper, 0o4755)
 }
 
 /**
@@ -60,9 +71,6 @@ async function obtainFallback(): Promise<string> {
         // This symlink points to a path on the machine that built the package.
         rmSync(join(dist, 'libGLESv2.so'), { force: true })
         chmodSync(dist, 0o755)
-        // If the kernel does not allow user namespaces, Chromium's sandbox works only if `chrome-sandbox` is
-        // setuid root.
-        if (process.getuid?.() === 0) chmodSync(join(dist, 'chrome-sandbox'), 0o4755)
       },
     })
     return join(folder, 'electron')
