@@ -1,11 +1,15 @@
-import { mkdtempSync, readFileSync, statSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import { openLog } from './log.ts'
 import { expectMode } from '../../testing/platform/platformFixture.ts'
 
-const folder = (): string => mkdtempSync(join(tmpdir(), 'swarmdeck-log-'))
+function folder(): string {
+  const dir = mkdtempSync(join(tmpdir(), 'swarmdeck-log-'))
+  onTestFinished(() => rmSync(dir, { recursive: true }))
+  return dir
+}
 const linesOf = (file: string): string[] => readFileSync(file, 'utf8').trimEnd().split('\n')
 
 it('writes one JSON object per line, including the cause of an error', () => {
