@@ -84,8 +84,7 @@ function listOpenAlerts(recording: Recording, at: number) {
       // This notice is about the past, so no "Resolved" follows.
       alert.topic !== 'downtime' &&
       !(alert.topic === 'swarmdeck' && alert.at <= exitedAt) &&
-      // An alert that continues a flapping alert has a later start.
-      !received.slice(index + 1).some(({ name, since }) => name === alert.name && since >= alert.since),
+      !received.slice(index + 1).some(({ name, since }) => name === alert.name && since === alert.since),
   )
 }
 

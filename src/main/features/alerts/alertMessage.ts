@@ -1,6 +1,7 @@
 // Formats the alerts of one cluster as a message, with text for people and structured data for scripts.
 import { toLine, toSentences } from '../../../shared/text/toSentences.ts'
-import { NO_CLUSTER, type Alert } from '../../../shared/state/alert.ts'
+import { NO_CLUSTER, type Alert, type AlertChannel } from '../../../shared/state/alert.ts'
+import type { StoredAlert } from './alertStore.ts'
 import { isUnreachableAlert } from './problemKey.ts'
 
 /** Takes the place of a cluster in messages about Swarmdeck itself, or about several clusters. */
@@ -21,8 +22,7 @@ export interface Message {
   readonly total: number
 }
 
-export interface AlertNotification {
-  readonly alert: Alert
+export interface AlertNotification extends Pick<StoredAlert, 'alert' | 'sentAs'> {
   /** True if the alert was sent before and is still firing. */
   readonly isReminder?: boolean
   /** True if the alert ended before the channel could receive it. */
@@ -55,29 +55,39 @@ interface MessageContext {
   readonly cluster: { readonly id: string; readonly name: string }
   /** The URL of Swarmdeck, or empty if it is unknown. */
   readonly page: string
+  readonly channel?: Pick<AlertChannel, 'id' | 'kind'>
 }
 
 export function buildMessage(
   state: 'firing' | 'resolved',
   notifications: readonly AlertNotification[],
-  { cluster, page }: MessageContext,
+  { cluster, page, channel }: MessageContext,
   maxLength = MAX_TEXT_LENGTH,
 ): Message {
   const sorted = notifications.toSorted((one, other) => rank(one) - rank(other))
   const id = sorted[0]?.alert.connectionId ?? cluster.id
   const path = id === NO_CLUSTER ? 'settings' : `c/${encodeURIComponent(id)}/alerts`
   const url = page === '' ? null : `${page.replace(/[/#]*$/, '')}/#/${path}`
-  const prefix = `${formatTitle(state, sorted, cluster.name)}\n`
+  const isForScript = channel?.kind === 'webhook' || channel?.kind === 'command'
+  const title = formatTitle(state, sorted, cluster.name, isForScript)
+  // A command may put the text into a JSON string, in which a line break is invalid.
+  const isOneLine = channel?.kind === 'command' && sorted.length === 1
+  const prefix = isOneLine ? `${title}. ` : `${title}\n`
   const suffix = url === null ? '' : `\n${url}`
   const body = formatBody(state, sorted, maxLength - prefix.length - suffix.length)
+  const content = `${prefix}${body}${suffix}`
+  // Receivers pair messages by these fields, so a recurring problem keeps those of its first message.
+  const alerts = sorted.flatMap(({ alert, sentAs }) =>
+    (sentAs?.[channel?.id ?? ''] ?? [alert]).map(({ ruleName, since }) => ({ ...alert, ruleName, since })),
+  )
   return {
     cluster: cluster.name,
     state,
-    text: `${prefix}${body}${suffix}`,
+    text: isOneLine ? toLine(content) : content,
     url,
-    alerts: sorted
+    alerts: alerts
       .slice(0, MAX_LISTED_ALERTS)
-      .map(({ alert: { ruleName, severity, text, because, remedy, link, since, endedAt } }) => ({
+      .map(({ ruleName, severity, text, because, remedy, link, since, endedAt }) => ({
         ruleName,
         severity,
         text,
@@ -87,7 +97,7 @@ export function buildMessage(
         since,
         endedAt,
       })),
-    total: sorted.length,
+    total: alerts.length,
   }
 }
 
@@ -103,11 +113,12 @@ export function splitTitle({ text }: Pick<Message, 'text'>): { title: string; bo
   return lines.length === 0 ? { title: SELF.name, body: text } : { title, body: lines.join('\n') }
 }
 
-/** For example, `Production: backup failed`. */
+/** For example, `Production: backup failed`. Scripts rely on the prefix in `[Production] Backup failed`. */
 function formatTitle(
   state: 'firing' | 'resolved',
   [first, ...others]: readonly AlertNotification[],
   cluster: string,
+  isForScript = false,
 ): string {
   if (first === undefined) return cluster
   const { text, link, connectionId } = first.alert
@@ -116,6 +127,7 @@ function formatTitle(
     ? text
     : text.replace(/^(?!Docker|Swarmdeck)[A-Z](?=[a-z]* )/, (letter) => letter.toLowerCase())
   const namesCluster =
+    isForScript ||
     isUnreachableAlert(first.alert) ||
     connectionId === NO_CLUSTER ||
     (link === null && text.startsWith(`${cluster} `))
@@ -127,7 +139,7 @@ function formatTitle(
       : namesCluster
         ? text
         : `${cluster}: ${event}`
-  return `${truncate(toLine(title), MAX_TITLE_LENGTH)}${others.length > 0 ? `, and ${others.length} more` : ''}`
+  return `${truncate(toLine(isForScript ? `[${cluster}] ${title}` : title), MAX_TITLE_LENGTH)}${others.length > 0 ? `, and ${others.length} more` : ''}`
 }
 
 function formatBody(

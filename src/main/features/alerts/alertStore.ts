@@ -1,6 +1,7 @@
 // Stores alerts, alert rules and channels in the database. The desktop app and the browser host share this
 // database.
 import type { DatabaseSync } from 'node:sqlite'
+import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
 import {
   alert,
@@ -41,6 +42,9 @@ const alertDetails = alert.pick({
   resolvedAt: true,
 })
 
+const sentAlerts = z.record(z.string(), z.array(alert.pick({ ruleName: true, since: true })))
+const alertDocument = alertDetails.extend({ sentAs: sentAlerts.optional() })
+
 /** Marks a channel that has not received an alert yet. If the alert ends first, it gets one late message. */
 export const QUEUED = ''
 
@@ -50,6 +54,8 @@ export interface StoredAlert {
   readonly alert: Alert
   /** When each channel was last notified, or `QUEUED`, by channel id. */
   readonly told: Readonly<Record<string, string>>
+  /** The earlier alerts that this alert continues, as each channel received them, by channel id. */
+  readonly sentAs?: z.infer<typeof sentAlerts> | undefined
 }
 
 export interface AlertStore {
@@ -101,24 +107,36 @@ const row = z
     since: z.string(),
     ended_at: z.string().nullable(),
     muted_until: z.string().nullable(),
-    document: z.string(),
+    document: z.string().transform((text) => alertDocument.parse(JSON.parse(text))),
     told: z.string(),
   })
-  .transform(({ id, connection_id, key, since, ended_at, muted_until, document, told: notifiedAt }) => ({
-    key,
-    told: z.record(z.string(), z.string()).parse(JSON.parse(notifiedAt)),
-    alert: {
-      resolvedAt: null,
-      ...alertDetails.parse(JSON.parse(document)),
+  .transform(
+    ({
       id,
-      connectionId: connection_id ?? NO_CLUSTER,
+      connection_id,
       key,
-      ruleId: key.split(' ', 1)[0] ?? '',
       since,
-      endedAt: ended_at,
-      mutedUntil: muted_until,
-    } satisfies Alert,
-  }))
+      ended_at,
+      muted_until,
+      document: { sentAs, ...details },
+      told: notifiedAt,
+    }) => ({
+      key,
+      sentAs,
+      told: z.record(z.string(), z.string()).parse(JSON.parse(notifiedAt)),
+      alert: {
+        resolvedAt: null,
+        ...details,
+        id,
+        connectionId: connection_id ?? NO_CLUSTER,
+        key,
+        ruleId: key.split(' ', 1)[0] ?? '',
+        since,
+        endedAt: ended_at,
+        mutedUntil: muted_until,
+      } satisfies Alert,
+    }),
+  )
 
 /** An SQL condition that matches one cluster's alerts. NO_CLUSTER (an empty string) is stored as NULL. */
 const OF_CLUSTER = "connection_id IS nullif(?, '')"
@@ -129,6 +147,21 @@ const toIso = (time: number): string => new Date(time).toISOString()
 
 const serializeSettings = (value: AlertSettings): string =>
   JSON.stringify({ ...value, offered: defaultAlertRules.map(({ id }) => id) })
+
+function mergeSentAlerts(all: readonly StoredAlert[]): StoredAlert['sentAs'] {
+  const merged: z.infer<typeof sentAlerts> = {}
+  for (const {
+    alert: { ruleName, since },
+    told,
+    sentAs,
+  } of all)
+    for (const [channelId, at] of Object.entries(told))
+      for (const sent of sentAs?.[channelId] ?? (at === QUEUED ? [] : [{ ruleName, since }])) {
+        const list = (merged[channelId] ??= [])
+        if (!list.some((each) => isDeepStrictEqual(each, sent))) list.push(sent)
+      }
+  return merged
+}
 
 export function createAlertStore(database: DatabaseSync, firstId = 1): AlertStore {
   const read = (condition: string, ...values: (string | number)[]): z.infer<typeof row>[] =>
@@ -143,7 +176,10 @@ export function createAlertStore(database: DatabaseSync, firstId = 1): AlertStor
       Number(database.prepare(statement).run(...values).lastInsertRowid),
     )
   /** Null removes a field. */
-  const patch = (id: number, fields: { heldUntil: string | null; resolvedAt?: string }): void =>
+  const patch = (
+    id: number,
+    fields: { heldUntil: string | null; resolvedAt?: string } & Pick<StoredAlert, 'sentAs'>,
+  ): void =>
     void write(
       'UPDATE alerts SET document = json_patch(document, ?) WHERE id = ?',
       JSON.stringify(fields),
@@ -254,18 +290,20 @@ export function createAlertStore(database: DatabaseSync, firstId = 1): AlertStor
       ),
     updateDetails: (id, details) =>
       void write(
-        "UPDATE alerts SET document = json_patch(?, json_object('heldUntil', document ->> 'heldUntil')) WHERE id = ?",
+        `UPDATE alerts SET document = json_patch(?,
+         json_object('heldUntil', document ->> 'heldUntil', 'sentAs', document -> 'sentAs')) WHERE id = ?`,
         JSON.stringify(details),
         id,
       ),
     release: (id, now) => patch(id, { heldUntil: null, resolvedAt: toIso(now) }),
     continueAlert: (endedId, openId, heldUntil) => {
+      const sentAs = mergeSentAlerts(read('id IN (?, ?)', endedId, openId))
       write(
         'UPDATE alerts SET told = json_patch(told, (SELECT told FROM alerts WHERE id = ?)) WHERE id = ?',
         endedId,
         openId,
       )
-      patch(openId, { heldUntil: toIso(heldUntil) })
+      patch(openId, { heldUntil: toIso(heldUntil), sentAs })
       patch(endedId, { heldUntil: null })
     },
     resolve: (id, now, shouldNotify, holdMs = 0) => {

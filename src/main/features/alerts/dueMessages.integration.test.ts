@@ -22,8 +22,8 @@ import type { WorkCheck } from './workCheck.ts'
 beforeEach(openAlerts)
 afterEach(closeAlerts)
 
-const DOWN = 'prod: w1 is down'
-const RESOLVED = 'Resolved in prod: w1 is down'
+const DOWN = '[prod] w1 is down'
+const RESOLVED = '[prod] Resolved: w1 is down'
 const sleep = (ms: number) => vi.setSystemTime(Date.now() + ms)
 
 function collectNotifications(): () => Promise<string[]> {
@@ -59,7 +59,8 @@ it('holds the messages of a flapping problem, until it lasts or stays away', asy
   expect(alerts.store.listRecent('a')[0]?.resolvedAt).toBeNull()
   setNodesDown()
   expect(await wait(1)).toEqual([RESOLVED])
-  expect(await readNotifications()).toEqual([...titles, DOWN, RESOLVED])
+  const [down, resolved] = ['prod: w1 is down', 'Resolved in prod: w1 is down']
+  expect(await readNotifications()).toEqual([down, resolved, down, down, resolved])
 })
 
 it('sends a cluster’s alert although another cluster has the same one', async () => {
@@ -140,7 +141,7 @@ it('sends one message for clusters that are unreachable together', async () => {
   set('a')
   await wait(0.1)
   set('a', 'b')
-  expect(await wait(3)).toEqual(['prod is unreachable, and 1 more'])
+  expect(await wait(3)).toEqual(['[Swarmdeck] prod is unreachable, and 1 more'])
   expect(await readNotifications()).toHaveLength(1)
   set('b')
   await wait(0.5)
@@ -159,14 +160,14 @@ it('sends another message about a broken service only if it gets worse', async (
     setClusters(cluster('a', 'prod', { nodes: nodes([]), services }))
     return wait(6)
   }
-  expect(await after({ running: 1 })).toEqual(['prod: web is running 1 of 2 replicas'])
-  expect(await after({ running: 0 })).toEqual(['prod: web is running 0 of 2 replicas'])
+  expect(await after({ running: 1 })).toEqual(['[prod] web is running 1 of 2 replicas'])
+  expect(await after({ running: 0 })).toEqual(['[prod] web is running 0 of 2 replicas'])
   expect(await after({ health: 'crashLooping' })).toEqual([])
-  expect(await after({})).toEqual([expect.stringMatching(/^Resolved/)])
+  expect(await after({})).toEqual([expect.stringMatching(/^\[prod\] Resolved/)])
 })
 
 it.each<[WorkCheck[], string[]]>([
-  [[{ about: 'rule 1', state: 'ok' }], ['Resolved in prod: backup failed']],
+  [[{ about: 'rule 1', state: 'ok' }], ['[prod] Resolved: Backup failed']],
   [[], []],
 ])(
   'repeats a failed backup daily, and resolves it only if it has succeeded (%#)',
@@ -176,7 +177,7 @@ it.each<[WorkCheck[], string[]]>([
       setClusters({ ...cluster('a', 'prod', { nodes: nodes([]) }), failures: () => all })
     set([{ about: 'rule 1', what: 'automation', target: 'all', text: 'Backup failed', because: null }])
     for (let day = 0; day < 2; day += 1) {
-      expect(await wait(2)).toEqual(['prod: backup failed'])
+      expect(await wait(2)).toEqual(['[prod] Backup failed'])
       sleep(DAY_MS)
     }
     set(checks)
@@ -194,7 +195,7 @@ it('resolves a service that is stopped right after its recovery, as by a backup'
   set(1, 1)
   await wait(0.5)
   set(0, 0)
-  expect(await wait(1)).toEqual([expect.stringMatching(/^Resolved/)])
+  expect(await wait(1)).toEqual([expect.stringMatching(/^\[prod\] Resolved/)])
 })
 
 it('ends the alert about a forgotten host at once, without a message', async () => {

@@ -70,13 +70,13 @@ export function findDueMessages(
     ...subscribed.filter((each) => sentAt(each) === QUEUED && !isOutdated(each, now)),
     ...added,
     ...subscribed.flatMap((each) =>
-      needsReminder(each, sentAt(each), now) ? { alert: each.alert, isReminder: true } : [],
+      needsReminder(each, sentAt(each), now) ? { ...each, isReminder: true } : [],
     ),
   ]
   const resolved = all
     .flatMap((each) => each.resolved)
     .filter((each) => sentAt(each) !== undefined && !isQuiet(channel.quiet, each.alert, now))
-    .map((each) => ({ alert: each.alert, isMissed: sentAt(each) === QUEUED }))
+    .map((each) => ({ ...each, isMissed: sentAt(each) === QUEUED }))
     .filter(({ alert, isMissed }) => (isMissed ? !isSentByHost(alert) : alert.heldUntil === undefined))
 
   const toMessages = (state: DueMessage['state'], notifications: readonly AlertNotification[]) =>

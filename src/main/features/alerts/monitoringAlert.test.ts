@@ -18,10 +18,15 @@ it('sends and lists one alert while the database cannot be written', async () =>
   const { wait } = await startWithChannel()
   store.database.exec('PRAGMA query_only = ON')
   setNodesDown('w1')
-  expect(await wait(10)).toEqual([expect.stringMatching(/^Swarmdeck on .* cannot save its data$/)])
+  expect(await wait(10)).toEqual([
+    expect.stringMatching(/^\[Swarmdeck\] Swarmdeck on .* cannot save its data$/),
+  ])
   expect(alerts.store.listRecent('a')).toMatchObject([{ ruleId: 'monitoring', endedAt: null }])
   store.database.exec('PRAGMA query_only = OFF')
-  expect(await wait(2)).toEqual([expect.stringMatching(/^Resolved: Swarmdeck/), 'prod: w1 is down'])
+  expect(await wait(2)).toEqual([
+    expect.stringMatching(/^\[Swarmdeck\] Resolved: Swarmdeck/),
+    '[prod] w1 is down',
+  ])
   expect(new Set(alerts.store.listRecent('a').map(({ id }) => id)).size).toBe(2)
 })
 
@@ -30,7 +35,7 @@ it('does not keep sending a message whose delivery cannot be recorded', async ()
   setNodesDown('w1')
   await wait(1.1)
   store.database.exec("CREATE TRIGGER full BEFORE UPDATE ON alerts BEGIN SELECT raise(FAIL, 'full'); END")
-  expect(await wait(1)).toEqual(['prod: w1 is down'])
+  expect(await wait(1)).toEqual(['[prod] w1 is down'])
 })
 
 it('reports an error in the checks of one cluster, and still checks the others', async () => {
@@ -39,5 +44,5 @@ it('reports an error in the checks of one cluster, and still checks the others',
     throw new Error('a bug')
   }
   setClusters({ ...cluster('b', 'stage', {}), failures }, cluster('a', 'prod', { nodes: nodes(['w1']) }))
-  expect(await wait(2)).toEqual(['prod: w1 is down', expect.stringMatching(/cannot check for alerts$/)])
+  expect(await wait(2)).toEqual(['[prod] w1 is down', expect.stringMatching(/cannot check for alerts$/)])
 })

@@ -113,7 +113,7 @@ it('sends one webhook message for an outage and one for its resolution, and keep
     alerts: [{ text: 'w1 is down', endedAt: null }, { text: 'web is running 2 of 3 replicas' }],
   })
   expect(accepted[0]?.text).toMatch(
-    /^prod: w1 is down, and 1 more\n- w1 is down\.\n- web is running 2 of 3 replicas\.\nhttps:.*alerts$/,
+    /^\[prod\] w1 is down, and 1 more\n- w1 is down\.\n- web is running 2 of 3 replicas\.\nhttps:.*alerts$/,
   )
   expect(accepted[0]?.content).toBe(accepted[0]?.text)
   await poll(() => [...alertStore.listFiring('a').values()].every(({ told: by }) => by[id])).toBe(true)
@@ -124,7 +124,7 @@ it('sends one webhook message for an outage and one for its resolution, and keep
   await poll(() => accepted).toHaveLength(2)
   expect(accepted[1]).toMatchObject({ state: 'resolved' })
   expect(accepted[1]?.text).toContain(
-    'Resolved in prod: w1 is down, and 1 more\n- w1 is down. It lasted 10 min.\n- web',
+    '[prod] Resolved: w1 is down, and 1 more\n- w1 is down. It lasted 10 min.\n- web',
   )
 
   queuedReplies.push({ status: 403, text: 'no_service' })
@@ -291,7 +291,7 @@ async function addFileChannel(): Promise<{ readonly id: string; readonly lines: 
   return { id, lines }
 }
 const HOUR_MS = 60 * MINUTE_MS
-const isDown = expect.stringMatching(/^prod: w1 is down\sSince .*\d\d:\d\d .+\.$/)
+const isDown = expect.stringMatching(/^\[prod\] w1 is down\. Since .*\d\d:\d\d .+\.$/)
 
 it('sends reminders at the interval of the rule, unless the alert is muted', { tags: 'posix' }, async () => {
   const { id, lines } = await addFileChannel()
@@ -309,7 +309,7 @@ it('sends reminders at the interval of the rule, unless the alert is muted', { t
     alerts.evaluate(startTime + 5 * HOUR_MS)
     return lines()
   })
-  await reminded.toEqual([isDown, expect.stringMatching(/^prod: w1 is down Unresolved since/)])
+  await reminded.toEqual([isDown, expect.stringMatching(/^\[prod\] w1 is down\. Unresolved since/)])
   alertStore.mute([alertStore.listRecent('a')[0]!.id], UNTIL_RESOLVED)
   alerts.evaluate(startTime + 9 * HOUR_MS)
   setNodesDown()

@@ -114,7 +114,7 @@ export class Notifier {
       try {
         await this.#deliver(
           channel,
-          buildMessage(state, notifications, { cluster, page: channel.page }, maxLength),
+          buildMessage(state, notifications, { cluster, page: channel.page, channel }, maxLength),
         )
         this.#backoffs.delete(channel.id)
       } catch (thrown) {

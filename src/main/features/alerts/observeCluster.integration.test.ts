@@ -36,14 +36,14 @@ it.each<[string, Partial<ClusterState>]>([
 ])('sends “%s” once, also across a restart, and resolves after the recovery (%#)', async (title, state) => {
   const { wait, restart } = await startWithChannel()
   set(state)
-  expect(await wait(3)).toEqual([title])
+  expect(await wait(3)).toEqual([`[prod] ${title}`])
   restart()
   set(connecting)
   expect(await wait(1.5)).toEqual([])
   set(state)
   expect(await wait(5)).toEqual([])
   set({})
-  expect(await wait(2)).toEqual([`Resolved: ${title}`])
+  expect(await wait(2)).toEqual([`[prod] Resolved: ${title}`])
 })
 
 it.each<[string, Partial<ClusterState>, Partial<ConnectionFacts>]>([
@@ -77,5 +77,5 @@ it('reports a lost quorum even if its own rule is off', async () => {
   const { wait } = await startWithChannel()
   alertStore.updateSettings((all) => ({ ...all, rules: all.rules.filter(({ id }) => id !== 'quorum') }))
   set(error('swarm.noQuorum'))
-  expect(await wait(3)).toEqual(['prod has lost its quorum'])
+  expect(await wait(3)).toEqual(['[prod] prod has lost its quorum'])
 })
