@@ -1,4 +1,4 @@
-// Data folders from released versions must open intact, including encrypted secrets. Formats 21 to 24 are the folder of
+// Data folders from released versions must open intact, including encrypted secrets. Formats 21 to 26 are the folder of
 // format 10 after a version with that format opened it and redeployed its stack.
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -16,7 +16,7 @@ const context: HandlerContext = {
   signal: new AbortController().signal,
   caller: { via: 'desktop', user: 'ana' },
 }
-describe.each([5, 10, 21, 23, 24])('a database in format %i', (format) => {
+describe.each([5, 10, 21, 23, 24, 26])('a database in format %i', (format) => {
   const folder = mkdtempSync(join(tmpdir(), 'released-'))
   let app: TestApp
   let socketPath = ''
@@ -86,7 +86,7 @@ describe.each([5, 10, 21, 23, 24])('a database in format %i', (format) => {
     const endpoint = { kind: 'local', socket: socketPath } as const
     const { id } = await colleague.handlers.connections.add({ name: 'a', readOnly: false, endpoint }, context)
     const shared = testStack(colleague, id, 'hello')
-    expect((await shared.revisions()).slice(1)).toEqual(before)
+    expect((await shared.revisions()).slice(1)).toEqual(before.map((each) => ({ ...each, who: each.author })))
     expect(await shared.savedText()).toContain('nginx:${TAG}')
   })
 
