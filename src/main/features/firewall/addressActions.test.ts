@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { startFirewallSwarm, taggedRule, userRule } from '../../../testing/nodes/fakeFirewallNode.ts'
 import { run, runSteps } from '../../../testing/nodes/nodeActionFixture.ts'
+import { UNSAVED_RULES_WARNING } from './saveRules.ts'
 
 async function change(
   kind: 'cluster.allowAddress' | 'cluster.revokeAddress',
@@ -20,6 +21,11 @@ describe('allowing an address', () => {
     expect(states[0]?.allowed).toEqual(['10.0.0.1', 'extra,10.0.0.7'])
     expect(states[0]?.rules).toHaveLength(5)
     expect(detail).toMatch(/on 1 of 2 nodes.*cannot change the firewall on node2/)
+  })
+
+  it('reports unsaved rules in the detail', async () => {
+    expect((await allow({ policy: 'DROP' })).detail).toContain(`node1: ${UNSAVED_RULES_WARNING}`)
+    expect((await allow({})).detail).toBe('10.0.0.7 is allowed on 1 of 1 node')
   })
 
   it.each([

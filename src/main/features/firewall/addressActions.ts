@@ -108,7 +108,8 @@ export const allowAddress = defineAction<'cluster.allowAddress'>({
             `${address} could not be allowed on ${describeFailures(failures)}.`,
             { hint: 'Try again, or remove the address from the other nodes on the Cluster page.' },
           )
-        return `${address} is allowed on ${targets.length} of ${pluralize(nodes.length, 'node')}`
+        const summary = `${address} is allowed on ${targets.length} of ${pluralize(nodes.length, 'node')}`
+        return [summary, ...notes].join('. ')
       },
       skipped,
     )

@@ -23,7 +23,7 @@ import { OperationProgress } from './OperationProgress.tsx'
 import { byRelevance, needsAttention, operationStatus } from './operationStatus.ts'
 import classes from './Operations.module.css'
 import { HostNotice } from '../../ui/notice/HostNotice.tsx'
-import { withoutShownError } from './repeatedErrors.ts'
+import { withoutAdvice, withoutShownError } from './repeatedErrors.ts'
 
 export interface OperationListProps {
   readonly operations: readonly Operation[]
@@ -86,9 +86,9 @@ function OperationRow({ operation, cluster }: OperationRowProps) {
   const { undo, commands } = operation
   const error = isOpen && !wasInterrupted(operation) ? operation.error : null
   const shown = error?.message ?? operation.detail
-  const detail = error?.message.includes(operation.detail) ? '' : operation.detail
+  const detail = error?.message.includes(operation.detail) ? '' : withoutAdvice(operation.detail, operation)
   const log = operation.log.flatMap(({ at, text }) => {
-    const rest = hasFailed(operation) ? withoutShownError(text, shown) : text
+    const rest = hasFailed(operation) ? withoutShownError(text, shown) : withoutAdvice(text, operation)
     return rest === '' ? [] : { at, text: rest }
   })
   const isRunning = operation.state === 'running'

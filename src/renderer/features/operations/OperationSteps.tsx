@@ -3,7 +3,7 @@ import type { Operation, OperationStep } from '../../../shared/state/operation.t
 import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import type { LabeledStatus } from '../../ui/status/status.ts'
 import classes from './Operations.module.css'
-import { withoutShownReasons } from './repeatedErrors.ts'
+import { withoutAdvice, withoutShownReasons } from './repeatedErrors.ts'
 
 const states: Readonly<Record<OperationStep['state'], LabeledStatus>> = {
   waiting: { status: 'idle', word: 'Waiting' },
@@ -14,10 +14,10 @@ const states: Readonly<Record<OperationStep['state'], LabeledStatus>> = {
 }
 
 export function OperationSteps({
-  operation: { title, steps },
+  operation: { title, steps, advice },
   shown,
 }: {
-  readonly operation: Pick<Operation, 'title' | 'steps'>
+  readonly operation: Pick<Operation, 'title' | 'steps' | 'advice'>
   /** The error or result that the screen shows elsewhere. The steps do not repeat it. */
   readonly shown?: string | undefined
 }) {
@@ -35,7 +35,9 @@ export function OperationSteps({
             <StatusGlyph status={status} size={13} label={word} />
             <span>
               <span className={classes.stepTitle}>{step.title}</span>
-              {step.detail !== '' && <span className={classes.stepDetail}>{step.detail}</span>}
+              {step.detail !== '' && (
+                <span className={classes.stepDetail}>{withoutAdvice(step.detail, { advice })}</span>
+              )}
             </span>
           </li>
         )

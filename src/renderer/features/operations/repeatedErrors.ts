@@ -1,5 +1,5 @@
 // An operation records an error in its step, its log and its result. A screen shows only the result's copy.
-import type { OperationStep } from '../../../shared/state/operation.ts'
+import type { Operation, OperationStep } from '../../../shared/state/operation.ts'
 
 /** Clears the reason of each failed step if `shown` already contains it. */
 export const withoutShownReasons = (steps: readonly OperationStep[], shown = ''): OperationStep[] =>
@@ -17,3 +17,7 @@ export function withoutShownError(text: string, shown: string): string {
   if (rest.length === sentences.length) return text
   return [...(subject === undefined ? [] : [`${subject}.`]), ...rest].join(' ')
 }
+
+/** A detail can repeat the operation's advice for scripts. The window shows the advice separately. */
+export const withoutAdvice = (detail: string, { advice = [] }: Pick<Operation, 'advice'>): string =>
+  advice.reduce((rest, { text }) => rest.replace(`. ${text}`, ''), detail)

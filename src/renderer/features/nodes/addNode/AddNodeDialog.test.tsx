@@ -126,8 +126,10 @@ describe('with restricted swarm ports', () => {
   it('warns if a node was left out, or its rules were not saved', async () => {
     const view = await allowAddress()
     const steps: Operation['steps'] = [{ title: '', state: 'skipped', detail: '' }]
-    view.emitOperation(allowing({ state: 'converged', steps, advice: [{ text: 'Not saved' }] }))
-    expect(await screen.findByText('Not saved')).toBeVisible()
+    view.emitOperation(
+      allowing({ state: 'converged', steps, detail: 'Allowed. Not saved', advice: [{ text: 'Not saved' }] }),
+    )
+    expect(await screen.findAllByText(/Not saved/)).toHaveLength(1)
     expect(await screen.findByText('Some nodes may still block the server')).toBeVisible()
   })
 })

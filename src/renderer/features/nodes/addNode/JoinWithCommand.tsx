@@ -20,6 +20,7 @@ import { formatList } from '../../../ui/format.ts'
 import { StatusLabel } from '../../../ui/status/StatusLabel.tsx'
 import { useDisabledReason } from '../../actions/useDisabledReason.ts'
 import { validateAction } from '../../actions/validateAction.ts'
+import { withoutAdvice } from '../../operations/repeatedErrors.ts'
 import { ConnectNodesButton } from '../../nodeConnections/ConnectNodesButton.tsx'
 import { OldAddressWarning } from './JoinAddressWarnings.tsx'
 import { JoinInstructions } from './JoinInstructions.tsx'
@@ -198,10 +199,11 @@ function RoleField({
 
 function OpenedFirewalls({ operation }: { readonly operation: Operation }) {
   const connectionId = useConnectionId()
+  const detail = withoutAdvice(operation.detail, operation)
   if (operation.steps.every(({ state }) => state === 'done'))
     return (
       <StatusLabel status="ok" wrap>
-        {operation.detail}
+        {detail}
       </StatusLabel>
     )
   return (
@@ -210,7 +212,7 @@ function OpenedFirewalls({ operation }: { readonly operation: Operation }) {
       title="Some nodes may still block the server"
       actions={<ConnectNodesButton connectionId={connectionId} size="xs" />}
     >
-      {operation.detail}. Once those nodes are connected, go back and allow the address again.
+      {detail}. Once those nodes are connected, go back and allow the address again.
     </AttentionNotice>
   )
 }
