@@ -10,18 +10,54 @@ export interface YamlDocument {
   readonly nextAt: number | null
 }
 
-/** If `nulls` is true, null literals are parsed as null instead of strings. Throws if nesting is too deep. */
-export function parseYamlDocument(text: string, { nulls = false } = {}): YamlDocument {
+interface YamlOptions {
+  /** Parses null literals as null instead of strings. */
+  readonly nulls?: boolean
+  /** Parses all types and merge keys, for use with `toJS`. */
+  readonly typed?: boolean
+}
+
+/** Throws if nesting is too deep. */
+export function parseYamlDocument(text: string, options: YamlOptions = {}): YamlDocument {
+  const strict = parseWith(new Lexer(), text, options)
+  if (strict.document.errors.length === 0) return strict
+  // Only the strict lexer can tell which quote or bracket is not closed.
+  const lenient = parseWith(createLenientLexer(), text, options)
+  return lenient.document.errors.length === 0 ? lenient : strict
+}
+
+/**
+ * The CLI ignores indentation inside quotes and brackets. The `yaml` package has no option for that, so this
+ * overrides two of its private methods.
+ */
+function createLenientLexer(): Lexer {
+  const lexer = new Lexer()
+  for (const name of ['parseQuotedScalar', 'parseFlowCollection'] as const) {
+    // oxlint-disable-next-line typescript/no-unsafe-assignment -- Private members have no types.
+    const parse: () => Generator<string, string> = lexer[name]
+    lexer[name] = function* () {
+      const indent: unknown = lexer['indentNext']
+      lexer['indentNext'] = 0
+      const next = yield* parse.call(lexer)
+      lexer['indentNext'] = indent
+      return next
+    }
+  }
+  return lexer
+}
+
+function parseWith(lexer: Lexer, text: string, { nulls, typed = false }: YamlOptions): YamlDocument {
   // The failsafe schema keeps all scalars as strings. scalars.ts later assigns their types as the Docker CLI
   // does.
   const composer = new Composer({
-    schema: 'failsafe',
+    schema: typed ? 'core' : 'failsafe',
+    merge: typed,
     uniqueKeys: false,
     logLevel: 'silent',
     ...(nulls ? { customTags: ['null' as const] } : {}),
   })
   const lines = new LineCounter()
-  const documents = composer.compose(tokens(text, lines), true, text.length)
+  const documents = composer.compose(tokens([...lexer.lex(text)], lines), true, text.length)
   const first = documents.next()
   // This cannot happen: passing `true` (forceDoc) makes `compose` yield a document even for empty input.
   if (first.done === true) throw new Error('The YAML parser gave no document.')
@@ -47,11 +83,11 @@ export function parseYamlDocument(text: string, { nulls = false } = {}): YamlDoc
 const isUnspacedComment = ({ code, message }: YAMLParseError): boolean =>
   code === 'MISSING_CHAR' && message.startsWith('Comments must be separated')
 
-function* tokens(text: string, lines: LineCounter): Generator<CST.Token> {
+function* tokens(allLexemes: readonly string[], lines: LineCounter): Generator<CST.Token> {
   const parser = new Parser(lines.addNewLine)
   // `parser.next` never reports the start of the first line to the line counter, so add it here.
   lines.addNewLine(0)
-  for (const lexeme of lexemes(text)) yield* parser.next(lexeme)
+  for (const lexeme of lexemes(allLexemes)) yield* parser.next(lexeme)
   yield* parser.end()
 }
 
@@ -60,8 +96,7 @@ function* tokens(text: string, lines: LineCounter): Generator<CST.Token> {
  * it, as in `[tar, -, -]` and `[a:, b]`. The `yaml` package would parse that dash as a list item, and `a:` as
  * a key.
  */
-function* lexemes(text: string): Generator<string> {
-  const allLexemes = [...new Lexer().lex(text)]
+function* lexemes(allLexemes: readonly string[]): Generator<string> {
   for (let index = 0; index < allLexemes.length; index++) {
     const lexeme = allLexemes[index] ?? ''
     if (lexeme === CST.SCALAR) {

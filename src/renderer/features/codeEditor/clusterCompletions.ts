@@ -1,6 +1,7 @@
 // Autocomplete suggestions for the networks, secrets, configs, volumes, images and nodes in the cluster.
 import { snippet, type Completion } from '@codemirror/autocomplete'
-import { isMap, isScalar, parseDocument, type Pair } from 'yaml'
+import { isMap, isScalar, type Pair } from 'yaml'
+import { parseYamlDocument } from '../../../shared/yaml/yamlDocument.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import type { Share } from '../../../shared/model/data/networkShare.ts'
 import { shareOptions } from '../../../shared/storage/shareOptions.ts'
@@ -166,7 +167,7 @@ export function getExternalDeclaration(text: string, section: string, name: stri
 }
 
 function findTopLevelPair(text: string, section: string): Pair | null {
-  const { contents } = parseDocument(text, { schema: 'failsafe' })
+  const { contents } = parseYamlDocument(text).document
   const pairs = isMap(contents) ? contents.items : []
   return pairs.find(({ key }) => isScalar(key) && key.value === section) ?? null
 }

@@ -80,8 +80,10 @@ describe('readYaml', () => {
   it.each([
     ['quotes', '"a\n  b"'],
     ['brackets', '["a b",\n  c\n]'],
-  ])('explains how to indent continuation lines in %s', (_, text) => {
-    expect(load(web(`    command: ${text}\n`)).problems[0]?.hint).toMatch(/indent those lines/)
+  ])('explains how to indent continuation lines in %s if the file has another error', (_, text) => {
+    expect(load(web(`    command: ${text}\n    user: a: b\n`)).problems[0]?.hint).toMatch(
+      /indent those lines/,
+    )
   })
 
   it('accepts tabs around values but not as indentation', () => {

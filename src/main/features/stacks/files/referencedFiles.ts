@@ -1,5 +1,5 @@
 // Finds the files that a Compose file references, so that an import can include them.
-import { parseDocument } from 'yaml'
+import { parseYamlDocument } from '../../../../shared/yaml/yamlDocument.ts'
 import { isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
 import { normalizeMountSource } from '../../../core/compose/load/paths.ts'
 import { isRecord } from '../../../../shared/util/json.ts'
@@ -55,7 +55,7 @@ export function findReferencedFiles(text: string): ReferencedFiles {
 /** Expands aliases and merge keys. Returns an empty object if the file is not a mapping. Never throws. */
 export function parseComposeRoot(text: string): Record<string, unknown> {
   try {
-    const document = parseDocument(text, { merge: true, logLevel: 'silent', uniqueKeys: false })
+    const { document } = parseYamlDocument(text, { typed: true })
     const value: unknown = document.toJS({ maxAliasCount: 1000 })
     return isRecord(value) ? value : {}
   } catch {

@@ -51,3 +51,8 @@ it('applies both rules if .env is also an env_file', () => {
 it('hides all values if the files no longer load', () => {
   expect(read({ env_file: 'app', image: '${LOST:?}', ports: 1 }, { app: 'A=b' })['app']).toBe('A=?')
 })
+
+it('hides a share password in a value that continues without indentation', () => {
+  const text = 'volumes:\n  media:\n    driver_opts:\n      o: "username=ada,\\\npassword=hunter2"\n'
+  expect(read({}, { 'stack.yml': text })['stack.yml']).toContain('username=ada,password=?')
+})

@@ -1,11 +1,12 @@
 // Hides a stack's saved values from viewers. A viewer can send any file, and so choose where a value appears.
 // Masking the response is therefore not enough: the values are replaced before the files are loaded.
 // Operators get the real values, because they could deploy a service that prints them.
-import { isAlias, isPair, isScalar, parseDocument, stringify, visit } from 'yaml'
+import { isAlias, isPair, isScalar, stringify, visit } from 'yaml'
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import type { Caller } from '../../../../shared/contract/index.ts'
 import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { extractPasswords, maskOptions } from '../../../../shared/storage/volumeOptions.ts'
+import { parseYamlDocument } from '../../../../shared/yaml/yamlDocument.ts'
 import { bytesOf } from '../../../core/compose/load/decodeText.ts'
 import { dotEnvOf } from '../../../core/compose/load/loadFiles.ts'
 import { cleanPath } from '../../../core/compose/load/paths.ts'
@@ -97,7 +98,7 @@ export function getVisibleFiles(
 }
 
 function hideSharePasswords(text: string): string {
-  const document = parseDocument(text)
+  const { document } = parseYamlDocument(text, { typed: true })
   let isChanged = false
   visit(document, {
     Pair(_, { key, value }, path) {
