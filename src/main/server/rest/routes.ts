@@ -144,7 +144,7 @@ export const routes: readonly Route[] = [
   route('GET', '/api/swarm/volumes', 'List the volumes on all reachable nodes', volumes.list),
   route('POST', '/api/swarm/volumes', 'Create a volume', volumes.create),
   route('POST', '/api/swarm/volumes/test-nfs', 'Test an NFS export', volumes.testNfs),
-  route('POST', '/api/swarm/volumes/relocate', 'Change the location of NFS or CIFS volumes', act('volume.relocate')),
+  route('POST', '/api/swarm/volumes/relocate', 'Change the location of NFS or CIFS volumes', act('volume.relocate', longWaitOptions)),
   route('DELETE', '/api/swarm/volumes/:volume', 'Remove a volume', volumes.remove),
 
   route('GET', '/api/swarm/images', 'List the images on all reachable nodes', images.list),

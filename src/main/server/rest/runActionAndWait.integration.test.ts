@@ -46,6 +46,7 @@ const compose = 'services: {web: {image: nginx}}'
 /** Covers `wait` in the body, `wait` in the query, and routes that wait by default. */
 const routes: readonly (readonly [string, string, object])[] = [
   ['POST', 'swarm/deploy-stack', { name: 'shop', compose, wait: 0.3 }],
+  ['POST', 'swarm/volumes/relocate', { volumes: [{ name: 'uploads' }] }],
   ['PUT', 'swarm/services/web/image?wait=0.3', { image: 'web:2' }],
   ['PUT', 'swarm/nodes/node1/availability?wait=0.3', { availability: 'drain' }],
   ['POST', 'swarm/leave?wait=0.3', {}],
