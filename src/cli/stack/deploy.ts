@@ -95,7 +95,9 @@ async function confirmPlan(session: Session, plan: StackPlan, question: string):
     })
   if (plan.outageRisks?.length)
     throw new AppError('stack.blocked', 'This deploy would cause an outage, so nothing was changed.', {
-      hint: 'Fix the problem, or pass --yes to deploy anyway.',
+      hint: plan.findings.some(({ canKeepImage }) => canKeepImage)
+        ? 'Pass --resolve-image changed to keep the running images, or --yes to deploy anyway.'
+        : 'Fix the problem, or pass --yes to deploy anyway.',
     })
   if (!canConfirm(session) || !hasChanges(plan)) return true
   return (await terminal.confirm?.(question)) === true

@@ -6,6 +6,7 @@ import { openDatabase } from '../../main/core/store/database.ts'
 import { contract, type Client } from '../../shared/contract/index.ts'
 import { localClient } from '../../shared/rpc/localClient.ts'
 import { keychain, testApp, type TestApp } from '../../testing/appFixture.ts'
+import { limitDemoPulls } from '../../testing/engine/limitDemoPulls.ts'
 import { parseCommand } from '../arguments.ts'
 import { findEndpoint } from './findEndpoint.ts'
 import { parseOptions } from './options.ts'
@@ -156,3 +157,23 @@ test.each([
   )({ text: '\u001B[1mtext\u0007', color: 'red' })
   expect(written).toBe(expected)
 })
+
+test('offers to keep the running images at a pull limit, but not instead of a new tag', async () => {
+  write(
+    'limit.yml',
+    'services: { web: { image: "nginx:${TAG:-1}", environment: [A] }, cache: { image: "memcached:1" } }',
+  )
+  const deploy = (env: Record<string, string>, flags = '') =>
+    run(`deploy -c limit.yml limit${flags}`, { env })
+  const keep = ' --resolve-image changed'
+  expect(await deploy({ A: '1' })).toMatchObject({ code: 0 })
+  limitDemoPulls()
+  const refused = await deploy({ A: '2', TAG: '2' })
+  expect(refused).toMatchObject({ code: 1, err: expect.stringContaining(`pass${keep}.`) })
+  const newTag = await deploy({ A: '2', TAG: '2' }, keep)
+  expect(newTag).toMatchObject({ code: 1, err: expect.stringContaining('keep using nginx:1.') })
+  expect(newTag.err).not.toContain(keep)
+  const kept = await deploy({ A: '2' }, keep)
+  expect(kept).toMatchObject({ code: 0, err: expect.stringContaining('will keep their running images') })
+  expect(kept.out).not.toContain('limit_cache')
+}, 60_000)

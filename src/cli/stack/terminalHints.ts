@@ -14,6 +14,7 @@ const DEFAULT_HINTS: ReadonlyArray<readonly [ErrorCode, string]> = [
 const EQUIVALENTS: ReadonlyArray<readonly [name: string, sentence: string]> = [
   ['Settings ▸ Registries', 'To use registry credentials, run docker login and pass --with-registry-auth.'],
   ['“Remove services not in the file”', 'To remove them, pass --prune.'],
+  ['“Keep running images”', 'To keep the running images, pass --resolve-image changed.'],
   ['To continue anyway, confirm', 'To deploy anyway, pass --yes.'],
   ['enter the variables again', 'Set the variables, and deploy those files with swarmdeck deploy.'],
   ['“Log in with”', 'The command line cannot prompt for a password, so load a key with ssh-add.'],

@@ -117,6 +117,8 @@ export const stacksContract = {
       source: stackSource,
       prune: z.boolean().default(false),
       resolveImage: resolveImage.default('always'),
+      /** Resolves only changed images. Unlike `resolveImage`, later automatic deploys do not inherit this. */
+      keepImages: z.boolean().optional(),
       /**
        * If true, a config or secret with changed content gets a new versioned name. Otherwise the plan
        * reports a conflict.

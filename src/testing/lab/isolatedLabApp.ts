@@ -9,19 +9,18 @@ import type { HandlerContext } from '../../shared/contract/index.ts'
 import { action, type ActionInput } from '../../shared/actions/index.ts'
 import { type Operation } from '../../shared/state/operation.ts'
 import type { Recovery } from '../../shared/model/swarm/swarm.ts'
-import type { App } from '../../main/app.ts'
-import { testApp } from '../appFixture.ts'
+import { testApp, type TestApp } from '../appFixture.ts'
 import { formatOperation } from './labApp.ts'
 
 export interface LabInstance {
-  readonly app: App
+  readonly app: TestApp
   readonly context: HandlerContext
   readonly logged: readonly string[]
   /** Trusts each node's host key at its current address. */
   trustHosts(): Promise<void>
   /** Trusts the host keys, saves a connection to the given node, and returns its ID. */
   connect(node: string, user?: 'root' | 'admin'): Promise<string>
-  preview(connectionId: string, input: ActionInput): ReturnType<App['handlers']['actions']['preview']>
+  preview(connectionId: string, input: ActionInput): ReturnType<TestApp['handlers']['actions']['preview']>
   run(connectionId: string, input: ActionInput): Promise<Operation>
   until(operation: Operation, done: (now: Operation) => boolean, timeoutMs?: number): Promise<Operation>
   runToEnd(connectionId: string, input: ActionInput, timeoutMs?: number): Promise<Operation>

@@ -19,6 +19,13 @@ export interface ProposedService {
   readonly mayMove?: boolean
   /** True if the action builds the image on a node, so `after` has only a placeholder. */
   readonly buildsImage?: boolean
+  /**
+   * True if the service runs this image or ran it earlier. If a node may lack the image, the preflight asks the
+   * registry even if `lookup` is null.
+   */
+  readonly reusesImage?: boolean
+  /** True if the lookup failed, and a plan that resolves only changed images would keep the running digest. */
+  readonly canKeepImage?: boolean
   /** Volumes and host folders that the action replaces on purpose. */
   readonly replacedVolumes?: readonly string[]
   /**

@@ -76,6 +76,11 @@ export type PullFailure = Omit<(typeof FAILURES)[number], 'pattern'>
 export const classifyPullFailure = (message: string): PullFailure | undefined =>
   FAILURES.find(({ pattern }) => pattern.test(message))
 
+/** Whether a request never reached the registry's host, as in a swarm without internet access. */
+export const isOffline = (message: string): boolean =>
+  classifyPullFailure(message)?.kind === 'dns' ||
+  /network is unreachable|no route to host|i\/o timeout|(?:timeout|deadline) exceeded/i.test(message)
+
 const PULL_ERROR_PATTERNS = [
   /no such image|pull access denied|no matching manifest|manifest (?:for|unknown)|repository \S+ not found/i,
   // overlay2 passes on the errors of its HTTP client and of the registry without a prefix.

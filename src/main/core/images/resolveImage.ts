@@ -30,7 +30,12 @@ export interface ResolvedImage {
    * Set if the registry lookup failed, in which case automated updates must not deploy the image. `reason` is
    * worded so that it can be inserted into a longer message.
    */
-  readonly failure?: { readonly kind: 'unreachable' | 'refused' | 'missing'; readonly reason: string }
+  readonly failure?: {
+    readonly kind: 'unreachable' | 'refused' | 'missing'
+    readonly reason: string
+    /** True if Swarmdeck stopped waiting, so the registry may only be slow. */
+    readonly isTimeout?: boolean
+  }
 }
 
 const distributionSchema = z.looseObject({
@@ -91,7 +96,8 @@ export async function lookUpImage(
   const lookUp = (deadline: AbortSignal) => resolveImage(engine, image, registryAuth ?? undefined, deadline)
   return runWithTimeout(signal, timeoutMs, lookUp, () => {
     const reason = `The registry did not respond within ${timeoutMs / 1000} s.`
-    return unresolvedImage(toFamiliarImage(image), 'unreachable', reason)
+    const failure = { kind: 'unreachable', reason, isTimeout: true } as const
+    return { ...unresolvedImage(toFamiliarImage(image), failure.kind, reason), failure }
   })
 }
 

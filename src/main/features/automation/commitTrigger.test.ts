@@ -96,6 +96,21 @@ it('retries a failed image lookup after five minutes', async () => {
   expect(started).toHaveLength(2)
 })
 
+it('doubles the delay up to an hour, and starts over with a new commit', async () => {
+  for (const head of ['2', '3']) {
+    const earlier = started.length
+    await check(differs(head))
+    for (const [index, minutes] of [5, 10, 20, 40, 60, 60].entries()) {
+      await finish(unresolved)
+      await check(differs(head), minutes - 1)
+      expect(started).toHaveLength(earlier + index + 1)
+      await check(differs(head), 1)
+      expect(started).toHaveLength(earlier + index + 2)
+    }
+    await finish(unresolved)
+  }
+})
+
 it('does not undo a rollback with a retry', async () => {
   await check(differs('2'))
   await finish(unresolved)

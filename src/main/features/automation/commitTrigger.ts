@@ -5,9 +5,14 @@ import type { FollowedBranch } from '../apps/index.ts'
 import type { StackBranchStatus } from '../stacks/index.ts'
 import type { AutomationDeps } from './deps.ts'
 import type { Runner } from './ruleRunner.ts'
+import { MAX_RUNS_PER_RULE } from './ruleStore.ts'
 
-/** If a deploy fails for a temporary reason, the same commit is retried after this delay. */
-const RETRY_DELAY_MS = 5 * 60_000
+/**
+ * If a deploy fails for a temporary reason, the same commit is retried with a doubling delay, because each
+ * attempt looks up every image, which counts toward a registry's pull limit.
+ */
+const MIN_RETRY_DELAY_MS = 5 * 60_000
+const MAX_RETRY_DELAY_MS = 60 * 60_000
 
 export interface FollowedStack extends FollowedBranch {
   readonly connectionId: string
@@ -57,7 +62,12 @@ async function checkCommits(
       })
     return
   }
-  if (last?.outcome === 'failed' && last.commit === branchState.head && !isRetryDue(last, branchState)) return
+  if (last?.outcome === 'failed' && last.commit === branchState.head) {
+    const failures = ruleStore
+      .runsOf([id], MAX_RUNS_PER_RULE)
+      .filter(({ outcome, commit }) => outcome === 'failed' && commit === last.commit)
+    if (!isRetryDue(last, failures.length, branchState)) return
+  }
   // Record one skipped run for each commit, not one for each poll.
   const [previous] = ruleStore.runsOf([id], 1)
   const wasSkipped = previous?.code === 'stackStopped' && previous.commit === branchState.head
@@ -76,11 +86,13 @@ async function checkCommits(
 
 function isRetryDue(
   { again, beganAt, endedAt }: AutomationRun,
+  failures: number,
   { rolledBackAt }: StackBranchStatus,
 ): boolean {
   // Do not retry after a manual rollback, because that would redeploy the same commit.
   if (rolledBackAt !== null && rolledBackAt > beganAt) return false
-  return again === true && Date.now() - Date.parse(endedAt ?? '') >= RETRY_DELAY_MS
+  const delayMs = Math.min(MIN_RETRY_DELAY_MS * 2 ** (failures - 1), MAX_RETRY_DELAY_MS)
+  return again === true && Date.now() - Date.parse(endedAt ?? '') >= delayMs
 }
 
 /**

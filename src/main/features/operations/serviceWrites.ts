@@ -105,6 +105,8 @@ export class ServiceWrites {
 
   async #runCheck(proposal: Proposal, context: Context): Promise<PreflightResult> {
     const result = await this.#check(proposal, context)
+    for (const { serviceId, nodes, runningTask } of result.problems.flatMap(({ pin }) => pin ?? []))
+      this.#plannedPins.set(serviceId, { dataNodes: nodes, nodes: result.nodes, runningTask })
     for (const { change, location, needsPin } of result.assessments)
       if (needsPin)
         this.#plannedPins.set(change.id, {

@@ -51,6 +51,12 @@ export type Harm =
 
 export interface Problem extends PlanFinding {
   readonly harm?: Harm | undefined
+  /** Set if a temporary placement constraint must keep the service on these nodes during its update. */
+  readonly pin?: {
+    readonly serviceId: string
+    readonly nodes: readonly string[]
+    readonly runningTask: string
+  }
 }
 
 export type Check = (

@@ -1,17 +1,113 @@
 // Checks that the nodes can get a service's image.
+import { withoutDigest } from '../../../shared/text/strings.ts'
+import { getPath } from '../../../shared/util/json.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import { inspectImage } from '../../core/docker/api/images.ts'
-import type { ProposedService } from '../../core/actions/proposal.ts'
-import { classifyPullFailure } from '../../core/images/pullFailure.ts'
-import { findEligibleNodes, replicaCount } from '../services/index.ts'
-import { forEachService, warning, type Facts } from './check.ts'
+import { orNull } from '../../core/docker/notFound.ts'
+import { isSpecChange, type ProposedService, type SpecChange } from '../../core/actions/proposal.ts'
+import { classifyPullFailure, isOffline } from '../../core/images/pullFailure.ts'
+import { findEligibleNodes, maxTasksPerNode, nodeNames, replicaCount } from '../services/index.ts'
+import { forEachService, warning, type Facts, type Problem } from './check.ts'
 
 const NODE_TIMEOUT_MS = 4000
 const MAX_NODES = 20
+const OUTAGE = { kind: 'outage', code: 'image.unresolved' } as const
+const LOGIN_HINT = 'Log in again under Settings ▸ Registries.'
+const KEEP_HINT = 'To deploy without pulling it, choose “Keep running images” (resolveImage: "changed").'
 
 export const checkImage = forEachService(async (service, facts) => {
+  const problem =
+    (isSpecChange(service) ? await checkRegistryFailure(service, facts) : null) ??
+    (await checkLookup(service, facts))
+  return problem !== null && service.canKeepImage === true
+    ? { ...problem, canKeepImage: true, hint: `${problem.hint} ${KEEP_HINT}` }
+    : problem
+})
+
+/**
+ * Docker stops the old task even if the new task cannot pull its image. An unchanged tag is affected too: a failed
+ * lookup drops the digest, and a node that pulled by digest does not have the tag.
+ */
+async function checkRegistryFailure(service: SpecChange, facts: Facts): Promise<Problem | null> {
+  const { id, name, before, after, isRollback } = service
+  const reusesImage = isRollback === true || service.reusesImage === true
+  const mayFail = service.lookup ? service.lookup.failure !== undefined : reusesImage && !service.mayMove
+  if (!mayFail || !service.restarts || replicaCount(after) === 0) return null
+  const image = imageOf(after)
+  const { registry, digest } = parseImage(image)
+  const history = [...facts.state.tasks.values()].filter(({ serviceId }) => serviceId === id)
+  // After a paused update, only the tasks still have the digest.
+  const resolved = [
+    imageOf(before),
+    ...(reusesImage ? [image] : []),
+    ...history.flatMap((task) => (task.phase === 'running' ? task.image : [])),
+  ].find((each) => parseImage(each).digest !== null && parseImage(each).registry === registry)
+  const tasks = resolved === undefined ? [] : await facts.readRunningTasks(service)
+  if (resolved === undefined || tasks[0] === undefined) return null
+
+  const currentNodes = [...new Set(tasks.map(({ nodeId }) => nodeId))]
+  const dataPin = facts.assessments.find(({ change, needsPin }) => change.id === id && needsPin)
+  const nodes = dataPin?.location.nodes ?? listEligibleNodes(service, facts)
+  const { present, absent, unknown } = await locateImage(image, nodes, facts)
+  if (absent.length + unknown.length === 0) return null
+  const lookup = service.lookup ?? (await facts.lookUpImage(image))
+  // `missing` also covers a private image that was looked up anonymously, which says nothing about the nodes.
+  if (lookup?.failure === undefined || lookup.missing !== undefined) return null
+  const { reason, isTimeout } = lookup.failure
+  const tag = withoutDigest(image)
+  const namesOf = (ids: readonly string[]) => nodeNames(ids, facts.nodes)
+
+  const order = getPath(after, isRollback ? 'RollbackConfig' : 'UpdateConfig', 'Order')
+  const startsFirst = order === 'start-first' && !service.stopsFirst
+  const replicas = replicaCount(after)
+  const canStay =
+    !service.mayMove &&
+    !facts.managesData &&
+    currentNodes.every((node) => present.includes(node)) &&
+    replicas !== null &&
+    replicas + (startsFirst ? 1 : 0) <= currentNodes.length * maxTasksPerNode(after)
+  if (canStay)
+    return {
+      ...warning(
+        'plan.imageOnSomeNodes',
+        name,
+        `${name} will restart on ${namesOf(currentNodes)}, because other nodes may be unable to pull ${tag}.`,
+        'To undo this update, roll back with Swarmdeck instead of “docker service rollback”.',
+      ),
+      pin: { serviceId: id, nodes: currentNodes, runningTask: tasks[0].id },
+    }
+
+  const hasRunBefore =
+    reusesImage ||
+    (digest !== null && history.some((task) => task.image === image && task.phase !== 'failed'))
+  // Without internet access, new images are loaded on the nodes by hand.
+  const mayBeLoaded = absent.length === 0 && isOffline(reason) && tag !== withoutDigest(resolved)
+  const isLacking = hasRunBefore ? present.length + unknown.length === 0 : !mayBeLoaded
+  const isOutage = isLacking && !isTimeout && !startsFirst
+  const known = classifyPullFailure(reason)
+  const cause = lookup.isLoginRefused
+    ? `${registry} rejected the saved credentials`
+    : (known?.cause ?? `the lookup failed (${reason.replace(/\.$/, '')})`)
+  const subject = digest === null ? `the tag ${tag}` : `this build of ${tag}`
+  const location = absent.length > 0 ? `is not on ${namesOf(absent)}` : `may not be on ${namesOf(unknown)}`
+  const effect = isOutage ? 'would go down' : startsFirst ? 'may fail to update' : 'may go down'
+  const remedy = lookup.isLoginRefused
+    ? LOGIN_HINT
+    : (known?.remedy ?? 'Try again when the registry responds.')
+  const problem = warning(
+    'plan.imageUnresolved',
+    name,
+    `${name} ${effect}: ${cause}, and ${subject} ${location}.`,
+    hasRunBefore || tag === withoutDigest(resolved)
+      ? remedy
+      : `${remedy} Until then, keep using ${withoutDigest(resolved)}.`,
+  )
+  return isOutage ? { ...problem, harm: OUTAGE } : problem
+}
+
+async function checkLookup(service: ProposedService, facts: Facts): Promise<Problem | null> {
   const { name, before, after, lookup = null } = service
   const image = imageOf(after)
   const isNewImage = before === null || imageOf(before) !== image
@@ -22,7 +118,7 @@ export const checkImage = forEachService(async (service, facts) => {
   const unresolved = (hint: string) => warning('plan.imageUnresolved', name, lookup.warning ?? '', hint)
   if (lookup.isLoginRefused === true)
     return unresolved(
-      `${hasCredentials ? 'The service will keep its current credentials.' : 'The service will be deployed without these credentials.'} Log in again under Settings ▸ Registries.`,
+      `${hasCredentials ? 'The service will keep its current credentials.' : 'The service will be deployed without these credentials.'} ${LOGIN_HINT}`,
     )
   // A registry gives the same response for a private image and a missing repository, and the service may have
   // credentials that Swarmdeck cannot read.
@@ -47,21 +143,41 @@ export const checkImage = forEachService(async (service, facts) => {
   )
   const replacesTasks =
     isNewImage && replicaCount(after) !== 0 && (await facts.readRunningTasks(service)).length > 0
-  return failure?.kind === 'missing' && replacesTasks
-    ? { ...problem, harm: { kind: 'outage', code: 'image.unresolved' } }
-    : problem
-})
+  return failure?.kind === 'missing' && replacesTasks ? { ...problem, harm: OUTAGE } : problem
+}
+
+const listEligibleNodes = ({ name, after }: ProposedService, { state }: Facts): string[] =>
+  findEligibleNodes(name, after, [...state.nodes.values()]).map(({ id }) => id)
+
+/** Groups nodes by whether they have the image. In a large swarm, only a sample is inspected and returned. */
+async function locateImage(image: string, nodes: readonly string[], facts: Facts) {
+  const running = listNodesRunning(image, nodes, facts)
+  const result = { present: running, absent: new Array<string>(), unknown: new Array<string>() }
+  const sample = nodes.filter((id) => !running.includes(id)).slice(0, MAX_NODES)
+  const found = await Promise.all(sample.map((id) => inspectNode(id, image, facts)))
+  for (const [index, id] of sample.entries()) result[found[index] ?? 'unknown'].push(id)
+  return result
+}
 
 /** A node that Swarmdeck cannot reach counts only if one of its tasks runs the image. */
-async function isOnAnyNode({ name, after }: ProposedService, image: string, facts: Facts): Promise<boolean> {
-  const nodes = findEligibleNodes(name, after, [...facts.state.nodes.values()]).map(({ id }) => id)
-  for (const task of facts.state.tasks.values())
-    if (task.image === image && task.phase === 'running' && nodes.includes(task.nodeId ?? '')) return true
+async function isOnAnyNode(service: ProposedService, image: string, facts: Facts): Promise<boolean> {
+  const nodes = listEligibleNodes(service, facts)
+  if (listNodesRunning(image, nodes, facts).length > 0) return true
+  return (await locateImage(image, nodes, facts)).present.length > 0
+}
+
+function listNodesRunning(image: string, nodes: readonly string[], { state }: Facts): string[] {
+  const tasks = [...state.tasks.values()].filter((task) => task.image === image && task.phase === 'running')
+  return nodes.filter((id) => tasks.some(({ nodeId }) => nodeId === id))
+}
+
+async function inspectNode(id: string, image: string, facts: Facts) {
   const signal = withTimeout(facts.signal, NODE_TIMEOUT_MS)
-  const inspect = async (id: string) =>
-    inspectImage(await (await facts.nodeHost(id, signal)).engine(signal), image, signal, { noTimeout: true })
-  return Promise.any(nodes.slice(0, MAX_NODES).map(inspect)).then(
-    () => true,
-    () => false,
-  )
+  try {
+    const engine = await (await facts.nodeHost(id, signal)).engine(signal)
+    const found = await orNull(inspectImage(engine, image, signal, { noTimeout: true }))
+    return found === null ? 'absent' : 'present'
+  } catch {
+    return 'unknown'
+  }
 }

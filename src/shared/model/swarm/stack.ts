@@ -361,6 +361,8 @@ export const planFinding = z.object({
    * in the stack files.
    */
   dnsrrServices: z.array(z.string()).optional(),
+  /** Set if the problem can be fixed by resolving only changed images. */
+  canKeepImage: z.boolean().optional(),
   /** Set if the problem can be fixed by `volume.relocate`. */
   relocate: shareMove.optional(),
   /** Set if the problem can be fixed by creating this volume. */

@@ -11,6 +11,7 @@ import { readPreviewMark } from '../../../../shared/apps/appPreviews.ts'
 import { readAppRecord } from '../../../../shared/apps/appStateLabels.ts'
 import type { Proposal } from '../../../core/actions/proposal.ts'
 import { toSpecChange } from '../../services/index.ts'
+import { localImageName } from '../images/distributeImage.ts'
 import { chooseBuilder } from './planDeploy.ts'
 import { restrictToPlatform } from './serviceSpecForVersion.ts'
 import { skipMountChecks } from '../appVolumes.ts'
@@ -31,8 +32,11 @@ export async function proposeAppChange(action: AppAction, context: ActionContext
     action.kind === 'app.beside' ||
     (action.kind === 'app.deploy' && (action.blueGreen ?? record.blueGreen ?? false))
   const change = toSpecChange(service, await predictAppSpec(action, service.Spec, context))
-  // Swarmdeck copies an app's image to the nodes itself, so the registry's response does not matter.
-  const services = [{ ...change, lookup: null, mayMove: isCanary, buildsImage: action.kind === 'app.deploy' }]
+  // Swarmdeck copies an app's image to the nodes itself, so the registry matters only for an earlier version.
+  const reusesImage = action.kind === 'app.switch' && !action.image.startsWith(localImageName(action.app))
+  const services = [
+    { ...change, lookup: null, reusesImage, mayMove: isCanary, buildsImage: action.kind === 'app.deploy' },
+  ]
   // The data of a preview deployment is disposable.
   return { services, managesData: readPreviewMark(labels) !== null }
 }

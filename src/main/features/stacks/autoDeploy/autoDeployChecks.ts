@@ -12,6 +12,7 @@ import type { StoredRevision } from '../revisions/revisionTable.ts'
 type BlockReason = 'variableUnset' | 'majorVersion' | 'rolledBack'
 
 const REVIEW_HINT = 'Review the plan, and deploy it manually if it is correct.'
+const REGISTRY_HINT = 'Swarmdeck will retry the deploy. To deploy sooner, review the plan.'
 const LOOKUP_HINT =
   'If the registry is private, save its credentials in Settings ▸ Registries. If only the nodes can pull the image, deploy manually and select “Do not resolve images”. Later automatic deploys will reuse that setting.'
 
@@ -52,12 +53,14 @@ export function checkUnattendedPlan(
     // If the service already runs this image without a digest, the image may exist only on the nodes. A
     // failed registry lookup is expected in that case.
     const isLocalImage = live !== null && imageOf(live.spec) === image && !image.includes('@')
+    const isRegistryDown = lookup?.failure?.kind === 'unreachable' && imageOf(live?.spec ?? {}).includes('@')
     if (lookupError !== undefined && !isLocalImage)
       // Unlike `stack.blocked`, this error code makes the automation rule retry the deploy.
       throw new AppError(
         'image.unresolved',
         `The newest commit of ${plan.stack} was not deployed: the image of ${name} could not be looked up (${lookupError.replace(/\.$/, '')}).`,
-        { hint: LOOKUP_HINT },
+        // If the nodes cannot pull either, a deploy without lookups would take the service down.
+        { hint: isRegistryDown ? REGISTRY_HINT : LOOKUP_HINT },
       )
     const current = state.services.get(live?.id ?? '')
     const isJobRunning = current !== undefined && runsToCompletion(current) && current.running > 0

@@ -6,6 +6,7 @@ import type { StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { testApp, type TestApp } from '../../../../testing/appFixture.ts'
 import { testStack } from '../../../../testing/stacks/testStack.ts'
 import { TestRepository } from '../../../../testing/stacks/repositoryFixture.ts'
+import { limitDemoPulls } from '../../../../testing/engine/limitDemoPulls.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
@@ -88,6 +89,25 @@ it('deploys images that exist only on the nodes, and explains how to deploy a ne
   repository.commit('Update again', { 'shop/compose.yml': compose('web:3-missing') })
   await runRule()
   expect(await liveFile()).toContain('web:3-missing')
+})
+
+it('looks images up again after a deploy that kept the running images', async () => {
+  await deployFirst({ 'shop/compose.yml': compose('web:1') })
+  limitDemoPulls()
+  repository.commit('Rename', { 'shop/compose.yml': compose('web:1', '    hostname: one\n') })
+  const source = await app.handlers.stacks.readGit(
+    { url: repository.url, ref: '', path: 'shop' },
+    app.context,
+  )
+  const request = { connectionId, stack, source, prune: false, resolveImage: 'always' } as const
+  const plan = await app.handlers.stacks.plan({ ...request, keepImages: true }, app.context)
+  expect(plan.findings.map(({ code }) => code)).toEqual(['plan.imagesKept'])
+  await run({ kind: 'stack.deploy', stack, plan: plan.id })
+  repository.commit('Rename again', { 'shop/compose.yml': compose('web:1', '    hostname: two\n') })
+  await expect(runRule()).rejects.toMatchObject({
+    code: 'image.unresolved',
+    hint: expect.stringContaining('will retry'),
+  })
 })
 
 it('does not restart a database whose tag the nodes could resolve to another major version', async () => {

@@ -26,6 +26,7 @@ import {
   findNameConflicts,
   findOrphanedServices,
   findModeChanges,
+  findKeptImages,
   findLongNames,
   findSharedNames,
   findUncheckedBuilds,
@@ -69,6 +70,8 @@ export interface PlanOptions {
   readonly createFolders?: boolean
   readonly prune: boolean
   readonly resolveImage: StackPlan['resolveImage']
+  /** See the contract of `stacks.plan`. */
+  readonly keepImages?: boolean | undefined
   /**
    * Whether the files include a secret's value. False in a rollback, because revisions do not store secret
    * values.
@@ -111,7 +114,8 @@ export async function createDeployPlan(
   signal: AbortSignal,
 ): Promise<PendingPlan> {
   const { engine, state, logins, history } = deps
-  const { stack, file, source, prune, resolveImage, connectionId, rollbackTarget } = options
+  const { stack, file, source, prune, connectionId, rollbackTarget } = options
+  const resolveImage = options.keepImages === true ? 'changed' : options.resolveImage
   const requestsFromFile = stackRequests(file, stack, engine.apiVersion)
   const live = await withStartingTasks(engine, deps.live, stack, signal)
   const pinnedImages =
@@ -182,7 +186,9 @@ export async function createDeployPlan(
   )
   const builds = await compareLocalBuilds(imageChanges, deps, signal)
   const services = builds.size === 0 ? draft : planWith(builds)
-  const { desired: desiredServices } = services
+  const desiredServices = services.desired.map((each) =>
+    rollbackTarget === undefined ? each : { ...each, reusesImage: each.lookup !== null, canKeepImage: false },
+  )
 
   const names = new Set(requests.services.map(({ name }) => name))
   const orphans = stackServices.filter((each) => !names.has(each.name))
@@ -227,7 +233,8 @@ export async function createDeployPlan(
     isUnattended: false,
     isPreview: options.isUnattended !== true,
     readVolumes: async () => inspection.volumes,
-    lookUpImage: async () => null,
+    lookUpImage: async (image) =>
+      (await lookUpImages(engine, [image], logins, signal, deps.imageCache)).get(image) ?? null,
     newNetworks: networks.desired.map(toAddressPool),
     otherPorts: [
       ...remaining.flatMap(({ name, spec }) => publishedPorts(name, spec)),
@@ -257,6 +264,7 @@ export async function createDeployPlan(
     }),
     ...findSharedNames(desiredServices, stack, live),
     ...findUncheckedBuilds(services, builds),
+    ...findKeptImages(services.desired),
     ...passwords.findings,
     ...findCronjobLabels(desiredServices, state),
     ...volumePlan.findings.filter(
@@ -309,8 +317,8 @@ export async function createDeployPlan(
       }),
       ...(outageRisks && { outageRisks }),
       prune,
-      resolveImage,
-      commands: [commandOf(options)],
+      resolveImage: options.resolveImage,
+      commands: [commandOf({ ...options, resolveImage })],
       revision: liveRevisions.newest?.revision.number ?? null,
       asOf: new Date().toISOString(),
     },

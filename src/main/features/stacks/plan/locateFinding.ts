@@ -9,6 +9,7 @@ import { findLabel, readLabels } from '../composeLabels.ts'
 /** For each code, the keys that may be at fault. The first one that the service sets is used. */
 const SETTINGS: Readonly<Record<string, readonly string[]>> = {
   'plan.imageMissing': ['image'],
+  'plan.imageUnresolved': ['image'],
   'plan.databaseMount': ['volumes', 'image'],
   'plan.anonymousVolume': ['volumes', 'image'],
   'plan.bindMount': ['volumes'],

@@ -21,7 +21,14 @@ import {
 } from '../../services/index.ts'
 import type { Proposal } from '../../../core/actions/proposal.ts'
 import type { DesiredService } from './pendingPlans.ts'
-import { getPath, numberOf, recordOf, stableStringify, textOf } from '../../../../shared/util/json.ts'
+import {
+  getPath,
+  numberOf,
+  recordOf,
+  stableStringify,
+  textOf,
+  withPath,
+} from '../../../../shared/util/json.ts'
 import { isStoppedSpec, toStartedSpec } from '../../../core/state/read/stoppedSpec.ts'
 import { pluralize } from '../../../core/actions/previewText.ts'
 import { hasNewerCredentials, keepsCredentials } from '../deploy/serviceRegistryCredentials.ts'
@@ -66,7 +73,13 @@ export function planServices(
     const imageLookup = shouldResolveImage(toDockerService(existing), requested, resolveImage)
       ? (imageLookups.get(image) ?? null)
       : null
-    const { body } = serviceRequest(toDockerService(existing), requested, resolveImage, imageLookup)
+    const hasSameTag =
+      existing !== null &&
+      imageOf(existing.spec).includes('@') &&
+      !shouldResolveImage(toDockerService(existing), requested, 'changed')
+    const reusesImage = hasSameTag && resolveImage === 'changed'
+    const request = serviceRequest(toDockerService(existing), requested, resolveImage, imageLookup)
+    const body = reusesImage ? withPlatformsOf(existing.spec, request.body) : request.body
     const isRebuilt = existing !== null && builds.get(existing.id) === 'rebuilt'
     const spec =
       existing === null
@@ -103,6 +116,8 @@ export function planServices(
       // an image that a user set manually.
       keepsLogin: !mustRenew && keepsCredentials(existing, imageOf(spec), imageLookup),
       lookup: imageLookup,
+      reusesImage,
+      canKeepImage: hasSameTag && imageLookup?.failure !== undefined && !image.includes('@'),
     }
     const rebuild = isRebuilt && { isRebuilt, note: `${image} has a new build. ${change.item.note}` }
     return { change: { ...change, item: { ...change.item, ...rebuild } }, desired }
@@ -112,6 +127,13 @@ export function planServices(
     desired: planned.map(({ desired }) => desired),
     digests: Object.fromEntries(planned.map(({ change, desired }) => [desired.name, change.digests])),
   }
+}
+
+/** The Docker CLI drops the platforms of a kept image. Together with new credentials, that restarts the tasks. */
+function withPlatformsOf(current: Json, spec: Json): Json {
+  const path = ['TaskTemplate', 'Placement', 'Platforms'] as const
+  const platforms = getPath(current, ...path)
+  return platforms === undefined ? spec : withPath(spec, path, platforms)
 }
 
 /**
@@ -135,14 +157,18 @@ export function proposeDeploy(
   const restarting = new Set(items.filter(({ restarts }) => restarts).map(({ name }) => name))
   return {
     removedIds: removed.map(({ id }) => id),
-    services: desired.map(({ name, spec, live, lookup = null }) => ({
-      id: live?.id ?? null,
-      name,
-      before: live?.spec ?? null,
-      after: spec,
-      restarts: restarting.has(name),
-      lookup,
-    })),
+    services: desired.map(
+      ({ name, spec, live, lookup = null, reusesImage = false, canKeepImage = false }) => ({
+        id: live?.id ?? null,
+        name,
+        before: live?.spec ?? null,
+        after: spec,
+        restarts: restarting.has(name),
+        lookup,
+        reusesImage,
+        canKeepImage,
+      }),
+    ),
   }
 }
 

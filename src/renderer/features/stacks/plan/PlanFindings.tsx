@@ -23,14 +23,33 @@ export interface PlanFindingsProps {
   readonly onShow?: ((place: ComposeLocation) => void) | undefined
   readonly files?: EditableFiles | undefined
   readonly stack?: string
+  readonly onKeepImages?: () => void
 }
 
 const severityLabels = { error: 'Error', warning: 'Warning', note: 'Note' } as const
 
-export function PlanFindings({ title, findings, onShow, files, stack = '' }: PlanFindingsProps) {
+export function PlanFindings({
+  title,
+  findings,
+  onShow,
+  files,
+  stack = '',
+  onKeepImages,
+}: PlanFindingsProps) {
   if (findings.length === 0) return null
   return (
-    <Panel title={title} count={findings.length} flush>
+    <Panel
+      title={title}
+      count={findings.length}
+      flush
+      action={
+        findings.some(({ canKeepImage }) => canKeepImage) ? (
+          <Button variant="default" size="xs" onClick={onKeepImages}>
+            Keep running images
+          </Button>
+        ) : undefined
+      }
+    >
       <ul className={classes.findings}>
         {sortWorstFirst(findings).map((finding, index) => (
           <li key={index} data-code={finding.code} data-severity={finding.severity}>

@@ -69,6 +69,9 @@ const resolveChoices = [
   { value: 'never', label: 'Do not resolve images' },
 ]
 
+const isProminent = ({ severity, code }: PlanFinding): boolean =>
+  severity !== 'note' || code === 'plan.imagesKept'
+
 export function PlanStep(props: PlanStepProps) {
   const { connectionId, stack, planned, renderHead, onShow, onSource, onCancel, onAccepted } = props
   const [choices, setChoices] = useState<PlanOptions>(
@@ -146,7 +149,11 @@ export function PlanStep(props: PlanStepProps) {
           <>
             <PlanFindings
               title="Before you deploy"
-              findings={findings.filter(({ severity }) => severity !== 'note')}
+              findings={findings.filter(isProminent)}
+              onKeepImages={() => {
+                run.reset()
+                setChoices({ ...choices, keepImages: true })
+              }}
               {...findingProps}
             />
             <PlanStorage
@@ -162,7 +169,7 @@ export function PlanStep(props: PlanStepProps) {
         <Details>
           <PlanFindings
             title="Notes"
-            findings={findings.filter((each) => each.severity === 'note' && each !== notInFile)}
+            findings={findings.filter((each) => !isProminent(each) && each !== notInFile)}
             {...findingProps}
           />
           <Select
@@ -170,10 +177,10 @@ export function PlanStep(props: PlanStepProps) {
             label="Images"
             description="A resolved tag is pinned to its current digest, so every node runs the same image."
             data={resolveChoices}
-            value={choices.resolveImage}
+            value={choices.keepImages ? 'changed' : choices.resolveImage}
             onChange={(value) => {
               if (value === 'always' || value === 'changed' || value === 'never')
-                setChoices({ ...choices, resolveImage: value })
+                setChoices({ prune: choices.prune, resolveImage: value })
             }}
           />
           {!hasExtraServices && pruneCheckbox}
@@ -297,6 +304,7 @@ interface PlanOptions {
    */
   readonly prune: boolean | undefined
   readonly resolveImage: StackPlan['resolveImage']
+  readonly keepImages?: boolean
 }
 
 interface PlanState {
@@ -321,7 +329,7 @@ function usePlan(
   storageNodes: StorageChoices | undefined,
 ): PlanState {
   const client = useClient()
-  const { prune, resolveImage } = choices
+  const { prune, resolveImage, keepImages } = choices
   // This timestamp is part of the query key, so the plan is recomputed after the user creates or recreates a volume.
   const lastVolumeCreation = useOperations()
     .filter(
@@ -340,6 +348,7 @@ function usePlan(
       'source' in planned ? sourceKey(planned.source) : planned.revision,
       prune,
       resolveImage,
+      keepImages,
       storageNodes,
       lastVolumeCreation,
     ],
@@ -352,6 +361,7 @@ function usePlan(
               source: planned.source,
               prune,
               resolveImage,
+              keepImages,
               prepareStorage: true,
               storageNodes,
             },
