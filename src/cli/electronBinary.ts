@@ -3,7 +3,6 @@ import { execFile } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
-import { promisify } from 'node:util'
 
 const executables: Partial<Record<NodeJS.Platform, string>> = {
   darwin: 'Electron.app/Contents/MacOS/Electron',
@@ -17,18 +16,40 @@ export function findElectron(env: NodeJS.ProcessEnv = process.env): string | nul
   return folder !== null && existsSync(join(folder, name)) ? join(folder, name) : null
 }
 
-/** Downloads Electron if it is missing. Returns null if the download fails or takes over five minutes. */
+/** Downloads Electron if it is missing. If the download fails, prints the reason and returns null. */
 export async function ensureElectron(): Promise<string | null> {
   const installed = findElectron()
   const packageDir = findElectronPackage()
   if (installed !== null || packageDir === null || process.env.ELECTRON_OVERRIDE_DIST_PATH !== undefined)
     return installed
   const notice = setTimeout(() => process.stderr.write('Downloading Electron, about 120 MB …\n'), 3000)
-  await promisify(execFile)(process.execPath, [join(packageDir, 'install.js')], {
-    timeout: 5 * 60_000,
-  }).catch(() => undefined)
+  const failure = await downloadElectron(packageDir, process.env)
   clearTimeout(notice)
+  if (failure !== null) process.stderr.write(`Downloading Electron: ${failure}\n`)
   return findElectron()
+}
+
+/** Electron's install script reports every network error as "fetch failed", without its cause. */
+const PRINT_NETWORK_ERRORS = `import { subscribe } from 'node:diagnostics_channel'
+subscribe('undici:request:error', ({ error }) => console.error('Error:', error.message || error.code))`
+
+/** Returns the reason for a failure, or null. */
+export function downloadElectron(packageDir: string, env: NodeJS.ProcessEnv): Promise<string | null> {
+  const preload = `--import=data:text/javascript,${encodeURIComponent(PRINT_NETWORK_ERRORS)}`
+  const proxyEnv = {
+    ELECTRON_GET_USE_PROXY: '1',
+    HTTPS_PROXY: env.HTTPS_PROXY || env.npm_config_https_proxy || env.npm_config_proxy,
+    NO_PROXY: env.NO_PROXY || env.npm_config_noproxy,
+  }
+  const options = { env: { ...env, ...proxyEnv }, timeout: 5 * 60_000 }
+  return new Promise((resolve) => {
+    execFile(process.execPath, [preload, join(packageDir, 'install.js')], options, (error, _, stderr) => {
+      if (error === null) return resolve(null)
+      if (error.killed) return resolve('Timed out after five minutes')
+      const reason = /^\w*Error.*?: (.+)/m.exec(stderr)?.[1] ?? `Exited with ${error.signal ?? error.code}`
+      resolve(reason.replaceAll(/\/\/[^/\s]*@/g, '//'))
+    })
+  })
 }
 
 /** The folder of the `electron` npm package, either in this repository or installed next to Swarmdeck. */
