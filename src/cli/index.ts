@@ -17,6 +17,8 @@ else if (command.kind === 'stack') {
   const { verb, args } = command
   await runOnSupportedNode([verb, ...args], async () => {
     hideExperimentalWarnings()
+    const { trustSystemCertificates } = await import('../main/core/platform/systemCertificates.ts')
+    trustSystemCertificates()
     const { runInProcess } = await import('./stack/runInProcess.ts')
     await runInProcess(verb, args)
   })
@@ -76,7 +78,7 @@ function explainMissingElectron(electronPackage: string | null): string {
     return `ELECTRON_OVERRIDE_DIST_PATH is set to ${override}, but that folder does not contain Electron.`
   return electronPackage === null
     ? 'Electron is not installed. To use the desktop window, run: npm install -g electron'
-    : 'Electron could not be downloaded. To use a local copy, set ELECTRON_OVERRIDE_DIST_PATH to the folder that contains the Electron executable.'
+    : 'Electron could not be downloaded. Behind a proxy, set HTTPS_PROXY. To use a local copy, set ELECTRON_OVERRIDE_DIST_PATH to the folder that contains the Electron executable.'
 }
 
 /**

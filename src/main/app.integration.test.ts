@@ -1,6 +1,7 @@
 // Tests the backend directly against the demo swarm, without Electron or the browser host.
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import net from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
@@ -304,4 +305,8 @@ test('a Git stack lists the commits since its last deploy', async () => {
   commit(2)
   commit(3)
   expect(await listNewCommits()).toEqual(['Run 3 by mia', 'Run 2 by mia'])
+})
+
+test('gives a distant server time to respond before it tries the next address', () => {
+  expect(net.getDefaultAutoSelectFamilyAttemptTimeout()).toBe(2000)
 })

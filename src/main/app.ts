@@ -1,5 +1,6 @@
 // Creates all features in dependency order and combines them into the backend. The desktop app and the
 // browser host both use this backend.
+import net from 'node:net'
 import { contract, type Handlers } from '../shared/contract/index.ts'
 import { NO_CLUSTER } from '../shared/state/alert.ts'
 import type { Volume } from '../shared/model/data/volume.ts'
@@ -108,6 +109,8 @@ interface AllFeatures extends Pick<ClusterObservers, 'recorder'> {
 
 /** Opens the database in `deps.dataDir`. Throws AppError `store.failed` if the database cannot be opened. */
 export async function createApp(deps: AppDeps): Promise<App> {
+  // Node.js abandons each address of a server but the last after 250 ms, which is too short for a distant one.
+  net.setDefaultAutoSelectFamilyAttemptTimeout(2000)
   // Features are created in dependency order. These three bindings break the remaining cycles.
   // An action can use the tools of any feature, and several features follow each cluster that the core opens.
   const all = lateBinding<AllFeatures>('all features')

@@ -17,6 +17,7 @@ import { buildPortForwardCommand, openInBrowser } from './core/platform/openInBr
 import { osUser } from './core/platform/osUser.ts'
 import { readPrivateFile } from './core/platform/privateFile.ts'
 import { fetchThroughProxy } from './core/platform/fetchThroughProxy.ts'
+import { trustSystemCertificates } from './core/platform/systemCertificates.ts'
 import { sessionSecrets } from './core/store/keychain.ts'
 import { generateKey, keyFileSecrets } from './core/store/keyFile.ts'
 import { version } from './core/version.ts'
@@ -40,6 +41,7 @@ async function main(): Promise<void> {
 
   const { token, tokenFile } = loadStartupToken(options, env)
   const secrets = openHostSecretStore(options)
+  trustSystemCertificates()
   const proxyWarning = fetchThroughProxy(env)
   if (proxyWarning !== null) console.error(`swarmdeck: ${proxyWarning}`)
   const user = osUser(env)

@@ -17,13 +17,7 @@ export function openTcp(
   platform: NodeJS.Platform,
 ): Promise<net.Socket> {
   return new Promise((resolve, reject) => {
-    const socket = net.connect({
-      host,
-      port,
-      noDelay: true,
-      keepAlive: true,
-      autoSelectFamilyAttemptTimeout: 2000,
-    })
+    const socket = net.connect({ host, port, noDelay: true, keepAlive: true })
     const address = hostAndPort(host, port)
     const fail = (error: unknown): void => {
       clearTimeout(timer)

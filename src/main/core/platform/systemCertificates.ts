@@ -1,0 +1,13 @@
+import tls from 'node:tls'
+
+/**
+ * Node.js ignores the system's certificates, which may include a company's own authority. Docker connections
+ * are not affected, because they name their authority.
+ */
+export function trustSystemCertificates(): void {
+  // Added in Node.js 22.19 and 24.5.
+  if (!('setDefaultCACertificates' in tls)) return
+  tls.setDefaultCACertificates([
+    ...new Set([...tls.getCACertificates('default'), ...tls.getCACertificates('system')]),
+  ])
+}
