@@ -111,9 +111,12 @@ describe('a repository', () => {
     ],
     [
       { 'package.json': json({ engines: { node: '>=24' } }), '.nvmrc': '22', 'index.js': '' },
-      { version: '26' },
+      { version: '24' },
     ],
-    [{ 'package.json': '{}', 'yarn.lock': '' }, { dockerfile: /npm install -g yarn@1\n/ }],
+    [{ 'package.json': json({ engines: { node: '>=18' } }), 'index.js': '' }, { version: '24' }],
+    [{ 'package.json': json({ engines: { node: '>=25' } }), 'index.js': '' }, { version: '26' }],
+    [{ 'package.json': '{}', '.nvmrc': '26', 'index.js': '' }, { version: '26' }],
+    [{ 'package.json': '{}', '.nvmrc': '26', 'yarn.lock': '' }, { dockerfile: /npm install -g yarn@1\n/ }],
     [
       { 'package.json': json({ engines: { node: '24' } }), 'yarn.lock': '' },
       { dockerfile: /^(?!.*yarn@1)/s },
@@ -254,7 +257,7 @@ describe('a Dockerfile', () => {
 
   it('installs dependencies before copying the source, so that they stay cached', async () => {
     const { dockerfile } = await detect(files)
-    expect(dockerfile).toBe(`FROM node:26-slim
+    expect(dockerfile).toBe(`FROM node:24-slim
 WORKDIR /app
 COPY package.json package-lock.json ./
 RUN --mount=type=cache,target=/root/.npm npm ci

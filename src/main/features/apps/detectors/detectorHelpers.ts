@@ -105,9 +105,9 @@ export const aptInstall = (packages: readonly string[]): string =>
   ''
 
 /**
- * Finds the newest version that satisfies a range such as `>=3.9,<3.13`, `^8.2 || ^8.3`, `20.x` or `3.12.4`.
+ * Finds the first version that satisfies a range such as `>=3.9,<3.13`, `^8.2 || ^8.3`, `20.x` or `3.12.4`.
  * If no known version matches, returns the version written in the range.
- * @param knownVersions the known versions, newest first. An empty range selects the first version.
+ * @param knownVersions the known versions, in order of preference. An empty range selects the first version.
  */
 export function findNewestVersion(
   range: string | null | undefined,

@@ -34,8 +34,8 @@ const parseManifest = (text: string | null): Manifest => {
   return isManifest(parsed) ? parsed : {}
 }
 
-/** LTS releases, newest first. */
-const releases = ['26', '24', '22', '20', '18'] as const
+/** LTS releases, in order of preference. Node.js 26 lacks `SlowBuffer`, which older dependencies need. */
+const releases = ['24', '26', '22', '20', '18'] as const
 
 interface Framework {
   /** The dependency that identifies the framework. */
