@@ -29,8 +29,8 @@ test('rejects downgrades, and MongoDB upgrades that skip a major version', () =>
 
 test('offers upgrades with the same registry and variant', () => {
   expect(upgradeImages('postgres', 'mirror.example:5000/postgres:16.1-alpine@sha256:01')).toEqual([
-    expect.stringMatching(/^mirror\.example:5000\/postgres:18\.\d+-alpine$/),
-    expect.stringMatching(/^mirror\.example:5000\/postgres:17\.\d+-alpine$/),
+    'mirror.example:5000/postgres:18-alpine',
+    'mirror.example:5000/postgres:17-alpine',
   ])
   expect(upgradeImages('mongodb', 'mongo:6.0')).toEqual([expect.stringMatching(/^mongo:7\.0/)])
   expect(upgradeImages('postgres', 'postgis/postgis:16-3.5')).toEqual([])

@@ -39,14 +39,15 @@ export type RetryMode = 'untaken' | 'unanswered' | 'none'
 
 /**
  * Chooses the retry mode from the Traefik version. Traefik 3.7 added retries for interrupted requests. In
- * 3.7.0 to 3.7.7, retries break WebSockets, so Swarmdeck turns off all retries for those versions.
+ * 3.7.0 to 3.7.7, retries break WebSockets, so Swarmdeck turns off all retries for those versions. The tag
+ * `v3.7` counts as the newest patch release.
  */
 export function getRetryMode(image: string): RetryMode {
   const [, major = NaN, minor = NaN, patch = NaN] = (
     /traefik:v?(\d+)(?:\.(\d+))?(?:\.(\d+))?/.exec(image) ?? []
   ).map(Number)
   if (major === 3 && minor === 7 && patch < 8) return 'none'
-  return major > 3 || (major === 3 && (minor > 7 || (minor === 7 && patch >= 8))) ? 'unanswered' : 'untaken'
+  return major > 3 || (major === 3 && minor >= 7) ? 'unanswered' : 'untaken'
 }
 
 /**

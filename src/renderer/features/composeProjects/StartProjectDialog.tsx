@@ -99,7 +99,7 @@ export function StartProjectDialog({ connectionId, control, project }: StartProj
         onError={(error) => form.setFailure(errorData(error))}
         kinds={['text', 'files', 'folder', 'git']}
         textLabel="compose.yaml"
-        placeholder={'services:\n  web:\n    image: nginx:1.27\n    ports: ["8080:80"]'}
+        placeholder={'services:\n  web:\n    image: nginx:stable\n    ports: ["8080:80"]'}
       />
       {values.kind === 'folder' && (
         <Switch

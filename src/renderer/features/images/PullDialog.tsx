@@ -39,7 +39,7 @@ export function PullDialog({ image: initialImage = '', nodes, ...common }: PullD
     >
       <TextInput
         label="Image"
-        placeholder="nginx:1.27"
+        placeholder="nginx:stable"
         {...form.text('image')}
         {...plainText}
         data-autofocus

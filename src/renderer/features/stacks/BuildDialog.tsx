@@ -102,7 +102,7 @@ export function BuildDialog(props: BuildDialogProps) {
         onError={(error) => form.setFailure(errorData(error))}
         kinds={['folder', 'files', 'git', 'text']}
         textLabel="Dockerfile"
-        placeholder="FROM nginx:1.27"
+        placeholder="FROM nginx:stable"
       />
       {build !== undefined && build.context !== '.' && (
         <p className={classes.quiet}>The build context is {build.context}, relative to the Compose file.</p>

@@ -25,9 +25,9 @@ export function TemplateUpdateNotice({ connectionId, stack }: NewTemplateNoticeP
     <div className={classes.drift} role="status" aria-label="New template version">
       <StatusGlyph status="warn" size={14} />
       <span>
-        {from === to
+        {from === to || from.startsWith(`${to}.`)
           ? `The template ${name} has changed since this stack was created.`
-          : `Version ${to} of the ${name} template is available. This stack uses ${from}.`}
+          : `Version ${to} of the ${name} template is available. This stack uses ${from}. Read the application’s upgrade notes and back up its data first.`}
       </span>
       <Link to={address.newestPlan(connectionId, stack)}>See the plan</Link>
     </div>

@@ -30,7 +30,7 @@ export type TemplateField = z.infer<typeof templateField>
 /** Who can access the app right after it is deployed, and what the user should do first. */
 export const firstVisit = z.object({
   /**
-   * - `login`: the app requires a password from the template form.
+   * - `login`: the app requires a password that only the owner can set, usually in the template form.
    * - `firstVisitor`: the first visitor creates the admin account.
    * - `defaultLogin`: the app has a publicly known password.
    * - `open`: anyone can use the app or register.

@@ -1,4 +1,5 @@
 // Detects Deno servers and static sites.
+import { pinnedVersion } from '../../../../shared/imageTags.ts'
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import { tryParseJsonc } from '../../../core/platform/tryParseJson.ts'
@@ -16,7 +17,7 @@ import {
 import { nginxStage } from './staticSite.ts'
 
 /** This must be a full version, because Deno images have no tags such as `2` or `2.8`. */
-const LATEST_VERSION = '2.8.0'
+const LATEST_VERSION = pinnedVersion('denoland/deno')
 
 /** Expands a version such as `2.1` to `2.1.0`, because Deno images are tagged only with full versions. */
 function fullVersion(version: string): string {

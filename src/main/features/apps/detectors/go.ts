@@ -1,4 +1,5 @@
 // Detects Go apps. The generated Dockerfile builds a single binary and copies it into a small image.
+import { pinnedVersion } from '../../../../shared/imageTags.ts'
 import {
   copyRuntimeFolders,
   lines,
@@ -10,7 +11,7 @@ import {
   type Detect,
 } from './detectorHelpers.ts'
 
-const LATEST_VERSION = '1.25'
+const LATEST_VERSION = pinnedVersion('golang')
 
 const cgoPackages = /\b(?:mattn\/go-sqlite3|confluent-kafka-go|h2non\/bimg|gorm\.io\/driver\/sqlite)\b/
 

@@ -1,6 +1,7 @@
 // Runs restic on a node, in a temporary container. Each script arrives on stdin together with the keys, so neither
 // appears in a command line, in `docker inspect`, in Docker's events or on the node's disk.
 import { AppError } from '../../../../shared/errors.ts'
+import { pinnedImage } from '../../../../shared/imageTags.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 import { abortAfter } from '../../../../shared/util/withTimeout.ts'
@@ -14,7 +15,7 @@ import { createScratchName, scratchLabels } from '../../storage/index.ts'
 import type { Repository } from './repository.ts'
 import { createRetryLimit, toResticError, type ResticFailure } from './resticErrors.ts'
 
-export const RESTIC_IMAGE = 'restic/restic:0.18.1'
+export const RESTIC_IMAGE = pinnedImage('restic/restic')
 
 export type ResticNode = Pick<SwarmNode, 'id' | 'hostname'>
 export type ResticTools = Pick<ActionTools, 'nodeHost' | 'logins'>

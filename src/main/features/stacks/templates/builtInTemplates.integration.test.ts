@@ -125,7 +125,8 @@ it.each(builtInTemplates.map(({ entry }) => [entry.name, entry] as const))(
   async (_, { id, fields, firstVisit: declared }) => {
     const { access } = firstVisit.parse(declared)
     expect(access).not.toBe('unknown')
-    expect(access === 'login').toBe(fields.some(({ of }) => of === 'password'))
+    // Vikunja starts without any account.
+    expect(access === 'login').toBe(id === 'vikunja' || fields.some(({ of }) => of === 'password'))
     const isPublished = servicesOf(await fill(id)).some(({ ports = [] }) => ports.length > 0)
     expect(access === 'none').toBe(!isPublished)
   },
@@ -173,6 +174,7 @@ const readTimeouts = ['web', 'websecure'].map((name): unknown =>
 it.each([
   ['immich', 'database', { environment: { POSTGRES_USER: 'postgres' } }],
   ['vikunja', 'vikunja', { user: '0' }],
+  ['gitea', 'gitea', { environment: { GITEA__actions__RUN_RETENTION_DAYS: '0' } }],
   [
     'traefik',
     'traefik',
@@ -224,11 +226,13 @@ it('lists the URLs of a deployed stack’s web page, but not its other ports', a
 it.each([
   ['syncthing', {}],
   ['ntfy', {}],
+  ['gitea', {}],
+  ['vikunja', {}],
   ['vaultwarden', { SIGNUPS: 'true' }],
 ])('reports an open stack from an older %s template as open', async (id, values) => {
   const { template: origin } = await fill(id, { values })
   const template = builtInTemplates.find(({ entry }) => entry.id === id)
-  expect(origin && template?.firstVisitOf?.({ ...origin, files: {} }).access).toBe('open')
+  expect(origin && template?.firstVisitOf?.({ ...origin, files: {}, compose: '' }).access).toBe('open')
 })
 
 it('describes the running revision instead of an update that was rolled back', async () => {
@@ -279,6 +283,30 @@ it('warns about Umami’s default login', () => {
     access: 'defaultLogin',
     note: expect.stringMatching(/admin.*umami.*change the password/),
   })
+})
+
+it.each([
+  ['gitea', { GITEA__service__DISABLE_REGISTRATION: 'true', GITEA__openid__ENABLE_OPENID_SIGNUP: 'false' }],
+  ['mealie', { ALLOW_SIGNUP: 'false' }],
+  ['vaultwarden', { SIGNUPS_ALLOWED: 'false' }],
+  ['vikunja', { VIKUNJA_SERVICE_ENABLEREGISTRATION: 'false' }],
+])('%s closes public registration', async (id, environment) => {
+  const source = await fill(id)
+  expect(servicesOf(source).find(({ name }) => name === id)).toMatchObject({ environment })
+  const template = builtInTemplates.find(({ entry }) => entry.id === id)
+  expect(source.template && template?.firstVisitOf?.(source.template).access).not.toBe('open')
+})
+
+it.each([
+  'postgres:17',
+  'ghcr.io/immich-app/postgres:14',
+  'mariadb:11.8',
+  'mysql:8.4',
+  'redis:8',
+  'valkey/valkey:8',
+  'nextcloud:33',
+])('stays with %s, which wrote the data of deployed stacks', (image) => {
+  expect(pinnedImages).toContainEqual(expect.stringMatching(`^${image}\\b`))
 })
 
 it('keeps the previous hash of each reworded template', () => {

@@ -40,3 +40,15 @@ it('treats Portainer templates the same way, and accepts the hash of earlier rel
   expect(isOutdated(digest, fromCatalog({ image: 'nginx:2' }))).toBe(true)
   expect(isOutdated(digestOf(entry), fromCatalog({}))).toBe(false)
 })
+
+it.each([
+  ['3.7.11', '3.7', true],
+  ['6.59.0', '6', true],
+  ['1.25.4', '28', true],
+  ['3.7', '3.10', true],
+  ['3.8.0', '3.7', false],
+  ['3.70.1', '3.7', false],
+  ['3.7.11', '3.7.1', false],
+])('a stack of version %s is offered version %s: %s', (deployed, version, isOffered) => {
+  expect(isNewer(builtIn({ version }), { digest: '', version: deployed })).toBe(isOffered)
+})

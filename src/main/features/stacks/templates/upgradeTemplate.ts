@@ -12,12 +12,15 @@ import { digestOf, type TemplateOrigin, type Template } from './template.ts'
 
 /**
  * Whether the template has changed since the stack was deployed. Returns false if the template's app version
- * is older than the deployed version, so that a downgrade is never offered.
+ * is older than the deployed version, so that a downgrade is never offered. A series such as 3.7 stands for
+ * its newest release, so it is not older than 3.7.11.
  */
 export const isNewer = (
   { entry, digest, legacyDigest }: Template,
   created: Pick<TemplateOrigin, 'digest' | 'version'>,
-): boolean => ![digest, legacyDigest].includes(created.digest) && byName(entry.version, created.version) >= 0
+): boolean =>
+  ![digest, legacyDigest].includes(created.digest) &&
+  (created.version.startsWith(`${entry.version}.`) || byName(entry.version, created.version) >= 0)
 
 /** Upgrades the stack's files, and keeps its passwords, variables and edits. Throws the same errors as `fillTemplate`. */
 export async function upgradeTemplate(

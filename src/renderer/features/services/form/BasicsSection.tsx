@@ -96,7 +96,7 @@ function ImageRows({ form, children }: SectionProps & { readonly children?: Reac
           <>
             <TextInput
               id={id}
-              placeholder="nginx:1.27"
+              placeholder="nginx:stable"
               required
               autoComplete="off"
               spellCheck={false}

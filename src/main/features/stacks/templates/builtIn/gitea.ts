@@ -12,10 +12,14 @@ export const gitea = defineTemplate({
   storage: '5 GiB',
   site: { service: 'gitea', port: 3000 },
   asks: [{ name: 'SSH_PORT', label: 'Git SSH port', of: 'port', value: '2222' }],
-  checkedAgainst: [{ repository: 'go-gitea/gitea', version: 'v1.25.4' }],
+  checkedAgainst: [{ repository: 'go-gitea/gitea', version: 'v1.27.3' }],
   firstVisit: {
     access: 'firstVisitor',
-    note: 'Open the application right after the deploy, and create the administrator account in the installer. To stop strangers from signing up, also turn off self-registration in the installer.',
+    note: 'Open the application right after the deploy, and create the administrator account in the installer. Registration is closed, so the administrator adds other users.',
+  },
+  openIf: {
+    applies: ({ compose }) => !compose.includes('DISABLE_REGISTRATION'),
+    note: 'This stack was created with a Gitea version in which any user can run commands on the server. Unless you turned off registration, anyone can become a user. Create the administrator account, and deploy the template update.',
   },
   compose: `services:
   gitea:
@@ -30,6 +34,11 @@ export const gitea = defineTemplate({
       GITEA__server__DOMAIN: $SITE_HOST
       GITEA__server__SSH_DOMAIN: $SITE_HOST
       GITEA__server__SSH_PORT: $SSH_PORT
+      GITEA__service__DISABLE_REGISTRATION: 'true'
+      # Registration through OpenID ignores the setting above.
+      GITEA__openid__ENABLE_OPENID_SIGNUP: 'false'
+      # Gitea would otherwise delete workflow runs after 400 days.
+      GITEA__actions__RUN_RETENTION_DAYS: '0'
     secrets: [db_password]
     ports:
       - $SSH_PORT:22

@@ -11,7 +11,7 @@ export const umami = defineTemplate({
   memory: '512 MiB',
   storage: '2 GiB',
   site: { service: 'umami', port: 3000, published: 3002 },
-  checkedAgainst: [{ repository: 'umami-software/umami', version: 'v3.0.3' }],
+  checkedAgainst: [{ repository: 'umami-software/umami', version: '02fa5e5d1a' }],
   firstVisit: {
     access: 'defaultLogin',
     note: 'Right after the deploy, log in as “admin” with the password “umami”. Then change the password.',

@@ -12,11 +12,13 @@ export const vikunja = defineTemplate({
   storage: '1 GiB',
   site: { service: 'vikunja', port: 3456 },
   checkedAgainst: [{ repository: 'go-vikunja/vikunja', version: 'v2.5.0' }],
-  // The template deliberately omits VIKUNJA_SERVICE_ENABLEREGISTRATION. Users add this variable to turn off
-  // registration. If the template set it, a template update could overwrite their value.
   firstVisit: {
-    access: 'open',
-    note: 'Anyone can register. Create your accounts, then turn off registration: in the stack file, add VIKUNJA_SERVICE_ENABLEREGISTRATION: "false" to the vikunja service’s environment and deploy again.',
+    access: 'login',
+    note: 'Registration is closed. To create an account, choose “Run a command…” in the vikunja service’s menu, select “Run without a shell”, and enter “/app/vikunja/vikunja user create -u NAME -e EMAIL -p TEMPORARY_PASSWORD”. Then log in and change the password.',
+  },
+  openIf: {
+    applies: ({ compose }) => !compose.includes('ENABLEREGISTRATION'),
+    note: 'This stack was created with open registration. Create your accounts, and then deploy the template update, which closes it.',
   },
   // The app has no health check, because `vikunja healthcheck` runs migrations, which a timeout would interrupt.
   compose: `services:
@@ -26,6 +28,7 @@ export const vikunja = defineTemplate({
     user: '0'
     environment:
       VIKUNJA_SERVICE_PUBLICURL: $SITE_URL
+      VIKUNJA_SERVICE_ENABLEREGISTRATION: 'false'
       VIKUNJA_SERVICE_SECRET_FILE: /run/secrets/service_secret
       VIKUNJA_DATABASE_TYPE: postgres
       VIKUNJA_DATABASE_HOST: db
