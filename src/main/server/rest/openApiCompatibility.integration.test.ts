@@ -16,6 +16,14 @@ it.each(readdirSync(baselines))('keeps the API of %s working', (name) => {
   expect(findApiBreaks(released, current)).toEqual([])
 })
 
+it('avoids the forms for which openapi-python-client omits an operation', () => {
+  const text = JSON.stringify(current)
+  expect(text.match(/"default":\{(?!"\$ref").{0,40}/g)).toBeNull()
+  expect(text).toContain('"default":false')
+  for (const [, name = ''] of text.matchAll(/"allOf":\[\{"\$ref":"#\/components\/schemas\/(.+?)"/g))
+    expect(getPath(current, 'components', 'schemas', name, 'type')).toBe('object')
+})
+
 /** A route to compare, and the part of the document to change. */
 const route = (path: string, method: string) => ({ path, part: ['paths', path, method] })
 const component = (name: string, path: string) => ({ path, part: ['components', 'schemas', name] })

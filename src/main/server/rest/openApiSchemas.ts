@@ -13,7 +13,8 @@ import { labels } from '../../../shared/services/serviceSpec.ts'
 import { stackPlan } from '../../../shared/model/swarm/stack.ts'
 import { swarmObject } from '../../../shared/model/swarm/secretOrConfig.ts'
 import { task } from '../../../shared/model/swarm/task.ts'
-import { getPath, recordOf, type Json } from '../../../shared/util/json.ts'
+import { getPath, isRecord, recordOf, type Json } from '../../../shared/util/json.ts'
+import { actionRequests } from './handlers/actions.ts'
 import { statusOf } from './response.ts'
 
 /** Generated clients name their types after these keys, so do not rename them. */
@@ -54,6 +55,7 @@ export class SchemaCollector {
     const metadata = z.registry<{ id: string }>()
     for (const [id, schema] of Object.entries(components)) metadata.add(schema, { id })
     for (const schema of action.options) metadata.add(schema, { id: `Action.${schema.shape.kind.value}` })
+    for (const [kind, schema] of actionRequests) metadata.add(schema, { id: `Request.${kind}` })
     const all = z.object(Object.fromEntries(this.#pending.map(({ schema }, index) => [index, schema])))
     // `io: 'input'` makes the schemas allow unknown properties, so that adding a response field later does
     // not break clients.
@@ -88,6 +90,8 @@ function override({
     delete jsonSchema.pattern
     delete jsonSchema.allOf
   }
+  // openapi-python-client omits every operation that uses an object with a default.
+  if (isRecord(jsonSchema.default)) delete jsonSchema.default
   // Zod adds these constraints to every timestamp and integer. Remove them to keep the document small.
   if (jsonSchema.format === 'date-time') delete jsonSchema.pattern
   if (jsonSchema.minimum === Number.MIN_SAFE_INTEGER) delete jsonSchema.minimum

@@ -7,10 +7,14 @@ import { data } from '../response.ts'
 import type { Handler } from '../route.ts'
 
 const options = z.object({ dryRun: z.boolean().default(false) })
+/** By kind. Client generators cannot add a field to a whole union, so each action gets it separately. */
+export const actionRequests = new Map(
+  action.options.map((each) => [each.shape.kind.value, z.intersection(each, options)]),
+)
 
 export const run: Handler = {
   query: operationQuery,
-  body: action.and(options),
+  body: z.union([...actionRequests.values()]),
   result: z.union([operationResult, contract.actions.preview.output]),
   async run(request) {
     const { client, signal } = request
