@@ -99,7 +99,14 @@ export async function recordDeploy(
   const saveFingerprintsTo =
     (revisionId: string): DeployRecorder['withFingerprints'] =>
     (updates) =>
-      runBeforeEnd(() => stacks.marks.save(revisionId, fingerprints), updates)
+      runBeforeEnd(
+        () =>
+          stacks.marks.save(revisionId, {
+            ...fingerprints,
+            ...(unapplied.size === 0 && pending.fileFingerprints),
+          }),
+        updates,
+      )
   // Redeploying the same files without changes does not create a revision.
   const hasChanges = document.created + document.updated + document.removed > 0
   const [newest] = stacks.revisions.listAll(swarmId, stack)

@@ -52,6 +52,7 @@ async function keep({
     history,
     changedKeys,
     hasValue: async ({ name }, data) => btoa(name) === data,
+    hadValue: () => false,
   })
   const refusal = result.findings.find(({ severity }) => severity === 'error')
   return refusal?.code ?? loadStack(result.source).file?.secrets

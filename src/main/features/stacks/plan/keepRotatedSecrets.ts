@@ -33,6 +33,8 @@ interface RotationContext extends SecretBaseline {
   readonly history: readonly StoredRevision[]
   /** Returns null if the value cannot be compared. */
   readonly hasValue: (secret: LiveObject, data: string) => Promise<boolean | null>
+  /** Whether the history shows that the version had this value. */
+  readonly hadValue: (version: string, data: string) => boolean
 }
 
 /** Declares each kept version in the files. `requested` has the versions that the files asked for, by key. */
@@ -94,6 +96,12 @@ export const listUsedSecrets = ({ secrets, services }: ComposeFile, stack: strin
       .map(([key, secret]) => [key, engineName(stack, key, secret)]),
   )
 
+/** Returns the content in base64, as it is sent to Docker. */
+export function readSecretFile({ secrets }: ComposeFile, key: string): string | undefined {
+  const data = secrets[key]?.data
+  return data === undefined ? undefined : Buffer.from(data).toString('base64')
+}
+
 const isRotated = ({ labels }: LiveObject): boolean => versionOfLabel in labels
 
 function findNewerInUse(
@@ -130,9 +138,9 @@ async function findRequestedVersion(
   declared: string,
   current: LiveObject,
   context: RotationContext,
-): Promise<{ readonly name: string; readonly isAssumed?: true } | null> {
-  const { file, live, stack, author, hasValue } = context
-  const data = file.secrets[key]?.data
+): Promise<{ readonly name: string; readonly isAssumed?: boolean } | null> {
+  const { file, live, stack, author, hasValue, hadValue } = context
+  const data = readSecretFile(file, key)
   if (data === undefined) return { name: declared }
   const isVersion = (name: string): boolean => name === declared || isLaterVersion(name, declared)
   const origin = current.labels[versionOfLabel]
@@ -141,17 +149,17 @@ async function findRequestedVersion(
   )
   const differing = new Set<string>()
   for (const secret of [current, ...others.toSorted(byVersion)]) {
-    const isSame = await hasValue(secret, Buffer.from(data).toString('base64'))
+    const isSame = await hasValue(secret, data)
     if (isSame) return { name: secret.name }
     if (isSame === false) differing.add(secret.name)
   }
-  // The value of a deleted version looks like a new value. It may have leaked, so the user must decide.
+  // The value of a deleted version looks like a new value. It may have leaked, so without proof the user must decide.
   const previous =
     listRequests(context)
       .find((each) => each.author === author)
       ?.names.find(isVersion) ?? origin
   return previous !== undefined && isVersion(previous) && !differing.has(previous)
-    ? { name: previous, isAssumed: true }
+    ? { name: previous, isAssumed: !hadValue(previous, data) }
     : null
 }
 

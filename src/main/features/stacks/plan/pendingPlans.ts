@@ -9,11 +9,13 @@ import type {
 } from '../../../../shared/model/swarm/stack.ts'
 import type { NewHostFolder } from '../../../core/actions/newHostFolder.ts'
 import type { Json, StackRequests } from '../../../core/compose/buildDeployRequests.ts'
+import type { SecretFingerprints } from '../revisions/secretFingerprints.ts'
 import type { LiveObject, LiveService } from './readLiveSwarm.ts'
 import type { VolumeFill } from './planVolumeFiles.ts'
+import type { ProposedService } from '../../../core/actions/proposal.ts'
 import type { ResolvedImage } from '../../../core/images/resolveImage.ts'
 
-export interface DesiredService {
+export interface DesiredService extends Pick<ProposedService, 'reusesImage' | 'canKeepImage'> {
   readonly key: string
   readonly name: string
   /** Refers to secrets and configs by name. Their IDs are added during the deploy. */
@@ -49,6 +51,8 @@ export interface PendingPlan {
   readonly source: StackSource
   /** The paths of files that are used only as secret content. The content of these files is never stored. */
   readonly secretFiles: readonly string[]
+  /** Set for a pipeline's deploy. See `toFileKey`. */
+  readonly fileFingerprints?: SecretFingerprints
   /** The networks to create. */
   readonly networks: StackRequests['networks']
   /**

@@ -7,8 +7,9 @@ import { formatList } from '../../../core/actions/previewText.ts'
 import { type NamedService, findDnsNameConflicts } from '../../../../shared/network/dnsNameConflicts.ts'
 import { type LiveSwarm, networkNames } from './readLiveSwarm.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
-import type { DesiredService } from './pendingPlans.ts'
+import type { DesiredService, PendingPlan } from './pendingPlans.ts'
 import { getPath, listOf, recordOf, textOf, type Json } from '../../../../shared/util/json.ts'
+import { isSystemPath } from '../../../../shared/storage/classifyMount.ts'
 import type { LocalBuilds } from '../../services/index.ts'
 import type { LiveRevisions } from '../revisions/runningRevisions.ts'
 
@@ -79,6 +80,25 @@ export function findNameConflicts(services: readonly DesiredService[], stack: st
   )
 }
 
+/** Pipelines can rely on this code for every bind mount. The window shows only the problems with a path. */
+export function findBindMounts({ services, plan }: PendingPlan): PlanFinding[] {
+  const paths = services
+    .flatMap(({ spec }) => listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts')))
+    .filter((mount) => getPath(mount, 'Type') === 'bind')
+    .map((mount) => textOf(getPath(mount, 'Source')))
+    .filter((path) => !isSystemPath(path))
+  if (paths.length === 0 || plan.findings.some(({ code }) => code === 'plan.bindMount')) return []
+  return [
+    createFinding(
+      'note',
+      'plan.bindMount',
+      null,
+      `The stack mounts ${formatList([...new Set(paths)], 5)} from its nodes.`,
+      'A path must exist on every node that can run its service. Swarm does not sync the content.',
+    ),
+  ]
+}
+
 /** Finds network aliases that a service shares with a service of another stack. */
 export function findSharedNames(
   desired: readonly DesiredService[],
@@ -145,6 +165,22 @@ export function findUncheckedBuilds(
         'If you rebuilt the image, restart the service or use a new tag.',
       ),
     )
+}
+
+export function findKeptImages(desired: readonly DesiredService[]): PlanFinding[] {
+  const names = desired.flatMap(({ name, image, reusesImage }) =>
+    reusesImage && !image.includes('@') ? name : [],
+  )
+  if (names.length === 0) return []
+  return [
+    createFinding(
+      'note',
+      'plan.imagesKept',
+      null,
+      `${formatList(names)} will keep ${names.length === 1 ? 'its running image' : 'their running images'}.`,
+      'The registry may have newer builds. The next deploy that resolves every image will install them.',
+    ),
+  ]
 }
 
 export function findDrift({ services }: LiveRevisions): PlanFinding[] {

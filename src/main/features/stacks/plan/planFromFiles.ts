@@ -24,15 +24,18 @@ import { findRecreatedSecrets } from '../revisions/recreatedSecrets.ts'
 import { findReplacedBuilds } from '../revisions/revisionImages.ts'
 import type { StoredRevision } from '../revisions/revisionTable.ts'
 import { toStoredSource } from '../revisions/stripSecretsFromFiles.ts'
-import { matchesFingerprint } from '../revisions/secretFingerprints.ts'
+import { createFingerprint, matchesFingerprint, toFileKey } from '../revisions/secretFingerprints.ts'
 import { collectFingerprints, type StackTools } from '../stackTools.ts'
 import { readLiveSwarm } from './readLiveSwarm.ts'
 import { describeUnavailableFiles, type StackRevision } from '../../../../shared/model/swarm/stack.ts'
 import type { Connection } from '../../../../shared/model/connection.ts'
 import { isSecretValue } from './compareSecretValue.ts'
+import { isSecretFileUnchanged } from './isSecretFileUnchanged.ts'
+import { findBindMounts } from './planChecks.ts'
 import {
   keepRotatedSecrets,
   listUsedSecrets,
+  readSecretFile,
   withLatestRequest,
   type SecretBaseline,
 } from './keepRotatedSecrets.ts'
@@ -55,6 +58,7 @@ export interface PlanRequest {
   readonly createFolders?: boolean
   readonly prune: boolean
   readonly resolveImage: StackPlan['resolveImage']
+  readonly keepImages?: boolean | undefined
   /**
    * The revision to roll back to, if this is a rollback. The plan then uses that revision's exact images and
    * does not warn about outdated files.
@@ -96,6 +100,7 @@ export async function planSource(
   const fingerprints = collectFingerprints(history, stacks.marks)
   const { stack, connection, secretBaseline } = request
   const access = { engine, isReadOnly: connection?.readOnly === true }
+  const values = Object.keys(original.file.secrets).flatMap((key) => readSecretFile(original.file, key) ?? [])
   const kept =
     secretBaseline &&
     (await keepRotatedSecrets(request.source, {
@@ -105,6 +110,8 @@ export async function planSource(
       live,
       history,
       hasValue: (secret, data) => isSecretValue(access, fingerprints, secret, data, signal),
+      hadValue: (version, data) =>
+        isSecretFileUnchanged(version, data, { history, marks: stacks.marks, live, values }),
     }))
   const versioned =
     request.versionObjects && connection
@@ -151,7 +158,11 @@ export async function planSource(
   const { problems, check } = unpinned
   const { file } =
     edited === renamed ? unpinned : await loadValidFiles({ ...request, source: edited }, signal)
-  const names = [...listUsedSecrets(file, stack)].map(([key, name]) => kept?.requested.get(key) ?? name)
+  const requested = [...listUsedSecrets(file, stack)].map(([key, name]) => ({
+    name: kept?.requested.get(key) ?? name,
+    data: readSecretFile(original.file, key),
+  }))
+  const names = requested.map(({ name }) => name)
   const author = secretBaseline?.author
   // Strip secret values from the source files. They remain only in the plan's Docker requests.
   const source = toStoredSource(
@@ -214,13 +225,18 @@ export async function planSource(
   const result: PendingPlan = {
     ...pending,
     newestRevision: newest,
+    ...(author !== undefined && {
+      fileFingerprints: Object.fromEntries(
+        requested.flatMap(({ name, data }) => (data ? [[toFileKey(name), createFingerprint(data)]] : [])),
+      ),
+    }),
     unsetVariables: findUnsetVariables(problems, check),
     plan: {
       ...pending.plan,
       ...(pinned && { storage: pinned.storage }),
       // The plan also shows the services' current specs, so secrets from earlier deploys must be masked too.
       items: maskItems(findSecretValues([source, ...previousSources]), pending.plan.items),
-      findings: pending.plan.findings
+      findings: [...pending.plan.findings, ...(author === undefined ? [] : findBindMounts(pending))]
         .map(createFindingLocator(renamed, request.stack))
         .map((each) => ({ ...each, place: locate(each) })),
     },

@@ -8,6 +8,9 @@ import { createHmac, randomBytes } from 'node:crypto'
  */
 export type SecretFingerprints = Readonly<Record<string, string>>
 
+/** A pipeline's file is stored under the name of its version, because a rotation can delete that version. */
+export const toFileKey = (version: string): string => `file:${version}`
+
 /** @param data the base64-encoded value, as it is sent to Docker */
 export const createFingerprint = (data: string, salt = randomBytes(16).toString('base64url')): string =>
   `${salt}.${createHmac('sha256', salt).update(data).digest('base64url')}`
