@@ -150,6 +150,8 @@ describe.skipIf(!canStartLab).each(['sid', 'local'] as const)(
         hint: expect.stringContaining('Log in again'),
       })
       await logIn('new')
+      // Swarm replaces a task that had a temporary constraint when its credentials change.
+      await sh('docker node update --availability pause node1')
       expect(await shop.deploy(source)).toMatchObject(converged)
       expect(await containerOf('db')).toBe(databaseTask)
     })

@@ -70,7 +70,7 @@ async function check(scenario: Scenario): Promise<string> {
         if (hasImage === null) throw new Error('No SSH access.')
         // oxlint-disable-next-line typescript/no-unsafe-type-assertion
         return {
-          engine: (_: AbortSignal) => startEngine(() => (hasImage ? { body: {} } : undefined)),
+          engine: (_signal: AbortSignal) => startEngine(() => (hasImage ? { body: {} } : undefined)),
         } as Host
       },
     },

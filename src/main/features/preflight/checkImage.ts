@@ -15,7 +15,7 @@ const NODE_TIMEOUT_MS = 4000
 const MAX_NODES = 20
 const OUTAGE = { kind: 'outage', code: 'image.unresolved' } as const
 const LOGIN_HINT = 'Log in again under Settings ▸ Registries.'
-const KEEP_HINT = 'To deploy without pulling it, choose “Keep running images” (resolveImage: "changed").'
+const KEEP_HINT = 'To deploy your other changes now, choose “Keep running images”.'
 
 export const checkImage = forEachService(async (service, facts) => {
   const problem =

@@ -35,8 +35,11 @@ export function assertAccepted(problems: readonly Problem[], consent: Consent): 
   if (first.harm.kind === 'dataLoss' && first.harm.error !== undefined) throw first.harm.error
   const risks = listRisks(refused)
   if (first.harm.kind === 'dataLoss') throw dataAtRiskError(risks.dataRisks ?? [], isRule, risks)
+  const keepHint = refused.some(({ canKeepImage }) => canKeepImage)
+    ? ' In a script, “Keep running images” is resolveImage: "changed".'
+    : ''
   throw new AppError(first.harm.code, summarize(risks.outageRisks ?? []), {
-    hint: `${first.hint} ${isRule ? 'You can also run the action manually.' : 'To continue anyway, confirm the outage (acceptOutage: true).'}`,
+    hint: `${first.hint}${keepHint} ${isRule ? 'You can also run the action manually.' : 'To continue anyway, confirm the outage (acceptOutage: true).'}`,
     details: { ...risks },
   })
 }

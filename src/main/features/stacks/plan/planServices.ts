@@ -79,7 +79,10 @@ export function planServices(
       !shouldResolveImage(toDockerService(existing), requested, 'changed')
     const reusesImage = hasSameTag && resolveImage === 'changed'
     const request = serviceRequest(toDockerService(existing), requested, resolveImage, imageLookup)
-    const body = reusesImage ? withPlatformsOf(existing.spec, request.body) : request.body
+    const isSameDigest =
+      existing !== null && image.includes('@') && imageOf(request.body) === imageOf(existing.spec)
+    const keepsPlatforms = reusesImage || (isSameDigest && imageLookup?.failure !== undefined)
+    const body = keepsPlatforms ? withPlatformsOf(existing.spec, request.body) : request.body
     const isRebuilt = existing !== null && builds.get(existing.id) === 'rebuilt'
     const spec =
       existing === null
