@@ -57,6 +57,9 @@ export default defineConfig({
           ...sharedProcess,
           include: ['src/**/*.test.ts', 'scripts/**/*.test.ts', 'e2e/{chaos,fixtures}/**/*.test.ts'],
           exclude: [...slow, ...integration],
+          // These tests hardly wait, and each worker repeats the imports.
+          maxWorkers: Math.ceil(workers / 2),
+          sequence: { groupOrder: 1 },
         },
       },
       {
@@ -66,7 +69,7 @@ export default defineConfig({
       },
       {
         extends: true,
-        test: { name: 'pages', ...withDom, include: pages, maxWorkers: 1, sequence: { groupOrder: 1 } },
+        test: { name: 'pages', ...withDom, include: pages, maxWorkers: 1, sequence: { groupOrder: 3 } },
       },
       {
         extends: true,
