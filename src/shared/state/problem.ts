@@ -15,7 +15,7 @@ export const problem = alert
     rejoin: healthReason.shape.rejoin,
     /** When a failed operation started. */
     startedAt: z.string().optional(),
-    /** Set for a node that is down. The outage may have started earlier. */
+    /** Set for a node that is down and needed. The outage may have started earlier. */
     downSince: z.string().optional(),
     /** For a failure, the services whose deploy failed. */
     services: healthReason.shape.services,

@@ -39,6 +39,8 @@ export interface ClusterState {
   /** Set if the connection is up but the swarm cannot be read. */
   readonly problem: AppErrorData | null
   readonly link: LinkState
+  /** The nodes that joined or started to leave the managers in the last minute, and when that was first read. */
+  readonly roleChanges?: ReadonlyArray<{ readonly id: string; readonly at: number }> | undefined
   /** Set if the connected manager advertises an IP address that it no longer has. */
   readonly goneAddress?: LostAddress | null
   /** Resource shortages detected in the metrics. Empty or missing if metrics are not being collected. */

@@ -114,7 +114,10 @@ export class AlertTracker {
       // Demo alerts fire immediately, to simulate problems that began before Swarmdeck started.
       return { ...check, isDue: cluster.demo || now - since >= Math.max(rule.minutes * 60_000, minDelayMs) }
     })
-    const isNodeLost = waiting.some(({ isDue, finding }) => isDue && NODE_LOSS_FINDINGS.has(finding))
+    const isNodeLost = waiting.some(
+      ({ isDue, finding, details }) =>
+        isDue && details.severity === 'critical' && NODE_LOSS_FINDINGS.has(finding),
+    )
     const mutes = readMutes?.(cluster.id)
     for (const { key, details, finding, isDue } of waiting) {
       if (!isDue && !(isNodeLost && DEPENDENT_FINDINGS.has(finding))) continue

@@ -38,6 +38,10 @@ const METRIC_LABELS = { cpu: 'CPU', memory: 'memory', disk: 'disk' } as const
 const PAUSE_DELAY_MS = 30_000
 /** Connecting, a restart of Docker and a leader election all take less time. */
 const UNREADABLE_DELAY_MS = 60_000
+const MIN_DELAYS_MS: Partial<Record<FindingKind, number>> = {
+  updatePaused: PAUSE_DELAY_MS,
+  quorumLost: UNREADABLE_DELAY_MS,
+}
 
 export function evaluateRules(
   rules: readonly AlertRule[],
@@ -126,7 +130,9 @@ type Condition<K extends AlertRule['when']['kind']> = Extract<AlertRule['when'],
 
 function findOnlyNode(serviceId: string, { services, nodes }: ClusterSnapshot['state']): string | undefined {
   const service = services.get(serviceId)
-  return service?.constraints.length ? findPinnedNode(service, nodes.values())?.id : undefined
+  const node = service?.constraints.length ? findPinnedNode(service, nodes.values()) : undefined
+  // The message about a drained node may have been only a warning, so it does not cover the service.
+  return node?.availability === 'drain' ? undefined : node?.id
 }
 
 const observeFindings = (
@@ -140,7 +146,7 @@ const observeFindings = (
       rule,
       key: `${rule.id} ${getFindingKey({ kind, link, subject })}`,
       finding: kind,
-      minDelayMs: kind === 'updatePaused' ? PAUSE_DELAY_MS : 0,
+      minDelayMs: MIN_DELAYS_MS[kind] ?? 0,
       isCausedByTasks: kind === 'siteDown' && cause === 'service',
       pinnedTo: isTaskProblem({ kind }) ? findOnlyNode(link?.id ?? '', state) : undefined,
       details: {

@@ -45,7 +45,8 @@ export function groupProblems(
   const byKey = new Map(problems.map((each) => [each.key, each]))
   const alertStarts = new Map(alerts.map(({ key, since }) => [key, since]))
   for (const each of problems) {
-    const node = each.kind === 'nodeDown' ? cluster.nodes.get(each.link?.id ?? '') : undefined
+    const node =
+      each.kind === 'nodeDown' && isCritical(each) ? cluster.nodes.get(each.link?.id ?? '') : undefined
     if (node === undefined) continue
     // Docker records only a node's last change, which can also be a drain or a new label.
     const since = alertStarts.get(each.key) ?? node.updatedAt

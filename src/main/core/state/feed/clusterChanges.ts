@@ -52,6 +52,7 @@ export function diffStates(before: ClusterState, after: ClusterState): ClusterCh
     'tasks',
     'problem',
     'synced',
+    'roleChanges',
     'goneAddress',
     'pressures',
     'brokenRoutes',

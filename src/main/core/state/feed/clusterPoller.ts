@@ -155,7 +155,9 @@ export class ClusterPoller {
     const readAll = this.#isAllRequested
     this.#isAllRequested = false
     if (readAll) this.#allStartedAt = startedAt
-    const readNodes = requested.nodes || now - this.#nodesAt >= nodesMs
+    // Docker sends no event when a new manager becomes reachable.
+    const readNodes =
+      requested.nodes || current().state.roleChanges !== undefined || now - this.#nodesAt >= nodesMs
     const readServices =
       requested.services ||
       now - this.#servicesAt >= (this.#areCountsOutdated ? MIN_SERVICES_INTERVAL_MS : servicesMs)

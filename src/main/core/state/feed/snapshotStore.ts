@@ -4,6 +4,7 @@ import type { LinkState } from '../../../../shared/model/connection.ts'
 import type { ClusterChange } from '../../../../shared/state/cluster.ts'
 import { emptyClusterState, type ClusterState } from '../clusterState.ts'
 import { noDataFacts, type DataFacts } from '../health/dataFacts.ts'
+import { withRoleChanges } from '../health/roleChanges.ts'
 import { diffStates, toResetChange } from './clusterChanges.ts'
 import { withDataFacts, withNodeAccess, type FeedSnapshot } from './feedSnapshot.ts'
 
@@ -101,7 +102,12 @@ export class SnapshotStore {
   /** @param isReset if true, watchers receive the full state instead of the difference */
   publish(snapshot: FeedSnapshot, isReset = false): void {
     const before = this.#snapshot
-    const next = withDataFacts(withNodeAccess(snapshot, this.#accessOf), this.#dataFacts, Date.now())
+    const state = withRoleChanges(before.state, snapshot.state)
+    const next = withDataFacts(
+      withNodeAccess({ ...snapshot, state }, this.#accessOf),
+      this.#dataFacts,
+      Date.now(),
+    )
     this.#snapshot = next
     const change = isReset ? toResetChange(next.state) : diffStates(before.state, next.state)
     if (change === null && before.tasksOf === next.tasksOf && before.state.dataFacts === next.state.dataFacts)

@@ -7,6 +7,7 @@ import { addressFindings } from './addressFindings.ts'
 import { engineBugFindings } from './engineBugFindings.ts'
 import { finding, type Finding } from './finding.ts'
 import { nodeFindings } from './nodeFindings.ts'
+import { isChangingRole } from './roleChanges.ts'
 import { serviceFindings } from './serviceFindings.ts'
 import { networkFindings } from './networkFindings.ts'
 import type { ClusterState } from '../clusterState.ts'
@@ -73,23 +74,24 @@ function computeHealth(state: ClusterState): ClusterHealth {
   }
 }
 
+const listManagers = (state: ClusterState) =>
+  [...state.nodes.values()].filter((node) => node.manager !== null && !isChangingRole(node, state))
+
 function quorumOf(state: ClusterState): ClusterHealth['quorum'] {
-  const managers = [...state.nodes.values()].filter((node) => node.manager !== null)
+  const managers = listManagers(state)
   const reachable = managers.filter((node) => node.manager?.reachability === 'reachable').length
   return { managers: managers.length, reachable, needed: majority(managers.length) }
 }
 
 function checkQuorum(
   { managers, reachable, needed }: ClusterHealth['quorum'],
-  { nodes, problem }: ClusterState,
+  state: ClusterState,
 ): Finding[] {
-  const missing = [...nodes.values()]
-    .flatMap(({ hostname, manager }) =>
-      manager === null || manager.reachability === 'reachable' ? [] : hostname,
-    )
+  const missing = listManagers(state)
+    .flatMap(({ hostname, manager }) => (manager?.reachability === 'reachable' ? [] : hostname))
     .join(' or ')
   const count = `${reachable} of ${managers} managers ${reachable === 1 ? 'is' : 'are'} reachable and ${needed} are needed`
-  if (problem?.code === 'swarm.noQuorum' || reachable < needed) {
+  if (state.problem?.code === 'swarm.noQuorum' || reachable < needed) {
     return [
       finding({
         severity: 'critical',

@@ -4,6 +4,7 @@ import type { ClusterState } from '../clusterState.ts'
 import { areManagersUnknown } from '../staleRaftAddress.ts'
 import { finding, type Finding } from './finding.ts'
 import type { ResourcePressure } from './resourcePressure.ts'
+import { isChangingRole } from './roleChanges.ts'
 import { replaces } from '../../../../shared/swarm/nodeIdentity.ts'
 import { isWaitingForNode } from '../../../../shared/swarm/lostNode.ts'
 import { DAY_MS } from '../../../../shared/util/unitSizes.ts'
@@ -125,6 +126,18 @@ function checkKnownManagers(name: string, known: readonly string[], { nodes, inf
   }
 }
 
+/** Whether the node is a drained worker that no service needs, such as during a reboot. */
+const isSpare = (node: SwarmNode, { services }: ClusterState): boolean =>
+  node.availability === 'drain' &&
+  node.manager === null &&
+  ![...services.values()].some((service) => {
+    const isReplacingTask = ['starting', 'updating', 'rollingBack'].includes(service.health)
+    return (
+      service.reason?.unavailableNodes?.includes(node.id) === true ||
+      (isWaitingForNode(service, node) && (!isReplacingTask || service.withoutData.length > 0))
+    )
+  })
+
 /** @param probe the diagnosis of an unreachable node, for example "SSH responds but Docker is not running" */
 function checkNode(node: SwarmNode, probe: ResourcePressure | undefined, state: ClusterState): Finding[] {
   const { goneAddress } = state
@@ -160,14 +173,19 @@ function checkNode(node: SwarmNode, probe: ResourcePressure | undefined, state: 
       }),
     )
   } else if (node.state !== 'ready') {
-    const what = node.state === 'down' ? 'is down' : 'is unreachable'
+    const what = node.state === 'down' ? 'down' : 'unreachable'
     findings.push(
       finding({
         severity: 'critical',
         kind: 'nodeDown',
-        text: node.manager === null ? `${name} ${what}` : `${name}, a manager, ${what}`,
+        text: node.manager === null ? `${name} is ${what}` : `${name}, a manager, is ${what}`,
         because: probe?.probeResult ?? because,
         evidence: probe === undefined ? null : because,
+        ...(isSpare(node, state) && {
+          severity: 'degraded',
+          text: `${name} is drained and ${what}`,
+          remedy: 'No service is waiting for this node. Start it again, or remove it from the swarm.',
+        }),
         ...probe?.fix,
         ...checkKnownManagers(name, probe?.managers ?? [], state),
         // Alerts are raised for the down nodes, so these findings must also name the cause.
@@ -180,6 +198,9 @@ function checkNode(node: SwarmNode, probe: ResourcePressure | undefined, state: 
         link,
       }),
     )
+  } else if (isChangingRole(node, state)) {
+    const text = `${name} is becoming a ${node.role}`
+    findings.push(finding({ severity: 'ongoing', kind: 'managerUnreachable', text, link }))
   } else if (node.manager !== null && node.manager.reachability !== 'reachable') {
     findings.push(
       finding({
