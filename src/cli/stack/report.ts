@@ -23,7 +23,7 @@ export interface Report {
   deploy?: Pick<Operation, 'detail' | 'steps'> & { readonly state: Operation['state'] | 'timedOut' }
   failedTasks?: FailedTask[]
   health?: Pick<ClusterHealth, 'overall' | 'reasons' | 'ongoing'>
-  services?: (Pick<Service, 'name' | 'image' | 'health' | 'running' | 'desired'> & {
+  services?: (Pick<Service, 'name' | 'image' | 'health' | 'running' | 'desired' | 'nextRunAt'> & {
     /** The images of the running tasks. During an update, they can differ from `image`. */
     runningImages: string[]
   })[]

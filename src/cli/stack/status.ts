@@ -1,3 +1,4 @@
+import { isBetweenRuns } from '../../shared/model/swarm/service.ts'
 import type { HealthReason } from '../../shared/state/cluster.ts'
 import { capitalize, withoutDigest } from '../../shared/text/strings.ts'
 import type { Report } from './report.ts'
@@ -20,13 +21,13 @@ export async function showStatus(session: Session, report: Report): Promise<numb
   const overall = stack === '' ? cluster.overall : (worst?.severity ?? 'healthy')
   report.health = { overall, reasons, ongoing }
   const rows = await Promise.all(
-    services.map(async ({ id, name, image, health, running, desired, update }) => {
+    services.map(async ({ id, name, image, health, running, desired, update, nextRunAt }) => {
       let runningImages = running > 0 ? [image] : []
       if (update.state !== 'none' && !update.state.endsWith('completed')) {
         const tasks = await client.services.tasks({ connectionId, service: id }, call)
         runningImages = [...new Set(tasks.flatMap((task) => (task.phase === 'running' ? task.image : [])))]
       }
-      return { name, image, health, running, desired, runningImages }
+      return { name, image, health, running, desired, runningImages, nextRunAt }
     }),
   )
   if (stack !== '') report.services = rows
@@ -40,8 +41,8 @@ export async function showStatus(session: Session, report: Report): Promise<numb
       color: isUpdating ? 'yellow' : colors[overall],
     },
     ...rows.map(
-      ({ name, running, desired, image, health, runningImages }) =>
-        `  ${name.padEnd(width)}  ${(health === 'complete' ? health : `${running}/${desired}`).padEnd(8)}  ${formatImages(runningImages, image)}`,
+      ({ name, running, desired, image, health, runningImages, nextRunAt }) =>
+        `  ${name.padEnd(width)}  ${(health === 'complete' ? health : isBetweenRuns({ health, running, nextRunAt }) ? 'waiting' : `${running}/${desired}`).padEnd(8)}  ${formatImages(runningImages, image)}`,
     ),
     ...reasons.map((reason) => ({
       text: `${capitalize(reason.severity)}: ${formatReason(reason)}`,

@@ -1,4 +1,5 @@
 // Reconciles tasks with the desired state: replicas, global services, jobs, restarts, updates and drained nodes.
+import { DEFAULT_RESTART_DELAY_MS } from '../../shared/model/swarm/service.ts'
 import { NS_PER_MS } from '../../shared/util/unitSizes.ts'
 import { type DemoNode, type DemoService, type DemoTask, isPastRunning } from '../swarmObjectSchemas.ts'
 import { emitServiceEvent, getEventFields } from './emitEvents.ts'
@@ -9,12 +10,12 @@ import { createTask, releaseTask, rejectTask, retryPending, startTask, stopTask 
 import { type RolloutEnd, Rollout } from './rollout.ts'
 import { isDirty } from './isTaskDirty.ts'
 
-const DEFAULT_RESTART_DELAY_MS = 5000
-
 export class Orchestrator {
   readonly #cluster: Cluster
   readonly #rollouts = new Map<string, Rollout>()
   readonly #restarts = new Map<string, number>()
+  /** The tasks that wait out their restart delay. */
+  readonly #delayed = new Set<DemoTask>()
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster
@@ -55,8 +56,8 @@ export class Orchestrator {
       const service = this.#cluster.services.get(task.serviceId)
       if (!service || !shouldBeRunning(task) || isPastRunning(task.state)) continue
       if (node.Spec.Availability === 'drain') {
-        // As in swarmkit, draining does not affect jobs.
-        if (task.jobIteration === null) this.#reschedule(service, task)
+        // As in swarmkit, draining does not affect jobs, and moves a delayed replica only after its delay.
+        if (task.jobIteration === null && !this.#delayed.has(task)) this.#reschedule(service, task)
       } else if (!satisfies(node, parseConstraints(task.spec.Placement?.Constraints)))
         rejectTask(
           this.#cluster,
@@ -160,8 +161,12 @@ export class Orchestrator {
       desired: 'ready',
     })
     if (!wasWaiting) startTask(this.#cluster, replacement)
+    this.#delayed.add(replacement)
     this.#cluster.clock.after(delayMs, () => {
+      this.#delayed.delete(replacement)
       if (replacement.desired !== 'ready') return
+      if (this.#cluster.nodes.get(replacement.nodeId ?? '')?.Spec.Availability === 'drain')
+        return this.#reschedule(service, replacement)
       releaseTask(this.#cluster, replacement)
       if (wasWaiting) startTask(this.#cluster, replacement)
     })

@@ -7,6 +7,8 @@ import { createTask, releaseTask, startTask, stopTask } from './taskLifecycle.ts
 
 const DEFAULT_MONITOR_MS = 5000
 const RELEASE_POLL_MS = 100
+/** After this long, a new task starts although the old one is still stopping. */
+const OLD_TASK_TIMEOUT_MS = 60_000
 
 export type RolloutEnd = { readonly kind: 'completed' } | { readonly kind: 'failed'; readonly taskId: string }
 
@@ -122,6 +124,7 @@ export class Rollout {
     this.#updated.set(task.id, this.#cluster.clock.now())
     startTask(this.#cluster, task)
     if (!this.#startFirst) for (const old of oldTasks) stopTask(this.#cluster, old, 'shutdown')
+    this.#cluster.clock.after(OLD_TASK_TIMEOUT_MS, () => releaseTask(this.#cluster, task))
     this.#releaseReplacements()
   }
 
@@ -134,7 +137,7 @@ export class Rollout {
   #countFailure(task: DemoTask): void {
     const since = this.#updated.get(task.id)
     if (since === undefined || this.#failed.has(task.id)) return
-    if (task.state !== 'failed' && task.state !== 'rejected') return
+    if (!['failed', 'rejected', 'complete'].includes(task.state)) return
     const startedAt = task.startedMs ?? this.#cluster.clock.now()
     if (this.#cluster.clock.now() - startedAt > this.#monitorMs) return
     this.#failed.add(task.id)

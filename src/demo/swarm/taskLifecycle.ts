@@ -1,5 +1,7 @@
 // Simulates a task's lifecycle with Docker's states, messages, errors and typical durations.
-import { RUN_ONCE_LABEL } from '../../shared/model/swarm/service.ts'
+import { DEFAULT_STOP_GRACE_MS, RUN_ONCE_LABEL } from '../../shared/model/swarm/service.ts'
+import { getPath, numberOf } from '../../shared/util/json.ts'
+import { NS_PER_MS } from '../../shared/util/unitSizes.ts'
 import type { DemoService, DemoTask, TaskState } from '../swarmObjectSchemas.ts'
 import { isPastRunning } from '../swarmObjectSchemas.ts'
 import type { Cluster } from './cluster.ts'
@@ -87,8 +89,19 @@ export function stopTask(cluster: Cluster, task: DemoTask, desired: 'shutdown' |
     setTaskState(cluster, task, 'shutdown', 'shutdown')
     if (task.desired === 'remove') cluster.removeTask(task)
   }
+  // As process 1, `sleep` ignores SIGTERM, so Docker kills it after the grace period.
+  const graceMs =
+    task.state === 'running' && getSleepMs(task) !== null
+      ? numberOf(getPath(task.spec, 'ContainerSpec', 'StopGracePeriod')) / NS_PER_MS || DEFAULT_STOP_GRACE_MS
+      : 0
   if (task.containerId === null) end()
-  else afterRandomDelay(cluster, task, 150, 900, end)
+  else afterRandomDelay(cluster, task, graceMs + 150, graceMs + 900, end)
+}
+
+/** A task whose command is `sleep SECONDS` exits with 0 after that time. */
+function getSleepMs({ spec }: DemoTask): number | null {
+  const words = ['Command', 'Args'].flatMap((field) => getPath(spec, 'ContainerSpec', field) ?? [])
+  return words[0] === 'sleep' && Number.isFinite(Number(words[1])) ? Number(words[1]) * 1000 : null
 }
 
 /** Starts a replacement task that was held in the `ready` state. */
@@ -171,8 +184,11 @@ function launch(cluster: Cluster, task: DemoTask): void {
     task.pid = cluster.random.between(1000, 400_000)
     setTaskState(cluster, task, 'running', 'started')
     const isRunOnce = cluster.services.get(task.serviceId)?.Spec.Labels?.[RUN_ONCE_LABEL] === 'true'
-    if (task.desired === 'complete' || isRunOnce)
-      afterRandomDelay(cluster, task, 6000, 18_000, () => setTaskState(cluster, task, 'complete', 'finished'))
+    const sleepMs = getSleepMs(task)
+    if (task.desired === 'complete' || isRunOnce || sleepMs !== null)
+      afterRandomDelay(cluster, task, sleepMs ?? 6000, sleepMs ?? 18_000, () =>
+        setTaskState(cluster, task, 'complete', 'finished'),
+      )
   })
 }
 

@@ -57,6 +57,14 @@ export function formatAge(iso: string, now: number): string {
   return `${formatCount(Math.floor(seconds / 86_400))} d`
 }
 
+/** Formats the time remaining until a timestamp, such as `in 15 h`. */
+export function formatTimeUntil(iso: string, now: number): string {
+  const minutes = Math.round((Date.parse(iso) - now) / 60_000)
+  if (minutes < 1) return 'now'
+  if (minutes < 60) return `in ${minutes} min`
+  return minutes < 48 * 60 ? `in ${Math.round(minutes / 60)} h` : `in ${Math.round(minutes / 1440)} d`
+}
+
 /** The exact local time, as in `20 Nov 2026, 14:04:11`. */
 export function formatExact(iso: string): string {
   const at = new Date(iso)

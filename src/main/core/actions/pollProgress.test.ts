@@ -66,12 +66,22 @@ test('a removal distinguishes stopping tasks from tasks on down nodes', () => {
 test('a drain finishes when no task is left, and is superseded if the node is reactivated', () => {
   const seen = new Set<string>()
   const node = { name: 'node3', availability: 'drain', down: false, jobs: [] } as const
-  const leaving = { id: 'b', phase: 'stopping' } as const
-  expect(getDrainStatus({ ...node, tasks: [{ id: 'a', phase: 'running' }, leaving] }, seen)).toMatchObject({
+  const leaving = { id: 'b', phase: 'stopping', desiredState: 'shutdown' } as const
+  expect(
+    getDrainStatus(
+      { ...node, tasks: [{ id: 'a', phase: 'running', desiredState: 'running' }, leaving] },
+      seen,
+    ),
+  ).toMatchObject({
     state: 'running',
     progress: { done: 0, total: 2 },
   })
-  expect(getDrainStatus({ ...node, tasks: [{ id: 'a', phase: 'ended' }, leaving] }, seen)).toMatchObject({
+  expect(
+    getDrainStatus(
+      { ...node, tasks: [{ id: 'a', phase: 'ended', desiredState: 'shutdown' }, leaving] },
+      seen,
+    ),
+  ).toMatchObject({
     state: 'running',
     progress: { done: 1, total: 2 },
     detail: '1 task is still on node3',
@@ -165,4 +175,14 @@ test('merging two queued items keeps the newer state of each operation', () => {
     operations: [{ id: 'a', detail: 'new' }],
     removed: ['b'],
   })
+})
+
+test.each([
+  ['ready', 'converged'],
+  ['running', 'running'],
+] as const)('a drain with a prepared task whose desired state is %s is %s', (desiredState, state) => {
+  const tasks = [{ id: 'a', phase: 'starting', desiredState }] as const
+  expect(
+    getDrainStatus({ name: 'node2', availability: 'drain', down: false, tasks, jobs: [] }, new Set()).state,
+  ).toBe(state)
 })

@@ -47,6 +47,7 @@ function createPoller({ rollback = false, replicas = 3, isUnchanged = false } = 
       spec?: unknown
       tried?: readonly Task[]
       after?: number
+      restartDelayMs?: number
       mode?: ServiceSnapshot['service']['mode']
       restart?: ServiceSnapshot['service']['restart']
     } = {},
@@ -58,6 +59,9 @@ function createPoller({ rollback = false, replicas = 3, isUnchanged = false } = 
         restart: overrides.restart ?? 'any',
         constraints: ['node.labels.disk==ssd'],
         ports: [],
+        labels: {},
+        healthCheckMs: 0,
+        restartDelayMs: overrides.restartDelayMs,
         update: {
           state: overrides.state ?? 'none',
           message: overrides.message ?? '',
@@ -475,4 +479,61 @@ test('waits for a node to release a removed network, but fails if the overlap st
   expect(poll(tasks).state).toBe('running')
   expect(poll(tasks, { after: 60_000 }).state).toBe('running')
   expect(poll(tasks, { after: 60_000 }).detail).toContain('keep failing')
+})
+
+describe('a timer', () => {
+  const timer = { restartDelayMs: 86_400_000 }
+  const paused = {
+    ...timer,
+    state: 'paused',
+    message: 'update paused due to early termination of task a',
+  } as const
+  const next = { desiredState: 'ready', createdAt: '2026-01-01T00:00:01Z' } as const
+  const afterRun = (state: Task['state']) => [
+    task('a', 1, state, { desiredState: 'shutdown' }),
+    task('b', 1, 'ready', next),
+  ]
+
+  test.each([false, true])('converges between its runs (unchanged: %s)', (isUnchanged) => {
+    const tasks = afterRun('complete')
+    expect(createPoller({ replicas: 1, isUnchanged })(tasks, timer).state).toBe('converged')
+    expect(createPoller({ replicas: 1, isUnchanged })(tasks, { ...paused, tried: tasks }).state).toBe(
+      'converged',
+    )
+  })
+
+  test('waits for its next task if its quick run has paused the update', () => {
+    const tasks = [task('a', 1, 'complete')]
+    expect(createPoller({ replicas: 1 })(tasks, { ...paused, tried: tasks }).state).toBe('running')
+  })
+
+  test('fails without waiting for the next run if its last run failed', () => {
+    const poll = createPoller({ replicas: 1 })
+    expect(poll(afterRun('failed'), timer).state).toBe('running')
+    expect(poll(afterRun('failed'), { ...timer, after: 20_000 }).state).toBe('failed')
+  })
+
+  test('does not converge if the paused update has skipped a node', () => {
+    const onNode = (nodeId: string, prefix: string) =>
+      afterRun('complete').map((each) => ({ ...each, id: prefix + each.id, slot: null, nodeId }))
+    const tasks = onNode('n1', '')
+    const tried = [...tasks, ...onNode('n3', 'old')]
+    expect(createPoller()(tasks, { ...paused, mode: { kind: 'global' }, tried })).toMatchObject({
+      state: 'paused',
+      detail: expect.stringContaining('failure action'),
+    })
+  })
+})
+
+test('an unchanged worker that exits regularly need not outlive its predecessor', () => {
+  const at = (second: number) => new Date(second * 1000).toISOString()
+  const tasks = (lifetime: number) => [
+    ...[1, 2].map((n) =>
+      task(`old${n}`, 1, 'complete', { createdAt: at(-n * lifetime), since: at((1 - n) * lifetime) }),
+    ),
+    task('new', 1, 'running', { createdAt: at(0), since: at(5) }),
+  ]
+  const check = (lifetime: number) =>
+    createPoller({ replicas: 1, isUnchanged: true })(tasks(lifetime), { after: 9000 }).state
+  expect([check(95), check(10)]).toEqual(['converged', 'running'])
 })

@@ -1,16 +1,22 @@
 // Decides whether a service change has converged, as `docker service update` does.
 // If Docker reports an update status, that status is used. Without one, the change has converged once all
-// tasks with the new spec have stayed running for a while. For a service that runs only once, the tasks must
-// have completed.
+// tasks with the new spec have stayed running for a while. For a service that runs only once or on a timer, a
+// successful run counts too.
 import { isDeepStrictEqual } from 'node:util'
 import { getPath, numberOf } from '../../../shared/util/json.ts'
 import { ignoresStartInterval, type SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { isUpdateInProgress, type Service } from '../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
+import { isHeldBack, type Task } from '../../../shared/model/swarm/task.ts'
 import { isPoolOverlapError } from '../../../shared/network/addresses.ts'
-import { findCompletedTasks } from '../state/health/completedTasks.ts'
+import {
+  getRestartDelayMs,
+  isExpectedExit,
+  isTimer,
+  isUnexpectedExit,
+} from '../../../shared/services/taskExits.ts'
 import { findUnresolvedFailures } from '../state/health/explainServiceState.ts'
-import { isUnexpectedExit } from '../state/health/restarts.ts'
+import { EARLY_EXIT, findBlamedTask } from '../state/health/pausedUpdate.ts'
+import { isIdle, readReplicas, type ReplicaRules } from '../state/health/replicas.ts'
 import { getSlotKey } from '../state/taskOrder.ts'
 import { STOPPED_CONSTRAINT } from '../../../shared/model/swarm/stoppedService.ts'
 import { formatTimeout, STALL_TIMEOUT_MS } from './timeouts.ts'
@@ -19,12 +25,12 @@ import { describeDownNodes, explainTaskFailure, onNodes, describeTaskProblem } f
 
 /** The result of one poll: the service, and its tasks that use the current spec. */
 export interface ServiceSnapshot {
-  readonly service: Pick<Service, 'mode' | 'restart' | 'constraints' | 'ports' | 'update'>
+  readonly service: ReplicaRules & Pick<Service, 'constraints' | 'update'>
   readonly spec: unknown
   /** Whether someone else has replaced the requested spec. Without a request, any change between polls counts. */
   readonly isReplaced?: boolean | undefined
   readonly tasks: readonly Task[]
-  /** All tasks of the service, regardless of their spec. Loaded only if the update is paused or rolling back. */
+  /** All tasks of the service, regardless of their spec. Loaded only if `needsAllTasks`. */
   readonly tried: readonly Task[]
   readonly nodes: ReadonlyMap<
     string,
@@ -66,7 +72,8 @@ type TaskCounts = Pick<PollStatus, 'progress' | 'log'> & {
   /** Time since the last progress. */
   readonly idleMs: number
   readonly runningTasks: string
-  /** The slots of completed tasks that Swarm will not restart. */
+  readonly isReplacing: boolean
+  /** The slots that have finished, or wait for their next run. */
   readonly completedSlots: ReadonlySet<string>
   /** The word after the task count, such as `running` in `2 of 3 running`. */
   readonly stateLabel: string
@@ -74,10 +81,10 @@ type TaskCounts = Pick<PollStatus, 'progress' | 'log'> & {
 
 /**
  * When an update is paused or rolled back, the task that explains the failure may not have the current spec.
- * In these states, the caller must load all of the service's tasks into `ServiceSnapshot.tried`.
+ * The same applies to a timer's last run.
  */
-export const isPausedOrRolledBack = ({ update }: Pick<Service, 'update'>): boolean =>
-  update.state === 'paused' || update.state.startsWith('rollback')
+export const needsAllTasks = (service: Service): boolean =>
+  service.update.state === 'paused' || service.update.state.startsWith('rollback') || isTimer(service)
 
 /**
  * Docker cancels a new task's preparation when the old task has stopped, and normally prepares it again. With the
@@ -87,8 +94,7 @@ export function isPausedByCancellation(
   message: string,
   tasks: ReadonlyArray<Pick<Task, 'id' | 'error'>>,
 ): boolean {
-  const taskId = /\btask (\w+)/.exec(message)?.[1]
-  return tasks.some(({ id, error }) => id === taskId && error?.endsWith('context canceled') === true)
+  return findBlamedTask(message, tasks)?.error?.endsWith('context canceled') === true
 }
 
 /** Tracks a service change across polls. */
@@ -159,12 +165,21 @@ export class ServiceConvergence {
         // unchanged service that has recovered since the pause.
         const isHarmless = counts.completedSlots.size > 0 || this.#unchanged !== undefined
         if (counts.settled && isHarmless && !isAutoRollback) break
+        const what = state === 'paused' ? 'update' : 'rollback'
+        const isEarlyExit = isExpectedExit(snapshot.service, findBlamedTask(message, snapshot.tried))
+        if (isEarlyExit && counts.why === null && !isAutoRollback) {
+          if (counts.isReplacing || counts.progress?.done === counts.progress?.total) break
+          return finalStatus(
+            'paused',
+            counts,
+            `The ${what} is paused: ${EARLY_EXIT.cause}. ${EARLY_EXIT.remedy}`,
+          )
+        }
         if (isPausedByCancellation(message, snapshot.tried)) this.#canceledSince ??= snapshot.nowMs
         if (this.#canceledSince !== null && counts.settled && isAutoRollback)
           return finalStatus('rolledBack', counts, this.#causeOf(snapshot) ?? message)
         if (snapshot.nowMs - (this.#canceledSince ?? -Infinity) < CANCELLATION_GRACE_MS)
           return isAutoRollback ? runningStatus(counts, 'Rolling back') : this.#checkTasks(snapshot, counts)
-        const what = state === 'paused' ? 'update' : 'rollback'
         return finalStatus('paused', counts, `The ${what} is paused: ${this.#causeOf(snapshot) ?? message}`)
       }
       case 'rollback_started':
@@ -187,10 +202,9 @@ export class ServiceConvergence {
    */
   #causeOf({ service, tried, nodes }: ServiceSnapshot): string | null {
     if (this.#cause !== null) return this.#cause
-    const namedTaskId = /\btask (\w+)/.exec(service.update.message)?.[1]
     const failed = tried.filter(({ phase }) => phase === 'failed')
     const task =
-      tried.find(({ id }) => id === namedTaskId) ??
+      findBlamedTask(service.update.message, tried) ??
       failed.toSorted((a, b) => b.since.localeCompare(a.since))[0]
     this.#culprit = task
     this.#cause = task === undefined ? null : explainTaskFailure(task, service, nodes)
@@ -262,7 +276,11 @@ export class ServiceConvergence {
     const perSlot = Map.groupBy(unresolvedFailures, getSlotKey)
     const maxSlotFailures = Math.max(0, ...[...perSlot.values()].map((tasks) => tasks.length))
     if (maxSlotFailures >= MAX_FAILURES_PER_SLOT) return `The service’s tasks keep failing: ${why}`
-    const waiting = snapshot.tasks.filter(({ phase }) => phase === 'starting' || phase === 'pending')
+    const isRestartTooLate = getRestartDelayMs(snapshot.service) >= STALL_TIMEOUT_MS
+    const waiting = snapshot.tasks.filter(
+      (task) =>
+        (task.phase === 'starting' || task.phase === 'pending') && !(isRestartTooLate && isHeldBack(task)),
+    )
     const isUnscheduled = (task: Task): boolean =>
       task.phase === 'pending' &&
       task.error !== null &&
@@ -296,18 +314,24 @@ export class ServiceConvergence {
     // A health check's output can arrive one poll after the failure.
     this.#culprit =
       (this.#cause === null
-        ? findUnresolvedFailures(snapshot.tasks, service.restart)[0]
+        ? findUnresolvedFailures(snapshot.tasks, service)[0]
         : snapshot.tried.find(({ id }) => id === this.#culprit?.id)) ?? this.#culprit
     const reachable = snapshot.tasks.filter(
       ({ nodeId }) => nodeId === null || nodes.get(nodeId)?.state !== 'down',
     )
+    const currentIds = new Set(snapshot.tasks.map(({ id }) => id))
+    const history = [...snapshot.tasks, ...snapshot.tried.filter(({ id }) => !currentIds.has(id))]
+    const replicas = readReplicas(service, history, snapshot.clusterNowMs ?? snapshot.nowMs)
+    const current = replicas.filter(({ newest }) => currentIds.has(newest.id))
+    // Count completed tasks even if their node is now down, because Docker does not reschedule them.
+    const completed = new Set(current.filter(isIdle).map(({ slot }) => slot))
     const activeTasks = reachable.filter(
-      ({ phase }) => phase === 'running' || phase === 'starting' || phase === 'pending',
+      (task) => ['running', 'starting', 'pending'].includes(task.phase) && !completed.has(getSlotKey(task)),
     )
     const running = new Set(activeTasks.filter(({ phase }) => phase === 'running').map(getSlotKey)).size
-    // Count completed tasks even if their node is now down, because Docker does not reschedule them.
-    const completed = new Set(findCompletedTasks(service, snapshot.tasks).map(getSlotKey))
-    const slots = new Set([...activeTasks.map(getSlotKey), ...completed]).size
+    // A paused update leaves some nodes of a global timer with the old spec.
+    const waiting = replicas.flatMap(({ state, slot }) => (state === 'waiting' ? slot : []))
+    const slots = new Set([...activeTasks.map(getSlotKey), ...completed, ...waiting]).size
     const total = service.mode.kind === 'replicated' ? service.mode.replicas : slots
     const done = running + completed.size
     const stopping = reachable.filter(({ phase }) => phase === 'stopping').length
@@ -315,7 +339,7 @@ export class ServiceConvergence {
     // A stopped or unchanged global service without tasks has no eligible node, which is like having 0 replicas.
     const expectsTask =
       !service.constraints.includes(STOPPED_CONSTRAINT) &&
-      (this.#unchanged === undefined || findUnresolvedFailures(reachable, service.restart).length > 0)
+      (this.#unchanged === undefined || findUnresolvedFailures(reachable, service).length > 0)
     const missing = done < total || (service.mode.kind === 'global' && total === 0 && expectsTask)
     return {
       progress: { done: Math.min(done, total), total },
@@ -327,6 +351,7 @@ export class ServiceConvergence {
         .map(({ id }) => id)
         .sort()
         .join(),
+      isReplacing: current.some(({ state, newest }) => state === 'replacing' && newest.phase !== 'ended'),
       completedSlots: completed,
       stateLabel: completed.size === 0 ? 'running' : running === 0 ? 'completed' : 'running or completed',
     }

@@ -1,8 +1,9 @@
 // Explains why a service's tasks are not running. Each explanation is a short reason followed by Docker's
 // message.
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import { isJob, type Service } from '../../../shared/model/swarm/service.ts'
+import type { Service } from '../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
+import type { ExitRules } from '../../../shared/services/taskExits.ts'
 import { describeTaskFailure } from '../state/health/taskFailure.ts'
 import { findUnresolvedFailures } from '../state/health/explainServiceState.ts'
 import { describeSchedulingError } from '../state/health/schedulingError.ts'
@@ -10,7 +11,7 @@ import { formatList } from './previewText.ts'
 import type { Nodes } from './progressPoller.ts'
 
 export interface ProblemContext {
-  readonly service: Pick<Service, 'mode' | 'restart' | 'constraints' | 'ports'>
+  readonly service: ExitRules & Pick<Service, 'constraints'>
   readonly tasks: readonly Task[]
   readonly nodes: ReadonlyMap<string, Pick<SwarmNode, 'hostname'>>
 }
@@ -21,7 +22,7 @@ export function describeTaskProblem({ service, tasks, nodes }: ProblemContext): 
   if (stuck !== undefined && stuck.error !== null) {
     return withDockerMessage(describeSchedulingError(stuck.error, service), stuck.error)
   }
-  const [failure] = findUnresolvedFailures(tasks, isJob(service) ? undefined : service.restart)
+  const [failure] = findUnresolvedFailures(tasks, service)
   if (failure === undefined) return null
   return explainTaskFailure(failure, service, nodes)
 }

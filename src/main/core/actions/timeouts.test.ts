@@ -37,7 +37,13 @@ const timeout = (text: string) => ({ code: 'timeout', message: expect.stringCont
 
 const drain = (jobs: string[]): PollStatus =>
   getDrainStatus(
-    { name: 'node3', availability: 'drain', down: false, tasks: [{ id: 'a', phase: 'running' }], jobs },
+    {
+      name: 'node3',
+      availability: 'drain',
+      down: false,
+      tasks: [{ id: 'a', phase: 'running', desiredState: 'running' }],
+      jobs,
+    },
     new Set(),
   )
 

@@ -1,6 +1,6 @@
 // Polls a drain until no tasks are left on the node.
 import type { Availability } from '../../../shared/model/swarm/node.ts'
-import type { Task } from '../../../shared/model/swarm/task.ts'
+import { isHeldBack, type Task } from '../../../shared/model/swarm/task.ts'
 import type { Engine } from '../docker/engine.ts'
 import { formatList } from './previewText.ts'
 import { JOB_TIMEOUT_MS, TASK_STOP_TIMEOUT_MS } from './timeouts.ts'
@@ -14,7 +14,7 @@ interface DrainSnapshot {
   readonly name: string
   readonly availability: Availability
   readonly down: boolean
-  readonly tasks: readonly Pick<Task, 'id' | 'phase'>[]
+  readonly tasks: readonly Pick<Task, 'id' | 'phase' | 'desiredState'>[]
   /** Names of the jobs running on the node. A drain does not stop them. */
   readonly jobs: readonly string[]
 }
@@ -63,8 +63,9 @@ export function getDrainStatus(
   { name, availability, down, tasks, jobs }: DrainSnapshot,
   seen: Set<string>,
 ): PollStatus {
+  // Swarm moves a task that it holds back only when the restart delay has passed.
   const remaining = tasks.filter(
-    ({ phase }) => phase === 'running' || phase === 'starting' || phase === 'stopping',
+    (task) => ['running', 'starting', 'stopping'].includes(task.phase) && !isHeldBack(task),
   )
   for (const { id } of remaining) seen.add(id)
   const progress = { done: seen.size - remaining.length, total: seen.size }

@@ -20,7 +20,7 @@ import type { FollowPlan } from './acceptedAction.ts'
 import { JobRun, readJobOutput } from './watchJobRun.ts'
 import { trackRequestedSpec } from './requestedSpec.ts'
 import { readTasks } from './readTasks.ts'
-import { isPausedOrRolledBack, ServiceConvergence } from './serviceConvergence.ts'
+import { needsAllTasks, ServiceConvergence } from './serviceConvergence.ts'
 import type { ProgressPoller, Nodes } from './progressPoller.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
@@ -38,10 +38,7 @@ interface ServiceWithTasks {
   readonly service: ReturnType<typeof normalizeService>
   /** The tasks that use the current spec. For a job, only the tasks of the current run. */
   readonly tasks: readonly Task[]
-  /**
-   * All tasks of the service, regardless of their spec. Loaded only if the update is paused or was rolled
-   * back.
-   */
+  /** All tasks of the service, regardless of their spec. Loaded only if `needsAllTasks`. */
   readonly tried: readonly Task[]
 }
 /** Resolves to undefined if the service does not exist. */
@@ -274,9 +271,9 @@ async function withTasks(
     iterationOf(task) === iterations.get(getPath(task, 'ServiceID'))
   const read = async (ids: readonly string[], filters: Readonly<Record<string, string[]>>): Promise<Task[]> =>
     ids.length === 0 ? [] : readTasks(engine, { service: ids, ...filters }, names, signal, isCurrentRun)
-  const rolledBackIds = [...services.values()].filter(isPausedOrRolledBack).map(({ id }) => id)
+  const historyIds = [...services.values()].filter(needsAllTasks).map(({ id }) => id)
   const tasks = await read([...services.keys()], { '_up-to-date': ['true'] })
-  const allTasks = await read(rolledBackIds, {})
+  const allTasks = await read(historyIds, {})
   return new Map(
     found.flatMap((raw) => {
       const service = services.get(raw.ID)

@@ -93,7 +93,7 @@ function observeOther(
       return subject === UNREACHABLE_KEY ? 'ok' : 'removed'
     case 'figure':
       if (link === null || topic !== undefined || !isInRuleScope(rule, { link }, state)) return 'removed'
-      if (service?.health === 'stopped' || service?.health === 'complete') return 'removed'
+      if (service?.desired === 0) return 'removed'
       return getUsage(id, when.figure) === null ? 'unknown' : 'ok'
     case 'finding': {
       const kind = when.findings.find((each) => toAlertTopic(each) === topic)

@@ -1,7 +1,7 @@
 // A finding also disappears if its subject is removed, if a worse finding replaces it, or if its check has not
 // run since Swarmdeck started. This module tells those cases from a recovery.
 import { assertNever } from '../../../shared/errors.ts'
-import { isJob, writtenLocalData } from '../../../shared/model/swarm/service.ts'
+import { isBetweenRuns, isJob, writtenLocalData } from '../../../shared/model/swarm/service.ts'
 import { serviceSeverity } from '../../../shared/services/serviceSeverity.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { OOM_REPORT_MS, PRESSURE_RULES } from '../metrics/index.ts'
@@ -29,7 +29,7 @@ export function observeRecovery(
     service === undefined || service.health === 'stopped' ? 'removed' : okIf(hasEvidence)
   const isBelow = (metric: Parameters<UsageLookup>[1], { raiseAt }: { raiseAt: number }): boolean =>
     (getUsage(subject, metric) ?? Infinity) < raiseAt
-  const isComplete = service?.health === 'complete'
+  const isComplete = service !== undefined && (service.health === 'complete' || isBetweenRuns(service))
   const isServing =
     isComplete || (service !== undefined && service.running > 0 && serviceSeverity(service) !== 'critical')
 

@@ -10,6 +10,7 @@ import { runInSlices } from '../../core/jobs/runInSlices.ts'
 import { getNode } from '../../core/state/read/nodes.ts'
 import { listRawServices } from '../../core/state/read/rawServices.ts'
 import { listTasksOf } from '../../core/state/read/tasksByService.ts'
+import { isIdle, readReplicas } from '../../core/state/health/replicas.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import {
   BROKEN_ROUTES_LABEL,
@@ -248,9 +249,10 @@ async function* waitForServices(
     const engine = await cluster.engine(each)
     const services = (await listRawServices(engine, [...expected.keys()], each)).map(normalizeService)
     const tasks = await listTasksOf(engine, services, cluster.state().nodes, each)
-    const missing = services.filter(({ id, mode, restart }) => {
-      const started = (tasks.get(id) ?? []).filter(
-        ({ phase }) => phase === 'running' || (phase === 'complete' && restart !== 'any'),
+    const missing = services.filter((service) => {
+      const { id, mode } = service
+      const started = readReplicas(service, tasks.get(id) ?? [], Date.now()).filter(
+        (replica) => replica.state === 'running' || isIdle(replica),
       )
       return (
         started.length <

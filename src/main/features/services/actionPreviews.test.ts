@@ -189,6 +189,18 @@ test('a pending task does not hide downtime, and a service that is down gets no 
   expect(preview(pending)).not.toContain('unavailable')
 })
 
+test.each([
+  ['complete', 'The service will run again now.'],
+  ['failed', '1 task will restart; about 10 s.'],
+] as const)('a restart runs a migration again whose task is %s', (state, text) => {
+  const context = createContext({})
+  const tasks = context.tasks
+    .slice(0, 1)
+    .map((each) => ({ ...each, state, phase: state, desiredState: 'shutdown' as const }))
+  const service = { ...context.service, restart: 'on-failure' as const, ports: [] }
+  expect(texts(restartPreview({ ...context, service, tasks }))[0]).toBe(text)
+})
+
 test('warns about downtime if all tasks stop at once', () => {
   const all = spec({ UpdateConfig: { Parallelism: 0, FailureAction: 'continue' } })
   expect(texts(restartPreview(createContext({ spec: all })))).toEqual([

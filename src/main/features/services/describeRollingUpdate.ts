@@ -3,21 +3,30 @@ import { isJob } from '../../../shared/model/swarm/service.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/state/operation.ts'
 import { consequence, pluralize, formatList } from '../../core/actions/previewText.ts'
-import { liveTasks, formatPublishedPorts, type ServiceContext } from './servicePreviewContext.ts'
+import { isLive, formatPublishedPorts, type ServiceContext } from './servicePreviewContext.ts'
 import type { ChangePolicy } from './specSummary.ts'
-import { getSlotKey } from '../../core/state/taskOrder.ts'
+import { isIdle, readReplicas, type Replica } from '../../core/state/health/replicas.ts'
 
-/** During a start-first update, one replica has two tasks. */
-export const countRestarts = (tasks: ServiceContext['tasks']): number =>
-  new Set(liveTasks(tasks).map(getSlotKey)).size
+/** An update also starts the replicas that have finished, or that Swarm has given up on. */
+const findUpdatedReplicas = ({ service, tasks }: ServiceContext): Replica[] =>
+  readReplicas(service, tasks, Date.now()).filter(
+    (replica) =>
+      replica.tasks.some(isLive) ||
+      isIdle(replica) ||
+      (replica.newest.phase !== 'ended' &&
+        replica.newest.desiredState === 'shutdown' &&
+        service.mode.kind !== 'global'),
+  )
+
+export const countRestarts = (context: ServiceContext): number => findUpdatedReplicas(context).length
 
 export function describeRollingUpdate(context: ServiceContext, policy: ChangePolicy): Consequence[] {
   const { service, tasks } = context
-  const count = countRestarts(tasks)
-  if (isJob(service)) {
-    return [consequence('busy', 'The job will run again from the start.')]
-  }
+  if (isJob(service)) return [consequence('busy', 'The job will run again from the start.')]
+  const replicas = findUpdatedReplicas(context)
+  const count = replicas.length
   if (count === 0) return [consequence('idle', 'No tasks are running, so nothing will restart.')]
+  if (replicas.every(isIdle)) return [consequence('busy', 'The service will run again now.')]
   const startFirst = policy.order === 'start-first'
   return [
     consequence(

@@ -134,7 +134,7 @@ export function editPreview(action: EditAction, context: ServiceContext, names: 
   const [previous, next] = [canonicalizeSpec(raw.Spec, networks), canonicalizeSpec(after, networks)]
   const { fields, count } = diffFields(serviceFields(previous), serviceFields(next), undefined)
   const policy = summarizeSpec(after).update
-  const restartCount = restartsTasks(previous, next) ? countRestarts(context.tasks) : 0
+  const restartCount = restartsTasks(previous, next) ? countRestarts(context) : 0
   const [batching = '', time = ''] = restartCount === 0 ? [] : formatPace(restartCount, policy).split('; ')
   const change = pluralize(fields.length, 'field will change', 'fields will change')
   const unchanged = pluralize(count - fields.length, 'other field is unchanged', 'other fields are unchanged')

@@ -16,6 +16,9 @@ import {
   updateServiceSpec,
   readMountedTasks,
 } from '../services/index.ts'
+import { isTimer } from '../../../shared/services/taskExits.ts'
+import { findBlamedTask } from '../../core/state/health/pausedUpdate.ts'
+import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { isPausedByCancellation } from '../../core/actions/serviceConvergence.ts'
 
 type Nodes = ReadonlyMap<string, SwarmNode>
@@ -176,7 +179,10 @@ export async function checkPin(
   })
   const tasks = await readMountedTasks(engine, { service: [pin.id] }, signal)
   // Removing the pin resumes a paused update, which must not have any task left to replace.
-  const hasRecovered = replicas === 1 && isPausedByCancellation(service.UpdateStatus?.Message ?? '', tasks)
+  const message = service.UpdateStatus?.Message ?? ''
+  const hasRunEarly =
+    findBlamedTask(message, tasks)?.state === 'complete' && isTimer(normalizeService(service))
+  const hasRecovered = replicas === 1 && (hasRunEarly || isPausedByCancellation(message, tasks))
   if (update.endsWith('paused') && !hasRecovered) return { state: 'blocked', reason: 'its update is paused' }
   const desiredTasks = tasks.filter(({ shouldRun }) => shouldRun)
   const misplacedTasks = desiredTasks.filter(

@@ -11,7 +11,8 @@ import { useNow } from '../../ui/useNow.ts'
 import { useRoleBlock } from '../actions/useDisabledReason.ts'
 import { notifyError } from '../../ui/notice/notifyError.ts'
 import classes from './Automation.module.css'
-import { formatRunTime, formatTimeUntil, getRuleStatus, describeTrigger } from '../ruleTriggers/ruleLabels.ts'
+import { formatRunTime, getRuleStatus, describeTrigger } from '../ruleTriggers/ruleLabels.ts'
+import { formatTimeUntil } from '../../ui/format.ts'
 import type { ClusterHost } from '../../../shared/state/clusterHost.ts'
 
 export type RuleRow = AutomationState

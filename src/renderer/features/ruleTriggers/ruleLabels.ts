@@ -1,7 +1,6 @@
 // Formats the triggers, run times and status of automation rules.
 import type { AlertRule } from '../../../shared/state/alert.ts'
 import type { AutomationRule, AutomationState, Schedule } from '../../../shared/state/automation.ts'
-import { MINUTE_MS } from '../../../shared/util/unitSizes.ts'
 import type { LabeledStatus } from '../../ui/status/status.ts'
 import { isHostMissing, NO_HOST } from '../../../shared/state/clusterHost.ts'
 
@@ -18,14 +17,6 @@ export const formatRunTime = (iso: string, timeZone?: string): string =>
   new Date(iso).toLocaleString('en-GB', { ...DAY_FORMAT, timeZone }).replace(' at ', ', ')
 
 export const formatSchedule = ({ words, timeZone }: Schedule): string => `${words} (${timeZone})`
-
-/** Formats the time remaining until a timestamp, such as `in 15 h`. */
-export function formatTimeUntil(iso: string, now: number): string {
-  const minutes = Math.round((Date.parse(iso) - now) / MINUTE_MS)
-  if (minutes < 1) return 'now'
-  if (minutes < 60) return `in ${minutes} min`
-  return minutes < 48 * 60 ? `in ${Math.round(minutes / 60)} h` : `in ${Math.round(minutes / 1440)} d`
-}
 
 export const describeTrigger = (when: AutomationRule['when'], alerts: readonly AlertRule[]): string =>
   when.kind === 'schedule'

@@ -6,6 +6,7 @@ import { useState } from 'react'
 import { Link } from 'react-router'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
+import { isUnexpectedExit } from '../../../shared/services/taskExits.ts'
 import { address } from '../../api/pageUrls.ts'
 import { useApi } from '../../api/ApiProvider.tsx'
 import { keys } from '../../api/queries.ts'
@@ -27,7 +28,7 @@ export interface RecentTaskExitsProps {
 
 export function RecentTaskExits({ service, tasks }: RecentTaskExitsProps) {
   const exits = tasks
-    .filter(({ phase }) => phase === 'failed' || (phase === 'complete' && service.restart === 'any'))
+    .filter((task) => isUnexpectedExit(service, task))
     .toSorted((a, b) => b.since.localeCompare(a.since))
     .slice(0, MAX_EXITS)
   return (

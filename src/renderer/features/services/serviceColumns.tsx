@@ -29,6 +29,7 @@ export const statusOrder = [
   'Updating',
   'Rolling back',
   'Running',
+  'Waiting',
   'Complete',
   'Stopped',
 ] as const

@@ -54,6 +54,7 @@ const glyphs = {
   Updating: 'busy',
   'Rolling back': 'busy',
   Running: 'ok',
+  Waiting: 'done',
   Complete: 'done',
   Stopped: 'idle',
 } as const

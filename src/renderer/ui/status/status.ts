@@ -1,9 +1,9 @@
 // Maps the state of services, nodes and tasks to the UI's seven statuses and their labels.
 import { assertNever } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
-import type { ServiceHealth } from '../../../shared/model/swarm/service.ts'
+import { isBetweenRuns, type ServiceHealth } from '../../../shared/model/swarm/service.ts'
 import { serviceSeverity } from '../../../shared/services/serviceSeverity.ts'
-import { mayStillRun, type Task, type TaskPhase } from '../../../shared/model/swarm/task.ts'
+import { isHeldBack, mayStillRun, type Task, type TaskPhase } from '../../../shared/model/swarm/task.ts'
 
 export type Status = 'ok' | 'busy' | 'warn' | 'bad' | 'hold' | 'done' | 'idle'
 
@@ -30,7 +30,10 @@ export const healthStatus = (health: ServiceHealth): LabeledStatus => healthLabe
  * Returns the health status of a service. The status is `Down` if the service should have running tasks but has
  * none.
  */
-export function serviceStatus(service: Parameters<typeof serviceSeverity>[0]): LabeledStatus {
+export function serviceStatus(
+  service: Parameters<typeof serviceSeverity>[0] & Parameters<typeof isBetweenRuns>[0],
+): LabeledStatus {
+  if (isBetweenRuns(service)) return { status: 'done', word: 'Waiting' }
   const isDown = service.health !== 'crashLooping' && serviceSeverity(service) === 'critical'
   return isDown ? { status: 'bad', word: 'Down' } : healthLabels[service.health]
 }
@@ -61,6 +64,7 @@ export function taskStatus(task: Pick<Task, 'state' | 'desiredState' | 'phase'>)
     case 'complete':
       return { status: 'done', word: 'Complete' }
     case 'starting':
+      if (task.state === 'ready' && isHeldBack(task)) return { status: 'idle', word: 'Waiting' }
       return { status: 'busy', word: startingLabels[task.state] ?? 'Starting' }
     case 'failed':
       return task.state === 'rejected'

@@ -1,5 +1,5 @@
 // Counts and summarizes tasks by phase, for legends, bars and screen readers.
-import type { Task, TaskPhase } from '../../../shared/model/swarm/task.ts'
+import { isHeldBack, type Task, type TaskPhase } from '../../../shared/model/swarm/task.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
 import { phaseLabels } from './status.ts'
 
@@ -16,9 +16,10 @@ export const phaseOrder: readonly TaskPhase[] = [
   'ended',
 ]
 
-const isCurrent = ({ phase }: Task): boolean => phase !== 'ended' && phase !== 'complete'
+const isCurrent = (task: Task): boolean =>
+  task.phase !== 'ended' && task.phase !== 'complete' && !(task.phase === 'starting' && isHeldBack(task))
 
-/** Excludes tasks that have completed or shut down. */
+/** Excludes tasks that have completed or shut down, or that Swarm has not tried to start yet. */
 export const currentTasks = memoize((tasks: readonly Task[]): readonly Task[] =>
   tasks.every(isCurrent) ? tasks : tasks.filter(isCurrent),
 )

@@ -124,7 +124,7 @@ export type WithoutData = z.infer<typeof withoutData>
  * - `starting`: the missing tasks are still within their startup time.
  * - `stopped`: no tasks are desired.
  * - `complete`: a job or run-once service has finished.
- * - `running`: none of the above.
+ * - `running`: none of the above. This includes a timer between its runs.
  */
 export const serviceHealth = z.enum([
   'running',
@@ -167,6 +167,9 @@ export const traefikSettings = z.object({
 })
 export type TraefikSettings = z.infer<typeof traefikSettings>
 
+export const DEFAULT_RESTART_DELAY_MS = 5_000
+export const DEFAULT_STOP_GRACE_MS = 10_000
+
 export const service = z.object({
   id: z.string(),
   version: z.number().int(),
@@ -180,11 +183,17 @@ export const service = z.object({
   restart: z.enum(['any', 'on-failure', 'none']),
   /** How often Swarm restarts a replica before it gives up. Absent if there is no limit. */
   maxAttempts: z.number().int().optional(),
+  /** These two are absent if the service uses Docker's default. */
+  restartDelayMs: z.number().optional(),
+  stopGraceMs: z.number().optional(),
+  /** When the next replica starts, if replicas wait out their restart delay after a successful run. */
+  nextRunAt: z.string().optional(),
   /**
    * The number of running replicas. A replica with several running tasks counts once, and tasks on nodes that
    * are down do not count.
    */
   running: z.number().int(),
+  /** Excludes the replicas that have finished or wait for their next run. */
   desired: z.number().int(),
   completed: z.number().int(),
   /** Replicas that are not running even though their startup time has passed. */
@@ -319,3 +328,7 @@ export const isIdleRunOnce = (service: Service): boolean => service.running === 
 
 export const runsToCompletion = (service: Pick<Service, 'mode' | 'restart' | 'labels'>): boolean =>
   isJob(service) || isRunOnce(service)
+
+/** Whether a timer is healthy, and none of its replicas runs at the moment. */
+export const isBetweenRuns = (service: Pick<Service, 'health' | 'running' | 'nextRunAt'>): boolean =>
+  service.health === 'running' && service.running === 0 && service.nextRunAt !== undefined

@@ -75,3 +75,6 @@ const notRunningStates: ReadonlySet<TaskState> = new Set([
 /** True if the task's node went down while the task was active, so the container may still be running. */
 export const mayStillRun = ({ phase, state }: Pick<Task, 'phase' | 'state'>): boolean =>
   phase === 'ended' && !notRunningStates.has(state)
+
+/** Whether Swarm holds the task back, until the restart delay has passed or its predecessor has stopped. */
+export const isHeldBack = ({ desiredState }: Pick<Task, 'desiredState'>): boolean => desiredState === 'ready'

@@ -3,7 +3,14 @@
 import { assertNever } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Service } from '../../../../shared/model/swarm/service.ts'
-import type { Task } from '../../../../shared/model/swarm/task.ts'
+import { isHeldBack, type Task } from '../../../../shared/model/swarm/task.ts'
+import {
+  getRestartDelayMs,
+  hasLongRestartDelay,
+  isExpectedExit,
+  isUnexpectedExit,
+  type ExitRules,
+} from '../../../../shared/services/taskExits.ts'
 import { findAbandonedTasks } from './abandonedTasks.ts'
 import {
   formatExitCode,
@@ -16,6 +23,7 @@ import {
 } from './taskFailure.ts'
 import { describeSchedulingError } from './schedulingError.ts'
 import { getSlotKey } from '../taskOrder.ts'
+import { EARLY_EXIT, findBlamedTask } from './pausedUpdate.ts'
 import { parseMountFailure } from './mountFailure.ts'
 
 export type Reason = NonNullable<Service['reason']>
@@ -35,7 +43,7 @@ export function explainServiceState(
   const cause = describeAbandoned(service, tasks, nodes) ?? causeOf(service, tasks, nodes)
   switch (service.health) {
     case 'paused':
-      return describePause(service, cause)
+      return describePause(service, cause ?? describeEarlyExit(service, tasks))
     case 'updating':
     case 'rollingBack':
       if (cause === null) return describeAllocationWait(tasks, now)
@@ -44,7 +52,11 @@ export function explainServiceState(
       return describeCrashLoop(service, tasks, now)
     case 'starting':
     case 'degraded':
-      return cause ?? describeAllocationWait(tasks, now) ?? describeWait(service, tasks)
+      return (
+        withRestartDelay(cause, service, tasks) ??
+        describeAllocationWait(tasks, now) ??
+        describeWait(service, tasks)
+      )
     case 'running':
     case 'complete':
     case 'stopped':
@@ -56,10 +68,25 @@ export function explainServiceState(
 
 const STUCK_AFTER_MS = 10_000
 
-/** A task that is starting or stopping may still make room for the pending task. */
+/** A task that is starting, is stopping or has just stopped may still make room for the pending task. */
 const isUpdateStuck = (tasks: readonly Task[], now: number): boolean =>
   tasks.every(({ phase }) => phase !== 'starting' && phase !== 'stopping') &&
+  tasks.every(
+    ({ state, since }) => state !== 'shutdown' || Math.abs(now - Date.parse(since)) > STUCK_AFTER_MS,
+  ) &&
   tasks.some(({ phase, createdAt }) => phase === 'pending' && now - Date.parse(createdAt) > STUCK_AFTER_MS)
+
+const describeEarlyExit = (service: Service, tasks: readonly Task[]): Reason | null =>
+  isExpectedExit(service, findBlamedTask(service.update.message, tasks))
+    ? { plain: EARLY_EXIT.cause, engine: null, remedy: EARLY_EXIT.remedy }
+    : null
+
+function withRestartDelay(cause: Reason | null, service: Service, tasks: readonly Task[]): Reason | null {
+  const isDelayed = service.overdue > 0 && hasLongRestartDelay(service) && tasks.some(isHeldBack)
+  if (!isDelayed || cause?.lacks !== undefined) return cause
+  const delay = `Swarm waits ${formatDuration(getRestartDelayMs(service))} before each restart`
+  return cause === null ? { plain: delay, engine: null } : { ...cause, plain: `${cause.plain}; ${delay}` }
+}
 
 function describePause(service: Service, cause: Reason | null): Reason {
   const isRollback = service.update.state === 'rollback_paused'
@@ -76,16 +103,12 @@ function describePause(service: Service, cause: Reason | null): Reason {
 }
 
 /** Returns text such as `Crash looping: 12 restarts in 22 min, exit 137 (killed)`. */
-function describeCrashLoop(
-  { crashLoop, restart }: Service,
-  tasks: readonly Task[],
-  now: number,
-): Reason | null {
-  if (crashLoop === null) return null
-  const { restarts, atLeast, since } = crashLoop
+function describeCrashLoop(service: Service, tasks: readonly Task[], now: number): Reason | null {
+  if (service.crashLoop === null) return null
+  const { restarts, atLeast, since } = service.crashLoop
   const frequency = `${atLeast ? 'at least ' : ''}${restarts} restarts in ${formatDuration(now - Date.parse(since))}`
   const last = tasks
-    .filter(({ phase }) => phase === 'failed' || (phase === 'complete' && restart === 'any'))
+    .filter((task) => isUnexpectedExit(service, task))
     .reduce<Task | null>(
       (newest, task) => (newest !== null && newest.since > task.since ? newest : task),
       null,
@@ -119,7 +142,7 @@ function causeOf(service: Service, tasks: readonly Task[], nodes: Nodes): Reason
   if (stuck !== undefined && stuck.error !== null) {
     return { plain: describeSchedulingError(stuck.error, service), engine: stuck.error, lacks: 'node' }
   }
-  const [newest] = findUnresolvedFailures(tasks, service.restart)
+  const [newest] = findUnresolvedFailures(tasks, service)
   return newest === undefined ? null : describeFailure(newest, service, tasks, nodes)
 }
 
@@ -159,8 +182,8 @@ function describeAbandoned(service: Service, tasks: readonly Task[], nodes: Node
   if (task === undefined) return null
   const { restart, maxAttempts = 0 } = service
   const cause: Reason =
-    task.phase === 'ended'
-      ? { plain: 'Its task was shut down', engine: null }
+    task.phase !== 'failed'
+      ? { plain: task.phase === 'ended' ? 'Its task was shut down' : 'Its task stopped', engine: null }
       : describeFailure(task, service, tasks, nodes)
   const isOutOfAttempts = task.state !== 'complete' || restart === 'any'
   const [outcome, setting] = isOutOfAttempts
@@ -179,22 +202,21 @@ function describeAbandoned(service: Service, tasks: readonly Task[], nodes: Node
 
 /**
  * Returns the failed tasks of slots that have not recovered, newest first. A slot has recovered if one of its
- * tasks is running, or if a later task has completed. Exception: if the restart condition is `any`, a
- * completed task counts as a failure.
+ * tasks is running, or if a later task has completed.
+ * @param service if given, an unexpected exit with code 0 counts as a failure
  */
-export function findUnresolvedFailures(
-  tasks: readonly Task[],
-  restart: Service['restart'] = 'on-failure',
-): Task[] {
+export function findUnresolvedFailures(tasks: readonly Task[], service?: ExitRules): Task[] {
+  const isFailure = (task: Task): boolean =>
+    service ? isUnexpectedExit(service, task) : task.phase === 'failed'
   const running = new Set(tasks.filter((task) => task.phase === 'running').map(getSlotKey))
   const lastCompletedAt = new Map<string, string>()
   for (const task of tasks) {
     const slot = getSlotKey(task)
-    if (task.phase === 'complete' && restart !== 'any' && task.createdAt > (lastCompletedAt.get(slot) ?? ''))
+    if (task.phase === 'complete' && !isFailure(task) && task.createdAt > (lastCompletedAt.get(slot) ?? ''))
       lastCompletedAt.set(slot, task.createdAt)
   }
   return tasks
-    .filter(({ phase }) => phase === 'failed' || (phase === 'complete' && restart === 'any'))
+    .filter(isFailure)
     .filter((task) => !running.has(getSlotKey(task)))
     .filter((task) => task.createdAt >= (lastCompletedAt.get(getSlotKey(task)) ?? ''))
     .sort((a, b) => b.since.localeCompare(a.since))

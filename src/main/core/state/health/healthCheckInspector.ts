@@ -3,6 +3,7 @@
 import { z } from 'zod'
 import { hasJobLabel, isJob, type Service } from '../../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'
+import { getRunMs, isTimer } from '../../../../shared/services/taskExits.ts'
 import type { Engine } from '../../docker/engine.ts'
 import { list, numberOrZero, text } from '../../docker/fieldSchemas.ts'
 import { inspectContainer } from '../../docker/api/containers.ts'
@@ -121,7 +122,9 @@ export class HealthCheckInspector {
  * running, so the check is the likely cause if the task lasted long enough to fail it.
  */
 function inferFromSpec(service: Service, task: Task): Inspection['correction'] {
-  const lifetimeMs = Date.parse(task.since) - Date.parse(task.createdAt)
+  const lifetimeMs = isTimer(service)
+    ? getRunMs(service, task)
+    : Date.parse(task.since) - Date.parse(task.createdAt)
   const isLikely = lifetimeMs >= (service.unhealthyAfterMs ?? Infinity) && !hasJobLabel(service)
   return task.state === 'complete' && isLikely ? { phase: 'failed', error: PROBABLY_UNHEALTHY } : null
 }

@@ -3,6 +3,7 @@
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { isJob, type CrashLoop, type Service } from '../../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'
+import { isUnexpectedExit, type ExitRules } from '../../../../shared/services/taskExits.ts'
 import { MINUTE_MS } from '../../../../shared/util/unitSizes.ts'
 import { describeTaskFailure, getExitCause, isUnhealthy, type ExitCause } from './taskFailure.ts'
 import { getSlotKey } from '../taskOrder.ts'
@@ -77,7 +78,7 @@ export interface ExitContext {
 /** Finds new unexpected exits in `tasks` and adds them to the recorded exits. */
 export function updateExits(
   recorded: Exits,
-  service: Pick<Service, 'mode' | 'restart' | 'update'>,
+  service: ExitRules & Pick<Service, 'update'>,
   tasks: readonly Task[],
   { before, history, nodes, currentTasks }: ExitContext,
 ): Exits {
@@ -202,11 +203,6 @@ function otherTasksSurvived({ nodeId, at }: Exit, currentTasks: Iterable<Task>):
     if (task.nodeId === nodeId && task.phase === 'running' && Date.parse(task.since) < at - MAX_CLOCK_SKEW_MS)
       return true
   return false
-}
-
-/** Whether the task failed, or exited successfully although the service is meant to keep running. */
-export function isUnexpectedExit(service: Pick<Service, 'mode' | 'restart'>, { phase }: Task): boolean {
-  return phase === 'failed' || (phase === 'complete' && service.restart === 'any' && !isJob(service))
 }
 
 export const toExit = (task: Task): Exit => ({

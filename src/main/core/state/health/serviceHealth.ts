@@ -1,7 +1,10 @@
 // Derives a service's health from its update state and its desired and running replicas.
 import type { Service, ServiceHealth } from '../../../../shared/model/swarm/service.ts'
 
-type ServiceCounts = Pick<Service, 'mode' | 'running' | 'desired' | 'completed' | 'overdue' | 'crashLoop'> & {
+type ServiceCounts = Pick<
+  Service,
+  'mode' | 'running' | 'desired' | 'completed' | 'overdue' | 'crashLoop' | 'nextRunAt'
+> & {
   readonly update: Pick<Service['update'], 'state'>
 }
 
@@ -30,7 +33,8 @@ export function serviceHealthOf(service: ServiceCounts): ServiceHealth {
       break
     case 'replicated':
     case 'global':
-      if (desired === 0 && running === 0) return completed > 0 ? 'complete' : 'stopped'
+      if (desired === 0 && running === 0 && service.nextRunAt === undefined)
+        return completed > 0 ? 'complete' : 'stopped'
   }
   if (running >= desired) return 'running'
   return service.overdue > 0 ? 'degraded' : 'starting'

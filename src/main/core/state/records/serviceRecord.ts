@@ -5,6 +5,8 @@ import { isTraefik } from '../../../../shared/network/proxyService.ts'
 import { databaseKindOf, databaseStorage } from '../../../../shared/databases/databaseStorage.ts'
 import type { DatabaseStorage } from '../../../../shared/model/data/databaseStorage.ts'
 import {
+  DEFAULT_RESTART_DELAY_MS,
+  DEFAULT_STOP_GRACE_MS,
   type PublishedPort,
   type Service,
   type ServiceMode,
@@ -65,6 +67,7 @@ const serviceRecord = z.object({
             Image: text,
             TTY: z.boolean().nullish(),
             Healthcheck: healthCheck.nullish(),
+            StopGracePeriod: z.number().nullish(),
             Mounts: mountsRecord,
           })
           .nullish(),
@@ -79,7 +82,11 @@ const serviceRecord = z.object({
           .object({ Limits: z.object({ NanoCPUs: numberOrZero, MemoryBytes: numberOrZero }).nullish() })
           .nullish(),
         RestartPolicy: z
-          .object({ Condition: oneOf(['any', 'on-failure', 'none'], 'any'), MaxAttempts: numberOrZero })
+          .object({
+            Condition: oneOf(['any', 'on-failure', 'none'], 'any'),
+            MaxAttempts: numberOrZero,
+            Delay: z.number().nullish(),
+          })
           .nullish(),
         Networks: attachments,
       })
@@ -137,6 +144,8 @@ export function normalizeService(raw: unknown): Service {
   const update = record.UpdateStatus
   const attached = template?.Networks.length ? template.Networks : record.Spec.Networks
   const memoryLimit = template?.Resources?.Limits?.MemoryBytes ?? 0
+  const restartDelayMs = toMs(template?.RestartPolicy?.Delay) ?? DEFAULT_RESTART_DELAY_MS
+  const stopGraceMs = toMs(template?.ContainerSpec?.StopGracePeriod) ?? DEFAULT_STOP_GRACE_MS
   const base = {
     id: record.ID,
     version: record.Version,
@@ -146,6 +155,8 @@ export function normalizeService(raw: unknown): Service {
     mode,
     restart: template?.RestartPolicy?.Condition ?? 'any',
     ...(template?.RestartPolicy?.MaxAttempts ? { maxAttempts: template.RestartPolicy.MaxAttempts } : {}),
+    ...(restartDelayMs !== DEFAULT_RESTART_DELAY_MS && { restartDelayMs }),
+    ...(stopGraceMs !== DEFAULT_STOP_GRACE_MS && { stopGraceMs }),
     running,
     // For a replicated job, Docker reports MaxConcurrent as the desired task count, even after the job
     // completes. Compute the count here instead.
@@ -194,6 +205,8 @@ export function normalizeService(raw: unknown): Service {
   }
   return { ...base, health: serviceHealthOf(base) }
 }
+
+const toMs = (ns: number | null | undefined): number | null => (typeof ns === 'number' ? ns / 1e6 : null)
 
 const specRecord = z.object({ Spec: z.unknown() })
 

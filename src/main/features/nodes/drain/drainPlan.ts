@@ -342,6 +342,7 @@ function explainNoPlacement(
 /** Returns the reason that the service cannot safely run an extra task, or null if scaling up is safe. */
 function findScaleUpBlocker({ service }: ServiceMove): string | null {
   if (service.restart === 'none') return 'its restart condition is “none”'
+  if (service.nextRunAt !== undefined) return 'it would start an extra run'
   const ports = hostPortsOf(service)
   if (ports.length > 0) return `it publishes ${formatList(ports)} in host mode`
   const { written } = service.data

@@ -97,7 +97,14 @@ export function planServices(
     }
     const mustRenew = imagesToRenew.has(image)
     const renewsCredentials = mustRenew || hasNewerCredentials(existing, image, imageLookup, hasCredentials)
-    const redeploysUnchanged = !isUnattended || (existing !== null && isFailedJob(existing, state))
+    // Docker keeps an update paused even if it has replaced every task.
+    const isPauseOver =
+      existing?.status.paused === true &&
+      state.services.get(existing.id)?.health === 'running' &&
+      state.services.get(existing.id)?.update.state === existing.status.update
+    const redeploysUnchanged = isUnattended
+      ? existing !== null && isFailedJob(existing, state)
+      : !isPauseOver || renewsCredentials
     const change = planService(
       name,
       withObjectIds(spec, ids),

@@ -144,7 +144,10 @@ export async function planMigration(
     copySources.length === 0
       ? []
       : currentServices
-          .filter(({ id, desired }) => desired > 0 && !servicesToStop.some((stop) => stop.id === id))
+          .filter(
+            ({ id, desired, nextRunAt }) =>
+              (desired > 0 || nextRunAt !== undefined) && !servicesToStop.some((stop) => stop.id === id),
+          )
           .map(({ name }) => name)
   return {
     usage,

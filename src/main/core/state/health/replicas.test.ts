@@ -1,0 +1,179 @@
+// Each state that must stay quiet is followed by the similar states that are problems.
+import { describe, expect, it } from 'vitest'
+import type { Service } from '../../../../shared/model/swarm/service.ts'
+import type { Task } from '../../../../shared/model/swarm/task.ts'
+import { serviceSeverity } from '../../../../shared/services/serviceSeverity.ts'
+import { sampleNode, sampleService, sampleTask } from '../../../../testing/state/samples.ts'
+import { evaluateService } from './evaluateService.ts'
+import { noExits, updateExits } from './restarts.ts'
+
+const DAY = 86_400
+const start = Date.parse('2026-01-31T10:00:00Z')
+const time = (second: number): string => new Date(start + second * 1000).toISOString()
+const nodes = new Map(['node1', 'node2'].map((id) => [id, sampleNode({ id })]))
+
+/** Times are in seconds. */
+const task = (state: Task['state'], created: number, since = created, fields: Partial<Task> = {}): Task =>
+  sampleTask({
+    id: `t${created}`,
+    slot: 1,
+    nodeId: 'node1',
+    state,
+    desiredState: ['failed', 'rejected', 'complete', 'shutdown'].includes(state) ? 'shutdown' : 'running',
+    createdAt: time(created),
+    startedAt: null,
+    since: time(since),
+    ...fields,
+  })
+const held = (created: number, fields = {}) =>
+  task('ready', created, created, { desiredState: 'ready', ...fields })
+const update = (state: Service['update']['state']) => ({
+  update: { state, message: 'early termination of task t0', startedAt: time(0), completedAt: null },
+})
+const withPort: Partial<Service> = { ports: [{ published: 80, target: 80, protocol: 'tcp', mode: 'host' }] }
+const withRoute = { labels: { 'traefik.http.routers.web.rule': 'Host(`web.example.test`)' } }
+
+function evaluate(fields: Partial<Service>, tasks: readonly Task[], at: number): Service {
+  const service = sampleService({ createdAt: time(-DAY), updatedAt: time(0), ports: [], ...fields })
+  const exits = updateExits(noExits, service, tasks, { before: undefined, history: 5, nodes })
+  return evaluateService(service, tasks, { nodes, exits, now: start + at * 1000 })
+}
+const rate = (...args: Parameters<typeof evaluate>) => serviceSeverity(evaluate(...args))
+
+describe('a stop-first update', () => {
+  const updating = update('updating')
+  const stopping = task('running', -DAY, -DAY, { desiredState: 'shutdown' })
+  const stopped = task('shutdown', -DAY, 10)
+
+  it('is quiet while the old task stops, unless it never does', () => {
+    expect(evaluate(updating, [held(0), stopping], 5)).toMatchObject({ health: 'updating', overdue: 0 })
+    expect(rate(updating, [held(0), stopping], 85)).toBe('critical')
+    const slow = { ...updating, stopGraceMs: 3_600_000 }
+    expect([85, 130].map((at) => rate(slow, [held(0), stopping], at))).toEqual([null, 'critical'])
+  })
+
+  it('is quiet while the new task waits for the old task’s port', () => {
+    const pending = task('pending', 0, 0, { nodeId: null, error: 'no suitable node' })
+    const slow = { ...updating, stopGraceMs: 120_000 }
+    expect([110, 160].map((at) => rate(slow, [pending, stopping], at))).toEqual([null, 'critical'])
+    expect([12, 25].map((at) => rate(slow, [pending, stopped], at))).toEqual([null, 'critical'])
+    expect(evaluate(slow, [pending, stopped], 12).reason?.isUpdateStuck).toBeUndefined()
+  })
+
+  it('is quiet after a slow pull, and until the image’s health check has passed', () => {
+    const tasks = [task('starting', 0, 300), stopped]
+    expect([301, 365, 460].map((at) => rate(updating, tasks, at))).toEqual([null, null, 'critical'])
+  })
+
+  it('is a problem if the new tasks keep failing', () => {
+    expect(rate(updating, [task('starting', 40, 45), task('rejected', 0, 12), stopped], 46)).toBe('critical')
+  })
+})
+
+describe('a timer', () => {
+  const timer = { restartDelayMs: DAY * 1000 }
+  const run = task('complete', 0, 2)
+
+  it('is healthy between its runs, and has the time of the next run only then', () => {
+    const waiting = evaluate(timer, [held(2), run], 600)
+    expect(waiting).toMatchObject({ health: 'running', desired: 0, restarts: 0, nextRunAt: time(DAY + 2) })
+    expect(evaluate(waiting, [task('running', 2, DAY + 3), run], DAY + 4)).not.toHaveProperty('nextRunAt')
+  })
+
+  it('is quiet when its next run starts, unless that run never does', () => {
+    const tasks = [task('ready', 2), run]
+    expect([5, 60].map((at) => rate(timer, tasks, DAY + at))).toEqual([null, 'critical'])
+  })
+
+  it.each<[string, Partial<Service>, Task[]]>([
+    ['its last run failed', {}, [held(2), task('failed', 0, 2)]],
+    ['its health check stopped the last run', {}, [held(2), { ...run, phase: 'failed' }]],
+    ['its last run is unknown', {}, [held(2)]],
+    ['its next task was rejected', {}, [held(2, { state: 'rejected', error: 'No such image' }), run]],
+    ['no node accepts its next task', {}, [held(2, { state: 'pending', error: 'no suitable node' }), run]],
+    ['it has a port', { ...withPort, healthCheckMs: 600_000 }, [held(2), run]],
+    ['it has a route', withRoute, [held(2), run]],
+  ])('is a problem if %s', (_, fields, tasks) => {
+    expect(rate({ ...timer, ...fields }, tasks, 120)).toBe('critical')
+  })
+
+  it('may have a port if it is labeled as a job', () => {
+    const labels = { 'swarmdeck.run-once': 'true' }
+    expect(rate({ ...timer, ...withPort, labels }, [held(2), run], 120)).toBeNull()
+  })
+
+  it('ignores the pause after a quick run, unless the update skipped a node', () => {
+    const paused = { ...timer, ...update('paused'), mode: { kind: 'global' } } as const
+    const on = (nodeId: string, ...tasks: Task[]) => tasks.map((each) => ({ ...each, slot: null, nodeId }))
+    const updated = on('node1', held(2), run)
+    expect(rate(paused, on('node1', task('running', 0)), 3), 'before the tasks are polled').toBeNull()
+    expect(rate(paused, updated, 60)).toBeNull()
+    expect(
+      evaluate(paused, [...updated, ...on('node2', held(-50), task('complete', -60))], 60),
+    ).toMatchObject({
+      health: 'paused',
+      reason: { remedy: expect.stringContaining('failure action') },
+    })
+  })
+})
+
+describe('a worker that exits with 0', () => {
+  const cycles = (seconds: number, fields = {}) => [
+    held(0),
+    ...[1, 2, 3, 4].map((n) => ({ ...task('complete', -n * seconds, (1 - n) * seconds), ...fields })),
+  ]
+
+  it('is healthy after real work', () => {
+    expect(evaluate({}, cycles(95), 2)).toMatchObject({ health: 'running', restarts: 0 })
+  })
+
+  it.each([
+    ['exits at once', {}, cycles(8)],
+    ['exits at once after a short delay', { restartDelayMs: 30_000 }, cycles(32)],
+    ['is stopped by its health check', {}, cycles(95, { phase: 'failed' })],
+    ['is a server', withRoute, cycles(95)],
+  ])('is crash looping if it %s', (_, fields, tasks) => {
+    expect(evaluate(fields, tasks, 2).health).toBe('crashLooping')
+  })
+})
+
+describe('a service that Swarm does not restart after exit code 0', () => {
+  const once = { restart: 'on-failure' } as const
+
+  it('is complete after a migration, or a short run with a port', () => {
+    expect(evaluate(once, [task('complete', -3600, 0)], 60).health).toBe('complete')
+    expect(evaluate({ ...once, ...withPort }, [task('complete', -10, 0)], 60).health).toBe('complete')
+  })
+
+  it.each([
+    ['has a port', withPort, 600],
+    ['ran for days', {}, 2 * DAY],
+  ])('needs a restart if it %s', (_, fields, seconds) => {
+    const service = evaluate({ ...once, ...fields }, [task('complete', -seconds, 0)], 5)
+    expect([serviceSeverity(service), service.reason?.needsRestart]).toEqual(['critical', true])
+  })
+
+  it('is quiet when a scheduler starts its next run', () => {
+    const tasks = [task('assigned', 0), task('complete', -120, -118)]
+    expect([2, 60].map((at) => rate({ restart: 'none' }, tasks, at))).toEqual([null, 'critical'])
+  })
+})
+
+it('a paused update is over once every new task has run for ten minutes', () => {
+  const tasks = [task('running', 5), task('failed', 0, 2)]
+  expect([60, 700].map((at) => evaluate(update('paused'), tasks, at).health)).toEqual(['paused', 'running'])
+  expect(evaluate(update('paused'), [...tasks, task('running', -DAY)], 700).health).toBe('paused')
+})
+
+it('a global service does not miss a replica on a node that its constraints exclude', () => {
+  const tasks = [
+    task('running', 0, 0, { slot: null }),
+    task('rejected', 1, 1, { slot: null, nodeId: 'node2' }),
+  ]
+  const global = { mode: { kind: 'global' } } as const
+  expect(evaluate({ ...global, constraints: ['node.id!=node2'] }, tasks, 60)).toMatchObject({
+    desired: 1,
+    health: 'running',
+  })
+  expect(rate(global, tasks, 60)).toBe('degraded')
+})
