@@ -33,6 +33,8 @@ export class FaultySwarm {
   readonly connections = new Set<MemoryConnection>()
   /** The times at which Swarmdeck started to read the volume. */
   readonly copies: number[] = []
+  /** When the last request arrived while files was running. */
+  filesRanAt = 0
   readonly #active: ReadonlySet<FaultKind>
   readonly #simulation: Simulation
   readonly #engine: Server
@@ -152,6 +154,7 @@ export class FaultySwarm {
   }
 
   #respond(node: DemoNode, request: IncomingMessage, response: ServerResponse): void {
+    if (this.filesState === 'running') this.filesRanAt = Date.now()
     const path = (request.url ?? '').replaceAll(/^\/v[\d.]+|\?.*/g, '')
     const send = (status: number, json: object): void =>
       void response.writeHead(status, { 'Content-Type': 'application/json' }).end(JSON.stringify(json))

@@ -16,7 +16,7 @@ const BACKUP_MS = minutes(15)
 /** Some problems end only with the next backup. */
 const RECOVERY_MS = BACKUP_MS + REACTION_MS
 /** How much longer "Resolved" may take after the first, the second and any later outage of the same kind. */
-const RESOLVE_HOLDS_MS = [0, HOUR_MS, 8 * HOUR_MS] as const
+const RESOLVE_HOLDS_MS = [0, minutes(30), 3 * HOUR_MS] as const
 const MAX_FLAPPING_MESSAGES = 6
 const MAX_COPIES_PER_DAY = 12
 
@@ -46,11 +46,18 @@ const REPORTS: ReadonlyArray<{
   kinds: readonly FaultKind[]
   topics: readonly Topic[]
   hiddenBy: readonly FaultKind[]
+  /** With a name in place of the ID. */
+  problemKey: RegExp
 }> = [
-  { kinds: ['diskFull'], topics: ['swarmdeck'], hiddenBy: [] },
-  { kinds: CLUSTER_OUTAGES, topics: ['cluster', 'quorum'], hiddenBy: ['diskFull'] },
-  { kinds: ['nodeDown'], topics: ['node'], hiddenBy: BLOCKERS },
-  { kinds: ['serviceDown'], topics: ['web'], hiddenBy: BLOCKERS },
+  { kinds: ['diskFull'], topics: ['swarmdeck'], hiddenBy: [], problemKey: /^monitoring self$/ },
+  {
+    kinds: CLUSTER_OUTAGES,
+    topics: ['cluster', 'quorum'],
+    hiddenBy: ['diskFull'],
+    problemKey: /^cluster( quorumLost)?$/,
+  },
+  { kinds: ['nodeDown'], topics: ['node'], hiddenBy: BLOCKERS, problemKey: /^worker nodeDown$/ },
+  { kinds: ['serviceDown'], topics: ['web'], hiddenBy: BLOCKERS, problemKey: /^web serviceDown$/ },
 ]
 
 function getTopic({ cluster }: Message, { ruleName, link }: Message['alerts'][number]): Topic {
@@ -122,7 +129,7 @@ const findBetween = ({ samples }: Recording, from: number, to: number): Sample[]
 type Violations = Generator<TimelineEntry>
 
 function* checkTold(recording: Recording): Violations {
-  for (const { kinds, topics, hiddenBy } of REPORTS) {
+  for (const { kinds, topics, hiddenBy, problemKey } of REPORTS) {
     const name = `the ${topics[0]} outage`
     const isVisible = (sample: Sample): boolean => has(sample, kinds) && !has(sample, hiddenBy)
     const isOpen = (at: number): boolean =>
@@ -130,7 +137,8 @@ function* checkTold(recording: Recording): Violations {
     for (const { at } of findLasting(recording, REACTION_MS, (each) => isVisible(each) && canSend(each)))
       if (!isOpen(at)) yield { at, text: `Told: the channel has no open alert for ${name}` }
     for (const { at, problems } of findLasting(recording, REACTION_MS, isVisible))
-      if (problems.length === 0) yield { at, text: `Told: no problem is listed for ${name}` }
+      if (!problems.some(({ key, link }) => problemKey.test(link ? key.replace(link.id, link.name) : key)))
+        yield { at, text: `Told: no problem is listed for ${name}` }
     for (const { at } of findLasting(recording, REACTION_MS, (each) => isVisible(each) && !canSend(each)))
       if (!isOpen(at) && !listAlerts(recording).some((each) => each.at > at && topics.includes(each.topic)))
         yield { at, text: `Told: ${name} was not reported after the channel recovered` }
@@ -216,12 +224,14 @@ function* checkBackedUp(recording: Recording): Violations {
     (each) => isDue(each) && !has(each, BACKUP_BLOCKERS),
   ))
     yield { at, text: 'Backed up: the backup is possible, but has not run' }
-  for (const { at } of findLasting(
-    recording,
-    RECOVERY_MS,
-    (each) => isDue(each) && canSend(each) && !has(each, ['diskFull']),
-  )) {
-    if (listOpenAlerts(recording, at).length === 0)
+  const canReport = (each: Sample): boolean => isDue(each) && canSend(each) && !has(each, ['diskFull'])
+  const afterAnHour = new Set(findLasting(recording, HOUR_MS + REACTION_MS, canReport).map(({ at }) => at))
+  for (const { at } of findLasting(recording, RECOVERY_MS, canReport)) {
+    // In the first hour, the alert about the cluster comes instead. `checkTold` requires that alert.
+    const followsOutage =
+      !afterAnHour.has(at) &&
+      findBetween(recording, at - REACTION_MS, at).some((each) => has(each, CLUSTER_OUTAGES))
+    if (!followsOutage && !listOpenAlerts(recording, at).some(({ topic }) => topic === 'backup'))
       yield { at, text: 'Backed up: the backup is overdue without an alert' }
     const hasMissedTwo = getLastBackup(recording, at) < getLastDueTime(BACKUP_AT, at) - DAY_MS
     const remindedAt = recording.messages.findLast((each) => each.at <= at && namesLastBackup(each))?.at ?? 0
@@ -258,8 +268,11 @@ function* checkReleased(recording: Recording): Violations {
     (each) => isHeld(each) && canRelease(each),
   ))
     yield { at, text: `Released: files is still ${filesState}` }
-  for (const { at, problems, filesState } of findLasting(recording, REACTION_MS, isHeld))
-    if (!problems.some(({ text, because }) => /paused|stopped|scaled/.test(`${text} ${because}`)))
+  for (const { at, problems, filesState, filesRanAt } of findLasting(recording, REACTION_MS, isHeld))
+    if (
+      at - filesRanAt >= REACTION_MS &&
+      !problems.some(({ text, because }) => /paused|stopped|scaled/.test(`${text} ${because}`))
+    )
       yield { at, text: `Released: no problem says that files is ${filesState}` }
 }
 

@@ -27,6 +27,8 @@ export interface Sample {
   readonly problems: readonly Problem[]
   readonly batchReplicas: number | undefined
   readonly filesState: 'running' | 'paused' | 'stopped'
+  /** A backup can pause files again right after its release, between two samples. */
+  readonly filesRanAt: number
 }
 
 export interface Recording {

@@ -258,7 +258,7 @@ class Run {
   async #sample(isAsleep: boolean): Promise<void> {
     const app = isAsleep || this.#app === 'quitting' ? null : this.#app
     const { samples } = this.recording
-    const { batchReplicas, filesState } = this.swarm
+    const { batchReplicas, filesState, filesRanAt } = this.swarm
     const problems = app === null ? (samples.at(-1)?.problems ?? []) : await this.#readProblems(app)
     samples.push({
       at: Date.now(),
@@ -267,6 +267,7 @@ class Run {
       problems,
       batchReplicas,
       filesState,
+      filesRanAt,
     })
   }
 

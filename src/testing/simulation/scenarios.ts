@@ -145,6 +145,10 @@ export const listScenarios = (seeds: number): Scenario[] => [
     createFault('channelDown', BEFORE_BACKUP, minutes(20)),
     createFault('serviceDown', BEFORE_BACKUP),
   ]),
+  createScenario('story/restartAfterFullDisk', () => [
+    createFault('diskFull', BEFORE_BACKUP),
+    createFault('restart', BEFORE_BACKUP + minutes(7) + 1000),
+  ]),
   createScenario('story/badNight', () => [
     createFault('destinationDown', BEFORE_BACKUP, HOUR_MS),
     createFault('quit', BACKUP_AT + minutes(10), DAY_MS - minutes(12)),

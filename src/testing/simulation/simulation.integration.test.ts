@@ -6,6 +6,6 @@ test('keeps its promises through outages, sleep and restarts', { timeout: 600_00
     'single/(locked|diskFull|sleepDeadConnection|sleepLateNetwork)',
     'paused/nodeUnreachable',
     'pair/unreachable-restart',
-    'story/hiddenOutage',
+    'story/(hiddenOutage|restartAfterFullDisk)',
   ),
 )

@@ -84,6 +84,8 @@ export interface AlertStore {
   listChangedSince(time: string): Alert[]
   find(id: number): Alert | undefined
   create(connectionId: string, key: string, details: AlertDetails, now: number, mutedUntil?: string): number
+  /** Adds an alert from another store, under a new ID. */
+  adopt(stored: StoredAlert): void
   updateDetails(id: number, details: AlertDetails): void
   /** @param shouldNotify true to send a "resolved" message to the channels that received the alert */
   resolve(id: number, now: number, shouldNotify: boolean, holdMs?: number): void
@@ -287,6 +289,18 @@ export function createAlertStore(database: DatabaseSync, firstId = 1): AlertStor
         toIso(now),
         JSON.stringify(details),
         mutedUntil ?? null,
+      ),
+    adopt: ({ key, alert: adopted, told, sentAs }) =>
+      void write(
+        `INSERT INTO alerts (connection_id, key, since, ended_at, muted_until, document, told)
+         VALUES (nullif(?, ''), ?, ?, ?, ?, ?, ?)`,
+        adopted.connectionId,
+        key,
+        adopted.since,
+        adopted.endedAt,
+        adopted.mutedUntil,
+        JSON.stringify(alertDocument.parse({ ...adopted, sentAs })),
+        JSON.stringify(told),
       ),
     updateDetails: (id, details) =>
       void write(

@@ -96,7 +96,10 @@ export class AlertTracker {
 
   #openDue({ cluster, failing, observe, rules, now, open, listRecent }: Round, before: Pending): Pending {
     const { alertStore, readMutes } = this.#deps
-    const pending = new Map([...before].filter(([key]) => observe(key) === 'unknown'))
+    // A manager that reports a lost quorum has responded, so the network gaps before and after it are separate.
+    const pending = new Map(
+      [...before].filter(([key]) => observe(key) === 'unknown' && findRule(rules, key)?.when.kind !== 'away'),
+    )
     // Several findings can share a key, such as two blocked ports of one node.
     const unique = new Map(failing.toReversed().map((each) => [each.key, each]))
     const waiting = [...unique.values()].toReversed().flatMap((check) => {

@@ -105,7 +105,9 @@ export class Alerts {
       }
       attempt(SELF.name, () => {
         const { checks = {}, isOffline } = self?.() ?? {}
-        update(SELF, evaluateSelfRules(rules, checks, isOffline))
+        // This only ends a monitoring alert that was saved at the last exit. New ones open in memory.
+        const saved = monitoring === 'ok' ? 'ok' : 'unknown'
+        update(SELF, evaluateSelfRules(rules, { ...checks, monitoring: saved }, isOffline))
       })
       this.#notifier.notify(updates, now)
     })
@@ -114,7 +116,7 @@ export class Alerts {
 
   /** Starts polling, and returns a function that stops it. */
   start(lease: Pick<Lease, 'held' | 'error'>, wake: Pick<WakeDetector, 'isSettling'>): () => void {
-    return startPeriodicJob({
+    const stop = startPeriodicJob({
       intervalMs: POLL_INTERVAL_MS,
       log: this.#deps.log,
       failureMessage: 'Alerts could not be checked',
@@ -126,6 +128,10 @@ export class Alerts {
           this.#monitoring.update(lease.error === null ? 'ok' : describeWriteError(lease.error), Date.now())
       },
     })
+    return () => {
+      stop()
+      this.#monitoring.save(Date.now())
+    }
   }
 
   async *watch(connectionId: string, signal: AbortSignal): AsyncGenerator<Alert[]> {

@@ -30,6 +30,21 @@ it('sends and lists one alert while the database cannot be written', async () =>
   expect(new Set(alerts.store.listRecent('a').map(({ id }) => id)).size).toBe(2)
 })
 
+it.each([0, 2])(
+  'resolves the alert once if Swarmdeck restarts %d minutes after the disk has space',
+  async (minutes) => {
+    const { wait, restart, channel } = await startWithChannel()
+    store.database.exec('PRAGMA query_only = ON')
+    await wait(2)
+    store.database.exec('PRAGMA query_only = OFF')
+    await wait(minutes)
+    restart()
+    await wait(2)
+    const since = channel.messages[0]?.alerts[0]?.since
+    expect(channel.messages).toMatchObject([{ state: 'firing' }, { state: 'resolved', alerts: [{ since }] }])
+  },
+)
+
 it('does not keep sending a message whose delivery cannot be recorded', async () => {
   const { wait } = await startWithChannel()
   setNodesDown('w1')
@@ -39,10 +54,12 @@ it('does not keep sending a message whose delivery cannot be recorded', async ()
 })
 
 it('reports an error in the checks of one cluster, and still checks the others', async () => {
-  const { wait } = await startWithChannel()
+  const { wait, restart } = await startWithChannel()
   const failures = () => {
     throw new Error('a bug')
   }
   setClusters({ ...cluster('b', 'stage', {}), failures }, cluster('a', 'prod', { nodes: nodes(['w1']) }))
   expect(await wait(2)).toEqual(['[prod] w1 is down', expect.stringMatching(/cannot check for alerts$/)])
+  restart()
+  expect((await wait(4)).join()).not.toContain('Resolved')
 })

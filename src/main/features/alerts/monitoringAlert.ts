@@ -54,6 +54,18 @@ export function createMonitoringAlert(deps: NotifierDeps & { readonly alertStore
         now,
       )
     },
+    /** Lets the next start send "Resolved", because people often restart Swarmdeck after they free up space. */
+    save(now: number): void {
+      if (memory === undefined) return
+      const { alertStore } = memory
+      memory = undefined
+      try {
+        for (const each of alertStore.listPendingResolved(SELF.id, now)) disk.adopt(each)
+        for (const each of alertStore.listFiring(SELF.id).values()) disk.adopt(each)
+      } catch (error) {
+        deps.log('warn', 'The alert about monitoring could not be saved', { error: String(error) })
+      }
+    },
     /** Lists this alert together with the stored alerts. */
     store: {
       ...disk,

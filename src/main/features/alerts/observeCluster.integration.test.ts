@@ -79,3 +79,14 @@ it('reports a lost quorum even if its own rule is off', async () => {
   set(error('swarm.noQuorum'))
   expect(await wait(3)).toEqual(['[prod] prod has lost its quorum'])
 })
+
+it('does not add up short network gaps during a lost quorum', async () => {
+  const { wait, channel } = await startWithChannel()
+  for (let gap = 0; gap < 2; gap += 1) {
+    set({ link: failedLink() })
+    await wait(0.4)
+    set(error('swarm.noQuorum'))
+    await wait(3)
+  }
+  expect(channel.messages).toMatchObject([{ alerts: [{ ruleName: 'Quorum lost' }] }])
+})

@@ -249,7 +249,8 @@ export function createAlwaysOnFeature(
       try {
         // For a systemd service, every stop counts as downtime, because the service cannot tell a deliberate
         // stop from a server shutdown.
-        if (lease.held && !isService) downtime.recordIntendedStop()
+        // After a full disk, the lease is lost until its next renewal.
+        if ((lease.held || lease.error !== null) && !isService) downtime.recordIntendedStop()
       } catch (error) {
         logFailure(error)
       }
