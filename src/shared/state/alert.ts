@@ -64,11 +64,23 @@ export const rulePreview = z.object({
 })
 export type RulePreview = z.infer<typeof rulePreview>
 
+function isTimeZone(timeZone: string): boolean {
+  try {
+    Intl.DateTimeFormat('en', { timeZone })
+    return true
+  } catch {
+    return false
+  }
+}
+
 const clockTime = z.string().regex(/^([01]\d|2[0-3]):[0-5]\d$/, 'Enter a time, such as 22:00.')
-/** A daily period during which notifications are held back. Uses the time zone of the computer that evaluates alerts. */
+
+/** A daily period during which notifications are held back. */
 export const quietHours = z.object({
   from: clockTime,
   to: clockTime,
+  /** Without one, the times are local to the computer that sends the alert. */
+  timeZone: z.string().max(100).refine(isTimeZone, 'Select a time zone, such as Europe/Berlin.').optional(),
   exceptCritical: z.boolean().default(true),
 })
 export type QuietHours = z.infer<typeof quietHours>
@@ -140,6 +152,8 @@ export const alert = healthReason.pick({ severity: true, text: true, because: tr
     .nullish(),
   /** Docker's message or a task's output. It is never sent to a channel, whose readers may have no role. */
   evidence: z.string().optional(),
+  /** For a node that is down, Overview's summary and the services that it accounts for. */
+  impact: z.object({ summary: z.string(), serviceIds: z.array(z.string()) }).optional(),
   id: z.number().int(),
   connectionId: z.string(),
   /** Missing in responses from older releases. */

@@ -1,4 +1,5 @@
 // Formats the alerts of one cluster as a message, with text for people and structured data for scripts.
+import { isTaskProblem } from '../../../shared/services/serviceSeverity.ts'
 import { toLine, toSentences } from '../../../shared/text/toSentences.ts'
 import { NO_CLUSTER, type Alert, type AlertChannel } from '../../../shared/state/alert.ts'
 import type { StoredAlert } from './alertStore.ts'
@@ -108,6 +109,15 @@ export function buildMessage(
 const rank = ({ alert: { severity, link }, isReminder = false }: AlertNotification): number =>
   (isReminder ? 4 : 0) + (severity === 'critical' ? 0 : 2) + (link?.kind === 'service' ? 1 : 0)
 
+/** Leaves out the services that a node's alert accounts for, as Overview does. */
+function listCauses(notifications: readonly AlertNotification[]): AlertNotification[] {
+  const affected = new Set(notifications.flatMap(({ alert }) => alert.impact?.serviceIds ?? []))
+  return notifications.filter(({ alert: { key = '' } }) => {
+    const [, subject = '', kind = ''] = key.split(' ')
+    return !affected.has(subject) || !(isTaskProblem({ kind }) || kind === 'siteDown')
+  })
+}
+
 export function splitTitle({ text }: Pick<Message, 'text'>): { title: string; body: string } {
   const [title = '', ...lines] = text.split('\n')
   return lines.length === 0 ? { title: SELF.name, body: text } : { title, body: lines.join('\n') }
@@ -116,10 +126,11 @@ export function splitTitle({ text }: Pick<Message, 'text'>): { title: string; bo
 /** For example, `Production: backup failed`. Scripts rely on the prefix in `[Production] Backup failed`. */
 function formatTitle(
   state: 'firing' | 'resolved',
-  [first, ...others]: readonly AlertNotification[],
+  notifications: readonly AlertNotification[],
   cluster: string,
   isForScript = false,
 ): string {
+  const [first, ...others] = listCauses(notifications)
   if (first === undefined) return cluster
   const { text, link, connectionId } = first.alert
   const startsWithName = (link?.kind === 'node' || link?.kind === 'service') && text.startsWith(link.name)
@@ -144,9 +155,11 @@ function formatTitle(
 
 function formatBody(
   state: 'firing' | 'resolved',
-  notifications: readonly AlertNotification[],
+  all: readonly AlertNotification[],
   maxLength: number,
 ): string {
+  // A service can stay down after its node is back, so each recovery is listed.
+  const notifications = state === 'resolved' ? all : listCauses(all)
   const describe = state === 'resolved' ? describeEnd : describeCause
   const [first] = notifications
   if (first !== undefined && notifications.length === 1) {
@@ -167,9 +180,9 @@ function formatBody(
   return lines.join('\n')
 }
 
-function describeCause({ alert: { because, since }, isReminder = false }: AlertNotification): string {
+function describeCause({ alert: { because, impact, since }, isReminder = false }: AlertNotification): string {
   const age = isReminder || isLate(since) ? `Unresolved since ${formatTime(since)}.` : ''
-  return toLine(`${toSentences(because)} ${age}`)
+  return toLine(`${impact?.summary ?? toSentences(because)} ${age}`)
 }
 
 function describeEnd({ alert, isMissed = false }: AlertNotification): string {

@@ -27,7 +27,7 @@ export type AlertSettings = Omit<z.infer<typeof settings>, 'offered'>
 /** The content of an alert before it is stored. */
 export type AlertDetails = Pick<
   Alert,
-  'ruleName' | 'severity' | 'text' | 'because' | 'evidence' | 'remedy' | 'link' | 'concerns'
+  'ruleName' | 'severity' | 'text' | 'because' | 'evidence' | 'remedy' | 'link' | 'concerns' | 'impact'
 >
 const alertDetails = alert.pick({
   ruleName: true,
@@ -38,6 +38,7 @@ const alertDetails = alert.pick({
   remedy: true,
   link: true,
   concerns: true,
+  impact: true,
   heldUntil: true,
   resolvedAt: true,
 })

@@ -1,4 +1,5 @@
 // Opens and ends alerts according to the results of their checks.
+import { isDeepStrictEqual } from 'node:util'
 import { isOpenAndUnmuted, type Alert, type AlertRule } from '../../../shared/state/alert.ts'
 import type { AlertStore, StoredAlert } from './alertStore.ts'
 import type { ClusterAlerts } from './dueMessages.ts'
@@ -107,8 +108,9 @@ export class AlertTracker {
       const existing = open.get(key)?.alert
       if (existing !== undefined) {
         // An operation's evidence is gone after a restart, so the alert keeps its copy.
-        const { text, because, evidence = existing.evidence } = details
-        if (existing.text !== text || existing.because !== because || existing.evidence !== evidence)
+        const { text, because, impact, evidence = existing.evidence } = details
+        const stored = [existing.text, existing.because, existing.impact, existing.evidence]
+        if (!isDeepStrictEqual(stored, [text, because, impact, evidence]))
           alertStore.updateDetails(existing.id, details)
         return []
       }

@@ -77,9 +77,9 @@ it('sends a cluster’s alert although another cluster has the same one', async 
   const staging = cluster('b', 'staging', withoutQuorum)
   setClusters(cluster('a', 'prod', { nodes: nodes([]) }), staging)
   const titles = await wait(5)
-  expect(titles).toContainEqual(expect.stringMatching(/staging.* 1 of 2 managers/))
+  expect(titles).toContainEqual(expect.stringMatching(/staging has lost its quorum/))
   setClusters(cluster('a', 'prod', withoutQuorum), staging)
-  expect(await wait(5)).toEqual(titles.map((title) => title.replace('staging', 'prod')))
+  expect(await wait(5)).toEqual(titles.map((title) => title.replaceAll('staging', 'prod')))
 })
 
 it('sends one late message about an alert that ended while the channel was down', async () => {

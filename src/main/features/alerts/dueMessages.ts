@@ -143,15 +143,13 @@ function needsReminder(
   return rule.remindHours > 0 && now - Date.parse(sentAt) >= rule.remindHours * HOUR_MS
 }
 
-/** Quiet hours are in this computer's local time. */
 export function isQuiet(
   quiet: QuietHours | null,
   { severity }: Pick<Alert, 'severity'>,
   now: number,
 ): boolean {
   if (quiet === null || (quiet.exceptCritical && severity === 'critical')) return false
-  const date = new Date(now)
-  const time = `${String(date.getHours()).padStart(2, '0')}:${String(date.getMinutes()).padStart(2, '0')}`
+  const time = new Date(now).toLocaleTimeString('en-GB', { timeZone: quiet.timeZone, timeStyle: 'short' })
   return quiet.from <= quiet.to
     ? time >= quiet.from && time < quiet.to
     : time >= quiet.from || time < quiet.to

@@ -3,10 +3,14 @@ import { findPinnedNode } from '../../../shared/databases/databaseStateLabels.ts
 import { isTaskProblem } from '../../../shared/services/serviceSeverity.ts'
 import { assertNever } from '../../../shared/errors.ts'
 import type { AlertRule } from '../../../shared/state/alert.ts'
-import type { ClusterHealth, HealthReason } from '../../../shared/state/cluster.ts'
+import type { ClusterHealth } from '../../../shared/state/cluster.ts'
+import { summarizeProblem } from '../../../shared/state/summarizeProblem.ts'
 import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
+import { getFindingKey, toAlertTopic } from '../../core/state/health/finding.ts'
+import { groupProblems } from '../../core/state/health/groupProblems.ts'
+import { clusterHealth, describeLostQuorum } from '../../core/state/health/health.ts'
 import type { MetricsSnapshot } from '../metrics/index.ts'
 import type { AlertDetails } from './alertStore.ts'
 import {
@@ -138,7 +142,7 @@ function findOnlyNode(serviceId: string, { services, nodes }: ClusterSnapshot['s
 const observeFindings = (
   rule: AlertRule,
   { findings: kinds }: Condition<'finding'>,
-  { health, state }: ClusterSnapshot,
+  { name, health, state }: ClusterSnapshot,
 ): FailingCheck[] =>
   (health?.reasons ?? [])
     .filter(({ kind }) => kinds.includes(kind) || (kind === 'nodeLeft' && kinds.includes('nodeDown')))
@@ -152,7 +156,8 @@ const observeFindings = (
       details: {
         ruleName: rule.name,
         severity,
-        text: capitalizeUnlessName(text, link),
+        text: kind === 'quorumLost' ? describeLostQuorum(name) : capitalizeUnlessName(text, link),
+        impact: toAlertTopic(kind) === 'nodeDown' ? listNodeImpacts(state).get(link?.id ?? '') : undefined,
         because,
         evidence: evidence ?? undefined,
         remedy,
@@ -160,20 +165,20 @@ const observeFindings = (
       },
     }))
 
-/**
- * Maps related node problems to `nodeDown`, so that one outage raises one alert. Docker reports a failing
- * manager first as unreachable and then as down. During recovery, the order is reversed. A node that left
- * the swarm also appears as down at first.
- */
-export const toAlertTopic = (kind: FindingKind): FindingKind =>
-  kind === 'managerUnreachable' || kind === 'nodeLeft' ? 'nodeDown' : kind
-
-export const getFindingKey = ({
-  kind,
-  link,
-  subject,
-}: Pick<HealthReason, 'kind' | 'link' | 'subject'>): string =>
-  `${link?.id ?? subject ?? 'cluster'} ${toAlertTopic(kind)}`
+/** Overview's second line for each node that is down, by node ID. */
+const listNodeImpacts = memoize((state: ClusterState) => {
+  const groups = groupProblems(state, clusterHealth(state), { reported: [], mutes: new Map(), alerts: [] })
+  return new Map(
+    groups.flatMap(({ row }) => {
+      const outage = row.problems.find(({ key }) => key === `${row.id} nodeDown`)
+      // The summary would omit a manager's changed address, which has its own row but no alert.
+      if (outage === undefined || state.goneAddress) return []
+      const problems = [outage, ...row.problems.filter((each) => each !== outage)]
+      const summary = summarizeProblem({ ...row, problems })
+      return [[row.id, { summary, serviceIds: row.affected.map(({ id }) => id) }]]
+    }),
+  )
+})
 
 const observeFailures = (
   rule: AlertRule,

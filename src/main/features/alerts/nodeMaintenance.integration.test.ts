@@ -84,3 +84,51 @@ test.each<[string, string, SwarmNode, Service[]]>([
     severity,
   })
 })
+
+test('a lost manager is sent in Overview’s words, and scripts still get every alert', async () => {
+  const { wait, channel } = await startWithChannel()
+  const down = (name: string, unavailableNodes: string[]) =>
+    sampleService({
+      name,
+      stack: name,
+      running: 0,
+      desired: 1,
+      reason: { plain: 'No node is suitable', engine: null, unavailableNodes },
+    })
+  const sendOutage = async (id: string, services: Service[]) => {
+    const nodes = [
+      sampleManager('m1'),
+      sampleManager('m2'),
+      { ...sampleManager(id, false), state: 'down' as const },
+    ]
+    // The first service fails after the node's alert has opened.
+    setClusters(cluster('a', 'prod', { nodes, services: services.slice(1) }))
+    await wait(1.1)
+    setClusters(cluster('a', 'prod', { nodes, services }))
+    await wait(0.4)
+    return channel.messages.at(-1)
+  }
+  expect(await sendOutage('m3', [down('shop', ['m3']), down('notes', ['m3'])])).toMatchObject({
+    text: '[prod] m3, a manager, is down\nshop and notes are down. One more manager failure would break the quorum.',
+    total: 2,
+    alerts: [{ ruleName: 'Node down' }, { ruleName: 'Service down' }],
+  })
+  expect((await sendOutage('m4', [down('wiki', ['m4']), down('blog', [])]))?.text).toContain(
+    '- blog is running 0',
+  )
+})
+
+test('a lost quorum has the same title if the node list shows it', async () => {
+  const { wait } = await startWithChannel()
+  setClusters(withNode(sampleManager('m2', false)))
+  expect(await wait(2)).toEqual(['[prod] prod has lost its quorum, and 1 more'])
+})
+
+test('a node’s message names a manager’s changed address', async () => {
+  const { wait, channel } = await startWithChannel()
+  const goneAddress = { name: 'm1', old: '10.0.0.1', now: '10.0.0.9', commands: [] }
+  const waiting = { ...database, reason: { plain: '', engine: null, unavailableNodes: ['w1'] } }
+  setClusters(withNode({ ...drained, availability: 'active' }, [waiting], { goneAddress }))
+  await wait(2)
+  expect(channel.messages[0]?.text).toContain('The address of the manager m1 has changed')
+})

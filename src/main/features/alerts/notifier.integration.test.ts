@@ -4,6 +4,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
+import { quietHours } from '../../../shared/state/alert.ts'
 import {
   channelDraft,
   UNTIL_RESOLVED,
@@ -335,6 +336,13 @@ it('holds back non-critical alerts until quiet hours end', { tags: 'posix' }, as
   expect(
     ['21:59', '22:00', '03:00', '07:00'].map((each) => isQuiet(quiet, { severity: 'degraded' }, at(each))),
   ).toEqual([false, true, true, false])
+  const inCalifornia = { ...quiet, from: '00:00', timeZone: 'America/Los_Angeles' }
+  expect(
+    ['01-02T03:00', '01-02T08:00', '01-02T14:30', '07-02T14:30'].map((each) =>
+      isQuiet(inCalifornia, { severity: 'degraded' }, Date.parse(`2027-${each}Z`)),
+    ),
+  ).toEqual([false, true, true, false])
+  expect(quietHours.safeParse({ ...quiet, timeZone: 'Mars/Base' }).success).toBe(false)
   expect(isQuiet(quiet, { severity: 'critical' }, at('03:00'))).toBe(false)
 })
 

@@ -1,6 +1,7 @@
 // Decides whether Swarmdeck can watch a cluster. A state is a failure unless it is listed here as expected.
 import { assertNever, type AppErrorData } from '../../../shared/errors.ts'
 import type { LinkState } from '../../../shared/model/connection.ts'
+import { describeLostQuorum } from '../../core/state/health/health.ts'
 import type { AlertDetails } from './alertStore.ts'
 
 export interface ConnectionFacts {
@@ -62,7 +63,7 @@ function observeSwarmError(error: AppErrorData, facts: ConnectionFacts): Cluster
   switch (code) {
     case 'swarm.noQuorum': {
       const details = {
-        text: `${name} has lost its quorum`,
+        text: describeLostQuorum(name),
         because: 'Too few managers are responding. Nothing can be changed or restarted.',
         remedy,
       }

@@ -4,7 +4,8 @@ import { NO_CLUSTER, type AlertRule, type RulePreview } from '../../../shared/st
 import type { MetricsHistory, MetricsSubject } from '../../../shared/model/metrics.ts'
 import { DAY_MS, MINUTE_MS } from '../../../shared/util/unitSizes.ts'
 import type { AlertStore } from './alertStore.ts'
-import { isInRuleScope, subjectsOf, toAlertTopic, type ClusterSnapshot } from './evaluateRules.ts'
+import { toAlertTopic } from '../../core/state/health/finding.ts'
+import { isInRuleScope, subjectsOf, type ClusterSnapshot } from './evaluateRules.ts'
 import { createUsageLookup } from './usageLookup.ts'
 
 type History = Pick<MetricsHistory, 'times' | 'cpu' | 'memory' | 'disk'>

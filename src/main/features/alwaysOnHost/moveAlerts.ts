@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto'
 import type { Client } from '../../../shared/contract/index.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { AlertRule, ChannelDraft } from '../../../shared/state/alert.ts'
+import type { AlertRule, ChannelDraft, QuietHours } from '../../../shared/state/alert.ts'
 import { needsThisComputer, type ChannelEndpoint } from '../../../shared/state/channelEndpoint.ts'
 import type { AlwaysOnMove } from '../../../shared/state/alwaysOn.ts'
 import type { AutomationState } from '../../../shared/state/automation.ts'
@@ -40,8 +40,15 @@ export const digestEndpoint = (endpoint: ChannelEndpoint): string =>
 export const withoutLocalLink = (draft: ChannelDraft): ChannelDraft =>
   isLoopbackUrl(draft.page) ? { ...draft, page: '' } : draft
 
+/** The host can be in another time zone than this computer. */
+export const withTimeZone = (quiet: QuietHours): QuietHours => ({
+  ...quiet,
+  timeZone: quiet.timeZone ?? Intl.DateTimeFormat().resolvedOptions().timeZone,
+})
+
 export async function addChannelToHost(draft: ChannelDraft, { client, name }: RemoteHost): Promise<void> {
-  await client.alerts.addChannel(withoutLocalLink(draft)).catch((error: unknown) => {
+  const quiet = draft.quiet && withTimeZone(draft.quiet)
+  await client.alerts.addChannel({ ...withoutLocalLink(draft), quiet }).catch((error: unknown) => {
     // Builds with the same version number can know different kinds.
     if (!(error instanceof AppError) || error.field !== 'kind') throw error
     throw new AppError(

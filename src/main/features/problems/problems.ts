@@ -11,7 +11,11 @@ import type { Clusters } from '../../core/state/clusters.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { clusterHealth } from '../../core/state/health/health.ts'
 import { getStateForCaller } from '../../core/state/scopedState.ts'
-import { groupProblems, type ProblemGroup, type ProblemSources } from './groupProblems.ts'
+import {
+  groupProblems,
+  type ProblemGroup,
+  type ProblemSources,
+} from '../../core/state/health/groupProblems.ts'
 import { canUseHost, isInScope, readSources, type SourceDeps } from './readSources.ts'
 
 interface ProblemsDeps extends SourceDeps {

@@ -13,7 +13,7 @@ import {
   type createAlertsFeature,
 } from '../alerts/index.ts'
 import type { HostProblems } from '../alwaysOnHost/index.ts'
-import type { ProblemSources } from './groupProblems.ts'
+import type { ProblemSources } from '../../core/state/health/groupProblems.ts'
 
 export interface SourceDeps {
   readonly alerts: Pick<ReturnType<typeof createAlertsFeature>, 'store' | 'mutes' | 'findSnapshot'>

@@ -89,6 +89,7 @@ function Channel({ channel, hasHost, onEdit }: ChannelProps) {
             {TARGET_PREFIXES[kind]} <code>{target}</code>
             {hasHost && `, sent by ${host ?? 'this computer'}`}
             {quiet !== null && `, quiet from ${quiet.from} to ${quiet.to}`}
+            {quiet?.timeZone !== undefined && ` (${quiet.timeZone})`}
           </span>
           {isHostOnly === true && kind !== 'command' && (
             <span>

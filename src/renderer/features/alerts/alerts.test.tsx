@@ -51,7 +51,15 @@ it('gives a channel quiet hours', async () => {
   await press('Save')
   await waitFor(() =>
     expect(view.inputsOf('alerts.setQuietHours')).toEqual([
-      { id: 'ops', quiet: { from: '22:00', to: '07:00', exceptCritical: true } },
+      {
+        id: 'ops',
+        quiet: {
+          from: '22:00',
+          to: '07:00',
+          timeZone: Intl.DateTimeFormat().resolvedOptions().timeZone,
+          exceptCritical: true,
+        },
+      },
     ]),
   )
 })

@@ -138,7 +138,7 @@ interface TimeZoneSelectProps {
   readonly onChange: (timeZone: string) => void
 }
 
-function TimeZoneSelect({ value, onChange }: TimeZoneSelectProps) {
+export function TimeZoneSelect({ value, onChange }: TimeZoneSelectProps) {
   // Intl.supportedValuesOf omits UTC and aliases such as Asia/Kolkata. Add UTC, the local zone and the
   // selected zone explicitly, so that they are always listed.
   const zones = useMemo(

@@ -17,3 +17,18 @@ export const finding = (input: FindingInput): Finding => ({
   link: null,
   ...input,
 })
+
+/**
+ * Maps related node problems to `nodeDown`, so that one outage raises one alert. Docker reports a failing
+ * manager first as unreachable and then as down. During recovery, the order is reversed. A node that left
+ * the swarm also appears as down at first.
+ */
+export const toAlertTopic = (kind: Finding['kind']): Finding['kind'] =>
+  kind === 'managerUnreachable' || kind === 'nodeLeft' ? 'nodeDown' : kind
+
+export const getFindingKey = ({
+  kind,
+  link,
+  subject,
+}: Pick<HealthReason, 'kind' | 'link' | 'subject'>): string =>
+  `${link?.id ?? subject ?? 'cluster'} ${toAlertTopic(kind)}`

@@ -51,7 +51,7 @@ describe('the health of a cluster', () => {
     expect(health.overall).toBe('critical')
     expect(health.reasons[0]).toMatchObject({
       kind: 'quorumLost',
-      text: '1 of 3 managers is reachable and 2 are needed',
+      because: '1 of 3 managers is reachable and 2 are needed',
     })
   })
 

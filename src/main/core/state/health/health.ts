@@ -83,6 +83,8 @@ function quorumOf(state: ClusterState): ClusterHealth['quorum'] {
   return { managers: managers.length, reachable, needed: majority(managers.length) }
 }
 
+export const describeLostQuorum = (name: string): string => `${name} has lost its quorum`
+
 function checkQuorum(
   { managers, reachable, needed }: ClusterHealth['quorum'],
   state: ClusterState,
@@ -96,7 +98,8 @@ function checkQuorum(
       finding({
         severity: 'critical',
         kind: 'quorumLost',
-        text: managers === 0 || reachable >= needed ? 'the managers cannot agree on a leader' : count,
+        text: describeLostQuorum('the swarm'),
+        because: managers === 0 || reachable >= needed ? 'the managers cannot agree on a leader' : count,
         remedy:
           'Tasks keep running, but nothing can be changed or restarted until a majority of the managers is reachable. The Recovery page shows the state of each manager and the steps to take.',
       }),

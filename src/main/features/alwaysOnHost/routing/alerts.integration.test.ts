@@ -260,3 +260,18 @@ it('reports a lost webhook address only if the host does not have the webhook', 
     .filter(({ ruleId }) => ruleId === 'channel')
   expect(alerts).toMatchObject([{ text: 'Alerts to Local are not being delivered' }])
 })
+
+it('gives copied quiet hours this computer’s time zone, unless they were changed on the host', async () => {
+  const { laptop, host, window } = await openLinkedApps()
+  const quiet = { from: '22:00', to: '07:00' }
+  const { timeZone } = Intl.DateTimeFormat().resolvedOptions()
+  for (const [index, onHost] of [{ from: '06:00' }, { timeZone: 'Asia/Thimphu' }, {}].entries()) {
+    const channel = { ...webhook, target: `${webhook.target}${index}` }
+    await laptop.client.alerts.addChannel({ ...channel, quiet })
+    await host.client.alerts.addChannel({ ...channel, quiet: { ...quiet, ...onHost } })
+  }
+  await window.alerts.addChannel({ ...webhook, quiet })
+  await expect
+    .poll(async () => (await listChannels(host.client)).map((each) => each.quiet?.timeZone))
+    .toEqual([undefined, 'Asia/Thimphu', timeZone, timeZone])
+})

@@ -16,7 +16,7 @@ import type { Core } from '../../../../core/core.ts'
 import { startPeriodicJob } from '../../../../core/jobs/periodicJob.ts'
 import { storedDocument } from '../../../../core/store/database.ts'
 import { readEndpoint, type AlertStore } from '../../../alerts/index.ts'
-import { digestEndpoint } from '../../moveAlerts.ts'
+import { digestEndpoint, withTimeZone } from '../../moveAlerts.ts'
 import type { HostLink } from '../hostLink.ts'
 import { followHost } from '../hostStreams.ts'
 import { isSentByHost } from './hostDelivery.ts'
@@ -162,7 +162,22 @@ export class HostAlerts {
   async refreshSettings(): Promise<void> {
     if (this.#link.session === null) return
     const settings = await this.#link.use(({ client }) => fetchSettings(client)).catch(() => null)
-    if (settings !== null) this.#storeSettings(settings)
+    if (settings === null) return
+    this.#storeSettings(settings)
+    // The next refresh tries again.
+    await this.#addTimeZones().catch(() => {})
+  }
+
+  /** Earlier releases copied quiet hours without their time zone. Hours that were set on the host stay its own. */
+  async #addTimeZones(): Promise<void> {
+    const { pairs, channels } = this.copy
+    for (const { localId, remoteId: id } of pairs) {
+      const hours = channels.find((each) => each.id === id)?.quiet
+      if (!hours || hours.timeZone !== undefined) continue
+      const local = this.localStore.settings().channels.find((each) => each.id === localId)
+      if (!isDeepStrictEqual(local?.quiet, hours)) continue
+      await this.#link.use(({ client }) => client.alerts.setQuietHours({ id, quiet: withTimeZone(hours) }))
+    }
   }
 
   /** Copies the host's rules and channels, and pairs its channels with the local ones. */

@@ -1,11 +1,11 @@
 // Turns findings, failures and alerts into one row per cause.
-import type { Service } from '../../../shared/model/swarm/service.ts'
-import { isTaskProblem } from '../../../shared/services/serviceSeverity.ts'
-import type { ClusterHealth, HealthReason } from '../../../shared/state/cluster.ts'
-import { isCounted, type Problem, type ProblemRow } from '../../../shared/state/problem.ts'
-import type { ClusterState } from '../../core/state/clusterState.ts'
-import { getFindingKey } from '../alerts/index.ts'
-import { blamesService } from '../../../shared/state/legacyText.ts'
+import type { Service } from '../../../../shared/model/swarm/service.ts'
+import { isTaskProblem } from '../../../../shared/services/serviceSeverity.ts'
+import type { ClusterHealth, HealthReason } from '../../../../shared/state/cluster.ts'
+import { isCounted, type Problem, type ProblemRow } from '../../../../shared/state/problem.ts'
+import type { ClusterState } from '../clusterState.ts'
+import { getFindingKey } from './finding.ts'
+import { blamesService } from '../../../../shared/state/legacyText.ts'
 
 export interface ProblemSources {
   /** Failures, open alerts and the host's outage. Of several with one key, the first is shown. */

@@ -1,6 +1,6 @@
-import type { ProblemRow } from '../../../shared/state/problem.ts'
-import { joinNames } from '../../../shared/text/strings.ts'
-import { toSentences } from '../../../shared/text/toSentences.ts'
+import type { ProblemRow } from './problem.ts'
+import { joinNames } from '../text/strings.ts'
+import { toSentences } from '../text/toSentences.ts'
 
 const MAX_NAMES = 3
 
