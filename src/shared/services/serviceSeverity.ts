@@ -2,9 +2,15 @@
 // function, so that they agree.
 import { isJob, type Service } from '../model/swarm/service.ts'
 
+export const TASK_PROBLEMS: readonly string[] = [
+  'serviceDown',
+  'serviceDegraded',
+  'crashLooping',
+  'updatePaused',
+]
+
 /** Whether a health finding reports a service's `reason`, as opposed to its data, sites or resource usage. */
-export const isTaskProblem = ({ kind }: { readonly kind: string }): boolean =>
-  kind === 'serviceDown' || kind === 'serviceDegraded' || kind === 'crashLooping' || kind === 'updatePaused'
+export const isTaskProblem = ({ kind }: { readonly kind: string }): boolean => TASK_PROBLEMS.includes(kind)
 
 /** Returns null if the service is healthy or is going through an expected change, such as an update. */
 export function serviceSeverity({

@@ -4,7 +4,7 @@ import { clusterHealth } from '../../core/state/health/health.ts'
 import type { Metrics } from '../metrics/index.ts'
 import { createAppStore } from '../../core/store/appStore.ts'
 import type { Lease } from '../../core/store/crossProcessLease.ts'
-import { createAlertStore } from './alertStore.ts'
+import { createAlertStore, type AlertStore } from './alertStore.ts'
 import { Alerts, type AlertsDeps } from './alerts.ts'
 import { findFailures } from './failedOperations.ts'
 import type { WorkCheck } from './workCheck.ts'
@@ -12,8 +12,9 @@ import { alertsHandlers } from './handlers.ts'
 import type { SelfChecks } from './evaluateSelfRules.ts'
 import { observeCluster } from './observeCluster.ts'
 import { trackUnhealthySince } from './unhealthySince.ts'
-import { alertResources } from '../../../shared/state/alert.ts'
+import { alertResources, NO_CLUSTER } from '../../../shared/state/alert.ts'
 import type { Operation } from '../../../shared/state/operation.ts'
+import { getProblemKey } from './problemKey.ts'
 import { createMuteStore } from './muteStore.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 
@@ -26,7 +27,7 @@ export { readEndpoint } from './channels/savedEndpoint.ts'
 export { createEndFailuresFeature } from './endFailures.ts'
 export { hasDeployRecovered, RULE_USER } from './failedOperations.ts'
 export { isFailure, type Failure, type WorkCheck } from './workCheck.ts'
-export { getProblemKey, HOST_OUTAGE_KEY, UNREACHABLE_KEY } from './problemKey.ts'
+export { getProblemKey, HOST_OUTAGE_KEY, listKeysOfMute, UNREACHABLE_KEY } from './problemKey.ts'
 export { evaluateRules, toFailureDetails } from './evaluateRules.ts'
 export type { SelfCheck, SelfChecks } from './evaluateSelfRules.ts'
 export { MAX_METRICS_AGE_MS, getTaskUsagePercent } from './usageLookup.ts'
@@ -93,7 +94,17 @@ export function createAlertsFeature(
     self: () => ({ checks: selfChecks(), isOffline: deps.isOnline?.() === false }),
     log: deps.log,
   })
-  const alertStore = alerts.store
+  const alertStore: AlertStore = {
+    ...alerts.store,
+    // The always-on host and this computer exchange mutes by alert. The problem's next alert inherits them too.
+    mute: (ids, until) => {
+      alerts.store.mute(ids, until)
+      const { rules } = alerts.store.settings()
+      const open = ids.flatMap((id) => alerts.store.find(id) ?? []).filter(({ endedAt }) => endedAt === null)
+      for (const [id, group] of Map.groupBy(open, ({ connectionId }) => connectionId))
+        if (id !== NO_CLUSTER) mutes.set(id, new Set(group.map((each) => getProblemKey(each, rules))), until)
+    },
+  }
   return {
     handlers: { alerts: alertsHandlers(alerts, alertStore, metrics, deps) },
     store: alertStore,

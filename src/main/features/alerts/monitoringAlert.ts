@@ -5,7 +5,7 @@ import type { AppError } from '../../../shared/errors.ts'
 import { openMemoryDatabase } from '../../core/store/database.ts'
 import { SELF } from './alertMessage.ts'
 import { createAlertStore, type AlertStore } from './alertStore.ts'
-import { AlertTracker } from './alertTracker.ts'
+import { AlertTracker, type TrackerDeps } from './alertTracker.ts'
 import { evaluateSelfRules, type SelfCheck } from './evaluateSelfRules.ts'
 import { Notifier, type NotifierDeps } from './notifier.ts'
 
@@ -26,7 +26,7 @@ export const describeCheckError = (clusterName: string): SelfCheck => ({
   remedy: 'See Swarmdeck’s log for the error.',
 })
 
-export function createMonitoringAlert(deps: NotifierDeps & { readonly alertStore: AlertStore }) {
+export function createMonitoringAlert(deps: NotifierDeps & TrackerDeps) {
   const disk: AlertStore = deps.alertStore
   let memory: ReturnType<typeof open> | undefined
 
@@ -37,7 +37,7 @@ export function createMonitoringAlert(deps: NotifierDeps & { readonly alertStore
     }
     return {
       alertStore,
-      tracker: new AlertTracker({ alertStore }),
+      tracker: new AlertTracker({ ...deps, alertStore }),
       notifier: new Notifier({ ...deps, alertStore }),
     }
   }

@@ -3,6 +3,7 @@ import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { NO_CLUSTER } from '../../../shared/state/alert.ts'
 import { storedDocument } from '../../core/store/database.ts'
+import { listKeysOfMute } from './problemKey.ts'
 
 const mutes = z.array(z.object({ connectionId: z.string(), key: z.string(), until: z.string() }))
 
@@ -16,12 +17,14 @@ export function createMuteStore(database: DatabaseSync) {
       new Map(
         list()
           .filter((each) => connectionId === NO_CLUSTER || each.connectionId === connectionId)
-          .map(({ key, until }) => [key, until]),
+          .flatMap(({ key, until }) => listKeysOfMute(key).map((each) => [each, until])),
       ),
-    set: (connectionId: string, keys: ReadonlySet<string>, until: string | null): void =>
+    set: (connectionId: string, keys: ReadonlySet<string>, until: string | null): void => {
+      const replaced = new Set([...keys].flatMap(listKeysOfMute))
       document.write([
-        ...list().filter((each) => each.connectionId !== connectionId || !keys.has(each.key)),
+        ...list().filter((each) => each.connectionId !== connectionId || !replaced.has(each.key)),
         ...(until === null ? [] : [...keys].map((key) => ({ connectionId, key, until }))),
-      ]),
+      ])
+    },
   }
 }

@@ -1,4 +1,5 @@
 // A problem has the same key as a finding, as a failure and as an alert of any rule.
+import { isTaskProblem, TASK_PROBLEMS } from '../../../shared/services/serviceSeverity.ts'
 import { NO_CLUSTER, type Alert, type AlertRule } from '../../../shared/state/alert.ts'
 
 export const HOST_OUTAGE_KEY = 'self host'
@@ -24,4 +25,10 @@ export function getProblemKey(
   if (when === undefined || connectionId === NO_CLUSTER) return key
   if (when.kind !== 'figure') return subject
   return `${subject} ${USAGE_FINDINGS[`${when.of} ${when.figure}`] ?? when.figure}`
+}
+
+/** A broken service moves between findings, such as from down to crash looping, so they share one mute. */
+export function listKeysOfMute(key: string): string[] {
+  const [subject, kind = ''] = key.split(' ')
+  return isTaskProblem({ kind }) ? TASK_PROBLEMS.map((each) => `${subject} ${each}`) : [key]
 }

@@ -16,6 +16,11 @@ const admin: Caller = { via: 'browser', user: 'admin' }
 const nodes = [sampleManager('m1')]
 const broken = sampleState({ nodes, services: [sampleService({ stack: 'shop', running: 0 })] })
 const healthy = sampleState({ nodes })
+const withWeb = (web: Parameters<typeof sampleService>[0]) =>
+  sampleState({ nodes, services: [sampleService(web)] })
+const crashing = withWeb({ health: 'crashLooping', running: 0 })
+const updating = withWeb({ health: 'updating' })
+const inAnHour = (): string => new Date(Date.now() + 3_600_000).toISOString()
 const failure: Failure = { about: 'operation db', what: 'operation', target: 'db', text: '', because: null }
 
 async function setUp() {
@@ -55,7 +60,9 @@ async function setUp() {
     log: () => {},
   })
   return {
+    app,
     id,
+    mutes,
     cluster,
     store,
     problems,
@@ -80,17 +87,53 @@ test('an alert inherits the mute of its problem, and is unmuted with it', async 
 
 test('a mute ends at its time or after a recovery, but not while the state is unknown', async () => {
   const { id, cluster, problems, counted } = await setUp()
-  const countAfter = (state: typeof healthy) => {
+  const countAfter = (state: typeof healthy, minutes = 11) => {
     cluster.state = state
-    problems.endResolvedMutes(admin)
-    problems.endResolvedMutes(admin)
+    for (let minute = 0; minute < minutes; minute += 1) problems.endResolvedMutes(admin)
     cluster.state = broken
     return counted().length
   }
   await problems.mute(id, ['web'], new Date(0).toISOString(), admin)
   expect(counted()).toEqual(['web'])
   await problems.mute(id, ['web'], UNTIL_RESOLVED, admin)
-  expect([broken, { ...healthy, synced: false }, healthy].map(countAfter)).toEqual([0, 0, 1])
+  expect(countAfter(healthy, 5)).toBe(0)
+  const states = [broken, crashing, updating, { ...healthy, synced: false }, healthy]
+  expect(states.map((state) => countAfter(state))).toEqual([0, 0, 0, 0, 1])
+  await problems.mute(id, ['web'], inAnHour(), admin)
+  expect(countAfter(healthy)).toBe(0)
+})
+
+test('a mute covers the other findings about a service’s tasks, but not its data', async () => {
+  const { id, cluster, store, problems, counted, fireAlerts } = await setUp()
+  const mutedUntil = inAnHour()
+  await problems.mute(id, ['web'], mutedUntil, admin)
+  fireAlerts()
+  cluster.state = withWeb({ running: 0, withoutData: [{ task: 't', node: 'm1', empty: true }] })
+  expect(counted()).toEqual(['web'])
+  cluster.state = crashing
+  fireAlerts()
+  expect([counted(), store.listRecent(id)]).toMatchObject([[], [{ mutedUntil }, { mutedUntil }]])
+  await problems.mute(id, ['web'], null, admin)
+  expect(store.listRecent(id)).toMatchObject([{ mutedUntil: null }, { mutedUntil: null }])
+  cluster.state = withWeb({ health: 'paused' })
+  expect(counted()).toEqual(['web'])
+})
+
+test('a host accepts the mute of a service that looks healthy, but not of another computer’s connection', async () => {
+  const { id, cluster, problems, mutes } = await setUp()
+  cluster.state = updating
+  await problems.mute(id, ['web serviceDown', 'cluster', 'heartbeat self'], inAnHour(), admin)
+  expect(mutes.list()).toMatchObject([{ key: 'web serviceDown' }])
+})
+
+test('the mute of an alert is stored for its problem', async () => {
+  const { app, mutes, fireAlerts } = await setUp()
+  fireAlerts()
+  const until = inAnHour()
+  await app.handlers.alerts.mute({ ids: [1], until }, app.context)
+  expect(mutes.list()).toMatchObject([{ key: 'web serviceDown', until }])
+  await app.handlers.alerts.mute({ ids: [1], until: null }, app.context)
+  expect(mutes.list()).toEqual([])
 })
 
 test('counts a failure whose alert rule is off, but not the open alert of a recovered service', async () => {
@@ -131,7 +174,7 @@ test('a stack-scoped token sees no other failures, and cannot mute a node', asyn
   const stacks = { names: new Set(['blog']), has: () => false, check: async () => {} }
   const scoped: Caller = { ...admin, access: stub({ id: 't', clusters: null, stacks }) }
   expect(counted(scoped)).toEqual(['lost'])
-  await problems.mute(id, ['web', 'operation db'], UNTIL_RESOLVED, scoped)
+  await problems.mute(id, ['web', 'web serviceDown', 'operation db'], UNTIL_RESOLVED, scoped)
   await expect(problems.mute(id, ['lost'], UNTIL_RESOLVED, scoped)).rejects.toMatchObject({
     code: 'access.denied',
   })

@@ -3,6 +3,8 @@ import { isDeepStrictEqual } from 'node:util'
 import { allStacksRequiredMessage } from '../../../shared/access/stackScope.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
+import { isTaskProblem } from '../../../shared/services/serviceSeverity.ts'
+import { UNTIL_RESOLVED } from '../../../shared/state/alert.ts'
 import type { ProblemRow } from '../../../shared/state/problem.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
 import type { Log } from '../../core/deps.ts'
@@ -16,6 +18,7 @@ import {
   type ProblemGroup,
   type ProblemSources,
 } from '../../core/state/health/groupProblems.ts'
+import { listKeysOfMute } from '../alerts/index.ts'
 import { canUseHost, isInScope, readSources, type SourceDeps } from './readSources.ts'
 
 interface ProblemsDeps extends SourceDeps {
@@ -25,6 +28,10 @@ interface ProblemsDeps extends SourceDeps {
 
 /** Another process can write alerts and failures, so they are polled. */
 const POLL_INTERVAL_MS = 2_000
+/** Mutes are checked once a minute. */
+const RECOVERY_CHECKS = 2
+/** After a deploy, it can take ten minutes until a service counts as crash looping again. */
+const SERVICE_RECOVERY_CHECKS = 11
 
 const groupState = memoize((sources: ProblemSources, state: ClusterState) =>
   groupProblems(state, state.synced ? clusterHealth(state) : { reasons: [], ongoing: [] }, sources),
@@ -39,7 +46,8 @@ export class Problems {
     { readonly sources: ProblemSources; readonly read: () => ProblemSources }
   >()
   #stopPolling = (): void => {}
-  #goneAtLastCheck = new Set<string>()
+  /** For how many checks in a row each muted problem has been gone. */
+  #goneChecks = new Map<string, number>()
 
   constructor(deps: ProblemsDeps) {
     this.#deps = deps
@@ -77,7 +85,7 @@ export class Problems {
   }
 
   async mute(connectionId: string, ids: string[], until: string | null, caller: Caller): Promise<void> {
-    const { alerts, host } = this.#deps
+    const { alerts, host, clusters } = this.#deps
     const sources = readSources(this.#deps, connectionId, caller)
     const wanted = new Set(ids)
     const problems = this.#group(connectionId, caller, sources).flatMap(({ row, members }) =>
@@ -87,32 +95,47 @@ export class Problems {
       throw new AppError('access.denied', `${allStacksRequiredMessage}.`, {
         hint: 'The problem also affects other stacks, so nothing was muted.',
       })
-    const keys = new Set(problems.map(({ key }) => key))
+    // The always-on host may not see the problem of a service or node at the moment that the user mutes it.
+    const state = clusters.snapshot(connectionId)
+    const unlisted = (caller.access?.stacks ? [] : ids).filter((key) => {
+      const [id = '', kind] = key.split(' ')
+      return until === null || (kind !== undefined && (state?.services.has(id) || state?.nodes.has(id)))
+    })
+    const keys = new Set([...problems.map(({ key }) => key), ...unlisted])
+    const covered = new Set([...keys].flatMap(listKeysOfMute))
     alerts.mutes.set(connectionId, keys, until)
     alerts.store.mute(
-      sources.alerts.flatMap(({ id, key }) => (keys.has(key) ? id : [])),
+      sources.alerts.flatMap(({ id, key }) => (covered.has(key) ? id : [])),
       until,
     )
     this.#invalidate()
     if (canUseHost(caller)) await host.mute(connectionId, keys, until)
   }
 
-  /** Ends the mutes of problems that were gone at two checks in a row, so that their next occurrence counts. */
+  /** Removes the mutes that have expired, and those that were to last until a recovery that has now happened. */
   endResolvedMutes(caller: Caller): void {
     const { alerts, clusters } = this.#deps
-    const gone = new Set<string>()
+    const goneChecks = new Map<string, number>()
     for (const [id, mutes] of Map.groupBy(alerts.mutes.list(), ({ connectionId }) => connectionId)) {
       const state = clusters.snapshot(id)
       const isKnown = state?.link.state === 'connected' && state.synced && state.problem === null
       if (!isKnown && clusters.all().some((each) => each.id === id)) continue
       const groups = this.#group(id, caller, readSources(this.#deps, id, caller))
-      const current = new Set(groups.flatMap(({ members }) => members.map(({ key }) => key)))
-      const keys = mutes.map(({ key }) => key).filter((key) => !current.has(key))
-      const resolved = keys.filter((key) => this.#goneAtLastCheck.has(`${id} ${key}`))
-      if (resolved.length > 0) alerts.mutes.set(id, new Set(resolved), null)
-      for (const key of keys) gone.add(`${id} ${key}`)
+      const current = new Set(
+        groups.flatMap(({ members }) => members.flatMap(({ key }) => listKeysOfMute(key))),
+      )
+      const ended = mutes.filter(({ key, until }) => {
+        if (until !== UNTIL_RESOLVED) return Date.parse(until) <= Date.now()
+        const [subject = '', kind = ''] = key.split(' ')
+        const health = state?.services.get(subject)?.health
+        if (current.has(key) || health === 'updating' || health === 'rollingBack') return false
+        const checks = (this.#goneChecks.get(`${id} ${key}`) ?? 0) + 1
+        goneChecks.set(`${id} ${key}`, checks)
+        return checks >= (isTaskProblem({ kind }) ? SERVICE_RECOVERY_CHECKS : RECOVERY_CHECKS)
+      })
+      if (ended.length > 0) alerts.mutes.set(id, new Set(ended.map(({ key }) => key)), null)
     }
-    this.#goneAtLastCheck = gone
+    this.#goneChecks = goneChecks
   }
 
   #group(connectionId: string, caller: Caller, sources: ProblemSources): ProblemGroup[] {
