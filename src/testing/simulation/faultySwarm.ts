@@ -1,5 +1,5 @@
 // A demo swarm of one manager and one worker, with injected faults. `web` fails, the rules scale `batch`, and
-// `files` has the volume, on the worker.
+// `files` has the volume, on the worker. `timer` and `slow`, which a deploy takes long to stop, are always healthy.
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { listHelperContainers } from '../../demo/http/helperContainers.ts'
@@ -17,6 +17,7 @@ import { MemoryConnection } from './memoryNetwork.ts'
 import type { FaultKind } from './scenarios.ts'
 
 export const PORTS = { manager: 1, worker: 2 }
+const SECOND_NS = 1e9
 const COPY_DURATION_MS = 30_000
 
 const NO_LEADER =
@@ -39,7 +40,7 @@ export class FaultySwarm {
   readonly #simulation: Simulation
   readonly #engine: Server
   readonly #nodes: Record<keyof typeof PORTS, DemoNode>
-  readonly #services: Record<'web' | 'batch' | 'files', DemoService>
+  readonly #services: Record<'web' | 'batch' | 'files' | 'timer' | 'slow', DemoService>
 
   constructor(seed: number, active: ReadonlySet<FaultKind>) {
     this.#active = active
@@ -63,7 +64,13 @@ export class FaultySwarm {
       // Swarmdeck takes shortcuts for nodes with the demo's label.
       Object.assign(node.Description.Engine, { Labels: {} })
     }
-    const add = (Name: string, Replicas: number, constraint: string, Mounts: object[] = []): DemoService =>
+    const add = (
+      Name: string,
+      Replicas: number,
+      constraint: string,
+      container = {},
+      task = {},
+    ): DemoService =>
       createService(
         cluster,
         orchestrator,
@@ -71,7 +78,8 @@ export class FaultySwarm {
           Name,
           Mode: { Replicated: { Replicas } },
           TaskTemplate: {
-            ContainerSpec: { Image: 'nginx:1.27', Mounts },
+            ContainerSpec: { Image: 'nginx:1.27', ...container },
+            ...task,
             Placement: { Constraints: [constraint] },
           },
         }),
@@ -79,9 +87,20 @@ export class FaultySwarm {
     this.#services = {
       web: add('web', 1, 'node.labels.web==true'),
       batch: add('batch', 2, 'node.hostname==manager'),
-      files: add('files', 1, 'node.hostname==worker', [
-        { Type: 'volume', Source: 'uploads', Target: '/data' },
-      ]),
+      files: add('files', 1, 'node.hostname==worker', {
+        Mounts: [{ Type: 'volume', Source: 'uploads', Target: '/data' }],
+      }),
+      timer: add(
+        'timer',
+        1,
+        'node.hostname==manager',
+        { Command: ['sleep', '5'] },
+        { RestartPolicy: { Condition: 'any', Delay: 900 * SECOND_NS } },
+      ),
+      slow: add('slow', 1, 'node.hostname==manager', {
+        Command: ['sleep', '99999999'],
+        StopGracePeriod: 100 * SECOND_NS,
+      }),
     }
     this.advance(0)
   }
@@ -135,9 +154,14 @@ export class FaultySwarm {
       worker.Status = { State: 'ready', Addr: worker.Status.Addr }
       this.#updateNode(worker)
     } else if (kind === 'deploy' && isActive) {
-      const { batch } = this.#services
-      const TaskTemplate = { ...batch.Spec.TaskTemplate, ForceUpdate: cluster.nextIndex() }
-      updateService(cluster, orchestrator, batch, batch.Version.Index, { ...batch.Spec, TaskTemplate })
+      const { batch, timer, slow } = this.#services
+      for (const service of [batch, timer, slow]) {
+        const TaskTemplate = { ...service.Spec.TaskTemplate, ForceUpdate: cluster.nextIndex() }
+        updateService(cluster, orchestrator, service, service.Version.Index, {
+          ...service.Spec,
+          TaskTemplate,
+        })
+      }
     } else if (kind === 'locked' && isActive) for (const connection of this.connections) connection.reset()
   }
 

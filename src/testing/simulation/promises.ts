@@ -182,7 +182,11 @@ function getResolveHold({ samples }: Recording, topic: Topic): number {
 }
 
 function* checkQuiet(recording: Recording): Violations {
-  const { messages, scenario } = recording
+  const { messages, samples, scenario } = recording
+  for (const { at, problems } of samples)
+    for (const { link, text } of problems)
+      if (link?.kind === 'service' && link.name !== 'web' && link.name !== 'files')
+        yield { at, text: `Quiet: "${text}" is listed for a healthy service` }
   for (const { at, since, topic, name } of listAlerts(recording)) {
     if (topic === 'downtime' && findUnrecordedExit(recording, at) !== undefined) continue
     const delayMs = topic === 'backup' || topic === 'automation' ? BACKUP_MS : REACTION_MS

@@ -57,6 +57,15 @@ export function installSimulation(): void {
     if (!cache.has(sql)) statements.set(database, cache.set(sql, Reflect.apply(method, database, [sql])))
     return cache.get(sql)
   })
+  // The same goes for the date formats that schedules create.
+  const formats = new Map<string, Intl.DateTimeFormat>()
+  Intl.DateTimeFormat = new Proxy(Intl.DateTimeFormat, {
+    construct: (Format, args: [string?, Intl.DateTimeFormatOptions?]) => {
+      const format = formats.get(JSON.stringify(args)) ?? new Format(...args)
+      formats.set(JSON.stringify(args), format)
+      return format
+    },
+  })
   // A thread would run in real time. Without one, the metrics history stays in memory.
   Object.assign(workerThreads, { Worker: null })
   syncBuiltinESMExports()

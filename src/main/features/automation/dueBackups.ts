@@ -106,7 +106,8 @@ export class DueBackups {
     if (since === undefined)
       return { state: latest !== null && this.#isCatchingUp(latest) ? 'unknown' : 'ok' }
     // An outage has its own alert, so the backup gets one only if the outage lasts.
-    const lateMs = elapsedMs(since)
+    // A run that the outage interrupted can take a long time to fail, so the hour counts from its start.
+    const lateMs = Math.max(elapsedMs(since), elapsedMs(due?.since ?? since))
     const isLasting =
       lateMs >= HOUR_MS && this.#readiness.awakeMs() >= (lateMs >= DAY_MS ? 10 * MINUTE_MS : HOUR_MS)
     if (!isConnected && isLasting)
