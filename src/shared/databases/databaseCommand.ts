@@ -62,3 +62,36 @@ export function runsServer(command: readonly string[]): boolean {
   if (script === null && (programs[0]?.startsWith('-') ?? true)) return true
   return programs.some((program) => SERVER.test(program ?? ''))
 }
+
+const CLIENT =
+  /(?:^|\/)(?:psql|pg_(?:dump(?:all)?|restore|basebackup|receivewal|isready)|(?:create|vacuum|reindex)db|mysql(?:dump|pump|admin|check)?|mariadb(?:-(?:dump|admin|check|backup))?|mariabackup|mongo(?:sh|dump|restore|export|import)?|(?:redis|valkey)-cli|(?:(?:db|pg|mysql|mongo|redis)[-_]?)?(?:backup|dump)\.sh)$/
+const UTILITY =
+  /^(?:[:[\d]|#.*|\[\[|bzip2|cat|cd|chmod|chown|cp|date|done|echo|exit|export|fi|find|for|gzip|head|ls|mkdir|mv|printf|rm|set|sleep|sort|tail|tar|test|touch|trap|true|uniq|wait|xargs|xz|zstd)$/
+const PREFIX = /^(?:exec|while|until|do|if|then|else|!|\w+=.*)$/
+const LAUNCHER = /(?:^|\/)(?:pg_ctl(?:cluster)?|patroni|mysqld_safe|mariadbd-safe)$/
+
+/**
+ * Whether a database image's command runs only clients. An unknown program or script may start the server,
+ * so it counts as a client only if the data folder has no mount and there is another sign of a client.
+ */
+export function runsOnlyClients(
+  command: readonly string[],
+  { mountsData, hasRemoteHost }: Readonly<Record<'mountsData' | 'hasRemoteHost', boolean>>,
+): boolean {
+  if (runsServer(command)) return false
+  const lines =
+    commandWords(command) === command
+      ? [command]
+      : (command.at(-1) ?? '')
+          .replaceAll(/\\\n|\$\([^()]*\)/g, '')
+          .split(/[;&|\n()]+/)
+          .map(splitWords)
+  const statements = lines.map((words) => words.filter((word) => !PREFIX.test(word) && !isShell(word)))
+  const programs = statements.filter(([program]) => program !== undefined && !UTILITY.test(program))
+  const unknown = programs.filter(([program = '']) => !CLIENT.test(program))
+  if (unknown.length === 0) return programs.length > 0 || !mountsData
+  if (mountsData || unknown.flat().some((word) => SERVER.test(word) || LAUNCHER.test(word))) return false
+  return (
+    hasRemoteHost || programs.some(([program = '']) => CLIENT.test(program) && /dump|backup/.test(program))
+  )
+}

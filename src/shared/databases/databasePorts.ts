@@ -14,14 +14,18 @@ const OTHER_IMAGES =
 /** SQL Server, MySQL, PostgreSQL, Redis, Memcached and MongoDB. */
 const STANDARD_PORTS = new Set([1433, 3306, 5432, 6379, 11_211, 27_017])
 
-export const isDatabase = ({ image, labels }: ImageAndLabels): boolean =>
+export const isDatabaseImage = ({ image, labels }: ImageAndLabels): boolean =>
   databaseKindOf(image, labels) !== null || OTHER_IMAGES.test(image)
+
+/** False for a client that runs a database's image. */
+export const isDatabase = ({ image, database }: Pick<Service, 'image' | 'database'>): boolean =>
+  database !== undefined || OTHER_IMAGES.test(image)
 
 /**
  * Standard ports such as 5432 count for any image, because custom builds and connection poolers use them too.
  */
 export const isDatabasePort = (service: ImageAndLabels, target: number): boolean =>
-  STANDARD_PORTS.has(target) || isDatabase(service)
+  STANDARD_PORTS.has(target) || isDatabaseImage(service)
 
 export const publishesDatabasePort = (service: ImageAndLabels & Pick<Service, 'ports'>): boolean =>
   service.ports.some(({ target }) => isDatabasePort(service, target))

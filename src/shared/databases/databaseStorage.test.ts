@@ -126,3 +126,41 @@ describe('whether a database is dumped', () => {
     expect(storageOf('redis:7', ['data:/data'], { args })?.dumped).toBe(dumped)
   })
 })
+
+describe('a database image with another command', () => {
+  const sh = (script: string) => ['sh', '-c', script]
+  const data = ['data:/var/lib/postgresql/data']
+  const env = ['PGHOST=db']
+
+  it.each<[string, string[], Options]>([
+    [
+      'postgres:15',
+      ['dumps:/dump'],
+      { args: sh('while true; do pg_dump -U postgres > /dump/a; sleep 1d; done') },
+    ],
+    ['postgres:15', [], { args: sh('bash -s <<EOF\nmkdir -p /out/postgres\npg_dumpall | upload\nEOF') }],
+    ['postgres:15', [], { args: ['/nightly.sh'], env }],
+    ['postgres:15', [], { args: ['sleep', 'infinity'] }],
+    ['postgres:15', data, { args: ['pg_dump', '-h', 'db', 'postgres'] }],
+    ['mariadb:11', [], { args: ['bash', '/scripts/backup.sh'] }],
+    ['mongo:8', [], { args: ['mongosh', '--host', 'db', '/init.js'] }],
+    ['redis:7', ['dumps:/data'], { args: sh('redis-cli -h db --rdb /data/$(date +%F).rdb 2>&1') }],
+  ])('is a client: %s %j %j', (...spec) => expect(storageOf(...spec)).toBeNull())
+
+  it.each<[string[], Options]>([
+    [[], { env }],
+    [[], { args: ['/start.sh'] }],
+    [[], { args: ['/start.sh'], env: ['PGHOST=localhost'] }],
+    [[], { args: sh('/start.sh & psql -f /init.sql; wait') }],
+    [[], { args: sh('pg_basebackup -D $PGDATA; exec gosu postgres postgres'), env }],
+    [data, { args: ['/start.sh'], env }],
+    [data, { args: sh('/start.sh & while sleep 1d; do pg_dump; done') }],
+    [data, { args: ['/backup.sh'], label: 'postgres' }],
+  ])('is a server: %j %j', (...spec) => expect(storageOf('postgres:15', ...spec)?.dumped).toBe(true))
+
+  it('is a server if the host variable names the service itself', () => {
+    expect(
+      databaseStorage({ ...specOf('postgres:15', [], { args: ['/start.sh'], env }), Name: 'shop_db' }),
+    ).not.toBeNull()
+  })
+})

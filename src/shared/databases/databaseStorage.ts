@@ -1,6 +1,6 @@
 // Determines whether a service is a database, whether it is backed up with a dump, and which mount has its data.
 import { z } from 'zod'
-import { optionValue, serverArgs, variableValue } from './databaseCommand.ts'
+import { optionValue, runsOnlyClients, serverArgs, variableValue } from './databaseCommand.ts'
 import { versionOf } from './databaseEngines.ts'
 import { databaseKind, type DatabaseKind, type DatabaseStorage } from '../model/data/databaseStorage.ts'
 import { cleanPath, cleanSource, isWithin } from '../storage/hostPaths.ts'
@@ -162,6 +162,7 @@ const mountRecord = z.object({
 })
 const fileReferences = z.array(z.object({ File: z.object({ Name: z.string() }).nullish() })).nullish()
 const specRecord = z.object({
+  Name: z.string().nullish(),
   Labels: z.record(z.string(), z.string()).nullish(),
   TaskTemplate: z.object({
     ContainerSpec: z.object({
@@ -183,7 +184,7 @@ const specRecord = z.object({
 })
 
 /**
- * Describes where a database service stores its data. Returns null if the service is not a database.
+ * Describes where a database service stores its data. Returns null if the service is not a database server.
  * @param spec a service spec from the Docker API
  * @param imageConfig the result of inspecting the image. If omitted, the image is assumed to use the same
  * paths as the official image with that tag.
@@ -224,6 +225,11 @@ export function databaseStorage(
           mounts.filter(({ source }) => source !== ''),
         )
       : undefined
+  const signs = {
+    mountsData: (mount ?? shadowedMount) !== undefined,
+    hasRemoteHost: hasRemoteHost(data.Name ?? '', settings.env),
+  }
+  if (data.Labels?.[backupLabel] !== kind && runsOnlyClients(settings.command, signs)) return null
   const whyNotDumped = explainNotDumped(kind, data.Labels?.[backupLabel], settings)
   const isSingle = !data.Mode?.Global && (data.Mode?.Replicated?.Replicas ?? 1) <= 1
   const files = [...(Configs ?? []), ...(Secrets ?? [])].map(({ File }) => File?.Name ?? '')
@@ -254,6 +260,17 @@ export function databaseStorage(
     marker: `${folder}/${marker}`.slice(mountAt.length + 1),
   }
 }
+
+/** A server often shares an env file with its clients, so its own name does not count. */
+const hasRemoteHost = (service: string, env: readonly string[]): boolean =>
+  env.some((each) => {
+    const host = /^(?:PG|(?:POSTGRES|MYSQL|MARIADB|MONGO(?:DB)?|REDIS|DB)_)HOST=(?:tasks\.)?(\w.*)/.exec(
+      each,
+    )?.[1]
+    return (
+      host !== undefined && !/^(?:localhost$|127\.|0\.)/.test(host) && !`_${service}`.endsWith(`_${host}`)
+    )
+  })
 
 function explainNotDumped(
   kind: DatabaseKind,

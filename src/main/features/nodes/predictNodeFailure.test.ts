@@ -13,6 +13,7 @@ import {
 } from '../../../testing/services/swarmFixtures.ts'
 import { predictNodeFailure } from './predictNodeFailure.ts'
 import { getSinglePointsOfFailure } from './singlePointsOfFailure.ts'
+import { stub } from '../../../testing/stub.ts'
 
 const threeManagers = [manager('node1'), manager('node2'), manager('node3')]
 const workers = [nodeOf('node4'), nodeOf('node5')]
@@ -225,7 +226,7 @@ test('reports a single-node swarm once instead of once per service', async () =>
 
 test('never suggests a second replica or an ingress port for a database', async () => {
   const services = [
-    serviceOf('cache', { image: 'redis:7' }),
+    serviceOf('cache', { image: 'redis:7', database: stub({ kind: 'redis' }) }),
     serviceOf('db', { image: 'postgres:15', ports: hostPort }),
   ]
   const points = await getSinglePointsOfFailure(

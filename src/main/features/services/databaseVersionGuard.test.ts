@@ -70,3 +70,8 @@ test('a minor update of a database outside an app stays within its major version
     expect(stepOf(image)).toBe('patch')
   for (const image of ['postgres:17.6', 'neo4j:5.25.1', 'web:1.2.3']) expect(stepOf(image)).toBe('minor')
 })
+
+test('a client may change its major version', () => {
+  const TaskTemplate = { ContainerSpec: { Image: 'postgres:16', Command: ['pg_dump'] } }
+  expect(checkMajorVersion({ ...specOf(''), TaskTemplate }, 'postgres:17')).toBeNull()
+})

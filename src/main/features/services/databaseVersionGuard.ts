@@ -6,7 +6,7 @@ import {
   missingVersionMessage,
 } from '../../../shared/databases/databaseEngines.ts'
 import { readDatabaseRecord } from '../../../shared/databases/databaseStateLabels.ts'
-import { databaseKindOf } from '../../../shared/databases/databaseStorage.ts'
+import { databaseKindOf, databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { stableStringify } from '../../../shared/util/json.ts'
 import { runsToCompletion } from '../../../shared/model/swarm/service.ts'
@@ -107,6 +107,8 @@ const VERSIONING_BY_PATH: ReadonlyArray<readonly [RegExp, Versioning]> = [
 ]
 
 function findVersioning(spec: RawSpec, image: string): Versioning | null {
+  const isClient = databaseKindOf(imageOf(spec), {}) !== null && databaseStorage(spec) === null
+  if (isClient) return null
   const path = `/${parseImage(image).path}`
   const kind = engineOf(spec) ?? databaseKindOf(image, labels.parse(spec['Labels']))
   return (
