@@ -7,7 +7,7 @@ import type { ClusterDefinition } from '../../../shared/state/clusterDefinition.
 import { isRecord, stableStringify } from '../../../shared/util/json.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { canonicalizeSpec, digestsOf, serviceFields } from '../services/index.ts'
-import { importRevisions, revisionDocument, type StackStores } from '../stacks/index.ts'
+import { importRevisions, revisionDocument, type StackStores, getSavedVariables } from '../stacks/index.ts'
 import { mapConstraints, mapReference, mapSpec, type NodeMapping } from './nodeMapping.ts'
 import type { RebuildTools } from './rebuildTools.ts'
 
@@ -90,7 +90,7 @@ export async function restoreRevisions(
     await importRevisions(stacks, swarmId, mapped)
     return
   }
-  const variables = stacks.variables.get(current.revision.id, current.document.variables)
+  const variables = getSavedVariables(current, stacks.variables)
   if (
     stableStringify([current.document.source, variables]) ===
     stableStringify([latest.document.source, latest.variables])

@@ -34,7 +34,7 @@ export { hasStackServices }
 export type { FailedDeploy } from './revisions/appliedRevision.ts'
 export type { StackBranchStatus } from './autoDeploy/branchChanges.ts'
 export { exportRevision, importRevisions, type StackStores } from './revisions/revisionImportExport.ts'
-export { hasAllValues } from './revisions/inheritedVariables.ts'
+export { getSavedVariables, hasAllValues } from './revisions/inheritedVariables.ts'
 export { syncStacks } from './sharedHistory/syncStacks.ts'
 export type { SharedHistory } from './sharedHistory/sharedHistory.ts'
 export { deployPlan } from './deploy/deployStack.ts'

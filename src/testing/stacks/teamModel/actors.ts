@@ -35,7 +35,9 @@ export function createPipelineActor(address: string, prepareHome?: (home: string
     prepareHome?.(homeDir)
     let json = ''
     const out = createPrinter({ write: (text: string) => void (json += text) }, {})
-    const output = await pipeline.run(0, `${line} --json`, { homeDir, env, out }).catch(String)
+    const output = await pipeline
+      .run(0, `${line} --json`, { homeDir, env: { HOME: homeDir, ...env }, out })
+      .catch(String)
     const report = reportSchema.parse(JSON.parse(json))
     return { ...report, output, outcome: report.ok ? 'succeeded' : report.deploy ? 'failed' : 'refused' }
   }

@@ -175,8 +175,9 @@ function resolveBindSource(
     )
     return mount
   }
-  const home = lookup('HOME')
-  const expanded = source.startsWith('~') && home !== undefined ? home + source.slice(1) : source
+  // A lookup records the variable as used, and a rollback then requires its value.
+  const home = source.startsWith('~') ? lookup('HOME') : undefined
+  const expanded = home === undefined ? source : home + source.slice(1)
   if (source.startsWith('~') && home === undefined) {
     reader.problems.warning(
       'home',

@@ -16,7 +16,11 @@ import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { findDeclaration } from '../fileSync/findDeclaration.ts'
 import { createFindingLocator } from './locateFinding.ts'
 import { maskItems, findSecretValues } from '../revisions/maskVariables.ts'
-import { assertNoLostVariables, type LostVariables } from '../revisions/inheritedVariables.ts'
+import {
+  assertNoLostVariables,
+  type LostVariables,
+  getSavedVariables,
+} from '../revisions/inheritedVariables.ts'
 import type { PendingPlan } from './pendingPlans.ts'
 import { stableStringify } from '../../../../shared/util/json.ts'
 import { createDeployPlan } from './createDeployPlan.ts'
@@ -328,8 +332,8 @@ function findOutdatedFiles(
     ])
   if (newest === undefined) return []
   if (key(newest.document.source) === key(source)) {
-    const { id, number, outcome, detail } = newest.revision
-    const env = variables.get(id, newest.document.variables)
+    const { number, outcome, detail } = newest.revision
+    const env = getSavedVariables(newest, variables)
     if (outcome !== 'rolledBack' || stableStringify(env) !== stableStringify(source.env)) return []
     const message = `These files were deployed as revision ${number}, which was rolled back.`
     return [{ severity: 'warning', code: 'plan.rolledBack', message, hint: detail, item: null, place: null }]

@@ -6,6 +6,7 @@ import {
   assertNoLostVariables,
   markInheritedVariables,
   type RevisionStores,
+  hasAllValues,
 } from './inheritedVariables.ts'
 import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
 
@@ -96,3 +97,27 @@ describe('files opened from a revision', () => {
     expect(resolveSource(orphan({ DB_PASSWORD: 'new' }), withValues).env).toEqual({ DB_PASSWORD: 'new' })
   })
 })
+
+it.each([
+  ['/etc/localtime', { TAG: '1' }, true],
+  ['/etc/localtime', {}, false],
+  ['~/site', { TAG: '1' }, false],
+  ['${HOME}/site', { TAG: '1' }, false],
+])(
+  'a pipeline’s revision that lists HOME, mounts %s and has %j is complete: %s',
+  (path, shared: StackSource['env'], expected) => {
+    const compose = `services: {web: {image: "web:\${TAG:-2}", volumes: ["${path}:/a"]}}`
+    const stored = revisionFixture(3, {
+      variables: ['HOME', 'TAG'],
+      source: {
+        ...source(),
+        files: [{ path: 's.yml', text: compose, encoding: 'utf8' }],
+        readsDotEnv: false,
+        origin: { folder: '/build', home: '/home/ci' },
+      },
+    })
+    const get = (_: string, names: readonly string[]) =>
+      names.every((name) => name in shared) ? shared : null
+    expect(hasAllValues(stored, { get, getKnown: () => shared })).toBe(expected)
+  },
+)

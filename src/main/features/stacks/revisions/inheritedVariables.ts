@@ -6,6 +6,7 @@ import type { StackCheck, StackSource } from '../../../../shared/model/swarm/sta
 import { dotEnvOf } from '../../../core/compose/load/loadFiles.ts'
 import type { RevisionTable, StoredRevision } from './revisionTable.ts'
 import type { VariableStore } from '../stackTools.ts'
+import { loadStack } from '../../../core/compose/loadStack.ts'
 
 export interface RevisionStores {
   readonly revisions: Pick<RevisionTable, 'get'>
@@ -60,11 +61,25 @@ export function withInheritedVariables(
   return { source: { ...rest, env }, lost: { revision: number, names: [...missing] } }
 }
 
-export const hasAllValues = (
+/** Returns null if the value of a variable is lost. */
+export function getSavedVariables(
   { revision, document }: StoredRevision,
   variables: RevisionStores['variables'],
-): boolean =>
-  Object.keys(document.withheld ?? {}).length === 0 && variables.get(revision.id, document.variables) !== null
+): StackSource['env'] | null {
+  const { source, secretFiles, variables: names } = document
+  const all = variables.get(revision.id, names)
+  if (all !== null || source.readsDotEnv !== false) return all
+  // The command line of earlier releases listed HOME for every bind mount, even if the files did not use it.
+  const env = variables.get(
+    revision.id,
+    names.filter((name) => name !== 'HOME'),
+  )
+  const file = env && loadStack({ ...source, env, kept: secretFiles }).file
+  return file?.read.variables.has('HOME') === false ? env : null
+}
+
+export const hasAllValues = (stored: StoredRevision, variables: RevisionStores['variables']): boolean =>
+  Object.keys(stored.document.withheld ?? {}).length === 0 && getSavedVariables(stored, variables) !== null
 
 /**
  * Throws AppError `compose.invalid` if the files use a variable whose saved value is lost. Without this check, the

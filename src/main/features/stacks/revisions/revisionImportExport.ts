@@ -4,6 +4,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { TransferredRevision } from '../../../../shared/state/alwaysOn.ts'
 import { revisionDocument, type StoredRevision } from './revisionTable.ts'
 import type { StackTools } from '../stackTools.ts'
+import { getSavedVariables } from './inheritedVariables.ts'
 
 export type StackStores = Pick<StackTools, 'revisions' | 'variables' | 'marks'>
 
@@ -14,7 +15,7 @@ export const exportRevision = (
 ): TransferredRevision => ({
   revision,
   document,
-  variables: { ...variables.get(revision.id, document.variables) },
+  variables: { ...getSavedVariables({ revision, document }, variables) },
   marks: { ...marks.get(revision.id) },
 })
 

@@ -34,11 +34,13 @@ export async function toShareableContent(
   const paths = [...source.files.map(({ path }) => path), ...source.kept]
   const visibleText = JSON.stringify([services.map(({ spec }) => spec), networks, paths])
   const isShown = (text: string): boolean => visibleText.includes(JSON.stringify(text).slice(1, -1))
-  // Docker splits commands, ports and mounts into several fields.
+  // Docker splits commands, ports and mounts into several fields, and paths are resolved.
   const isVisible: ValueTest = (name, value) =>
     isShown(value) ||
     (!mayBeSecret(name, value) &&
-      value.split(/[\s:/"']+/).every((part) => SETTING_PATTERN.test(part) || isShown(part)))
+      value
+        .split(/[\s:/"']+/)
+        .every((part) => SETTING_PATTERN.test(part) || ['~', '.', '..'].includes(part) || isShown(part)))
   // The record names its images anyway.
   const isInImage: ValueTest = (name, value) =>
     !mayBeSecret(name, value) &&
