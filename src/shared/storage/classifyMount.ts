@@ -47,6 +47,21 @@ export const isConfigFile = (info: HostPathInfo | undefined): boolean =>
 
 export const isNetworkFileSystem = (type: string | null | undefined): boolean =>
   /^(?:nfs4?|cifs|smb3|ceph|glusterfs|fuse\.(?:ceph|ceph-fuse|glusterfs))$/.test(type ?? '')
+
+/** FUSE file systems that pool or encrypt local disks. `fuseblk` always has a block device. */
+const LOCAL_FUSE = /^fuse\.(?:mergerfs|shfs|unionfs(?:-fuse)?|gocryptfs|encfs)$/
+
+/** Whether the type does not show if other nodes have the same files. Such a path is classified as local. */
+export const isAmbiguousFileSystem = (type: string | null | undefined): boolean =>
+  /^(?:virtiofs|fuse(?:\..+)?)$/.test(type ?? '') &&
+  !LOCAL_FUSE.test(type ?? '') &&
+  !isNetworkFileSystem(type)
+
+/** Whether one node's report is likely to apply to a node that cannot be inspected. */
+export const suggestsShare = (info: HostPathInfo | undefined): boolean =>
+  info?.kind !== 'missing' &&
+  (isNetworkFileSystem(info?.fileSystem) || isAmbiguousFileSystem(info?.fileSystem))
+
 export const MEMORY_FILE_SYSTEM = /^(?:tmpfs|ramfs|devtmpfs|proc|sysfs)$/
 
 /** These paths, everything in them, and the folders that contain them belong to the system. */

@@ -1,6 +1,6 @@
 // Decides whether a service needs a pin: a constraint that keeps it on the node with its data.
 import type { SwarmNode } from '../model/swarm/node.ts'
-import { writtenLocalData, type Service } from '../model/swarm/service.ts'
+import { essentialLocalData, type Service } from '../model/swarm/service.ts'
 import { compileConstraint } from './constraintMatch.ts'
 import { splitUpdatePin } from './temporaryPin.ts'
 
@@ -29,5 +29,5 @@ export const needsPin = (
 ): boolean =>
   mode.kind === 'replicated' &&
   mode.replicas === 1 &&
-  writtenLocalData(data).length > 0 &&
+  essentialLocalData(data).length > 0 &&
   !isPinned(constraints, nodes)

@@ -71,6 +71,7 @@ async function assess(given: Case) {
     {
       engine: fake.engine,
       nodes: byId(nodes),
+      managerId: 'id-node1',
       lastLocation: () => given.last ?? null,
       readVolumes: async () => new Map(seen),
       readHostPath: async (nodeId, realPath) => {
@@ -357,4 +358,41 @@ describe('a change to a service with a host path', () => {
   ])('%s is %s', async (_, expected, given) => {
     expect(await verdict({ ...service, ...given })).toBe(expected)
   })
+})
+
+describe('data that may be left behind', () => {
+  const using = (mount: ReturnType<typeof local>) => ({
+    before: specOf({ mount }),
+    tasks: [taskOn('node2', { mount })],
+  })
+
+  it.each([
+    ['/var/log/app', 'warned'],
+    ['/cache', 'warned'],
+    ['/var/log/mysql', 'refused'],
+  ])('a drain with a volume at %s is %s', async (Target, expected) => {
+    expect(await verdict({ ...using(local('files', { Target })), node2: drained })).toBe(expected)
+  })
+
+  it.each([
+    ['fuse.juicefs', {}, 'warned', 'warned'],
+    ['virtiofs', {}, 'warned', 'warned'],
+    ['fuseblk', {}, 'refused', 'pinned'],
+    ['fuse.mergerfs', {}, 'refused', 'pinned'],
+    ['ext4', { fileSystem: 'fuse.glusterfs' }, 'refused', 'pinned'],
+    [null, { fileSystem: 'fuse.glusterfs' }, 'safe', 'safe'],
+    [null, { fileSystem: 'fuse.glusterfs', kind: 'missing' }, 'warned', 'pinned'],
+    [null, {}, 'warned', 'pinned'],
+  ] as const)(
+    'with %s on the node and %j on the manager, a drain is %s and an update is %s',
+    async (fileSystem, node1, drain, update) => {
+      const given = {
+        ...using(local('/srv/up', { Type: 'bind' })),
+        paths: { node1, node2: fileSystem && { fileSystem } },
+      }
+      expect(await verdict({ ...given, node2: drained })).toBe(drain)
+      const restart = { ...given, restarts: true }
+      expect((await assess(restart))?.needsPin ? 'pinned' : await verdict(restart)).toBe(update)
+    },
+  )
 })

@@ -98,6 +98,7 @@ export const createAssessmentDeps = (
 ): AssessmentDeps => ({
   ...context,
   nodes,
+  managerId: context.state.info?.nodeId,
   moves: context.state.dataFacts?.moves ?? [],
   readHostPath: createHostPathReader(dataMounts(changes.flatMap(({ before }) => mountsOf(before))), context),
 })
@@ -143,8 +144,9 @@ async function assess(
   if (mayMove()) data = await inspectLocalData(mounts, change.after, location.nodes, deps)
   // A constraint cannot help if the nodes with the data cannot hold all replicas. The rest would stay pending.
   const fits = (replicaCount(change.after) ?? 0) <= maxTasksPerNode(change.after) * location.nodes.length
+  const canPin = fits && !data.every(({ isPossiblyShared }) => isPossiblyShared)
   const move =
-    findNodeMoveRisk(fits ? change : { ...change, mayMove: true }, location, data, deps.nodes) ??
+    findNodeMoveRisk(canPin ? change : { ...change, mayMove: true }, location, data, deps.nodes) ??
     (await findStaleCopyRisk(change, location, data, deps))
   return {
     change,

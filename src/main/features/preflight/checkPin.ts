@@ -1,4 +1,4 @@
-import { writtenLocalData } from '../../../shared/model/swarm/service.ts'
+import { essentialLocalData } from '../../../shared/model/swarm/service.ts'
 import { isPinned } from '../../../shared/swarm/dataPin.ts'
 import { summarizeSpec } from '../services/index.ts'
 import { forEachService, warning } from './check.ts'
@@ -8,7 +8,7 @@ export const checkRolledBackPin = forEachService(({ name, before, after, isRollb
   if (isRollback !== true || before === null) return null
   const next = summarizeSpec(after)
   const dropsPin = isPinned(summarizeSpec(before).constraints, nodes) && !isPinned(next.constraints, nodes)
-  if (!dropsPin || writtenLocalData(next).length === 0) return null
+  if (!dropsPin || essentialLocalData(next).length === 0) return null
   return warning(
     'plan.dataStays',
     name,

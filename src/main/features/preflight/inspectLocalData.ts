@@ -5,6 +5,8 @@ import {
   hostPathOf,
   type HostPathInfo,
   type MountFacts,
+  isAmbiguousFileSystem,
+  suggestsShare,
 } from '../../../shared/storage/classifyMount.ts'
 import { recordOf, type Json } from '../../../shared/util/json.ts'
 import { withTimeout } from '../../../shared/util/withTimeout.ts'
@@ -12,6 +14,7 @@ import type { VolumesByNode } from '../../core/actions/actionTools.ts'
 import { inspectHostPaths } from '../../core/hosts/inspectHostPaths.ts'
 import { toMountFacts, type Mounts } from '../../core/state/records/mountsRecord.ts'
 import type { PreflightContext } from './check.ts'
+import { summarizeSpec } from '../services/index.ts'
 
 /** A mount whose data stays on its node. */
 export interface LocalData {
@@ -21,9 +24,12 @@ export interface LocalData {
   readonly path: string | null
   /** Explains why leaving the data behind may be harmless. If it is set, a change is not refused. */
   readonly doubt?: string
+  readonly isPossiblyShared?: boolean
 }
 
 export interface NodeReader {
+  /** The connected manager. If it has a share at a path, a node that does not respond is assumed to have it too. */
+  readonly managerId?: string | undefined
   /**
    * Looks up volumes by name on each node. Nodes that do not respond are missing from the result.
    * @param nodeIds the nodes to query. Defaults to all nodes.
@@ -51,13 +57,13 @@ export const toLocalData = (mount: Mounts[number]): LocalData => ({
 
 /**
  * Returns the mounts that hold local data on any of the nodes.
- * @param spec provides the labels
+ * @param spec provides the labels and the image
  */
 export async function inspectLocalData(
   mounts: Mounts,
   spec: Json,
   nodeIds: readonly string[],
-  { readVolumes, readHostPath }: NodeReader,
+  { readVolumes, readHostPath, managerId }: NodeReader,
 ): Promise<LocalData[]> {
   const inspected = nodeIds.slice(0, MAX_INSPECTED_NODES)
   const names = mounts.flatMap(({ Type, Source }) => (Type === 'volume' ? Source : []))
@@ -72,17 +78,33 @@ export async function inspectLocalData(
     })
     const copies = existing.length > 0 ? existing : inspected.map((nodeId) => ({ nodeId, facts: declared }))
     const local = (await Promise.all(copies.map(({ nodeId, facts }) => inspectOn(nodeId, facts)))).flat()
-    return local.toSorted((a, b) => Number('doubt' in a) - Number('doubt' in b)).slice(0, 1)
+    return local.toSorted((a, b) => rankDoubt(a) - rankDoubt(b)).slice(0, 1)
   }
+  const readPath = async (nodeId: string, path: string): Promise<HostPathInfo | undefined> => {
+    const info = await readHostPath(nodeId, path)
+    if (info?.fileSystem || !managerId) return info
+    const onManager = await readHostPath(managerId, path)
+    return suggestsShare(onManager) ? onManager : info
+  }
+  const { logsAndCaches = [] } = summarizeSpec(spec)
   const inspectOn = async (nodeId: string, facts: MountFacts): Promise<LocalData[]> => {
     const path = hostPathOf(facts)
-    const info = path === null ? undefined : await readHostPath(nodeId, path)
+    const info = path === null ? undefined : await readPath(nodeId, path)
     if (classifyMount(facts, recordOf(spec['Labels']), info) !== 'local') return []
+    const { source, target } = facts
+    if (isAmbiguousFileSystem(info?.fileSystem)) {
+      const doubt = `${path} is on a ${info?.fileSystem} file system, which the nodes may or may not share.`
+      return [{ source, path, doubt, isPossiblyShared: true }]
+    }
+    if (logsAndCaches.includes(source))
+      return [{ source, path, doubt: `${target} usually holds only logs or cached files.` }]
     const doubt = path === null ? null : explainDoubt(path, info)
-    return [{ source: facts.source, path, ...(doubt !== null && { doubt }) }]
+    return [{ source, path, ...(doubt !== null && { doubt }) }]
   }
   return (await Promise.all(mounts.map(inspect))).flat()
 }
+
+const rankDoubt = ({ doubt, isPossiblyShared }: LocalData): number => (isPossiblyShared ? 2 : doubt ? 1 : 0)
 
 function explainDoubt(path: string, info: HostPathInfo | undefined): string | null {
   if (!info?.fileSystem) return `Swarmdeck could not check whether the nodes share ${path}.`

@@ -4,7 +4,6 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ServiceData, TaskNeeds } from '../../../shared/model/swarm/service.ts'
 import { getServiceData, mountsRecord } from '../../core/state/records/mountsRecord.ts'
 import { requirementsRecord } from '../../core/state/records/placementRequirementsRecord.ts'
-import { getPath } from '../../../shared/util/json.ts'
 
 const text = z
   .string()
@@ -77,7 +76,7 @@ export function summarizeSpec(raw: unknown): SpecSummary {
     env: container?.Env ?? [],
     constraints: parsed.TaskTemplate?.Placement?.Constraints ?? [],
     needs: specWithNeeds.parse(raw).TaskTemplate,
-    ...getServiceData(mounts, getPath(raw, 'Labels')),
+    ...getServiceData(mounts, raw),
     volumes: mounts.filter((mount) => mount.Type === 'volume').map((mount) => mount.Source),
     update: policyOf(parsed.UpdateConfig),
     rollback: policyOf(parsed.RollbackConfig),

@@ -49,6 +49,10 @@ export const serviceData = z.object({
    * moves to another node.
    */
   hostPaths: z.array(z.string()),
+  /** The local volumes and host paths that hold only logs or caches. Absent if there are none. */
+  logsAndCaches: z.array(z.string()).optional(),
+  /** The local volumes and host paths on a file system that the nodes may share. Absent if there are none. */
+  possiblyShared: z.array(z.string()).optional(),
   /** Read-only host paths, such as configuration files. Absent if there are none. */
   readOnlyPaths: z.array(z.string()).optional(),
   /** The host folder of each volume in `localVolumes` that the spec defines with `o=bind`. Absent if there are none. */
@@ -68,6 +72,12 @@ export const localData = ({ localVolumes, hostPaths }: ServiceData): string[] =>
 
 export const writtenLocalData = (data: ServiceData): string[] =>
   localData(data).filter((source) => data.written.includes(source))
+
+/** The written local data that the service is certain to miss on another node. */
+export const essentialLocalData = (data: ServiceData): string[] =>
+  writtenLocalData(data).filter(
+    (source) => !data.logsAndCaches?.includes(source) && !data.possiblyShared?.includes(source),
+  )
 
 /** The names of all volumes that use Docker's `local` driver, including NFS and CIFS shares. */
 export const volumeNames = ({ localVolumes, shares }: ServiceData): readonly string[] =>

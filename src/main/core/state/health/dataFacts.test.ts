@@ -1,10 +1,12 @@
 import { describe, expect, it } from 'vitest'
-import type { Service, ServiceData } from '../../../../shared/model/swarm/service.ts'
+import { localData, type Service, type ServiceData } from '../../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'
 import { sampleNode, sampleService, sampleState, sampleTask } from '../../../../testing/state/samples.ts'
 import { withDataFacts } from '../feed/feedSnapshot.ts'
 import { noDataFacts, type DataFacts, type DataMove } from './dataFacts.ts'
 import { serviceFindings } from './serviceFindings.ts'
+import { needsPin } from '../../../../shared/swarm/dataPin.ts'
+import { getServiceData } from '../records/mountsRecord.ts'
 
 const day = (number: number): string => `2026-03-0${number}T00:00:00.000Z`
 const nodes = ['a', 'b', 'c'].map((name) => sampleNode({ id: `id-${name}`, hostname: name }))
@@ -20,6 +22,7 @@ const taskOn = (node: string, created: number, more: Partial<Task> = {}): Task =
   })
 const rescheduled = [taskOn('b', 4), { ...taskOn('a', 2), phase: 'ended' } as const]
 
+const mode = { kind: 'replicated', replicas: 1 } as const
 const inVolumes = (...names: string[]): ServiceData => ({
   written: names,
   localVolumes: names,
@@ -68,12 +71,28 @@ describe.each([
   })
 
   it.each([
+    [{ a: 'fuse.juicefs' }, false, 1],
+    [{ b: 'fuse.glusterfs' }, false, 0],
+    [{ b: 'fuse.glusterfs', c: 'ext4' }, true, 1],
+    [{ b: 'tmpfs' }, true, 1],
+  ])('on node a with the file systems %j needs a pin: %s', (types, expected, localCount) => {
+    const { service } = evaluate({ data, mode }, [taskOn('a', 2)], fileSystems(types))
+    expect(needsPin(service, new Map())).toBe(expected)
+    expect(localData(service.data)).toHaveLength(localCount)
+  })
+
+  it.each([
     [{ a: 'ext4', b: 'ext4' }, 1],
     [{ a: 'ext4' }, 1],
     [{ b: 'xfs' }, 1],
     [{ a: 'ext4', b: 'nfs4' }, 1],
     [{ a: 'nfs4', b: 'nfs4' }, 0],
     [{ b: 'fuse.glusterfs' }, 0],
+    [{ a: 'fuse.juicefs', b: 'fuse.juicefs' }, 0],
+    [{ a: 'virtiofs' }, 0],
+    [{ a: 'ext4', b: 'fuse.juicefs' }, 1],
+    [{ a: 'fuseblk' }, 1],
+    [{ a: 'fuse.mergerfs' }, 1],
     [{}, 0],
   ])('with the file systems %j has %i findings after its node fails', (types, count) => {
     expect(evaluate({ data }, rescheduled, fileSystems(types)).findings).toHaveLength(count)
@@ -128,4 +147,15 @@ describe('a service on the node that a move left', () => {
     expect(findingsOf([moved], {}, [taskOn('b', 3), taskOn('a', 8, { slot: 2 })])).toEqual([])
     expect(findingsOf([move(2, 'db@a', 'db@removed')])).toEqual([])
   })
+})
+
+it.each([
+  ['/var/log/app', false],
+  ['/var/log/kafka', true],
+])('leaving a volume at %s behind is a problem: %s', (Target, isProblem) => {
+  const data = getServiceData([{ Type: 'volume', Source: 'files', Target, ReadOnly: false }])
+  const { service, findings } = evaluate({ data, mode }, rescheduled, {})
+  expect([findings.length > 0, needsPin(service, new Map())]).toEqual([isProblem, isProblem])
+  // Backups cover all local data.
+  expect(localData(service.data)).toEqual(['files'])
 })

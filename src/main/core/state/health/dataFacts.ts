@@ -8,7 +8,12 @@ import {
   type WithoutData,
 } from '../../../../shared/model/swarm/service.ts'
 import { mayStillRun, type Task } from '../../../../shared/model/swarm/task.ts'
-import { classifyMount, type HostPathInfo } from '../../../../shared/storage/classifyMount.ts'
+import {
+  classifyMount,
+  type HostPathInfo,
+  isAmbiguousFileSystem,
+  suggestsShare,
+} from '../../../../shared/storage/classifyMount.ts'
 import { isHostPath, isWithin } from '../../../../shared/storage/hostPaths.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'
 import type { DataHistory } from './dataHistory.ts'
@@ -89,17 +94,30 @@ export function listLocalSources(data: ServiceData): DataSource[] {
   }))
 }
 
+const listReports = (path: string, nodeIds: Iterable<string | null>, { dataFacts }: DataContext) =>
+  [...nodeIds].flatMap((id) => dataFacts?.hostPaths.get(id ?? '')?.get(path) ?? [])
+
+const isOnOwnDisk = (path: string, info: HostPathInfo): boolean =>
+  classifyMount({ type: 'bind', source: path, target: '' }, {}, info) === 'local' &&
+  !isAmbiguousFileSystem(info.fileSystem)
+
 /** Returns null if none of the nodes has reported the path. */
 export function isLocalPath(
   path: string,
   nodeIds: readonly (string | null)[],
-  { dataFacts }: DataContext,
+  context: DataContext,
 ): boolean | null {
-  const reports = nodeIds.flatMap((id) => dataFacts?.hostPaths.get(id ?? '')?.get(path) ?? [])
-  if (reports.length === 0) return null
-  return reports.some(
-    (info) => classifyMount({ type: 'bind', source: path, target: '' }, {}, info) === 'local',
-  )
+  const reports = listReports(path, nodeIds, context)
+  return reports.length === 0 ? null : reports.some((info) => isOnOwnDisk(path, info))
+}
+
+/** If none of the nodes has reported the path, a share at the same path on the other nodes counts. */
+function classifyPath(path: string, nodeIds: readonly (string | null)[], context: DataContext) {
+  const own = listReports(path, nodeIds, context)
+  const reports = own.length > 0 ? own : listReports(path, context.dataFacts?.hostPaths.keys() ?? [], context)
+  const isLocal = (info: HostPathInfo) => (own.length > 0 ? isOnOwnDisk(path, info) : !suggestsShare(info))
+  if (reports.length === 0 || reports.some(isLocal)) return 'local'
+  return reports.some(({ fileSystem }) => isAmbiguousFileSystem(fileSystem)) ? 'ambiguous' : 'notLocal'
 }
 
 const isActive = ({ phase }: Task): boolean => phase === 'running' || phase === 'starting'
@@ -111,15 +129,16 @@ export function withFileSystems(service: Service, tasks: readonly Task[], contex
     return service
   const current = tasks.filter((task) => isActive(task) || mayStillRun(task))
   const nodeIds = (current.length > 0 ? current : tasks).map(({ nodeId }) => nodeId)
-  const notLocal = listLocalSources(declared).flatMap(({ source, path }) =>
-    path !== null && isLocalPath(path, nodeIds, context) === false ? source : [],
+  const { notLocal, ambiguous } = Object.groupBy(listLocalSources(declared), ({ path }) =>
+    path === null ? 'local' : classifyPath(path, nodeIds, context),
   )
-  if (notLocal.length === 0) return { ...rest, data: declared }
-  const isLocal = (source: string): boolean => !notLocal.includes(source)
+  if (!notLocal && !ambiguous) return { ...rest, data: declared }
+  const isLocal = (source: string): boolean => !notLocal?.some((each) => each.source === source)
   const { boundFolders = {}, ...other } = declared
   const bound = Object.entries(boundFolders).filter(([volume]) => isLocal(volume))
   const data = {
     ...other,
+    ...(ambiguous && { possiblyShared: ambiguous.map(({ source }) => source) }),
     localVolumes: declared.localVolumes.filter(isLocal),
     hostPaths: declared.hostPaths.filter(isLocal),
     ...(bound.length > 0 && { boundFolders: Object.fromEntries(bound) }),

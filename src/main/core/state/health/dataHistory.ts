@@ -1,7 +1,7 @@
 // Tracks the nodes on which each replica has written local data. Docker keeps only a few tasks, so the history is
 // saved, and each evaluation continues it.
 import { z } from 'zod'
-import type { Service, WithoutData } from '../../../../shared/model/swarm/service.ts'
+import { essentialLocalData, type Service, type WithoutData } from '../../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'
 import { isConfigFile } from '../../../../shared/storage/classifyMount.ts'
 import { meetsConstraints } from '../../../../shared/swarm/constraintMatch.ts'
@@ -38,7 +38,7 @@ export const hasLeftCopies = ({ replicas }: DataHistory): boolean =>
   replicas.some(({ current, copies }) => copies.some(({ node }) => node !== current.node))
 
 const listWrittenSources = ({ data, declaredData = data }: Service) =>
-  listLocalSources(declaredData).filter(({ source }) => declaredData.written.includes(source))
+  listLocalSources(declaredData).filter(({ source }) => essentialLocalData(declaredData).includes(source))
 
 const STARTED_STATES = new Set(['starting', 'running', 'complete', 'shutdown', 'failed', 'orphaned'])
 const hasStarted = (task: Task): boolean =>

@@ -9,8 +9,9 @@ import {
   type MountFacts,
 } from '../../../../shared/storage/classifyMount.ts'
 import { cleanSource } from '../../../../shared/storage/hostPaths.ts'
-import { recordOf } from '../../../../shared/util/json.ts'
+import { getPath, recordOf } from '../../../../shared/util/json.ts'
 import { locationOf } from '../../../../shared/storage/shareLocation.ts'
+import { findLogsAndCaches } from './logsAndCaches.ts'
 
 const text = z
   .string()
@@ -61,14 +62,15 @@ export const listShareLocations = (mounts: Mounts): Map<string, string> =>
 /** @param onNode returns what the service's node reports about a host path, if that is known */
 export function getServiceData(
   all: Mounts,
-  labels?: unknown,
+  spec?: unknown,
   onNode?: (path: string) => HostPathInfo | undefined,
 ): ServiceData {
+  const labels = recordOf(getPath(spec, 'Labels'))
   const mounts = all.map((mount) => {
     const facts = toMountFacts(mount)
     const path = hostPathOf(facts)
     const info = path === null ? undefined : onNode?.(path)
-    return { ...facts, path, readOnly: mount.ReadOnly, class: classifyMount(facts, recordOf(labels), info) }
+    return { ...facts, path, readOnly: mount.ReadOnly, class: classifyMount(facts, labels, info) }
   })
   const sources = (list: typeof mounts): string[] => list.map(({ source }) => source)
   const local = mounts.filter((mount) => mount.class === 'local')
@@ -80,7 +82,9 @@ export function getServiceData(
   const boundFolders = local.flatMap(({ type, source, path }) =>
     type === 'volume' && path !== null ? [[source, path] as const] : [],
   )
+  const logsAndCaches = findLogsAndCaches(local, spec)
   return {
+    ...(logsAndCaches.length > 0 && { logsAndCaches }),
     ...(shares.length > 0 && { shares, shareLocations: Object.fromEntries(listShareLocations(all)) }),
     ...(readOnlyPaths.length > 0 && { readOnlyPaths }),
     ...(boundFolders.length > 0 && { boundFolders: Object.fromEntries(boundFolders) }),

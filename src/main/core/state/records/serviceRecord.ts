@@ -185,7 +185,7 @@ export function normalizeService(raw: unknown): Service {
     cpuLimit: template?.Resources?.Limits?.NanoCPUs ?? 0,
     ...(memoryLimit > 0 && { memoryLimit }),
     ...(record.Spec.EndpointSpec?.Mode === 'dnsrr' && { isDnsrr: true }),
-    data: getServiceData(template?.ContainerSpec?.Mounts ?? [], getPath(raw, 'Spec', 'Labels')),
+    data: getServiceData(template?.ContainerSpec?.Mounts ?? [], getPath(raw, 'Spec')),
     ...parseDatabase(record, raw),
     ...readExposureFacts(recordOf(getPath(raw, 'Spec'))),
     ...readRouteFacts(recordOf(getPath(raw, 'Spec'))),

@@ -11,6 +11,7 @@ import { liveTasks } from '../../services/index.ts'
 import type { DrainContext } from './drainPlan.ts'
 import type { DrainAction } from './drainPreview.ts'
 import type { RemoveAction } from '../removal/nodeRemovalPlan.ts'
+import { withFileSystems } from '../../../core/state/health/dataFacts.ts'
 
 /**
  * Throws AppError `engine.notFound` if the node to drain does not exist. Nodes listed in
@@ -49,7 +50,9 @@ export async function readDrainContext(
         .map(({ id }) => id)
         .filter((id) => id !== node.id),
     ),
-    services: new Map(services.map((each) => [each.id, each])),
+    services: new Map(
+      services.map((each) => [each.id, withFileSystems(each, fresh.get(each.id) ?? [], state)]),
+    ),
     tasks: [
       ...cachedTasks.filter(({ serviceId }) => !serviceIds.has(serviceId)),
       ...[...fresh.values()].flat(),

@@ -166,7 +166,10 @@ function describeRelocation(move: ServiceMove): string {
   if (move.fate === 'finishes') return 'The drain will wait for this job to finish.'
   if (move.fate === 'ends')
     return isNotRestarted(move) ? 'Will not be restarted.' : 'Global service: one task per node.'
-  const leftBehind = [...move.localVolumes, ...move.hostPaths]
+  const { possiblyShared = [] } = move.service.data
+  const leftBehind = [...move.localVolumes, ...move.hostPaths].filter(
+    (each) => !possiblyShared.includes(each),
+  )
   if (move.why !== '' || leftBehind.length === 0) return move.why
   return `${formatList(leftBehind)} will stay on this node.`
 }

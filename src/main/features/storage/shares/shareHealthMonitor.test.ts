@@ -15,6 +15,7 @@ import {
 import type { NodeShare } from '../../../core/state/health/shareMounts.ts'
 import { ShareHealthMonitor } from './shareHealthMonitor.ts'
 import type { HostPathInfo } from '../../../../shared/storage/classifyMount.ts'
+import { stub } from '../../../../testing/stub.ts'
 
 const GIB = 1024 ** 3
 const share = (part: Partial<MountedShare> = {}): MountedShare => ({
@@ -199,4 +200,28 @@ describe('share findings', () => {
   ])('rate the space %j as %s', (space, severity) => {
     expect(alertsFor(share(space))[0]?.[1]).toBe(severity)
   })
+})
+
+it.each([
+  ['fuse.glusterfs', true],
+  ['ext4', false],
+])('uses the manager’s %s folder for a node without access: %s', async (fileSystem, isUsed) => {
+  const service = sampleService({ data: { written: ['/srv'], hostPaths: ['/srv'], localVolumes: [] } })
+  const state: ClusterState = {
+    ...swarm(1),
+    services: new Map([[service.id, service]]),
+    info: stub({ nodeId: 'manager' }),
+  }
+  let published: DataFacts['hostPaths'] = new Map()
+  const monitor = new ShareHealthMonitor({
+    clusters: () => new Map([['c', state]]),
+    check: async (_, nodeId) => (nodeId === 'manager' ? [] : Promise.reject(new Error('No login'))),
+    inspect: async () => new Map([['/srv', { kind: 'folder', realPath: '/srv', fileSystem }]]),
+    publish: (_id, _shares, hostPaths) => void (published = hostPaths),
+    log: () => {},
+  })
+  const { signal } = new AbortController()
+  await monitor.checkRound(signal)
+  await monitor.checkRound(signal)
+  expect(published.get('manager')?.has('/srv')).toBe(isUsed)
 })

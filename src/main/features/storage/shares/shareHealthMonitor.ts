@@ -18,6 +18,7 @@ import {
   missingMountFindings,
   needsHostPaths,
 } from '../../../core/state/health/missingMounts.ts'
+import { suggestsShare } from '../../../../shared/storage/classifyMount.ts'
 
 type HostPaths = ReadonlyMap<string, HostPathInfo>
 
@@ -104,9 +105,13 @@ export class ShareHealthMonitor {
       const known = retainHostPaths(previousPaths.get(connectionId), state, allPaths)
       this.#hostPaths.set(connectionId, known)
       const withMissingMount = new Set(missingMountFindings(state).map(({ link }) => link?.id))
-      return [...new Set([...byNode.keys(), ...records.keys()])]
+      // The connected manager shows whether the paths of an inaccessible node are on a share.
+      const managerId = state.info?.nodeId ?? ''
+      const unread = [...byNode].flatMap(([id, { paths }]) => (records.get(id)?.failures ? [...paths] : []))
+      return [...new Set([...byNode.keys(), ...records.keys(), ...(unread.length > 0 ? [managerId] : [])])]
         .map((nodeId) => {
-          const { ids = [], paths = [] } = byNode.get(nodeId) ?? {}
+          const { ids = [], paths: own = new Set<string>() } = byNode.get(nodeId) ?? {}
+          const paths = new Set([...own, ...(nodeId === managerId ? unread : [])])
           return {
             connectionId,
             nodeId,
@@ -114,11 +119,11 @@ export class ShareHealthMonitor {
             known,
             tasks: [...ids, ...paths].sort().join(' '),
             paths: [...paths],
+            own,
             // A mount can come and go while the tasks stay the same.
             isMountDue:
               withMissingMount.has(nodeId) ||
-              ((byNode.get(nodeId)?.paths.size ?? 0) > 0 &&
-                round - (records.get(nodeId)?.pathsRound ?? round) >= RETRY_ROUNDS),
+              (paths.size > 0 && round - (records.get(nodeId)?.pathsRound ?? round) >= RETRY_ROUNDS),
           }
         })
         .filter(
@@ -131,7 +136,7 @@ export class ShareHealthMonitor {
     const nodesToCheck = dueNodes.sort((a, b) => lastRound(a) - lastRound(b)).slice(0, MAX_NODES_PER_ROUND)
     const slots = new Semaphore(CONCURRENT_CHECKS)
     await Promise.all(
-      nodesToCheck.map(async ({ connectionId, nodeId, records, known, tasks, paths, isMountDue }) => {
+      nodesToCheck.map(async ({ connectionId, nodeId, records, known, tasks, paths, own, isMountDue }) => {
         const release = await slots.acquire(signal)
         try {
           const deadline = withTimeout(signal, SHARE_CHECK_TIMEOUT_MS)
@@ -142,7 +147,10 @@ export class ShareHealthMonitor {
           if (paths.length > 0 && pathsRound === round) {
             const found = [...(await inspect(connectionId, nodeId, paths, signal))]
             const readable = found.filter(([, { fileSystem }]) => fileSystem !== null)
-            known.set(nodeId, new Map([...(known.get(nodeId) ?? []), ...readable]))
+            const reports = new Map([...(known.get(nodeId) ?? []), ...readable])
+            for (const [path, info] of readable)
+              if (!own.has(path) && !suggestsShare(info)) reports.delete(path)
+            known.set(nodeId, reports)
           }
           records.set(nodeId, { tasks, round, pathsRound, shares, failures: 0, hadShares: shares.length > 0 })
         } catch {
