@@ -149,6 +149,16 @@ export const listScenarios = (seeds: number): Scenario[] => [
     createFault('diskFull', BEFORE_BACKUP),
     createFault('restart', BEFORE_BACKUP + minutes(7) + 1000),
   ]),
+  ...(['pause', 'stop'] as const).map((meanwhile) =>
+    createScenario(
+      `story/restartAfterRelease-${meanwhile}`,
+      () => [
+        createFault('unreachable', DURING_BACKUP),
+        createFault('restart', DURING_BACKUP + minutes(7.75)),
+      ],
+      meanwhile,
+    ),
+  ),
   createScenario('story/badNight', () => [
     createFault('destinationDown', BEFORE_BACKUP, HOUR_MS),
     createFault('quit', BACKUP_AT + minutes(10), DAY_MS - minutes(12)),

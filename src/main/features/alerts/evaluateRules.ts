@@ -21,7 +21,7 @@ import {
   type Recovery,
 } from './observation.ts'
 import type { ClusterObservation } from './observeCluster.ts'
-import { observeRecovery } from './observeRecovery.ts'
+import { observeRecovery, observeResumed } from './observeRecovery.ts'
 import { UNREACHABLE_KEY } from './problemKey.ts'
 import { createUsageLookup, type UsageLookup } from './usageLookup.ts'
 import { isFailure, type Failure, type WorkCheck } from './workCheck.ts'
@@ -82,7 +82,8 @@ function observeOther(
   const { when } = rule
   if (when.kind === 'failed') {
     const check = failures().find(({ about }) => about === subject)
-    return check === undefined || isFailure(check) ? 'removed' : check.state
+    if (check === undefined) return observeResumed(subject, connection.state === 'ok' ? state : null)
+    return isFailure(check) ? 'removed' : check.state
   }
   if (connection.state !== 'ok' || health === null) return 'unknown'
   const [id = '', topic] = subject.split(' ')

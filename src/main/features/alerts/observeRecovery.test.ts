@@ -2,11 +2,17 @@ import { expect, it } from 'vitest'
 import { meshResult, overlayTestWith } from '../../../testing/shared/meshSamples.ts'
 import type { Service } from '../../../shared/model/swarm/service.ts'
 import { cluster } from '../../../testing/alerts/alertsFixture.ts'
-import { connected, sampleManager, sampleNode, sampleService } from '../../../testing/state/samples.ts'
+import {
+  connected,
+  sampleManager,
+  sampleNode,
+  sampleService,
+  sampleState,
+} from '../../../testing/state/samples.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { defaultAlertRules } from './defaultRules.ts'
 import { evaluateRules } from './evaluateRules.ts'
-import { observeRecovery } from './observeRecovery.ts'
+import { observeRecovery, observeResumed } from './observeRecovery.ts'
 
 const web = (changes: Partial<Service> = {}) => ({
   services: new Map([['web', sampleService({ name: 'web', desired: 2, running: 2, ...changes })]]),
@@ -91,4 +97,13 @@ it('takes the result of unattended work from its feature', () => {
     ] as const
   const { observe } = evaluateRules(defaultAlertRules, { ...snapshot({}), failures }, 0)
   expect(['a', 'b', 'c'].map((id) => observe(`automation rule ${id}`))).toEqual(['ok', 'unknown', 'removed'])
+})
+
+it('knows after a restart whether a service that was left stopped or paused has resumed', () => {
+  const services = [sampleService(), sampleService({ name: 'off', health: 'stopped' })]
+  const state = sampleState({ nodes: [sampleNode()], services })
+  for (const about of ['stopped web', 'paused helper node1'])
+    expect([observeResumed(about, state), observeResumed(about, null)]).toEqual(['ok', 'unknown'])
+  for (const about of ['stopped off', 'stopped gone', 'paused helper gone', 'deploy web'])
+    expect(observeResumed(about, state)).toBe('removed')
 })

@@ -137,3 +137,17 @@ export function observeSites(subject: string, { sites }: Pick<ClusterState, 'sit
     checked.every(({ serviceId, state }) => state === 'up' || (state === 'down' && serviceId !== subject)),
   )
 }
+
+/**
+ * Checks a failure that is no longer reported. After a restart, nothing records that a service which was left
+ * stopped or paused has resumed. Its record is gone only if it has, or if the service or node is gone too.
+ * @param state null if it is outdated
+ */
+export function observeResumed(about: string, state: ClusterState | null): Recovery {
+  const [kind, id = '', nodeId = ''] = about.split(' ')
+  if (kind !== 'stopped' && kind !== 'paused') return 'removed'
+  if (state === null) return 'unknown'
+  const isResumed =
+    kind === 'paused' ? state.nodes.has(nodeId) : (state.services.get(id)?.health ?? 'stopped') !== 'stopped'
+  return isResumed ? 'ok' : 'removed'
+}

@@ -188,10 +188,10 @@ const describeStop = ({ id, name, from }: StoredReplicaChange): Failure => ({
   concerns: toStackResources('service', name),
 })
 
-function describePause({ helperId, hostname, containers }: StoredPause): Failure {
+function describePause({ helperId, nodeId, hostname, containers }: StoredPause): Failure {
   const names = [...new Set(containers.map(({ name }) => name))]
   return {
-    about: `paused ${helperId}`,
+    about: `paused ${helperId} ${nodeId}`,
     what: 'automation',
     target: names[0] ?? hostname,
     text: `${formatList(names, 3)} ${names.length === 1 ? 'was' : 'were'} left paused`,
