@@ -119,6 +119,17 @@ it.each([
   )
 })
 
+it.each([true, false])(
+  'a change that removes the pin beside a second copy needs a temporary pin if it restarts: %s',
+  async (restarts) => {
+    const change = { before: onNode('node2'), after: specOf(), volumes: { node2: {}, node3: {} } }
+    expect(await assess({ ...change, restarts })).toMatchObject({
+      risks: [{ isUncertain: true }],
+      needsPin: restarts,
+    })
+  },
+)
+
 it('follows the data of a server that rejoined', async () => {
   const change = { before: specOf({ constraints: ['node.id==id-old'] }), after: onNode('node3') }
   for (const history of [[], [taskOn('old')]]) {

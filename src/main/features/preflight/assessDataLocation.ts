@@ -145,14 +145,14 @@ async function assess(
   // A constraint cannot help if the nodes with the data cannot hold all replicas. The rest would stay pending.
   const fits = (replicaCount(change.after) ?? 0) <= maxTasksPerNode(change.after) * location.nodes.length
   const canPin = fits && !data.every(({ isPossiblyShared }) => isPossiblyShared)
-  const move =
-    findNodeMoveRisk(canPin ? change : { ...change, mayMove: true }, location, data, deps.nodes) ??
-    (await findStaleCopyRisk(change, location, data, deps))
+  const move = findNodeMoveRisk(canPin ? change : { ...change, mayMove: true }, location, data, deps.nodes)
+  // A stale copy may cause only a warning, so the update still needs its pin.
+  const risk = move ?? (await findStaleCopyRisk(change, location, data, deps))
   return {
     change,
     location,
     data,
-    risks: [...(await findSwapRisks(change, location, deps)), ...(move ? [move] : [])],
+    risks: [...(await findSwapRisks(change, location, deps)), ...(risk ? [risk] : [])],
     needsPin: move === null && mayMove(),
   }
 }
