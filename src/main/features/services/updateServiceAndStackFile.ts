@@ -11,6 +11,8 @@ import { recordOf, stableStringify } from '../../../shared/util/json.ts'
 import { STACK_IMAGE_LABEL } from '../../../shared/util/dockerLabels.ts'
 import type { PreparedImage } from './changeImage.ts'
 import { forceUpdate, restartStuckUpdate, switchesToStopFirst } from './stuckUpdate.ts'
+import { normalizeService } from '../../core/state/records/serviceRecord.ts'
+import { hasOutdatedPlacement } from './outdatedPlacement.ts'
 import { toSpecChange } from './proposals.ts'
 
 type ChangeAction = ActionOf<'service.scale' | 'service.image' | 'service.edit'>
@@ -67,10 +69,17 @@ export async function updateServiceAndStackFile(
         ({ serviceId }) => serviceId === service.ID,
       )
     : []
+  // The preflight keeps a service with its data only if it knows about the restart.
+  const forcesUpdate =
+    change.forcesUpdate === true ||
+    (image?.registryAuth !== undefined &&
+      !toSpecChange(service, buildSpec(service.Spec)).restarts &&
+      hasOutdatedPlacement(
+        normalizeService(service),
+        (await context.tools.clusterState(context.signal)).tasks.values(),
+      ))
   const buildRequest = (spec: RawSpec): RawSpec =>
-    change.forcesUpdate
-      ? forceUpdate(spec, buildSpec(spec))
-      : restartStuckUpdate(spec, buildSpec(spec), tasks)
+    forcesUpdate ? forceUpdate(spec, buildSpec(spec)) : restartStuckUpdate(spec, buildSpec(spec), tasks)
   const proposed = { ...toSpecChange(service, buildRequest(service.Spec)), lookup: image?.resolved }
   await context.tools.preflight({ services: [proposed] }, context)
   const updateFile = await context.tools.stackFile.prepareWrite(context, action, apply)

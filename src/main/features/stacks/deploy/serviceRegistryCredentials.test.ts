@@ -5,6 +5,7 @@ import type { ResolvedImage } from '../../../core/images/resolveImage.ts'
 import { hasNewerCredentials, keepsCredentials } from './serviceRegistryCredentials.ts'
 import { parseLiveService } from '../plan/readLiveSwarm.ts'
 import { planServices } from '../plan/planServices.ts'
+import { sampleService, sampleState, sampleTask } from '../../../../testing/state/samples.ts'
 
 const running = (image: string) =>
   parseLiveService({
@@ -63,6 +64,33 @@ it('does not send credentials for the file’s image if the deploy keeps a manua
   expect(desired).toMatchObject([
     { keepsLogin: true, spec: { TaskTemplate: { ContainerSpec: { Image: 'nginx:1' } } } },
   ])
+})
+
+it.each([
+  ['keeps them if its task still has a temporary constraint', ['node.id==n1'], 'db:1', true],
+  ['gets them if it restarts anyway', ['node.id==n1'], 'db:2', false],
+  ['gets them if its task has the current constraints', [], 'db:1', false],
+])('with new credentials, a service with local data %s', (_, constraints, image, keepsLogin) => {
+  const none = { networks: [], secrets: [], configs: [] }
+  const external = { externalNetworks: [], externalSecrets: [], externalConfigs: [] }
+  const state = sampleState({
+    services: [
+      sampleService({ id: 's1', data: { written: ['data'], localVolumes: ['data'], hostPaths: [] } }),
+    ],
+    tasks: [sampleTask({ serviceId: 's1', storage: { sources: ['data'], constraints } })],
+  })
+  const { desired } = planServices(
+    { ...none, ...external, services: [{ key: 'web', name: 'shop_web', spec: running(image).spec }] },
+    { ...none, services: [running('db:1')] },
+    new Map(),
+    {},
+    () => 'always',
+    state,
+    () => null,
+    false,
+    new Set([image]),
+  )
+  expect(desired).toMatchObject([{ keepsLogin, changes: !keepsLogin }])
 })
 
 const withLogin = { ...found, login: 'new' }

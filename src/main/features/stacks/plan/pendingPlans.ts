@@ -16,6 +16,8 @@ import type { ProposedService } from '../../../core/actions/proposal.ts'
 import type { ResolvedImage } from '../../../core/images/resolveImage.ts'
 
 export interface DesiredService extends Pick<ProposedService, 'reusesImage' | 'canKeepImage'> {
+  /** True if the service does not get its new registry credentials. See `hasOutdatedPlacement`. */
+  readonly defersCredentials?: boolean
   readonly key: string
   readonly name: string
   /** Refers to secrets and configs by name. Their IDs are added during the deploy. */

@@ -183,6 +183,19 @@ export function findKeptImages(desired: readonly DesiredService[]): PlanFinding[
   ]
 }
 
+export const findKeptCredentials = (desired: readonly DesiredService[]): PlanFinding[] =>
+  desired
+    .filter(({ defersCredentials }) => defersCredentials)
+    .map(({ name }) =>
+      createFinding(
+        'note',
+        'plan.credentialsKept',
+        name,
+        `${name} will keep its registry credentials, because new ones would restart it.`,
+        'The next deploy that restarts the service will send them.',
+      ),
+    )
+
 export function findDrift({ services }: LiveRevisions): PlanFinding[] {
   return [...services].flatMap(([name, { deployedBy, drift }]) =>
     drift.length === 0

@@ -12,6 +12,7 @@ import {
   diffFields,
   findEligibleNodes,
   forceUpdate,
+  hasOutdatedPlacement,
   type LocalBuilds,
   restartsTasks,
   restartStuckUpdate,
@@ -97,23 +98,25 @@ export function planServices(
     }
     const mustRenew = imagesToRenew.has(image)
     const renewsCredentials = mustRenew || hasNewerCredentials(existing, image, imageLookup, hasCredentials)
+    const current = state.services.get(existing?.id ?? '')
     // Docker keeps an update paused even if it has replaced every task.
     const isPauseOver =
       existing?.status.paused === true &&
-      state.services.get(existing.id)?.health === 'running' &&
-      state.services.get(existing.id)?.update.state === existing.status.update
-    const redeploysUnchanged = isUnattended
-      ? existing !== null && isFailedJob(existing, state)
-      : !isPauseOver || renewsCredentials
-    const change = planService(
-      name,
-      withObjectIds(spec, ids),
-      existing,
-      deployed[name],
-      context,
-      renewsCredentials,
-      redeploysUnchanged,
-    )
+      current?.health === 'running' &&
+      current.update.state === existing.status.update
+    const plan = (renews: boolean): PlannedService =>
+      planService(
+        name,
+        withObjectIds(spec, ids),
+        existing,
+        deployed[name],
+        context,
+        renews,
+        isUnattended ? existing !== null && isFailedJob(existing, state) : !isPauseOver || renews,
+      )
+    const defersCredentials =
+      hasOutdatedPlacement(current, liveTasks.get(current?.id ?? '') ?? []) && !plan(false).item.restarts
+    const change = plan(renewsCredentials && !defersCredentials)
     const { changes } = change
     const desired = {
       key,
@@ -124,7 +127,8 @@ export function planServices(
       image,
       // Check the image in `spec`, not the one in the stack file. Without a registry lookup, `spec` may keep
       // an image that a user set manually.
-      keepsLogin: !mustRenew && keepsCredentials(existing, imageOf(spec), imageLookup),
+      keepsLogin: defersCredentials || (!mustRenew && keepsCredentials(existing, imageOf(spec), imageLookup)),
+      defersCredentials: defersCredentials && renewsCredentials,
       lookup: imageLookup,
       reusesImage,
       canKeepImage: hasSameTag && imageLookup?.failure !== undefined && !image.includes('@'),

@@ -98,6 +98,28 @@ describe.skipIf(!hasLab)('pinning existing services', () => {
     await expectStrays(0)
     await pin(home)
     await deploy('2.0')
+    const updated = await readTask('ci_db')
+    expect(updated.hostname).toBe(home.hostname)
+
+    // The task still has the temporary constraint, so new credentials would replace it.
+    mkdirSync(join(folder, '.docker'))
+    write('.docker/config.json', JSON.stringify({ auths: { 'registry.lab:5000': { auth: btoa('ci:one') } } }))
+    const output = await run(0, 'deploy --json --with-registry-auth -c stack.yml ci')
+    expect(await readTask('ci_db')).toEqual(updated)
+    expect(output).toContain('plan.credentialsKept')
+    const login = {
+      connectionId: app.connectionId,
+      server: 'registry.lab:5000',
+      username: 'ci',
+      password: 'two',
+    }
+    await app.app.handlers.registries.logIn(login, app.context)
+    await runToSuccess(app, {
+      kind: 'service.image',
+      service: 'ci_db',
+      image: 'registry.lab:5000/web:2.0',
+      withRegistryAuth: true,
+    })
     expect((await readTask('ci_db')).hostname).toBe(home.hostname)
   }, 400_000)
 
