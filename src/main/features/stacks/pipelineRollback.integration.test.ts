@@ -9,6 +9,7 @@ import { testPipeline } from '../../../testing/stacks/testPipeline.ts'
 beforeAll(startFastClock)
 
 test.each([
+  ['build: {context: ., args: {COMMIT: "${COMMIT}"}}', { COMMIT: 'unshared' }],
   ['volumes: ["/etc/localtime:/etc/localtime:ro"]', {}],
   ['volumes: ["~/site:/site:ro", "./conf:/conf:ro"]', {}],
   ['volumes: ["${A:-/srv}:/a:ro", "${B}:/b:ro"]', { A: '~/site', B: '../conf/' }],

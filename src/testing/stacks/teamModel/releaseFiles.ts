@@ -15,8 +15,16 @@ export function toSource({ image, host, password, mode, feature, extra, config, 
       ${extra ? 'EXTRA: ${EXTRA:-default}' : ''}
     configs: [site]
     secrets: [token]
+    volumes: ['/etc/passwd:/host/passwd:ro']
     deploy:
       update_config: {failure_action: rollback}
+  # It has no tasks, because the nodes lack its folders.
+  worker:
+    image: ${image.replace(/[^:]+$/, '')}\${WORKER_TAG:-1.0}
+    volumes:
+      - \${SPOOL:-/srv/spool}:/spool:ro
+      ${extra ? '- ~/${EXTRA:-default}:/extra:ro' : ''}
+    deploy: {replicas: 0}
 configs:
   site: {file: site.conf}
 secrets:
@@ -32,9 +40,12 @@ secrets:
   return {
     files: Object.entries(files).map(([path, text]) => ({ path, text })),
     compose: ['compose.yml'],
-    env: { DB_PASSWORD: password },
+    env: { DB_PASSWORD: password, HOME: `/home/${extra ?? 'nobody'}`, ...(extra && { SPOOL: '~/spool' }) },
   }
 }
+
+export const listWorkerFolders = ({ extra }: Release): string[] =>
+  extra ? [`/home/${extra}/${extra}`, `/home/${extra}/spool`] : ['/srv/spool']
 
 /** Replaces values in the saved files, as a person does in the editor. */
 export function editSource(

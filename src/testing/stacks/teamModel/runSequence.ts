@@ -8,6 +8,7 @@ import { createInstallationActor, createPipelineActor, type Installation } from 
 import { isBroken, TeamModel } from './model.ts'
 import { createRelease, STEPS, type Step } from './steps.ts'
 import { observeSwarm } from './swarmObserver.ts'
+import { listWorkerFolders } from './releaseFiles.ts'
 
 interface Swarm {
   readonly engine: Engine
@@ -63,6 +64,9 @@ export async function runSequence(swarm: Swarm, seed: number, timesEach: number)
     const release = step.releases.find(({ secret }) => secret === actual['secret']) ?? step.releases[0]
     expect(outcome).toBe(isBroken(release) ? 'failed' : 'succeeded')
     expect(actual).toEqual(isBroken(release) ? model.running : release)
+    // Only a change to one service sets `saved`, and it does not reach the worker.
+    if (step.saved === undefined && !isBroken(release))
+      expect(await observer.readWorkerFolders()).toEqual(listWorkerFolders(release))
     const { saved = release, isRotation = false } = step
     model.record(release, { ...newest, release: saved, isRotation })
     if (!(step.mayBeUnsaved && /was not updated|did not finish deploying/.test(output)))

@@ -2,7 +2,7 @@
 import { expect } from 'vitest'
 import { z } from 'zod'
 import type { Engine } from '../../../main/core/docker/engine.ts'
-import { getPath } from '../../../shared/util/json.ts'
+import { getPath, listOf, textOf } from '../../../shared/util/json.ts'
 import { eventually } from '../../lab/eventually.ts'
 
 const containerSchema = z.object({
@@ -60,12 +60,24 @@ export function observeSwarm({ docker }: Engine, candidates: ReadonlySet<string>
         secret: await readSecret(Secrets[0].SecretID),
       }
     },
+    readWorkerFolders: async () =>
+      listOf(
+        getPath(
+          await docker.getService('shop_worker').inspect(),
+          'Spec',
+          'TaskTemplate',
+          'ContainerSpec',
+          'Mounts',
+        ),
+      )
+        .map((mount) => textOf(getPath(mount, 'Source')))
+        .toSorted(),
     readSecrets: async () =>
       new Set(await Promise.all((await docker.listSecrets(inShop)).map(({ ID }) => readSecret(ID)))),
-    /** The specs of the stack's service, secrets and configs, by ID. */
+    /** The specs of the stack's services, secrets and configs, by ID. */
     readSpecs: async () => {
       const lists = await Promise.all([
-        docker.listServices({ filters: { name: ['shop_web'] } }),
+        docker.listServices({ filters: { name: ['shop_web', 'shop_worker'] } }),
         docker.listSecrets(inShop),
         docker.listConfigs(inShop),
       ])

@@ -121,3 +121,27 @@ it.each([
     expect(hasAllValues(stored, { get, getKnown: () => shared })).toBe(expected)
   },
 )
+
+it.each([
+  ['env_file: prod.env, container_name: "${LOST}"', true],
+  ['env_file: prod.env, build: {context: ., args: {A: "${LOST}"}}', true],
+  ['env_file: prod.env, environment: [LOST]', false],
+  ['env_file: prod.env, environment: {A: "${LOST:+on}"}', false],
+  ['env_file: prod.env, deploy: {replicas: "${LOST:-1}"}', false],
+  ['env_file: prod.env, networks: ["${LOST:-default}"]', false],
+  ['env_file: [{path: "${LOST}.env", required: false}]', false],
+])('a pipeline’s revision with %s works without the value: %s', (fields, expected) => {
+  const files = Object.entries({
+    's.yml': `services: {web: {image: web, configs: [site], secrets: [key], ${fields}}}
+configs: {site: {file: site.conf}}
+secrets: {key: {file: key.txt}}`,
+    'site.conf': 'listen 80',
+    'prod.env': 'B=1',
+  }).map(([path, content]) => ({ path, text: content, encoding: 'utf8' as const }))
+  const stored = revisionFixture(3, {
+    variables: ['LOST'],
+    secretFiles: ['key.txt'],
+    source: { ...source(), files, readsDotEnv: false },
+  })
+  expect(hasAllValues(stored, createStores(null).variables)).toBe(expected)
+})

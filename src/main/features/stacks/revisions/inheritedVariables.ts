@@ -1,12 +1,14 @@
 // When the user opens the files of an earlier revision, the variables saved with that revision apply too.
 // Their values may be secret, so the main process adds them and never sends them to the renderer. A value
 // sent by the renderer overrides the saved value.
+import { isDeepStrictEqual } from 'node:util'
 import { AppError } from '../../../../shared/errors.ts'
 import type { StackCheck, StackSource } from '../../../../shared/model/swarm/stack.ts'
 import { dotEnvOf } from '../../../core/compose/load/loadFiles.ts'
 import type { RevisionTable, StoredRevision } from './revisionTable.ts'
 import type { VariableStore } from '../stackTools.ts'
 import { loadStack } from '../../../core/compose/loadStack.ts'
+import { toStackRequests } from './compareRevisions.ts'
 
 export interface RevisionStores {
   readonly revisions: Pick<RevisionTable, 'get'>
@@ -61,7 +63,7 @@ export function withInheritedVariables(
   return { source: { ...rest, env }, lost: { revision: number, names: [...missing] } }
 }
 
-/** Returns null if the value of a variable is lost. */
+/** Returns null if the value of a variable that matters is lost. */
 export function getSavedVariables(
   { revision, document }: StoredRevision,
   variables: RevisionStores['variables'],
@@ -69,13 +71,31 @@ export function getSavedVariables(
   const { source, secretFiles, variables: names } = document
   const all = variables.get(revision.id, names)
   if (all !== null || source.readsDotEnv !== false) return all
-  // The command line of earlier releases listed HOME for every bind mount, even if the files did not use it.
-  const env = variables.get(
-    revision.id,
-    names.filter((name) => name !== 'HOME'),
+  // A pipeline's record lacks the values that Docker does not show, such as build arguments. Earlier releases also
+  // listed HOME for every bind mount.
+  const env = variables.getKnown(revision.id)
+  const missing = names.filter((name) => !Object.hasOwn(env, name))
+  return isIndependentOf(missing, { ...source, env, kept: secretFiles }) ? env : null
+}
+
+/** Whether the files produce the same stack with and without the variables. */
+function isIndependentOf(names: readonly string[], source: StackSource): boolean {
+  const load = (env: StackSource['env']) => {
+    const { file, problems } = loadStack({ ...source, env: { ...env, ...source.env } })
+    if (file === null || problems.some(({ severity }) => severity === 'error')) return null
+    try {
+      // A variable may have selected an optional env file.
+      return [toStackRequests(file, 'stack'), file.read.byOthers, file.read.bySecrets]
+    } catch (error) {
+      if (error instanceof AppError) return null
+      throw error
+    }
+  }
+  const unset = load({})
+  return (
+    unset !== null &&
+    isDeepStrictEqual(unset, load(Object.fromEntries(names.map((name) => [name, `lost-${name}`]))))
   )
-  const file = env && loadStack({ ...source, env, kept: secretFiles }).file
-  return file?.read.variables.has('HOME') === false ? env : null
 }
 
 export const hasAllValues = (stored: StoredRevision, variables: RevisionStores['variables']): boolean =>
