@@ -145,7 +145,7 @@ export function causesOf({ move, outcome }: ServiceImpact, context: DrainContext
   const { service, fate, tasks } = move
   const { node } = context
   const host = nameOf(node)
-  const { written } = service.data
+  const { written, logsAndCaches = [], possiblyShared = [] } = service.data
   const causes: FailureCause[] = []
   const addCause = (
     kind: FailureCause['kind'],
@@ -153,7 +153,9 @@ export function causesOf({ move, outcome }: ServiceImpact, context: DrainContext
     remedy: string,
     action: FailureCause['action'] = null,
   ) => causes.push({ kind, text, remedy, action })
-  const sources = localData(service.data)
+  const sources = localData(service.data).filter(
+    (each) => ![...logsAndCaches, ...possiblyShared].includes(each),
+  )
   if (sources.length > 0) {
     addCause(
       'volume',

@@ -235,3 +235,11 @@ test('never suggests a second replica or an ingress port for a database', async 
   expect(points).toHaveLength(2)
   expect(JSON.stringify(points)).not.toMatch(/2 replicas|service\.scale|ingress/)
 })
+
+test.each(['logsAndCaches', 'possiblyShared'])('%s do not tie a service to its node', async (field) => {
+  const data = { written: ['/srv'], hostPaths: ['/srv'], localVolumes: [], [field]: ['/srv'] }
+  const points = await getSinglePointsOfFailure(
+    createState([serviceOf('web', { data })], [taskOf('web.1', 'node4')]),
+  )
+  expect(points).toMatchObject([{ causes: [{ kind: 'oneReplica' }] }])
+})

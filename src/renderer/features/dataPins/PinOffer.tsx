@@ -8,7 +8,7 @@ import { usePinSuggestion } from './usePinSuggestion.ts'
 export function PinOffer() {
   // A dismissal in a swarm of one node does not count, because no service could move then.
   const [withDismissed] = useState(useClusterSelect(({ nodes }) => nodes.length <= 1))
-  const suggestion = usePinSuggestion({ withDismissed })
+  const suggestion = usePinSuggestion({ withDismissed, isAddingNode: true })
   if (suggestion === null) return null
   return (
     <AttentionNotice tone="warn" title={suggestion.title} actions={<PinButton pins={suggestion.pins} />}>

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { TEMPORARY_LABEL, type Service } from '../../../shared/model/swarm/service.ts'
-import { service, task } from '../../../testing/renderer/apiFixtures.ts'
+import { service, task, node } from '../../../testing/renderer/apiFixtures.ts'
 import { stub } from '../../../testing/stub.ts'
 import { findUnpinned } from './findUnpinned.ts'
 
@@ -30,3 +30,22 @@ test.each<[string, Partial<Service>]>([
 ])('leaves out %s', (_, overrides) => {
   expect(find(overrides)).toEqual([])
 })
+
+test.each([
+  ['worker', false, 0],
+  ['worker', true, 1],
+  ['manager', false, 1],
+] as const)(
+  'a service for managers, with a %s as the other node (adding a node: %s), needs %i pins',
+  (role, isAdding, count) => {
+    const cluster = {
+      services: [{ ...db, constraints: ['node.role == manager'] }],
+      nodesById: new Map([
+        ['n1', node({ role: 'manager' })],
+        ['n2', node({ role })],
+      ]),
+      tasksByService: new Map([[db.id, [task({ nodeId: 'n1' })]]]),
+    }
+    expect(findUnpinned(cluster, isAdding)).toHaveLength(count)
+  },
+)

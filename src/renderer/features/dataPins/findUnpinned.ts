@@ -20,14 +20,22 @@ const keepsData = (service: Service): boolean =>
 const isSettled = ({ withoutData, update: { state } }: Service): boolean =>
   withoutData.length === 0 && !isUpdateInProgress(state) && !state.endsWith('paused')
 
-/** Lists the services that need a pin and can get it without a restart, each with the ID of its node. */
-export const findUnpinned = ({
-  services,
-  nodesById,
-  tasksByService,
-}: Pick<ClusterObjects, 'services' | 'nodesById' | 'tasksByService'>) =>
+/** Such a service cannot move until there is a second manager. */
+const isOnOnlyManager = ({ constraints }: Service, nodes: ClusterObjects['nodesById']): boolean =>
+  constraints.some((each) => /^\s*node\.role\s*(?:==\s*manager|!=\s*worker)\s*$/i.test(each)) &&
+  [...nodes.values()].filter(({ role }) => role === 'manager').length === 1
+
+/**
+ * Lists the services that need a pin and can get it without a restart, each with the ID of its node.
+ * @param isAddingNode the new node may be a second manager
+ */
+export const findUnpinned = (
+  { services, nodesById, tasksByService }: Pick<ClusterObjects, 'services' | 'nodesById' | 'tasksByService'>,
+  isAddingNode = false,
+) =>
   services.flatMap((service) => {
     if (!needsPin(service, nodesById) || !keepsData(service) || !isSettled(service)) return []
+    if (!isAddingNode && isOnOnlyManager(service, nodesById)) return []
     const node = tasksByService.get(service.id)?.find(({ phase }) => phase === 'running')?.nodeId
     return node ? { service: service.name, node } : []
   })

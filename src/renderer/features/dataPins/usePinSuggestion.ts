@@ -12,7 +12,7 @@ import { findUnpinned } from './findUnpinned.ts'
 const MAX_LISTED_NAMES = 20
 
 /** Returns null if there is nothing to pin, or if the user cannot change the cluster. */
-export function usePinSuggestion({ withDismissed = false } = {}) {
+export function usePinSuggestion({ withDismissed = false, isAddingNode = false } = {}) {
   const { connection, services, nodesById, tasksByService } = useCluster()
   const isAllowed = useDisabledReason('cluster') === null
   const [dismissed, setDismissed] = useLocalStorage<string[]>({
@@ -22,8 +22,10 @@ export function usePinSuggestion({ withDismissed = false } = {}) {
   })
   const unpinned = useMemo(() => {
     const hidden = new Set(withDismissed ? [] : dismissed)
-    return findUnpinned({ services, nodesById, tasksByService }).filter(({ service }) => !hidden.has(service))
-  }, [services, nodesById, tasksByService, dismissed, withDismissed])
+    return findUnpinned({ services, nodesById, tasksByService }, isAddingNode).filter(
+      ({ service }) => !hidden.has(service),
+    )
+  }, [services, nodesById, tasksByService, dismissed, withDismissed, isAddingNode])
   const candidates = isAllowed ? unpinned.slice(0, MAX_PINS) : []
   const { data: confirmed } = useQuery({
     ...localDataQuery(useClient(), connection.id, candidates),

@@ -1,5 +1,6 @@
 // The cluster's problems, followed by one folded line for everything that is not counted.
 import { Button } from '@mantine/core'
+import { useLocalStorage } from '@mantine/hooks'
 import { IconChevronDown, IconChevronRight } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
@@ -14,7 +15,7 @@ import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import { useNowSelector } from '../../ui/useNow.ts'
 import { usePinSuggestion } from '../dataPins/usePinSuggestion.ts'
 import { useExposure } from '../exposureReview/useExposure.ts'
-import { buildUncountedGroups, PIN_SUGGESTION_ID, toListRow } from '../problems/listRows.ts'
+import { buildUncountedGroups, toListRow, type ListLine } from '../problems/listRows.ts'
 import { MuteMenu } from '../problems/MuteMenu.tsx'
 import { ProblemList } from '../problems/ProblemList.tsx'
 import { useProblems } from '../problems/useProblems.ts'
@@ -36,6 +37,11 @@ export function Problems({ state, events }: ProblemsProps) {
   const points = useQuery({ ...singlePointsQuery(useClient(), connectionId, services.length), enabled })
   const exposure = review.data?.findings
   const unpinned = usePinSuggestion()
+  const [dismissedKinds, setDismissedKinds] = useLocalStorage<string[]>({
+    key: `swarmdeck.dismissedSuggestions.${connectionId}`,
+    defaultValue: [],
+    getInitialValueInEffect: false,
+  })
   const now = useNowSelector((at) => at - (at % MINUTE_MS))
   const current = useMemo(() => rows.map((row) => toListRow(row, connectionId)), [rows, connectionId])
   const groups = useMemo(
@@ -47,6 +53,7 @@ export function Problems({ state, events }: ProblemsProps) {
         exposure: exposure ?? [],
         singlePoints: points.data ?? [],
         unpinned,
+        dismissedKinds,
         events: events ?? [],
         now,
       }),
@@ -60,13 +67,17 @@ export function Problems({ state, events }: ProblemsProps) {
       exposure,
       points.data,
       unpinned,
+      dismissedKinds,
       events,
       now,
     ],
   )
   const [isOpen, setOpen] = useState(false)
-  const dismiss = (finding: string) =>
-    finding === PIN_SUGGESTION_ID ? unpinned?.dismiss() : change.mutate({ verb: 'dismiss', finding })
+  const dismiss = ({ id, dismissal }: ListLine) => {
+    if (dismissal === 'review') change.mutate({ verb: 'dismiss', finding: id })
+    else if (dismissal === 'pins') unpinned?.dismiss()
+    else setDismissedKinds([...dismissedKinds, id])
+  }
   const pointsError = points.data === undefined ? points.error : null
   const hasMore = groups.length > 0 || pointsError !== null
   if (error !== null) return <ErrorNotice error={error} title="Could not load the problems." />

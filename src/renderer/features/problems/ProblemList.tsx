@@ -31,7 +31,7 @@ const MAX_AFFECTED_NAMES = 8
 export interface ProblemListProps {
   readonly label: string
   readonly rows: readonly ListRow[]
-  readonly onDismiss?: (findingId: string) => void
+  readonly onDismiss?: (line: ListLine) => void
   /** Called when a row's button opens a dialog. */
   readonly onAction?: () => void
 }
@@ -136,7 +136,7 @@ interface LineProps {
 }
 
 function Line({ line, onDismiss, onAction }: LineProps & Callbacks) {
-  const { text, steps, findingId } = line
+  const { text, steps, dismissal } = line
   const blocked = useRoleBlock()
   return (
     <div className={classes.text}>
@@ -145,13 +145,13 @@ function Line({ line, onDismiss, onAction }: LineProps & Callbacks) {
         {steps.map((step, index) => (
           <StepButton key={index} step={step} onAction={onAction} />
         ))}
-        {findingId !== undefined && (
-          <DisabledReason reason={blocked}>
+        {dismissal !== undefined && (
+          <DisabledReason reason={dismissal === 'review' ? blocked : null}>
             <Button
               size="xs"
               variant="subtle"
               aria-label={`Dismiss: ${text}`}
-              onClick={() => onDismiss?.(findingId)}
+              onClick={() => onDismiss?.(line)}
             >
               Dismiss
             </Button>

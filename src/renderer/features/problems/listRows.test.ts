@@ -34,16 +34,28 @@ const exit = (actorId: string, minutesAgo: number): SwarmEvent => ({
   attributes: {},
 })
 
+const point = (name: string, ...kinds: FailureCause['kind'][]): SinglePoint => ({
+  service: { id: name, name },
+  nodes: [{ id: 'up', name: 'up' }],
+  outcome: 'down',
+  text: name,
+  effect: '',
+  causes: kinds.map((kind) => ({ kind, text: '', remedy: '', action: null })),
+})
+
 function describeGroups({
   ongoing = [] as HealthReason[],
   exposure = [] as ExposureFinding[],
   events = [] as SwarmEvent[],
   singlePoints = [] as SinglePoint[],
+  dismissedKinds = [] as string[],
 }): string[] {
   const cluster = {
     health: health({ ongoing }),
     nodesById: new Map(),
-    servicesById: new Map(['api', 'web', 'old'].map((id) => [id, service({ id, name: id })])),
+    servicesById: new Map(
+      ['api', 'web', 'old'].map((id) => [id, service({ id, name: id, constraints: ['node.role==manager'] })]),
+    ),
   }
   return buildUncountedGroups({
     connectionId: 'c',
@@ -52,6 +64,7 @@ function describeGroups({
     exposure,
     events,
     singlePoints,
+    dismissedKinds,
     now,
   }).map(({ label, rows }) => `${label}: ${rows.map(({ lines }) => lines[0]?.text).join(', ')}`)
 }
@@ -71,23 +84,32 @@ test('lists each object once, and a recovered failure for an hour', () => {
   ])
 })
 
-test('advice is not a problem, and a database that is pinned to its data needs no advice', () => {
+test('advice is not a problem, and a placement that the user chose needs no advice', () => {
   const ongoing = [reason({ kind: 'notBackedUp', text: 'no backup', link: null })]
   const exposure = [finding('unencryptedOverlay'), finding('sshPasswords', { serious: false })]
-  const point = (name: string, ...kinds: FailureCause['kind'][]): SinglePoint => ({
-    service: { id: name, name },
-    nodes: [{ id: 'up', name: 'up' }],
-    outcome: 'down',
-    text: name,
-    effect: '',
-    causes: kinds.map((kind) => ({ kind, text: '', remedy: '', action: null })),
-  })
   const points = [
     point('pinned', 'volume', 'constraint'),
     point('floating', 'volume'),
     point('web', 'constraint'),
   ]
   expect(describeGroups({ ongoing, exposure, singlePoints: points })).toEqual([
-    '4 suggestions: unencryptedOverlay, no backup, floating, web',
+    '3 suggestions: unencryptedOverlay, no backup, floating',
+  ])
+})
+
+test('one kind of suggestion is one row, and a dismissal hides only that kind', () => {
+  const given = {
+    ongoing: ['a', 'b'].map((text) => reason({ kind: 'namesShared', text, link: null })),
+    singlePoints: [
+      { ...point('one manager', 'managers'), service: null },
+      point('api', 'oneReplica'),
+      point('web', 'sameNode'),
+    ],
+  }
+  expect(describeGroups(given)).toEqual([
+    '3 suggestions: a, one manager, 2 services would go down if their node fails',
+  ])
+  expect(describeGroups({ ...given, dismissedKinds: ['namesShared', 'oneNode'] })).toEqual([
+    '1 suggestion: one manager',
   ])
 })

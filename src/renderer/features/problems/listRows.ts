@@ -2,13 +2,15 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { HealthReason, SwarmEvent } from '../../../shared/state/cluster.ts'
 import type { ExposureFinding } from '../../../shared/state/exposure.ts'
-import type { SinglePoint } from '../../../shared/state/nodeFailure.ts'
+import type { FailureCause, SinglePoint } from '../../../shared/state/nodeFailure.ts'
 import type { ClusterObjects } from '../../api/applyClusterChanges.ts'
 import { address } from '../../api/pageUrls.ts'
 import type { Status } from '../../ui/status/status.ts'
 import { listSteps, type Finding, type Step } from './problemSteps.ts'
 import { isCounted, type Problem, type ProblemRow } from '../../../shared/state/problem.ts'
-import { formatPlural } from '../../ui/format.ts'
+import { formatList, formatPlural } from '../../ui/format.ts'
+import { isImageConstraint } from '../../../shared/apps/appStateLabels.ts'
+import { capitalize } from '../../../shared/text/strings.ts'
 
 export interface ListLine {
   readonly id: string
@@ -22,8 +24,8 @@ export interface ListLine {
   readonly evidence?: Problem['evidence']
   readonly steps: readonly Step[]
   readonly downSince?: Problem['downSince']
-  /** Set if the user can dismiss the line. */
-  readonly findingId?: string
+  /** Set if the user can dismiss the line by its ID. `review` dismisses it for all users. */
+  readonly dismissal?: 'review' | 'pins' | 'kind'
   /** Set for a past failure. */
   readonly at?: string
 }
@@ -48,11 +50,14 @@ interface UncountedSources {
   readonly unpinned?:
     | (Pick<ActionOf<'service.pin'>, 'pins'> & Pick<ListLine, 'details'> & { readonly title: string })
     | null
+  readonly dismissedKinds: readonly string[]
   /** The problems, including muted ones. */
   readonly rows: readonly ProblemRow[]
   readonly now: number
 }
 
+const MAX_RELATED_FINDINGS = 3
+const MAX_LISTED_SERVICES = 8
 const RECOVERED_VISIBLE_MS = 3_600_000
 const ONGOING_STATUSES: Readonly<Partial<Record<HealthReason['kind'], Status>>> = {
   nodeDraining: 'hold',
@@ -79,25 +84,15 @@ const toRows = (lines: readonly ListLine[]): ListRow[] =>
   lines.map((line) => ({ id: line.id, status: line.status, lines: [line] }))
 
 /** Returns the groups that are not empty. */
-export function buildUncountedGroups({
-  connectionId,
-  cluster,
-  rows,
-  exposure,
-  singlePoints,
-  unpinned,
-  events,
-  now,
-}: UncountedSources) {
+export function buildUncountedGroups(sources: UncountedSources) {
+  const { connectionId, cluster, rows, exposure, events, now } = sources
   const listed = new Set(
     rows.flatMap(({ problems, affected }) => [
       ...problems.flatMap(({ link }) => link?.id ?? []),
       ...affected.map(({ id }) => id),
     ]),
   )
-  const suggestions = buildSuggestions(connectionId, cluster.health, exposure, singlePoints, unpinned).filter(
-    ({ subject }) => subject?.kind !== 'service' || !listed.has(subject.id),
-  )
+  const suggestions = buildSuggestions(sources, listed)
   const ongoing = (cluster.health?.ongoing ?? [])
     .filter((each) => !isAdvice(each) && !listed.has(each.link?.id ?? ''))
     .map((each) => toLine(each, ONGOING_STATUSES[each.kind] ?? 'idle', connectionId))
@@ -153,7 +148,7 @@ const fromExposure = (
   subject: service && { kind: 'service', ...service },
   details: [reason, fix],
   steps: action === null ? [] : [action],
-  findingId: id,
+  dismissal: 'review',
 })
 
 /** Returns null if the service or node has been removed. */
@@ -182,41 +177,84 @@ function fromFailure(
   }
 }
 
-/** Keeping a service with its data is the recommended setup. The node's page still shows the effect of a failure. */
-const isPinnedToData = ({ causes }: SinglePoint): boolean =>
-  causes.some(({ kind }) => kind === 'volume') && causes.some(({ kind }) => kind === 'constraint')
+/** The node's page still shows the effect of a failure. An image constraint is not the user's choice. */
+function isPlacedOnPurpose({ service, causes }: SinglePoint, { servicesById }: Cluster): boolean {
+  const has = (cause: FailureCause['kind']): boolean => causes.some(({ kind }) => kind === cause)
+  const { constraints = [] } = servicesById.get(service?.id ?? '') ?? {}
+  return has('constraint') && (has('volume') || !constraints.every(isImageConstraint))
+}
 
-/** Lists optional improvements. They never have a warning status. */
+/**
+ * Lists optional improvements, with one line for each kind. They never have a warning status.
+ * @param listed the IDs of the objects that have a problem
+ */
 function buildSuggestions(
-  connectionId: string,
-  health: Cluster['health'],
-  exposure: readonly ExposureFinding[],
-  singlePoints: readonly SinglePoint[],
-  unpinned: UncountedSources['unpinned'],
+  { connectionId, cluster, exposure, singlePoints, unpinned, dismissedKinds }: UncountedSources,
+  listed: ReadonlySet<string>,
 ): ListLine[] {
   const toPin = new Set(unpinned?.pins.map(({ service }) => service))
+  const points = singlePoints.filter(
+    (each) =>
+      each.service === null ||
+      !(listed.has(each.service.id) || toPin.has(each.service.name) || isPlacedOnPurpose(each, cluster)),
+  )
+  const advice = Map.groupBy((cluster.health?.ongoing ?? []).filter(isAdvice), ({ kind }) => kind)
+  const pointsByKind = Map.groupBy(points, ({ service, causes }) =>
+    service === null ? (causes[0]?.kind ?? '') : 'oneNode',
+  )
+  const unlessDismissed = (id: string, line: ListLine | null): ListLine[] =>
+    line === null || dismissedKinds.includes(id) ? [] : [{ ...line, id, dismissal: 'kind' }]
   return [
     ...(unpinned ? [fromUnpinned(unpinned)] : []),
     ...exposure
       .filter((each) => isOpen(each) && isExposureHint(each))
       .map((each) => fromExposure(each, 'idle')),
-    ...(health?.ongoing ?? []).filter(isAdvice).map((reason) => toLine(reason, 'idle', connectionId)),
-    ...singlePoints
-      .filter((each) => !isPinnedToData(each) && !toPin.has(each.service?.name ?? ''))
-      .map((each) => fromSinglePoint(each, connectionId)),
+    ...[...advice].flatMap(([kind, all]) => unlessDismissed(kind, fromAdvice(all, connectionId))),
+    ...[...pointsByKind].flatMap(([kind, all]) => unlessDismissed(kind, fromSinglePoints(all, connectionId))),
   ]
 }
 
-export const PIN_SUGGESTION_ID = 'unpinned'
+function fromAdvice([first, ...others]: readonly HealthReason[], connectionId: string): ListLine | null {
+  if (first === undefined) return null
+  const line = toLine(
+    { ...first, because: first.because && `${capitalize(first.because)}.` },
+    'idle',
+    connectionId,
+  )
+  const more = others.slice(0, MAX_RELATED_FINDINGS).map(({ text }) => `Also, ${text}.`)
+  const hidden = others.length - more.length
+  return { ...line, details: [...line.details, ...more, ...(hidden > 0 ? [`And ${hidden} more.`] : [])] }
+}
+
+function fromSinglePoints(points: readonly SinglePoint[], connectionId: string): ListLine | null {
+  const [first] = points
+  if (first === undefined) return null
+  if (points.length === 1) return fromSinglePoint(first, connectionId)
+  const names = points.map(({ service, nodes }) => `${service?.name} (${nodes[0]?.name})`)
+  return {
+    id: first.text,
+    status: 'idle',
+    text: `${formatPlural(points.length, 'service', 'services')} would go down if their node fails`,
+    subject: null,
+    details: [
+      `This affects ${formatList(names, MAX_LISTED_SERVICES)}.`,
+      'Each node’s page shows the causes and fixes.',
+    ],
+    steps: first.nodes.map(({ id, name }) => ({
+      label: `Show ${name}`,
+      to: address.node(connectionId, id, 'failure'),
+    })),
+  }
+}
 
 const fromUnpinned = ({ title, details, pins }: NonNullable<UncountedSources['unpinned']>): ListLine => ({
-  id: PIN_SUGGESTION_ID,
+  id: 'unpinned',
   status: 'idle',
   text: title,
   subject: null,
   details,
   steps: [{ pins }],
-  findingId: PIN_SUGGESTION_ID,
+  dismissal: 'pins',
 })
 
 function fromSinglePoint(
