@@ -14,7 +14,7 @@ const MIN_CYCLE_MS = 30_000
 const ROUTE_LABEL = /^(?:traefik\.(?:(?:http|tcp|udp)\.routers|frontend)\.|caddy(?:_\d+)?$)/
 
 /** Clients expect such a service to run all the time. */
-const isServer = ({ ports, labels, hasContainerRouters, database }: ExitRules): boolean =>
+export const isServer = ({ ports, labels, hasContainerRouters, database }: ExitRules): boolean =>
   !hasJobLabel({ labels }) &&
   (ports.length > 0 ||
     hasContainerRouters === true ||

@@ -31,7 +31,7 @@ export interface PollStatus {
   readonly evidence?: string | undefined
 }
 
-export type Nodes = ReadonlyMap<string, Pick<SwarmNode, 'hostname' | 'state'>>
+export type Nodes = ReadonlyMap<string, SwarmNode>
 
 /** Polls the progress of one change. `resume` is called after each poll that fails with a temporary error. */
 export interface ProgressPoller {

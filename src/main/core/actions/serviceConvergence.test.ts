@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import type { Task } from '../../../shared/model/swarm/task.ts'
 import type { UpdateState } from '../../../shared/model/swarm/service.ts'
+import { sampleNode } from '../../../testing/state/samples.ts'
 import { taskPhaseOf } from '../state/taskPhase.ts'
 import { ServiceConvergence, type ServiceSnapshot } from './serviceConvergence.ts'
 
@@ -31,8 +32,10 @@ function task(id: string, slot: number, state: Task['state'], overrides: Partial
 }
 
 const nodes = new Map([
-  ['n1', { hostname: 'node1', state: 'ready' as const }],
-  ['n2', { hostname: 'node2', state: 'down' as const }],
+  ['n1', sampleNode({ id: 'n1', hostname: 'node1', state: 'ready' })],
+  ['n2', sampleNode({ id: 'n2', hostname: 'node2', state: 'down' })],
+  ['n3', sampleNode({ id: 'n3', labels: { disk: 'ssd' } })],
+  ['paused', sampleNode({ id: 'paused', labels: { disk: 'ssd' }, availability: 'pause' })],
 ])
 
 /** By default, the service has three replicas and each poll advances the clock by one second. */
@@ -512,6 +515,23 @@ describe('a timer', () => {
     expect(poll(afterRun('failed'), timer).state).toBe('running')
     expect(poll(afterRun('failed'), { ...timer, after: 20_000 }).state).toBe('failed')
   })
+
+  test.each([
+    ['any', 'paused', 'converged'],
+    ['none', 'paused', 'converged'],
+    ['none', 'n3', 'paused'],
+  ] as const)(
+    'with the restart condition %s and an old task on the node %s, is %s',
+    (restart, skipped, state) => {
+      const onNode = (nodeId: string, prefix: string) =>
+        afterRun('complete')
+          .slice(0, restart === 'any' ? 2 : 1)
+          .map((each) => ({ ...each, id: prefix + each.id, slot: null, nodeId }))
+      const tasks = onNode('n1', '')
+      const tried = [...tasks, ...onNode(skipped, 'old')]
+      expect(createPoller()(tasks, { ...paused, restart, mode: { kind: 'global' }, tried }).state).toBe(state)
+    },
+  )
 
   test('does not converge if the paused update has skipped a node', () => {
     const onNode = (nodeId: string, prefix: string) =>

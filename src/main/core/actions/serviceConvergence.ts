@@ -4,7 +4,7 @@
 // successful run counts too.
 import { isDeepStrictEqual } from 'node:util'
 import { getPath, numberOf } from '../../../shared/util/json.ts'
-import { ignoresStartInterval, type SwarmNode } from '../../../shared/model/swarm/node.ts'
+import { ignoresStartInterval } from '../../../shared/model/swarm/node.ts'
 import { isUpdateInProgress, type Service } from '../../../shared/model/swarm/service.ts'
 import { isHeldBack, type Task } from '../../../shared/model/swarm/task.ts'
 import { isPoolOverlapError } from '../../../shared/network/addresses.ts'
@@ -15,12 +15,12 @@ import {
   isUnexpectedExit,
 } from '../../../shared/services/taskExits.ts'
 import { findUnresolvedFailures } from '../state/health/explainServiceState.ts'
-import { EARLY_EXIT, findBlamedTask } from '../state/health/pausedUpdate.ts'
+import { EARLY_EXIT, findBlamedTask, selectUpdatable } from '../state/health/pausedUpdate.ts'
 import { isIdle, readReplicas, type ReplicaRules } from '../state/health/replicas.ts'
 import { getSlotKey } from '../state/taskOrder.ts'
 import { STOPPED_CONSTRAINT } from '../../../shared/model/swarm/stoppedService.ts'
 import { formatTimeout, STALL_TIMEOUT_MS } from './timeouts.ts'
-import { StallTimer, type PollStatus } from './progressPoller.ts'
+import { StallTimer, type Nodes, type PollStatus } from './progressPoller.ts'
 import { describeDownNodes, explainTaskFailure, onNodes, describeTaskProblem } from './taskProblems.ts'
 
 /** The result of one poll: the service, and its tasks that use the current spec. */
@@ -32,10 +32,7 @@ export interface ServiceSnapshot {
   readonly tasks: readonly Task[]
   /** All tasks of the service, regardless of their spec. Loaded only if `needsAllTasks`. */
   readonly tried: readonly Task[]
-  readonly nodes: ReadonlyMap<
-    string,
-    Pick<SwarmNode, 'hostname' | 'state'> & Partial<Pick<SwarmNode, 'engineVersion'>>
-  >
+  readonly nodes: Nodes
   /** From UpdateConfig: how long tasks are monitored for failure, and the delay between update batches. */
   readonly monitorMs: number
   readonly delayMs: number
@@ -329,9 +326,9 @@ export class ServiceConvergence {
       (task) => ['running', 'starting', 'pending'].includes(task.phase) && !completed.has(getSlotKey(task)),
     )
     const running = new Set(activeTasks.filter(({ phase }) => phase === 'running').map(getSlotKey)).size
-    // A paused update leaves some nodes of a global timer with the old spec.
-    const waiting = replicas.flatMap(({ state, slot }) => (state === 'waiting' ? slot : []))
-    const slots = new Set([...activeTasks.map(getSlotKey), ...completed, ...waiting]).size
+    // A paused update leaves some nodes of a global service with the old spec.
+    const idle = selectUpdatable(service, replicas.filter(isIdle), nodes).map(({ slot }) => slot)
+    const slots = new Set([...activeTasks.map(getSlotKey), ...completed, ...idle]).size
     const total = service.mode.kind === 'replicated' ? service.mode.replicas : slots
     const done = running + completed.size
     const stopping = reachable.filter(({ phase }) => phase === 'stopping').length

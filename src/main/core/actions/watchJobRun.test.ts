@@ -1,15 +1,15 @@
 import { afterEach, describe, expect, test } from 'vitest'
 import type { Task } from '../../../shared/model/swarm/task.ts'
 import { fakeEngine, type FakeEngine, type FakeResponse } from '../../../testing/engine/fakeEngine.ts'
-import { sampleService, sampleTask } from '../../../testing/state/samples.ts'
+import { sampleNode, sampleService, sampleTask } from '../../../testing/state/samples.ts'
 import { JobRun, type JobSnapshot } from './watchJobRun.ts'
 import { watchServiceUpdate } from './watchServiceUpdate.ts'
 
 const MINUTE_MS = 60_000
 const nodes = new Map([
-  ['n1', { hostname: 'node1', state: 'ready' as const }],
-  ['n2', { hostname: 'node2', state: 'ready' as const }],
-  ['n3', { hostname: 'node3', state: 'down' as const }],
+  ['n1', sampleNode({ id: 'n1', hostname: 'node1', state: 'ready' })],
+  ['n2', sampleNode({ id: 'n2', hostname: 'node2', state: 'ready' })],
+  ['n3', sampleNode({ id: 'n3', hostname: 'node3', state: 'down' })],
 ])
 const task = (id: string, state: Task['state'], overrides: Partial<Task> = {}): Task =>
   sampleTask({ id, slot: 0, nodeId: 'n1', state, desiredState: 'complete', error: null, ...overrides })
@@ -22,14 +22,22 @@ const failed = (id: string, overrides: Partial<Task> = {}): Task =>
   })
 const onNode = (nodeId: string): Partial<Task> => ({ slot: null, nodeId })
 
-function follow(overrides: Partial<JobSnapshot['service']> = {}, policy: object = {}) {
+function follow(overrides: Partial<JobSnapshot['service']> = {}, policy: object = {}, earlier: Task[] = []) {
   const run = new JobRun()
   const mode = { kind: 'replicated-job', total: 1, concurrent: 1 } as const
   const service = sampleService({ mode, restart: 'on-failure', ...overrides })
   const spec = { TaskTemplate: { RestartPolicy: policy } }
   let nowMs = 0
   return (tasks: readonly Task[], afterMs = 1000, iteration = 1) =>
-    run.check({ service, spec, tasks, nodes, iteration, nowMs: (nowMs += afterMs) })
+    run.check({
+      service,
+      spec,
+      tasks,
+      tried: [...tasks, ...earlier],
+      nodes,
+      iteration,
+      nowMs: (nowMs += afterMs),
+    })
 }
 
 test('a job succeeds when all of its tasks have completed', () => {
@@ -62,6 +70,22 @@ test('a global job fails if it fails on one node', () => {
     progress: { done: 1, total: 2 },
   })
 })
+
+test.each([
+  ['a ready node', 'n2', 'paused'],
+  ['a node that is down', 'n3', 'converged'],
+])(
+  'if a quick run pauses a global service before it reaches %s (%s), the result is %s',
+  (_, nodeId, state) => {
+    const update = { ...sampleService().update, state: 'paused' } as const
+    const check = follow({ mode: { kind: 'global' }, restart: 'none', update }, {}, [
+      task('old', 'complete', onNode(nodeId)),
+    ])
+    const tasks = [task('a', 'complete', onNode('n1'))]
+    check(tasks)
+    expect(check(tasks, 20_000).state).toBe(state)
+  },
+)
 
 test('a run is superseded if someone starts the job again', () => {
   const check = follow()

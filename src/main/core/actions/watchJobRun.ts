@@ -5,6 +5,8 @@ import { isJob } from '../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../shared/model/swarm/task.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import type { Engine } from '../docker/engine.ts'
+import { EARLY_EXIT, selectUpdatable } from '../state/health/pausedUpdate.ts'
+import { readReplicas } from '../state/health/replicas.ts'
 import { getSlotKey } from '../state/taskOrder.ts'
 import { formatTimeout, JOB_TIMEOUT_MS, STALL_TIMEOUT_MS } from './timeouts.ts'
 import type { ServiceSnapshot } from './serviceConvergence.ts'
@@ -23,7 +25,10 @@ const ABANDONED_AFTER_MS = 15_000
 const MIN_FAILURES = 3
 const MIN_RETRY_MS = 60_000
 
-export interface JobSnapshot extends Pick<ServiceSnapshot, 'service' | 'spec' | 'tasks' | 'nodes' | 'nowMs'> {
+export interface JobSnapshot extends Pick<
+  ServiceSnapshot,
+  'service' | 'spec' | 'tasks' | 'tried' | 'nodes' | 'nowMs'
+> {
   /** The job's run number, which Docker increments on every update. `tasks` holds only the tasks of this run. */
   readonly iteration: number
 }
@@ -96,6 +101,9 @@ export class JobRun {
         )
     }
 
+    if (service.update.state === 'paused' && nowMs - (this.#abandonedSince ?? nowMs) >= ABANDONED_AFTER_MS)
+      return end('paused', `The job is incomplete: ${EARLY_EXIT.cause}. ${EARLY_EXIT.remedy}`)
+
     const isRunning = running.length > 0
     const idleMs = this.#stall.check(isRunning ? null : `${done.size}/${this.#failed.size}`, nowMs, reachable)
     const state = isRunning ? `The job is running${onNodes(running, nodes)}` : describeWait(snapshot)
@@ -129,11 +137,14 @@ const restartPolicy = ({ spec }: JobSnapshot, field: string): unknown =>
 
 /**
  * Returns how many tasks must complete. A global job needs one completed task on each node that it was
- * scheduled on.
+ * scheduled on, or that a paused update has skipped.
  */
-function countRuns({ service: { mode }, tasks }: JobSnapshot): number {
+function countRuns({ service, tasks, tried, nodes, nowMs }: JobSnapshot): number {
+  const { mode } = service
   if (mode.kind === 'replicated-job') return mode.total
-  return mode.kind === 'replicated' ? mode.replicas : new Set(tasks.map(getSlotKey)).size
+  if (mode.kind === 'replicated') return mode.replicas
+  const earlier = selectUpdatable(service, readReplicas(service, tried, nowMs), nodes)
+  return new Set([...tasks.map(getSlotKey), ...earlier.map(({ slot }) => slot)]).size
 }
 
 /** Returns a suffix such as ` on node2 with exit code 3`. */

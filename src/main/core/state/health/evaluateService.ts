@@ -52,7 +52,7 @@ export function evaluateService(
     crashLoop: abandoned >= counted.desired ? null : detectCrashLoop(slots, now),
   }
   // Docker never marks the rollback of a job as finished, so ignore the update state of jobs.
-  const state = isJob(service) ? 'completed' : getEffectiveUpdateState(service, wanted, now)
+  const state = isJob(service) ? 'completed' : getEffectiveUpdateState(service, wanted, nodes, now)
   const health = serviceHealthOf({ ...evaluated, update: { state } })
   const withHealth = { ...evaluated, health, withoutData }
   const reason = explainServiceState(withHealth, tasks, nodes, now) ?? checkNoEligibleNode(withHealth, nodes)

@@ -10,7 +10,9 @@ import { noExits, updateExits } from './restarts.ts'
 const DAY = 86_400
 const start = Date.parse('2026-01-31T10:00:00Z')
 const time = (second: number): string => new Date(start + second * 1000).toISOString()
-const nodes = new Map(['node1', 'node2'].map((id) => [id, sampleNode({ id })]))
+const nodes = new Map(['node1', 'node2'].map((id) => [id, sampleNode({ id, updatedAt: time(-DAY) })]))
+nodes.set('drained', sampleNode({ id: 'drained', availability: 'drain', updatedAt: time(-DAY) }))
+nodes.set('activated', sampleNode({ id: 'activated', updatedAt: time(59) }))
 
 /** Times are in seconds. */
 const task = (state: Task['state'], created: number, since = created, fields: Partial<Task> = {}): Task =>
@@ -60,6 +62,13 @@ describe('a stop-first update', () => {
     expect(evaluate(slow, [pending, stopped], 12).reason?.isUpdateStuck).toBeUndefined()
   })
 
+  it('is a problem if a server’s old task keeps its port for minutes, whatever its grace period', () => {
+    const tasks = [task('pending', 0, 0, { nodeId: null, error: 'no suitable node' }), stopping]
+    const slow = { ...updating, stopGraceMs: 3_600_000 }
+    expect([110, 160].map((at) => rate({ ...slow, ...withPort }, tasks, at))).toEqual([null, 'critical'])
+    expect(rate(slow, tasks, 1800), 'a worker that finishes its job').toBeNull()
+  })
+
   it('is quiet after a slow pull, and until the image’s health check has passed', () => {
     const tasks = [task('starting', 0, 300), stopped]
     expect([301, 365, 460].map((at) => rate(updating, tasks, at))).toEqual([null, null, 'critical'])
@@ -95,6 +104,20 @@ describe('a timer', () => {
     ['it has a route', withRoute, [held(2), run]],
   ])('is a problem if %s', (_, fields, tasks) => {
     expect(rate({ ...timer, ...fields }, tasks, 120)).toBe('critical')
+  })
+
+  it('is a problem as soon as a run has failed, unless the next one is due in seconds', () => {
+    const tasks = [held(2), task('failed', 0, 2)]
+    expect([timer, {}].map((fields) => rate(fields, tasks, 3))).toEqual(['critical', null])
+  })
+
+  it('blames the update only if its first run failed', () => {
+    const getHealth = (...tasks: Task[]) =>
+      evaluate({ ...timer, ...update('paused') }, tasks, DAY + 60).health
+    const later = [held(DAY + 4), task('failed', 2, DAY + 4)]
+    expect(getHealth(...later, run)).toBe('degraded')
+    expect(getHealth(...later), 'after Docker has pruned the first run').toBe('degraded')
+    expect(getHealth(...later, task('failed', 0, 2))).toBe('paused')
   })
 
   it('may have a port if it is labeled as a job', () => {
@@ -151,6 +174,22 @@ describe('a service that Swarm does not restart after exit code 0', () => {
   ])('needs a restart if it %s', (_, fields, seconds) => {
     const service = evaluate({ ...once, ...fields }, [task('complete', -seconds, 0)], 5)
     expect([serviceSeverity(service), service.reason?.needsRestart]).toEqual(['critical', true])
+  })
+
+  it('ignores the pause after a quick run, unless it skipped a node that accepts tasks', () => {
+    const paused = { ...once, ...update('paused'), mode: { kind: 'global' } } as const
+    const skip = (nodeId: string) => [
+      task('complete', 0, 2, { slot: null }),
+      task('complete', -120, -118, { slot: null, nodeId }),
+    ]
+    expect(rate(paused, skip('activated'), 60), 'before its new task is polled').toBeNull()
+    expect(['drained', 'node2'].map((id) => rate(paused, skip(id), 60))).toEqual([null, 'degraded'])
+  })
+
+  it('counts a replica as updated if the same change added it', () => {
+    const paused = { ...once, ...update('paused'), mode: { kind: 'replicated', replicas: 2 } } as const
+    const tasks = (created: number) => [task('complete', 0, 2), task('complete', created, 2, { slot: 2 })]
+    expect([-0.05, -10].map((created) => rate(paused, tasks(created), 60))).toEqual([null, 'degraded'])
   })
 
   it('is quiet when a scheduler starts its next run', () => {

@@ -5,6 +5,8 @@ import {
   getRestartDelayMs,
   hasLongRestartDelay,
   isExpectedExit,
+  isServer,
+  isUnexpectedExit,
   type ExitRules,
 } from '../../../../shared/services/taskExits.ts'
 import { getSlotKey } from '../taskOrder.ts'
@@ -33,6 +35,8 @@ const PULL_GRACE_MS = 10 * 60_000
 const IMAGE_HEALTH_CHECK_MS = 2 * 60_000
 /** After this long, Swarm starts the new task although the old one is still stopping. */
 const OLD_TASK_TIMEOUT_MS = 60_000
+/** A server that takes longer than this to stop is down for its clients, whatever its stop grace period. */
+const MAX_SERVER_STOP_MS = 2 * 60_000
 /** After this many failed starts in a row, a replica counts as missing even within the grace period. */
 const MAX_START_FAILURES = 4
 
@@ -74,6 +78,7 @@ function isOverdue(service: ReplicaRules, newest: Task, tasks: readonly Task[], 
   const isDelayed = isHeldBack(newest) && hasLongRestartDelay(service)
   // The task was shut down, or its node went down. Docker replaces it immediately unless restarts are off.
   if (wasStopped(newest)) return isDelayed || (service.restart === 'none' && newest.phase === 'ended')
+  if (isDelayed && tasks[1] !== undefined && isUnexpectedExit(service, tasks[1])) return true
   const lastGood = tasks.findIndex(
     (task) => wasStopped(task) || isExpectedExit(service, task) || ranPastStartup(task),
   )
@@ -102,7 +107,8 @@ function getEarliestStart(service: ReplicaRules, task: Task, previous: Task | un
   }
   const { stopGraceMs = DEFAULT_STOP_GRACE_MS } = service
   // A pending task may need its predecessor's port or memory.
-  const limitMs = task.phase === 'pending' ? stopGraceMs : Math.min(stopGraceMs, OLD_TASK_TIMEOUT_MS)
+  const pendingLimitMs = isServer(service) ? MAX_SERVER_STOP_MS : Infinity
+  const limitMs = Math.min(stopGraceMs, task.phase === 'pending' ? pendingLimitMs : OLD_TASK_TIMEOUT_MS)
   const stoppedAt = previous.phase === 'stopping' ? Infinity : Date.parse(previous.since)
   return Math.max(createdAt, Math.min(stoppedAt, createdAt + limitMs + START_GRACE_MS))
 }

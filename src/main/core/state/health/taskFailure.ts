@@ -51,7 +51,7 @@ function describeKnownError(task: Task, onNode: string, ports: FailureContext['p
   if (error === PROBABLY_UNHEALTHY) return 'Its health check probably failed, so Docker stopped the container'
   if (isUnhealthy(task)) return 'Its health check fails, so Docker stops the container'
   if (/no such container/i.test(error))
-    return `Its container disappeared${onNode}, as it does when Docker restarts`
+    return `Its container disappeared${onNode}, as it does when Docker restarts or stopped containers are pruned`
   if (isPullFailure(error)) {
     const image = withoutDigest(task.image)
     const cause = classifyPullFailure(error)?.cause
