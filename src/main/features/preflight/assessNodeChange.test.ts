@@ -46,3 +46,44 @@ test.each([
 
   expect(assessments[0]?.risks).toHaveLength(riskCount)
 })
+
+test.each([
+  ['a', 1],
+  ['b', 0],
+])('draining node %s while a timer with data waits on node a', async (id, riskCount) => {
+  const Spec = { ContainerSpec: { Mounts: [{ Type: 'volume', Source: 'data', Target: '/data' }] } }
+  const raw = {
+    ID: 'web',
+    Version: { Index: 1 },
+    Spec: { Name: 'web', Mode: { Replicated: {} }, TaskTemplate: Spec },
+  }
+  const next = { ServiceID: 'web', NodeID: 'a', Slot: 1, Spec, DesiredState: 'ready' }
+  const last = {
+    ...next,
+    DesiredState: 'shutdown',
+    Status: { State: 'complete', ContainerStatus: { ContainerID: 'c' } },
+  }
+  const fake = await fakeEngine(({ path, url }) => {
+    if (path !== '/tasks') return { body: path === '/services' ? [raw] : raw }
+    if (!url.includes('desired-state')) return { body: [next, last] }
+    return { body: url.includes('"a"') && url.includes('"ready"') ? [next] : [] }
+  })
+  onTestFinished(() => fake.close())
+  const state = sampleState({
+    nodes: [sampleNode({ id: 'a' }), sampleNode({ id: 'b' })],
+    services: [sampleService({ data: { written: ['data'], localVolumes: ['data'], hostPaths: [] } })],
+  })
+  const { signal } = new AbortController()
+  const context = {
+    engine: fake.engine,
+    state,
+    signal,
+    lastLocation: () => null,
+    readVolumes: async () => new Map(),
+  }
+
+  const after = sampleNode({ id, availability: 'drain' })
+  const { assessments } = await assessNodeChange({ after }, false, state.nodes, stub(context))
+
+  expect(assessments.flatMap(({ risks }) => risks)).toHaveLength(riskCount)
+})

@@ -29,7 +29,9 @@ export async function assessNodeChange(
     (service) => isUnattended || service.database !== undefined || hasLocalData(service),
   )
   if (candidates.length === 0) return { services: [], nodes, assessments: [] }
-  const tasks = await readMountedTasks(engine, { node: [after.id], 'desired-state': ['running'] }, signal)
+  // The next task of a timer is `ready`, and also leaves the node.
+  const filters = { node: [after.id], 'desired-state': ['running', 'ready'] }
+  const tasks = await readMountedTasks(engine, filters, signal)
   const servicesOnNode = new Set(tasks.map(({ serviceId }) => serviceId))
   const affected = candidates.filter(
     ({ id, running, desired, constraints }) =>

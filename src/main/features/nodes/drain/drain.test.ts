@@ -60,6 +60,17 @@ test('lists the tasks that move and the downtime, and notes that the node accept
   ])
 })
 
+test('predicts no downtime for a timer, and starts no extra run', () => {
+  const context = createContext({
+    services: byId([serviceOf('report', { restartDelayMs: 3_600_000 })]),
+    tasks: [taskOf('report.1', 'node3', { state: 'ready', desiredState: 'ready', phase: 'starting' })],
+  })
+  expect(planOf(context)).toMatchObject({ moves: [{ placed: 1 }], scaleUps: [], notScaled: [] })
+  expect(previewLines({ ...context, node: nodeOf('node3', { availability: 'drain' }) })).toEqual([
+    'Nothing will change. node3 is already drained.',
+  ])
+})
+
 test('lists the task count and eligible nodes of each service', () => {
   const context = createContext({
     services: byId([

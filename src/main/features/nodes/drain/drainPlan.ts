@@ -3,6 +3,7 @@ import { byName } from '../../../../shared/text/naturalSort.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import { isJob, type Service } from '../../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'
+import { isTimer } from '../../../../shared/services/taskExits.ts'
 import {
   addToLoad,
   addTask,
@@ -60,7 +61,7 @@ export interface ServiceMove {
   /**
    * True if the drain stops all of the service's running tasks, which causes downtime. If those tasks are on
    * several nodes that are drained together, only the node with the lowest ID gets the flag. This prevents
-   * scaling the service up twice.
+   * scaling the service up twice. A timer has no downtime.
    */
   readonly runsOnlyHere: boolean
 }
@@ -291,7 +292,7 @@ function planMove(
     ...findDataLeftBehind(service, fate),
     tasks: count,
     to,
-    runsOnlyHere: ![...(runsOn.get(service.id) ?? [])].some(keepsRunning),
+    runsOnlyHere: !isTimer(service) && ![...(runsOn.get(service.id) ?? [])].some(keepsRunning),
   }
   if (!moves) return { ...common, placed: 0, why: '', refused: [] }
   const placed = assignTasks(
@@ -342,7 +343,6 @@ function explainNoPlacement(
 /** Returns the reason that the service cannot safely run an extra task, or null if scaling up is safe. */
 function findScaleUpBlocker({ service }: ServiceMove): string | null {
   if (service.restart === 'none') return 'its restart condition is “none”'
-  if (service.nextRunAt !== undefined) return 'it would start an extra run'
   const ports = hostPortsOf(service)
   if (ports.length > 0) return `it publishes ${formatList(ports)} in host mode`
   const { written } = service.data

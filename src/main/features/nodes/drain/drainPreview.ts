@@ -1,6 +1,7 @@
 import { shellLine } from '../../../../shared/text/shellQuote.ts'
 import type { ActionOf } from '../../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
+import { isHeldBack } from '../../../../shared/model/swarm/task.ts'
 import { liveTasks, staleValueError } from '../../services/index.ts'
 import { getNodeReference } from '../nodeCommands.ts'
 import { describeLastActiveNodes, describeManagerDrain } from './availabilityPreview.ts'
@@ -21,7 +22,9 @@ export function* drainPreview(
   const { hostname } = node
   assertAvailabilityUnchanged(node, from)
   const plan = yield* planDrain(context)
-  const taskCount = liveTasks(context.tasks).filter(({ nodeId }) => nodeId === node.id).length
+  const taskCount = liveTasks(context.tasks).filter(
+    (task) => task.nodeId === node.id && !isHeldBack(task),
+  ).length
   const common = {
     subject: hostname,
     title: `Drain ${hostname}?`,
