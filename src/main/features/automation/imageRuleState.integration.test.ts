@@ -256,6 +256,12 @@ describe('a rule that follows the tag of the service', () => {
     await expectRejection('operation.failed')
   })
 
+  test('does not fail if a timer’s quick run has paused its update', async () => {
+    Object.assign(service.Spec.TaskTemplate, { RestartPolicy: { Condition: 'any', Delay: 3600e9 } })
+    service.UpdateStatus = { State: 'paused' }
+    await expectNothingSent()
+  })
+
   test('does not restart a service that has no digest', async () => {
     deploy('web:1.0')
     await expectRejection('image.unresolved')

@@ -27,6 +27,7 @@ interface StoredService {
   readonly ID: string
   Spec: Record<string, unknown>
   Version: { Index: number }
+  readonly tasks?: ReadonlyArray<{ readonly DesiredState: string }>
   UpdateStatus?: { State: string; Message: string }
 }
 const specUsing = (name: string, secret: string, mode: object = { Replicated: { Replicas: 0 } }) => ({
@@ -59,12 +60,17 @@ async function rotate(
   onPoll: (service: StoredService, polls: number) => void = () => {},
 ) {
   const polls = new Map<string, number>()
-  fake = await fakeEngine(({ method, path, body }) => {
+  fake = await fakeEngine(({ method, path, url, body }) => {
     if (method === 'DELETE') return { status: 204, body: '' }
     if (path === '/secrets/create') return { status: 201, body: { ID: 'id-db_v2' } }
     if (path === '/secrets') return { body: secrets }
     if (path === '/services') return { body: services }
-    if (path === '/tasks') return { body: [] }
+    if (path === '/tasks')
+      return {
+        body: services
+          .flatMap(({ tasks = [] }) => tasks)
+          .filter(({ DesiredState }) => url.includes(`"${DesiredState}"`)),
+      }
     const stored = services.find(({ ID }) => path.startsWith(`/services/${ID}`))
     if (stored === undefined) return undefined
     if (method === 'POST') {
@@ -153,6 +159,16 @@ it('does not wait for a global service with no eligible node', async () => {
   const { last, sent } = await rotate(fresh, [first], [agent])
   expect(last).toMatchObject({ state: 'converged', detail: '1 service uses db_v2' })
   expect(sent).toEqual(['POST /secrets/create', 'POST /services/id-agent/update', deleteOldRequest])
+})
+
+it('waits for a global timer between its runs, and keeps the old version if it fails', async () => {
+  const next = { ID: 't1', ServiceID: 'id-prune', DesiredState: 'ready', Status: { State: 'ready' } }
+  const timer = service('prune', 'db', { Spec: specUsing('prune', 'db', { Global: {} }), tasks: [next] })
+  const rotated = rotate(fresh, [first], [timer], (stored) => {
+    stored.UpdateStatus = { State: 'paused', Message: 'update paused due to failure' }
+  })
+  await expect(rotated).rejects.toThrow('prune failed to update')
+  expect(fake?.requests.map(({ method }) => method)).not.toContain('DELETE')
 })
 
 it('offers undo only if no other service would move to the old version', async () => {

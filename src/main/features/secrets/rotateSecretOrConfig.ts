@@ -282,7 +282,7 @@ async function switchVersion(
   signal: AbortSignal,
 ): Promise<'runs' | 'runsNowhere'> {
   const { Spec: spec, UpdateStatus: update } = await readService(engine, id, signal)
-  const filters = { service: [id], 'desired-state': ['running'] }
+  const filters = { service: [id], 'desired-state': ['running', 'ready'] }
   const names = { service: () => undefined, nodeName: () => undefined }
   const runsNowhere = spec.Mode.Global && (await readTasks(engine, filters, names, signal)).length === 0
   if (replaceReferences(spec, kind, oldIds, to) !== null || update?.State === 'paused') {

@@ -2,6 +2,7 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { runsToCompletion } from '../../../shared/model/swarm/service.ts'
+import { isTimer } from '../../../shared/services/taskExits.ts'
 import { withoutDigest } from '../../../shared/text/strings.ts'
 import type { ActionContext } from '../../core/actions/defineAction.ts'
 import { toFamiliarImage, parseImage } from '../../core/docker/imageReference.ts'
@@ -100,7 +101,7 @@ export async function findReasonToSkip(
   if (repositoryOf(image) === repositoryOf(current) && digestOf(image) === digestOf(current)) {
     // A paused update is not always a failure: Docker also pauses when a one-off task exits normally. Fail
     // only for a long-running service, or for an image that was rejected earlier.
-    if (state === 'paused' && (isExcluded || normalized.restart === 'any'))
+    if (state === 'paused' && (isExcluded || (normalized.restart === 'any' && !isTimer(normalized))))
       throw new AppError(
         'operation.failed',
         `The update of ${name} to ${describeImage(image)} is still paused.`,

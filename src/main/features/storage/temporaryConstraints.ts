@@ -180,8 +180,10 @@ export async function checkPin(
   const tasks = await readMountedTasks(engine, { service: [pin.id] }, signal)
   // Removing the pin resumes a paused update, which must not have any task left to replace.
   const message = service.UpdateStatus?.Message ?? ''
+  const normalized = normalizeService(service)
   const hasRunEarly =
-    findBlamedTask(message, tasks)?.state === 'complete' && isTimer(normalizeService(service))
+    findBlamedTask(message, tasks)?.state === 'complete' &&
+    (isTimer(normalized) || normalized.restart !== 'any')
   const hasRecovered = replicas === 1 && (hasRunEarly || isPausedByCancellation(message, tasks))
   if (update.endsWith('paused') && !hasRecovered) return { state: 'blocked', reason: 'its update is paused' }
   const desiredTasks = tasks.filter(({ shouldRun }) => shouldRun)

@@ -138,3 +138,15 @@ it.each([
     expect(await verifyRunningServer(plan, swarm.context()).then(() => 'allowed', String)).toContain(result)
   },
 )
+
+it.each([
+  ['a timer', { restartDelayMs: 3_600_000 }],
+  ['a finished migration', { restart: 'on-failure', health: 'complete' }],
+] as const)('does not wait for a running task of %s', async (_, fields) => {
+  const swarm = new FakeDataSwarm()
+  const users = [{ ...swarm.addService('init', ['data:/data']).model, ...fields }]
+  const backup = backupAt('2026-01-01T00:00:00.000Z')
+  const plan = { backup, node: manager('node1'), volume: 'data', share: null, users, uses: [] }
+  const step = verifyServicesStep(plan, swarm.context().tools)
+  expect(await step.run(swarm.steps, signal).next()).toMatchObject({ done: true, value: { state: 'done' } })
+})

@@ -4,6 +4,7 @@ import { z } from 'zod'
 import { findContainingMount } from '../../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import { runsToCompletion, type Service } from '../../../../shared/model/swarm/service.ts'
+import { isTimer } from '../../../../shared/services/taskExits.ts'
 import type { StepTools } from '../../../core/actions/acceptedAction.ts'
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { readTasks } from '../../../core/actions/readTasks.ts'
@@ -153,7 +154,7 @@ export function verifyServicesStep(plan: RestoredData, tools: ActionTools): Step
     async *run(steps: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       const details: string[] = []
       for (const service of plan.users) {
-        if (runsToCompletion(service)) {
+        if (runsToCompletion(service) || isTimer(service) || service.health === 'complete') {
           details.push(`${service.name} runs as a job, so it was not checked`)
           continue
         }

@@ -1,7 +1,7 @@
 // An automatic deploy must not rerun finished jobs or repeat updates that were rolled back.
 import { describe, expect, it } from 'vitest'
 import { sampleService, sampleTask } from '../../../../testing/shared/samples.ts'
-import type { UpdateState } from '../../../../shared/model/swarm/service.ts'
+import type { Service, UpdateState } from '../../../../shared/model/swarm/service.ts'
 import { stackPlan } from '../../../../shared/model/swarm/stack.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'
 import { emptyClusterState } from '../../../core/state/clusterState.ts'
@@ -22,11 +22,20 @@ const specOf = (image = '', more: { env?: string; isJob?: boolean } = {}) => ({
 })
 type Spec = ReturnType<typeof specOf>
 
-function plan(wanted: Spec, running: Spec, update: UpdateState, task: Partial<Task>, isUnattended = true) {
+function plan(
+  wanted: Spec,
+  running: Spec,
+  update: UpdateState,
+  task: Partial<Task>,
+  isUnattended = true,
+  fields: Partial<Service> = {},
+) {
   const live = parseLiveService({
     ID: 's1',
     Version: { Index: 1 },
     Spec: running,
+    UpdateStatus: { State: update },
+    ...(fields.running === 0 && { ServiceStatus: { RunningTasks: 0, DesiredTasks: 1 } }),
     ...('ReplicatedJob' in running.Mode && { JobStatus: { JobIteration: { Index: 1 } } }),
   })
   const service = sampleService({
@@ -34,6 +43,7 @@ function plan(wanted: Spec, running: Spec, update: UpdateState, task: Partial<Ta
     running: 1,
     ...('ReplicatedJob' in running.Mode && { mode: { kind: 'replicated-job', total: 1, concurrent: 1 } }),
     update: { ...sampleService().update, state: update },
+    ...fields,
   })
   const state = {
     ...emptyClusterState({ state: 'idle' }),
@@ -62,6 +72,30 @@ function plan(wanted: Spec, running: Spec, update: UpdateState, task: Partial<Ta
   )
   return { ...planned, state }
 }
+
+it.each([
+  ['running', false],
+  ['complete', false],
+  ['paused', true],
+] as const)(
+  'if an unchanged service is %s, a manual deploy resumes Docker’s pause: %s',
+  (health, resumes) => {
+    const spec = specOf(GOOD)
+    expect(plan(spec, spec, 'paused', {}, false, { health }).desired[0]?.changes).toBe(resumes)
+  },
+)
+
+it.each([
+  ['complete', false, false],
+  ['degraded', false, true],
+  ['complete', true, true],
+] as const)(
+  'an unchanged service without tasks is %s (job: %s), and redeployed: %s',
+  (health, isJob, changes) => {
+    const spec = specOf(GOOD, { isJob })
+    expect(plan(spec, spec, 'none', {}, false, { health, running: 0 }).desired[0]?.changes).toBe(changes)
+  },
+)
 
 describe('an unchanged job', () => {
   const job = specOf(GOOD, { isJob: true })

@@ -104,6 +104,8 @@ export function planServices(
       existing?.status.paused === true &&
       current?.health === 'running' &&
       current.update.state === existing.status.update
+    // Unlike a job, a finished service runs again only if it changes.
+    const isFinished = current?.health === 'complete' && existing?.status.runs === null
     const plan = (renews: boolean): PlannedService =>
       planService(
         name,
@@ -112,7 +114,9 @@ export function planServices(
         deployed[name],
         context,
         renews,
-        isUnattended ? existing !== null && isFailedJob(existing, state) : !isPauseOver || renews,
+        isUnattended
+          ? existing !== null && isFailedJob(existing, state)
+          : !(isPauseOver || isFinished) || renews,
       )
     const defersCredentials =
       hasOutdatedPlacement(current, liveTasks.get(current?.id ?? '') ?? []) && !plan(false).item.restarts
