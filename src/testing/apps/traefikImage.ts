@@ -23,7 +23,7 @@ export interface Authorities {
 }
 
 /** Builds a Traefik image on node1. If `authorities` is null, Traefik's certificate requests always fail. */
-export async function makeTraefikImage(authorities: Authorities | null): Promise<void> {
+export async function makeTraefikImage(authorities: Authorities | null, send = labInput): Promise<void> {
   const program = await obtainTraefik()
   const { image } = proxyDraft({ node: 'node1', email: '', staging: true, redirect: true, domain: '' })
   const folder = mkdtempSync(join(tmpdir(), 'traefik-'))
@@ -57,8 +57,8 @@ exec /traefik "$@" ${resolver}.caServer=$server
   if (existsSync(loader)) writeFileSync(join(folder, 'root', loader), readFileSync(loader), { mode: 0o755 })
   const context = execFileSync('tar', ['-C', folder, '-c', '.'], { maxBuffer: 2 ** 30 })
   rmSync(folder, { recursive: true })
-  labInput(context, 'exec', 'node1', 'docker', 'build', '-q', '-t', image, '-')
+  send(context, 'exec', 'node1', 'docker', 'build', '-q', '-t', image, '-')
   // Block Docker Hub, so that Docker uses the image that was just built instead of the official image.
   const names = '127.0.0.1 registry-1.docker.io auth.docker.io index.docker.io'
-  labInput(`${names}\n`, 'exec', 'node1', 'tee', '-a', '/etc/hosts')
+  send(`${names}\n`, 'exec', 'node1', 'tee', '-a', '/etc/hosts')
 }

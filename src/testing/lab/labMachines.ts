@@ -17,14 +17,19 @@ export const addressOfNode = (node: number): string => `${labNet}.${10 + node}`
 /** Runs lab.sh and returns its output, for example `labScript('cut', 'node3')`. */
 export const labScript = (...args: string[]): string => labInput('', ...args)
 
+/** Returns `labInput` for the lab in a folder. */
+export const labInputFor =
+  (folder: string) =>
+  (input: string | Uint8Array, ...args: string[]): string =>
+    execFileSync(join(import.meta.dirname, '../../../e2e/lab/lab.sh'), args, {
+      env: { ...process.env, LAB: folder },
+      encoding: 'utf8',
+      input,
+      stdio: ['pipe', 'pipe', 'ignore'],
+    })
+
 /** Like `labScript`, with data on stdin. */
-export const labInput = (input: string | Uint8Array, ...args: string[]): string =>
-  execFileSync(join(import.meta.dirname, '../../../e2e/lab/lab.sh'), args, {
-    env: { ...process.env, LAB: lab },
-    encoding: 'utf8',
-    input,
-    stdio: ['pipe', 'pipe', 'ignore'],
-  })
+export const labInput = labInputFor(lab)
 
 /** Runs a command as root on a node. Returns an empty string if the command fails. */
 export function tryOn(node: number, ...args: string[]): string {
