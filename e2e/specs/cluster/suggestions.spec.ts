@@ -18,6 +18,10 @@ test('each suggestion can be dismissed for good', async ({ demo }) => {
   const list = demo.main.getByRole('list', { name: /suggestions?$/ })
   await toggle.click()
   await expect(list.getByText(/services would go down/)).toHaveCount(1)
+  await list.getByRole('button', { name: /^Dismiss: .*would go down/ }).click()
+  await expect(list).not.toContainText('would go down')
+  await demo.button('Restore 1 dismissed').click()
+  await expect(list).toContainText('would go down')
   await expect(list).toContainText('Swarm ports')
   await expect(async () => {
     if (await list.isVisible())

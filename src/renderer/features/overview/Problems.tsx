@@ -79,7 +79,8 @@ export function Problems({ state, events }: ProblemsProps) {
     else setDismissedKinds([...dismissedKinds, id])
   }
   const pointsError = points.data === undefined ? points.error : null
-  const hasMore = groups.length > 0 || pointsError !== null
+  const canRestore = isOpen && dismissedKinds.length > 0
+  const hasMore = groups.length > 0 || pointsError !== null || canRestore
   if (error !== null) return <ErrorNotice error={error} title="Could not load the problems." />
   if (!isLoaded || (rows.length === 0 && !hasMore)) return null
   const Chevron = isOpen ? IconChevronDown : IconChevronRight
@@ -98,6 +99,11 @@ export function Problems({ state, events }: ProblemsProps) {
             {groups[0]?.rows[0]?.status === 'warn' && <StatusGlyph status="warn" size={13} />}
             {groups.map(({ label }) => label).join(' · ') || 'Suggestions'}
           </button>
+        )}
+        {canRestore && (
+          <Button size="xs" variant="subtle" onClick={() => setDismissedKinds([])}>
+            Restore {dismissedKinds.length} dismissed
+          </Button>
         )}
         {rows.length > 0 && (
           <MuteMenu ids={rows.map(({ id }) => id)}>
