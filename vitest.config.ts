@@ -63,7 +63,7 @@ export default defineConfig({
         },
       },
       {
-        // These tests start the whole app, or take more than three seconds per file.
+        // These tests start the whole app, take over three seconds per file, or use the lab's programs.
         extends: true,
         test: { name: 'integration', ...sharedProcess, include: integration },
       },
