@@ -1,6 +1,6 @@
 // Polls a drain until no tasks are left on the node.
 import type { Availability } from '../../../shared/model/swarm/node.ts'
-import { isHeldBack, type Task } from '../../../shared/model/swarm/task.ts'
+import { isWaitingOnNode, type Task } from '../../../shared/model/swarm/task.ts'
 import type { Engine } from '../docker/engine.ts'
 import { formatList } from './previewText.ts'
 import { JOB_TIMEOUT_MS, TASK_STOP_TIMEOUT_MS } from './timeouts.ts'
@@ -65,7 +65,7 @@ export function getDrainStatus(
 ): PollStatus {
   // Swarm moves a task that it holds back only when the restart delay has passed.
   const remaining = tasks.filter(
-    (task) => ['running', 'starting', 'stopping'].includes(task.phase) && !isHeldBack(task),
+    (task) => ['running', 'starting', 'stopping'].includes(task.phase) && !isWaitingOnNode(task),
   )
   for (const { id } of remaining) seen.add(id)
   const progress = { done: seen.size - remaining.length, total: seen.size }

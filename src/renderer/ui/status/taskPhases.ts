@@ -1,5 +1,5 @@
 // Counts and summarizes tasks by phase, for legends, bars and screen readers.
-import { isHeldBack, type Task, type TaskPhase } from '../../../shared/model/swarm/task.ts'
+import { isWaitingOnNode, type Task, type TaskPhase } from '../../../shared/model/swarm/task.ts'
 import { memoize } from '../../../shared/util/memoize.ts'
 import { phaseLabels } from './status.ts'
 
@@ -17,7 +17,7 @@ export const phaseOrder: readonly TaskPhase[] = [
 ]
 
 const isCurrent = (task: Task): boolean =>
-  task.phase !== 'ended' && task.phase !== 'complete' && !(task.phase === 'starting' && isHeldBack(task))
+  task.phase !== 'ended' && task.phase !== 'complete' && !isWaitingOnNode(task)
 
 /** Excludes tasks that have completed or shut down, or that Swarm has not tried to start yet. */
 export const currentTasks = memoize((tasks: readonly Task[]): readonly Task[] =>

@@ -78,3 +78,7 @@ export const mayStillRun = ({ phase, state }: Pick<Task, 'phase' | 'state'>): bo
 
 /** Whether Swarm holds the task back, until the restart delay has passed or its predecessor has stopped. */
 export const isHeldBack = ({ desiredState }: Pick<Task, 'desiredState'>): boolean => desiredState === 'ready'
+
+/** Whether the task has a node but is held back. A timer's task stays so for hours, so charts and drains skip it. */
+export const isWaitingOnNode = (task: Pick<Task, 'phase' | 'desiredState'>): boolean =>
+  task.phase === 'starting' && isHeldBack(task)

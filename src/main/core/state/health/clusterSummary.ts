@@ -1,7 +1,7 @@
 // Summarizes a cluster for cards and badges: overall health and a few counts.
 import type { ConnectionSummary } from '../../../../shared/state/cluster.ts'
 import type { LinkState } from '../../../../shared/model/connection.ts'
-import { isHeldBack, type TaskPhase } from '../../../../shared/model/swarm/task.ts'
+import { isWaitingOnNode, type TaskPhase } from '../../../../shared/model/swarm/task.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { clusterHealth } from './health.ts'
 import { memoize } from '../../../../shared/util/memoize.ts'
@@ -46,6 +46,6 @@ export function stabilizeConnectionState(link: LinkState, before: LinkState | nu
 const countPhases = memoize((tasks: ClusterState['tasks']) => {
   const phases: Partial<Record<TaskPhase, number>> = {}
   for (const task of tasks.values())
-    if (task.phase !== 'starting' || !isHeldBack(task)) phases[task.phase] = (phases[task.phase] ?? 0) + 1
+    if (!isWaitingOnNode(task)) phases[task.phase] = (phases[task.phase] ?? 0) + 1
   return phases
 })

@@ -6,7 +6,7 @@ import type { Task } from '../../../../shared/model/swarm/task.ts'
 import { isExpectedExit, isTimer } from '../../../../shared/services/taskExits.ts'
 import { eligibleNodes } from '../../../../shared/swarm/constraintMatch.ts'
 import { hasEnded } from '../taskPhase.ts'
-import type { Replica } from './replicas.ts'
+import { hasExited, type Replica } from './replicas.ts'
 import { LOOP_WINDOW_MS } from './restarts.ts'
 
 /** Services and tasks are polled separately, so a pause can arrive before its cause. */
@@ -67,9 +67,7 @@ export function getEffectiveUpdateState(
     // A later run that fails has nothing to do with the update.
     if (tasks.some(isNewSuccess) || (isTimer(service) && blamed === undefined)) return true
     if (replicaState === 'failing') return false
-    const lastExit = tasks.find(
-      (task) => isNew(task) && (task.phase === 'failed' || task.phase === 'complete'),
-    )
+    const lastExit = tasks.find((task) => isNew(task) && hasExited(task))
     if (lastExit === undefined) return true
     return newest.phase === 'running' && now - Date.parse(newest.since) > LOOP_WINDOW_MS
   }

@@ -115,7 +115,7 @@ function getEarliestStart(service: ReplicaRules, task: Task, previous: Task | un
 
 const wasStopped = ({ phase }: Task): boolean => phase === 'ended' || phase === 'stopping'
 
-const hasExited = ({ phase }: Task): boolean => phase === 'failed' || phase === 'complete'
+export const hasExited = ({ phase }: Task): boolean => phase === 'failed' || phase === 'complete'
 
 const ranPastStartup = (task: Task): boolean =>
   hasExited(task) && Date.parse(task.since) - Date.parse(task.createdAt) > START_GRACE_MS
