@@ -9,7 +9,7 @@ export type ExitRules = Pick<
   'mode' | 'restart' | 'restartDelayMs' | 'ports' | 'labels' | 'hasContainerRouters' | 'database'
 >
 
-/** A shorter run with a shorter restart delay is a loop. */
+/** Exit code 0 counts as a crash if neither the run nor the restart delay is longer than this. */
 const MIN_CYCLE_MS = 30_000
 const ROUTE_LABEL = /^(?:traefik\.(?:(?:http|tcp|udp)\.routers|frontend)\.|caddy(?:_\d+)?$)/
 

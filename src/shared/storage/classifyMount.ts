@@ -51,7 +51,7 @@ export const isNetworkFileSystem = (type: string | null | undefined): boolean =>
 /** FUSE file systems that pool or encrypt local disks. `fuseblk` always has a block device. */
 const LOCAL_FUSE = /^fuse\.(?:mergerfs|shfs|unionfs(?:-fuse)?|gocryptfs|encfs)$/
 
-/** Whether the type does not show if other nodes have the same files. Such a path is classified as local. */
+/** Whether this file system type can be either local or shared. Such a path is classified as local. */
 export const isAmbiguousFileSystem = (type: string | null | undefined): boolean =>
   /^(?:virtiofs|fuse(?:\..+)?)$/.test(type ?? '') &&
   !LOCAL_FUSE.test(type ?? '') &&

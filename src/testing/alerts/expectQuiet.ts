@@ -3,7 +3,8 @@ import type { TestApp } from '../appFixture.ts'
 import { formatSignal, recordSignals, type Signal } from './recordSignals.ts'
 
 /**
- * Fails if an app lists a problem, however briefly, or sends a message during the work. Suggestions are not problems.
+ * Fails if an app lists a problem or sends a message during the work. Suggestions are not problems. It reads the
+ * window's stream, which can skip a problem that lasts under 200 ms.
  * @param work receives each app's signals, so that it can wait for an exception
  * @param exceptions a signal is allowed if it has all the fields of an entry
  */

@@ -24,7 +24,7 @@ export const NODES = ['node1', 'node2', 'node3', 'node4']
 /** Longer than the grace period of a starting task. */
 const MIN_TASK_AGE_MS = 35_000
 
-/** These are local folders with the types of FUSE file systems. */
+/** Mounts local folders with bindfs, so that they report types such as `fuse.glusterfs`. */
 const MOUNT_FUSE = `for type in glusterfs juicefs mergerfs; do
   mkdir -p /srv/$type/data /mnt/$type; touch /srv/$type/data/file
   LD_LIBRARY_PATH=/opt /opt/bindfs -o subtype=$type,fsname=$type /srv/$type /mnt/$type
@@ -114,7 +114,7 @@ export class ExistingSwarm {
   async #createOutsideStacks(): Promise<void> {
     const create = (options: string, image: string) =>
       this.docker(`service create -d --no-resolve-image --network edge ${options} ${image} sh -c '${SERVE}'`)
-    // CapRover and Dokploy build an image on the manager, and push it to no registry.
+    // CapRover and Dokploy build an image on the manager, without pushing it to a registry.
     await this.docker(`tag ${WEB_1} registry.lab:5000/img-captain-wiki:1`)
     await create(
       `--name srv-captain--wiki --constraint node.id==$(docker info -f '{{.Swarm.NodeID}}') --mount src=captain--wiki,dst=/data`,

@@ -34,7 +34,7 @@ export class FaultySwarm {
   readonly connections = new Set<MemoryConnection>()
   /** The times at which Swarmdeck started to read the volume. */
   readonly copies: number[] = []
-  /** When the last request arrived while files was running. */
+  /** The time of the last request during which the service `files` was running. */
   filesRanAt = 0
   readonly #active: ReadonlySet<FaultKind>
   readonly #simulation: Simulation

@@ -46,7 +46,7 @@ const REPORTS: ReadonlyArray<{
   kinds: readonly FaultKind[]
   topics: readonly Topic[]
   hiddenBy: readonly FaultKind[]
-  /** With a name in place of the ID. */
+  /** Matches the expected problem's key, after its object ID is replaced with the object's name. */
   problemKey: RegExp
 }> = [
   { kinds: ['diskFull'], topics: ['swarmdeck'], hiddenBy: [], problemKey: /^monitoring self$/ },

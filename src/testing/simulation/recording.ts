@@ -27,7 +27,7 @@ export interface Sample {
   readonly problems: readonly Problem[]
   readonly batchReplicas: number | undefined
   readonly filesState: 'running' | 'paused' | 'stopped'
-  /** A backup can pause files again right after its release, between two samples. */
+  /** A backup can pause the service `files` again right after its release, between two samples. */
   readonly filesRanAt: number
 }
 

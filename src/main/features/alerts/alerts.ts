@@ -105,7 +105,8 @@ export class Alerts {
       }
       attempt(SELF.name, () => {
         const { checks = {}, isOffline } = self?.() ?? {}
-        // This only ends a monitoring alert that was saved at the last exit. New ones open in memory.
+        // Resolve a "Monitoring stopped" alert that was saved at the last exit. Never open one here, because
+        // the database may be unwritable: `#monitoring` keeps new ones in memory.
         const saved = monitoring === 'ok' ? 'ok' : 'unknown'
         update(SELF, evaluateSelfRules(rules, { ...checks, monitoring: saved }, isOffline))
       })

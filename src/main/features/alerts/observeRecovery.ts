@@ -140,7 +140,8 @@ export function observeSites(subject: string, { sites }: Pick<ClusterState, 'sit
 
 /**
  * Checks a failure that is no longer reported. After a restart, nothing records that a service which was left
- * stopped or paused has resumed. Its record is gone only if it has, or if the service or node is gone too.
+ * stopped or paused has resumed. Swarmdeck deletes the failure only if the service resumed or was removed, or
+ * if its node was removed. So if the service or node still exists, the service has resumed.
  * @param state null if it is outdated
  */
 export function observeResumed(about: string, state: ClusterState | null): Recovery {

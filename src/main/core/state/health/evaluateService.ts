@@ -31,7 +31,7 @@ export function evaluateService(
   tasks: readonly Task[],
   context: EvaluationContext,
 ): Service {
-  // The service may be the result of an earlier evaluation.
+  // Drop `nextRunAt`, which may be left from an earlier evaluation.
   const { nextRunAt: _, ...service } = withFileSystems(reported, tasks, context)
   const onOldCopies = findTasksOnOldCopies(service, tasks, context)
   const withoutData = onOldCopies.length > 0 ? onOldCopies : findLeftData(service, tasks, context)

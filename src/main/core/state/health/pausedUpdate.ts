@@ -1,5 +1,5 @@
 // Docker pauses an update if a new task exits early, even with code 0. It keeps that state until the next update,
-// also after every task has been replaced.
+// even after every task has been replaced.
 import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Service, UpdateState } from '../../../../shared/model/swarm/service.ts'
 import type { Task } from '../../../../shared/model/swarm/task.ts'

@@ -9,7 +9,7 @@ const reachable = sampleManager('n2')
 const unreachable = sampleManager('n2', false)
 const at = (seconds: number): string => new Date(seconds * 1_000).toISOString()
 
-/** Publishes one read per second, and records the problems that a subscriber sees last. */
+/** Publishes each node list one second after the previous one, and returns the final health findings. */
 function watch(...reads: SwarmNode[][]) {
   const store = new SnapshotStore(connected)
   const seen = { store, problems: [] as string[], ongoing: [] as string[] }

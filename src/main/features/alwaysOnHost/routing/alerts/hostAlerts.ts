@@ -168,7 +168,7 @@ export class HostAlerts {
     await this.#addTimeZones().catch(() => {})
   }
 
-  /** Earlier releases copied quiet hours without their time zone. Hours that were set on the host stay its own. */
+  /** Earlier releases copied quiet hours without their time zone. Hours that were edited on the host are skipped. */
   async #addTimeZones(): Promise<void> {
     const { pairs, channels } = this.copy
     for (const { localId, remoteId: id } of pairs) {
