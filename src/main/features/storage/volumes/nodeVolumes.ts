@@ -37,7 +37,9 @@ const containerRecord = z.object({
   NetworkSettings: z
     .object({ Networks: z.record(z.string(), z.object({ NetworkID: text }).nullable()).nullish() })
     .nullish(),
-  Mounts: list(z.object({ Type: text, Name: text, Destination: text })),
+  Mounts: list(
+    z.object({ Type: text, Name: text, Source: text, Destination: text, RW: z.boolean().nullish() }),
+  ),
   Ports: list(z.object({ PublicPort: numberOrZero, Type: text })),
 })
 
@@ -57,6 +59,8 @@ export interface EngineContainer {
   readonly name: string
   /** Null for a standalone container. */
   readonly service: string | null
+  /** The container's Compose project, if it has one. */
+  readonly project?: string
   readonly running: boolean
   /** True if the container's state is `exited` or `dead`. */
   readonly ended: boolean
@@ -71,6 +75,12 @@ export interface EngineContainer {
   readonly volumes: readonly string[]
   /** The mount path of each anonymous volume, by volume name. Omitted if the container has no anonymous volumes. */
   readonly anonymousTargets?: ReadonlyMap<string, string>
+  /** Omitted if the container has no bind mounts. */
+  readonly binds?: ReadonlyArray<{
+    readonly source: string
+    readonly target: string
+    readonly readOnly: boolean
+  }>
   /** Ports that are published on the node, such as `80/tcp`. */
   readonly ports: readonly string[]
 }
@@ -87,7 +97,15 @@ export async function listNodeContainers(
     const container = parseRecord(containerRecord, each, 'a container')
     const { Id, Names, State, Labels, Mounts, Ports, NetworkSettings } = container
     const anonymous = Mounts.filter(({ Name }) => /^[0-9a-f]{64}$/.test(Name))
+    const binds = Mounts.filter(({ Type }) => Type === 'bind').map(({ Source, Destination, RW }) => ({
+      source: Source,
+      target: Destination,
+      readOnly: RW === false,
+    }))
+    const project = Labels['com.docker.compose.project']
     return {
+      ...(project !== undefined && { project }),
+      ...(binds.length > 0 && { binds }),
       ...(anonymous.length === 0
         ? {}
         : { anonymousTargets: new Map(anonymous.map(({ Name, Destination }) => [Name, Destination])) }),
