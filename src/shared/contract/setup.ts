@@ -28,8 +28,15 @@ export const setupContract = {
     show: (all, { role, clusters }) => (role === 'admin' && clusters === null ? all : []),
     stacks: stackIndependent,
   }),
-  /** Creates an empty draft. With `connectionId`, the draft adds servers to that swarm. */
-  create: command(z.object({ connectionId: z.string().min(1).optional() }), setup, admin),
+  /**
+   * Creates a draft. With `connectionId`, the draft adds servers to that swarm. Otherwise, `withServerOf` can name a
+   * connection whose server is listed first.
+   */
+  create: command(
+    z.object({ connectionId: z.string().min(1).optional(), withServerOf: z.string().min(1).optional() }),
+    setup,
+    admin,
+  ),
   get: query(byId, setup, admin),
   /** Updates the given choices. Fails with `setup.running` while a run is in progress. */
   change: command(byId.extend({ choices: changedChoices }), setup, admin),

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { MachineFacts, MachinePlan, SetupChoices } from '../../../shared/model/setup/setup.ts'
 import { planSteps } from './plan.ts'
 import { finding, reachProbe, healthyFacts } from '../../../testing/setup/probesFixture.ts'
-import { buildRunSpec, type RunSpecInput } from './buildSwarmConfig.ts'
+import { buildRunSpec, recommendationOf, type RunSpecInput } from './buildSwarmConfig.ts'
 import { emptyDocument } from './setupDocument.ts'
 
 const ids = ['fra1', 'fra2', 'fra3', 'fra4']
@@ -50,6 +50,22 @@ function createInput(
 
 const commandsOf = (input: RunSpecInput): string[] =>
   planSteps(buildRunSpec(input)).flatMap(({ commands }) => commands)
+
+it.each([
+  ['blocking', { runnable: true }, true],
+  ['warning', { runnable: true }, true],
+  ['blocking', { runnable: false }, false],
+  ['blocking', { runnable: true, destructive: true }, false],
+] as const)('a server with a %s finding and the fix %j is a manager: %s', (severity, fix, isManager) => {
+  const input = createInput()
+  const remedies = [
+    { id: 'liveRestore.off', machineId: 'fra1', label: 'Fix', commands: [], note: '', ...fix },
+  ]
+  const localChecks = input.checks.map((check) =>
+    check.machineId === 'fra1' ? { ...check, findings: [finding({ severity, remedies })] } : check,
+  )
+  expect(recommendationOf({ ...input, localChecks }).managers.includes('fra1')).toBe(isManager)
+})
 
 describe('the plan', () => {
   const textOf = (...input: Parameters<typeof planSteps>): string =>

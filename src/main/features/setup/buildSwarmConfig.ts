@@ -8,6 +8,7 @@ import type {
   Setup,
 } from '../../../shared/model/setup/setup.ts'
 import { getNetworkAddress, isLanAddress } from '../../../shared/network/addresses.ts'
+import { isRepaired, repairsOf } from './automaticFixes.ts'
 import { planFirewall } from './firewallPlan.ts'
 import { DEFAULT_MTU_BYTES, findReducedMtu } from './overlayOptions.ts'
 import { hostOf, notReadyError, validateAssignments, assertReady, type ReadinessInput } from './readiness.ts'
@@ -41,8 +42,12 @@ export function recommendationOf({ choices, localChecks, existing }: RoleInput):
   )
 }
 
-const countFindings = (check: MachineCheck | undefined, severity: Finding['severity']): number =>
-  check?.findings.filter((finding) => finding.severity === severity).length ?? 0
+/** Ignores the problems that the setup fixes by default. Clearing a fix's checkbox must not change the roles. */
+function countFindings(check: MachineCheck | undefined, severity: Finding['severity']): number {
+  if (check === undefined) return 0
+  const repairs = repairsOf([check], { repairs: {} })
+  return check.findings.filter((each) => each.severity === severity && !isRepaired(each, repairs)).length
+}
 
 /** Uses the recommended role for servers that the user has not configured. */
 export function plansOf(input: RoleInput): ReadonlyMap<string, MachinePlan> {

@@ -4,7 +4,7 @@ import type { SetupManager } from './setupManager.ts'
 export function setupHandlers(setups: SetupManager): Handlers['setup'] {
   return {
     list: async () => setups.list(),
-    create: ({ connectionId }) => setups.create(connectionId),
+    create: ({ connectionId, withServerOf }) => setups.create(connectionId, withServerOf),
     get: async ({ id }) => setups.get(id),
     change: ({ id, choices }) => setups.change(id, choices),
     remove: ({ id }) => setups.remove(id),

@@ -62,6 +62,26 @@ describe('a draft', () => {
     expect(store.secrets.get(owners.setup(id, null))).toBe('correct horse')
   })
 
+  it.each([false, true])(
+    'starts a new swarm with a connected server, unless it is read-only (%s)',
+    async (readOnly) => {
+      const { setups, clusters } = await start()
+      const endpoint: SshEndpoint = {
+        kind: 'ssh',
+        host: 'm1',
+        socket: '/run/other.sock',
+        ...password('ops', 'correct horse'),
+      }
+      const saved = await clusters.add({ name: 'old', readOnly, endpoint })
+      const setup = setupSchema.parse(await setups.create(undefined, saved.id))
+      expect(setup).toMatchObject({ kind: 'new', secretsMissing: [] })
+      expect(setup.choices.machines).toMatchObject(
+        readOnly ? [] : [{ way: { endpoint: { host: 'm1', user: 'ops', socket: '/run/other.sock' } } }],
+      )
+      expect(JSON.stringify(setups.get(setup.id))).not.toContain('correct horse')
+    },
+  )
+
   it('stores secrets separately and encrypted, never returns them and deletes them when removed', async () => {
     const { setups, store } = await start()
     const { id } = await setups.create(undefined)

@@ -2,6 +2,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 import type { Setup, SetupSummary } from '../../../shared/model/setup/setup.ts'
+import { routeForEndpoint } from '../../../shared/model/setup/setupChoices.ts'
 import { watchChanges } from '../../core/jobs/watchChanges.ts'
 import { createInstanceId } from '../../core/store/processInstance.ts'
 import { owners } from '../../core/store/secrets.ts'
@@ -43,7 +44,7 @@ export class SetupManager {
       .sort((a, b) => b.updatedAt.localeCompare(a.updatedAt))
   }
 
-  async create(connectionId: string | undefined): Promise<Setup> {
+  async create(connectionId: string | undefined, withServerOf?: string): Promise<Setup> {
     const { clusters, table } = this.#deps
     const existing = connectionId === undefined ? null : clusters.connection(connectionId)
     if (existing !== null) assertWritable(existing)
@@ -55,7 +56,7 @@ export class SetupManager {
     )
     table.add(
       existing === null
-        ? empty
+        ? await this.#withServerOf(withServerOf, empty)
         : await this.#withSshAccountOf(existing, this.#withTestImageOf(existing, empty)),
     )
     return this.session(empty.id).setup
@@ -84,6 +85,21 @@ export class SetupManager {
     const { secrets } = this.#deps
     await secrets.saveAll(owners.setup(document.id, null), secrets.forEndpoint(id, endpoint))
     return { ...document, choices }
+  }
+
+  /** Lists the connection's server first, if the setup can run commands on it. */
+  async #withServerOf(connectionId: string | undefined, empty: SetupDocument): Promise<SetupDocument> {
+    if (connectionId === undefined) return empty
+    const { clusters, secrets } = this.#deps
+    const connection = clusters.connection(connectionId)
+    const { endpoint, readOnly, demo } = connection
+    const way = routeForEndpoint(endpoint)
+    const isDockerDesktop = endpoint.kind === 'local' && process.platform !== 'linux'
+    if (way === null || readOnly || demo || isDockerDesktop) return empty
+    const machine = { id: 'connected', way }
+    const document = await this.#withSshAccountOf(connection, empty)
+    await secrets.saveAll(owners.setup(document.id, machine.id), secrets.forEndpoint(connectionId, endpoint))
+    return { ...document, choices: { ...document.choices, machines: [machine] } }
   }
 
   get(id: string): Setup {

@@ -12,7 +12,8 @@ export interface StartSetup {
   readonly busy: boolean
 }
 
-export function useStartSetup(): StartSetup {
+/** @param withServerOf the ID of a connection whose server a new swarm starts with */
+export function useStartSetup(withServerOf?: string): StartSetup {
   const client = useClient()
   const navigate = useNavigate()
   const [busy, setBusy] = useState(false)
@@ -20,7 +21,9 @@ export function useStartSetup(): StartSetup {
     async (connectionId?: string, hostInput = '') => {
       setBusy(true)
       try {
-        const { id } = await client.setup.create(connectionId === undefined ? {} : { connectionId })
+        const { id } = await client.setup.create(
+          connectionId === undefined ? { withServerOf } : { connectionId },
+        )
         saveHostInput(id, hostInput)
         await navigate(address.setup(id, 'machines'))
       } catch (error) {
@@ -29,7 +32,7 @@ export function useStartSetup(): StartSetup {
         setBusy(false)
       }
     },
-    [client, navigate],
+    [client, navigate, withServerOf],
   )
   return { start, busy }
 }

@@ -142,3 +142,9 @@ export const withoutMachineSecrets = (choices: SetupChoices): SetupChoices => {
     }),
   }
 }
+
+/** Setup runs shell commands, which requires SSH or a local socket. Returns null for other endpoints. */
+export function routeForEndpoint(endpoint: Endpoint): SetupMachine['way'] | null {
+  if (endpoint.kind === 'ssh') return { kind: 'own', endpoint }
+  return endpoint.kind === 'local' ? { kind: 'local', socket: endpoint.socket } : null
+}

@@ -66,6 +66,9 @@ describe('creating a swarm', () => {
       '2 running containers will not be affected.',
     ])
     swarm.liveRestore = true
-    await expect(preview(swarm, init)).rejects.toMatchObject({ code: 'engine.invalid' })
+    await expect(preview(swarm, init)).rejects.toMatchObject({
+      code: 'engine.invalid',
+      hint: expect.stringContaining('Set up servers…'),
+    })
   })
 })

@@ -24,7 +24,11 @@ export async function initPreview(
   action: InitAction,
   signal: AbortSignal,
 ): Promise<PreviewBody> {
-  const { name, containerNotes } = await checkCanJoin(engine, signal)
+  const { name, containerNotes } = await checkCanJoin(
+    engine,
+    'Choose “Set up servers…” instead, which can turn it off while your containers keep running.',
+    signal,
+  )
   const pools = action.defaultAddrPool ?? []
   return {
     title: `Create a swarm on ${name}?`,
@@ -80,7 +84,11 @@ export async function joinPreview(
   signal: AbortSignal,
 ): Promise<PreviewBody> {
   assertNotRedacted(action.joinToken, 'joinToken')
-  const { name, containerNotes } = await checkCanJoin(engine, signal)
+  const { name, containerNotes } = await checkCanJoin(
+    engine,
+    'In the swarm, choose Nodes ▸ Add a node ▸ Over SSH instead, which can turn it off.',
+    signal,
+  )
   const managers = action.remoteAddrs.map(withPort).join(', ')
   return {
     title: `Join ${name} to the swarm at ${managers}?`,
@@ -115,6 +123,7 @@ export async function joinPreview(
 
 async function checkCanJoin(
   engine: Engine,
+  wizardHint: string,
   signal: AbortSignal,
 ): Promise<{ readonly name: string; readonly containerNotes: readonly Consequence[] }> {
   const membership = await readMembership(engine, signal)
@@ -125,7 +134,9 @@ async function checkCanJoin(
     throw new AppError(
       'engine.invalid',
       `Docker on ${membership.name} has “live-restore” turned on, which is incompatible with swarm mode.`,
-      { hint: 'Remove “live-restore” from /etc/docker/daemon.json and restart Docker.' },
+      {
+        hint: `${wizardHint} To turn it off manually, set it to false in /etc/docker/daemon.json and reload Docker.`,
+      },
     )
   }
   return {

@@ -32,7 +32,7 @@ export interface ProblemPageProps {
 export function NoSwarmPage({ connection, onRefresh }: ProblemPageProps) {
   const recoveryInProgress = useRecoveryInProgress(connection.id)
   const blocked = useBlockedWithoutSwarm() ?? recoveryInProgress
-  const setup = useStartSetup()
+  const setup = useStartSetup(connection.id)
   const link = useClusterSelect((state) => state.link)
   const engine = link.state === 'connected' ? `Docker ${link.engineVersion}` : 'Docker'
   const create = () =>
@@ -76,8 +76,8 @@ export function NoSwarmPage({ connection, onRefresh }: ProblemPageProps) {
             }
           />
           <Choice
-            title="Set up several servers"
-            description="Swarmdeck checks your servers over SSH, reports any problems and joins them into one swarm."
+            title="Set up one or more servers"
+            description="Swarmdeck checks your servers over SSH, fixes common problems and joins them into one swarm."
             button={
               <Button variant="default" loading={setup.busy} onClick={() => void setup.start()}>
                 Set up servers…

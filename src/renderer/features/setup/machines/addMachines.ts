@@ -1,6 +1,7 @@
 // Adds, updates and removes the servers in a setup. Servers that are already listed are not added again.
-import type { Endpoint, DiscoveredEndpoint, SshEndpoint } from '../../../../shared/model/connection.ts'
+import type { DiscoveredEndpoint, SshEndpoint } from '../../../../shared/model/connection.ts'
 import type { SetupChoices, SetupMachine, SharedLogin } from '../../../../shared/model/setup/setup.ts'
+import { routeForEndpoint } from '../../../../shared/model/setup/setupChoices.ts'
 import type { ParsedHop } from '../../../../shared/text/sshAddress.ts'
 import { machineHost, machineKey } from '../machineNames.ts'
 import type { ParsedHost } from '../parseHosts.ts'
@@ -94,12 +95,6 @@ function toRoute(host: ParsedHost, shared: SharedLogin): Route {
       socket: '/var/run/docker.sock',
     },
   }
-}
-
-/** Setup runs shell commands, which requires SSH or a local socket. Returns null for other endpoints. */
-export function routeForEndpoint(endpoint: Endpoint): Route | null {
-  if (endpoint.kind === 'ssh') return { kind: 'own', endpoint }
-  return endpoint.kind === 'local' ? { kind: 'local', socket: endpoint.socket } : null
 }
 
 export const addDiscoveredHosts = (choices: SetupChoices, hosts: readonly DiscoveredEndpoint[]): AddResult =>
