@@ -15,6 +15,10 @@ const EQUIVALENTS: ReadonlyArray<readonly [name: string, sentence: string]> = [
   ['Settings ▸ Registries', 'To use registry credentials, run docker login and pass --with-registry-auth.'],
   ['“Remove services not in the file”', 'To remove them, pass --prune.'],
   ['“Keep running images”', 'To keep the running images, pass --resolve-image changed.'],
+  [
+    '“Convert to a stack…”',
+    'If this stack replaces the project, first run docker compose down, without --volumes.',
+  ],
   ['To continue anyway, confirm', 'To deploy anyway, pass --yes.'],
   ['enter the variables again', 'Set the variables, and deploy those files with swarmdeck deploy.'],
   ['“Log in with”', 'The command line cannot prompt for a password, so load a key with ssh-add.'],

@@ -26,6 +26,8 @@ export interface PreflightContext
   readonly otherPorts?: readonly PublishedPort[]
   /** The networks that the change creates. */
   readonly newNetworks?: readonly AddressPool[]
+  /** A Compose project that is taken down before the change. */
+  readonly replacedProject?: { readonly nodeId: string; readonly name: string } | undefined
 }
 
 export interface Facts extends PreflightContext {

@@ -47,6 +47,8 @@ import type { LiveSwarm } from './readLiveSwarm.ts'
 import type { NodeQuery, NodeInspection } from './inspectNodes.ts'
 import { lookUpImages, type LookedUpImage } from './lookUpImages.ts'
 import { planNetworks, toAddressPool } from './planNetworks.ts'
+import { findNetworkConflicts, listNetworkNames } from './findNetworkConflicts.ts'
+import type { ReplacedProject } from './replacedProject.ts'
 import { planObjects } from './planSecretsAndConfigs.ts'
 import { toDockerService, planOrphanedService, planServices, proposeDeploy } from './planServices.ts'
 import { findPortCycles } from '../deploy/movePublishedPort.ts'
@@ -87,6 +89,7 @@ export interface PlanOptions {
   readonly rollbackTarget?: StoredRevision
   readonly isUnattended?: boolean
   readonly renewCredentials?: boolean | undefined
+  readonly replacedProject?: ReplacedProject | undefined
   /** Additional warnings and errors to include in the plan, such as warnings from the Compose loader. */
   readonly findings: readonly PlanFinding[]
 }
@@ -115,7 +118,7 @@ export async function createDeployPlan(
   signal: AbortSignal,
 ): Promise<PendingPlan> {
   const { engine, state, logins, history } = deps
-  const { stack, file, source, prune, connectionId, rollbackTarget } = options
+  const { stack, file, source, prune, connectionId, rollbackTarget, replacedProject } = options
   const resolveImage = options.keepImages === true ? 'changed' : options.resolveImage
   const requestsFromFile = stackRequests(file, stack, engine.apiVersion)
   const live = await withStartingTasks(engine, deps.live, stack, signal)
@@ -139,19 +142,24 @@ export async function createDeployPlan(
       shouldResolveImage(toDockerService(liveByName.get(name)), spec, resolveModeFor(name)),
     )
     .map(({ spec }) => imageIn(spec))
+  const volumeNames = findDesiredVolumes([...requests.services, ...stackServices]).map(({ name }) => name)
+  // A routine deploy must not contact every node only for networks that its services already use.
+  const checksNetworks =
+    volumeNames.length + ports.length > 0 ||
+    requests.services.some(({ name }) => !liveByName.has(name)) ||
+    listNetworkNames(requests).some((name) => !live.networks.some((each) => each.name === name))
   const [resolvedImages, inspection] = await Promise.all([
     lookUpImages(engine, imagesToResolve, logins, signal, deps.imageCache),
     deps.nodes({
-      volumes: new Set(findDesiredVolumes([...requests.services, ...stackServices]).map(({ name }) => name)),
+      volumes: new Set(volumeNames),
+      networks: checksNetworks ? listNetworkNames(requests) : [],
       ports: new Set(ports.map(({ port }) => port)),
       paths: listUnpinnedPaths(requests.services, [...state.nodes.values()]),
     }),
   ])
 
-  const networks = planNetworks(requests.networks, live.networks, stack, {
-    manager: state.info?.nodeName ?? 'the connected manager',
-    nodes: [...state.nodes.values()],
-  })
+  const nodes = [...state.nodes.values()]
+  const networks = planNetworks(requests.networks, live.networks, stack, { nodes })
   const lookups = {
     isSame: options.isSameSecret,
     keyOf: (kind: 'secret' | 'config', name: string) => findComposeKey(file, stack, kind, name) ?? name,
@@ -194,7 +202,6 @@ export async function createDeployPlan(
   const names = new Set(requests.services.map(({ name }) => name))
   const orphans = stackServices.filter((each) => !names.has(each.name))
   const removed = prune ? orphans : []
-  const nodes = [...state.nodes.values()]
   const volumePlan = planVolumes({
     stack,
     findings: options.findings,
@@ -236,6 +243,7 @@ export async function createDeployPlan(
     readVolumes: async () => inspection.volumes,
     lookUpImage: async (image) =>
       (await lookUpImages(engine, [image], logins, signal, deps.imageCache)).get(image) ?? null,
+    replacedProject,
     newNetworks: networks.desired.map(toAddressPool),
     otherPorts: [
       ...remaining.flatMap(({ name, spec }) => publishedPorts(name, spec)),
@@ -247,6 +255,14 @@ export async function createDeployPlan(
   })
   const { dataRisks, outageRisks } = listRisks(problems)
   const findings: PlanFinding[] = [
+    ...findNetworkConflicts(requests, {
+      stack,
+      live: live.networks,
+      localNetworks: inspection.localNetworks,
+      managerId: state.info?.nodeId,
+      nodes,
+      replacedProject,
+    }),
     ...findMissingExternals(requests, live),
     ...findLongNames(requests),
     ...findNameConflicts(desiredServices, stack),
@@ -425,9 +441,6 @@ export function findOlderObjects(
   })
 }
 
-/** Every Docker engine has these networks, so they need no check. */
-const BUILT_IN_NETWORKS = new Set(['host', 'bridge', 'none', 'default', ''])
-
 const missingFinding = (code: string, message: string, hint: string, item: string): PlanFinding => ({
   severity: 'error',
   code,
@@ -438,30 +451,9 @@ const missingFinding = (code: string, message: string, hint: string, item: strin
 })
 
 export function findMissingExternals(requests: StackRequests, live: LiveSwarm): PlanFinding[] {
-  const networks = requests.externalNetworks.flatMap((name) => {
-    if (BUILT_IN_NETWORKS.has(name)) return []
-    const matchingNetworks = live.networks.filter((each) => each.name === name || each.id === name)
-    if (matchingNetworks.some(({ scope }) => scope === 'swarm')) return []
-    const [local] = matchingNetworks
-    return [
-      local === undefined
-        ? missingFinding(
-            'plan.networkMissing',
-            `The external network ${name} does not exist.`,
-            `Create it first: docker network create -d overlay ${name}`,
-            name,
-          )
-        : missingFinding(
-            'plan.networkScope',
-            `The external network ${name} is local to one node (${local.driver}), but services need a swarm-wide network.`,
-            'Create an overlay network and use it instead.',
-            name,
-          ),
-    ]
-  })
   // Like the Docker CLI, ignore objects that are declared but not used by any service.
   const used = requests.services.map(({ spec }) => usedObjects(spec))
-  const objects = (['secret', 'config'] as const).flatMap((kind) => {
+  return (['secret', 'config'] as const).flatMap((kind) => {
     const needed = new Set(used.flatMap((each) => each[`${kind}s`]))
     const declared = kind === 'secret' ? requests.externalSecrets : requests.externalConfigs
     const names = declared.filter((name) => needed.has(name))
@@ -477,5 +469,4 @@ export function findMissingExternals(requests: StackRequests, live: LiveSwarm): 
         ),
       )
   })
-  return [...networks, ...objects]
 }

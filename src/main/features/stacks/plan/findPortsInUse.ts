@@ -7,6 +7,7 @@ import type { Json } from '../../../core/compose/buildDeployRequests.ts'
 import { formatList } from '../../../core/actions/previewText.ts'
 import { findEligibleNodes, publishedPorts, type PublishedPort } from '../../services/index.ts'
 import type { PortBinding, NodeInspection } from './inspectNodes.ts'
+import { CONVERT_HINT } from './replacedProject.ts'
 
 export interface PortCheckContext {
   readonly desired: ReadonlyArray<{ readonly name: string; readonly spec: Json }>
@@ -28,7 +29,7 @@ export function findPortsInUse({ desired, stackServices, nodes, holders }: PortC
       const conflicts = candidates.flatMap(({ id, hostname }) =>
         (holders.get(id) ?? [])
           .filter((each) => each.port === port.port && isConflict(each, port, stackServices))
-          .map(({ container, service }) => ({ hostname, container, service })),
+          .map((holder) => ({ ...holder, hostname })),
       )
       return [...Map.groupBy(conflicts, ({ container, service }) => service ?? container).values()].map(
         (group) =>
@@ -37,6 +38,7 @@ export function findPortsInUse({ desired, stackServices, nodes, holders }: PortC
             group.map(({ hostname }) => hostname),
             group[0]?.service ?? null,
             group[0]?.container ?? '',
+            group[0]?.project,
           ),
       )
     }),
@@ -58,12 +60,13 @@ function createPortWarning(
   hostnames: readonly string[],
   service: string | null,
   container: string,
+  project: string | undefined,
 ): PlanFinding {
   const [owner, effect] =
     service !== null
       ? [`the service ${service}`, `tasks of ${name} cannot be scheduled on nodes where the port is in use`]
       : [
-          `the container ${container}`,
+          `the container ${container}${project === undefined ? '' : ` of the Compose project ${project}`}`,
           host
             ? `tasks of ${name} will fail on nodes where the port is in use`
             : `the routing mesh will take over the port, so ${container} will be unreachable on that port`,
@@ -72,9 +75,12 @@ function createPortWarning(
     severity: 'warning',
     code: 'plan.portHeld',
     message: `Port ${port} on ${formatList(hostnames)} is taken by ${owner}: ${effect}.`,
-    hint: host
-      ? `Publish a different port, free up this port, or add a constraint that keeps ${name} off these nodes.`
-      : 'Publish a different port, or change the port that the existing container publishes.',
+    hint:
+      project !== undefined
+        ? `${CONVERT_HINT} For a separate application, publish a different port.`
+        : host
+          ? `Publish a different port, free up this port, or add a constraint that keeps ${name} off these nodes.`
+          : 'Publish a different port, or change the port that the existing container publishes.',
     item: name,
     place: null,
   }

@@ -12,7 +12,9 @@ let fake: FakeEngine
 afterEach(() => fake.close())
 
 const published = (port: number) => ({ PrivatePort: 80, PublicPort: port, Type: 'tcp' })
+const Labels = { 'com.docker.compose.project': 'shop' }
 const containers = [
+  { Id: 'd', Names: ['/replaced'], State: 'running', Ports: [published(80)], Labels },
   { Id: 'a', Names: ['/nginx'], State: 'running', Ports: [published(80), published(80), published(81)] },
   { Id: 'b', Names: ['/old'], State: 'exited', Ports: [published(80)] },
   { Id: 'c', Names: ['/inner'], State: 'running', Ports: [{ PrivatePort: 80, Type: 'tcp' }] },
@@ -30,7 +32,11 @@ async function inspect(volumes: readonly string[], ports: readonly string[], ...
     close: async () => {},
   }
   const nodes = ['node1', ...others].map((id) => [id, sampleNode({ id })] as const)
-  const query: NodeQuery = { volumes: new Set(volumes), ports: new Set(ports) }
+  const query: NodeQuery = {
+    volumes: new Set(volumes),
+    ports: new Set(ports),
+    replacedProject: { nodeId: 'node1', name: 'shop' },
+  }
   const startedAt = performance.now()
   const result = await inspectNodes(
     { ...emptyClusterState({ state: 'idle' }), nodes: new Map(nodes) },

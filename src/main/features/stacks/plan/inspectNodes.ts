@@ -1,4 +1,4 @@
-// Queries each node for the stack's volumes, host paths and images, and for containers that use its published ports.
+// Queries each node for the stack's volumes, networks, host paths and images, and for containers that use its ports.
 // Managers do not have this information. Slow nodes are skipped.
 import type { ActionTools, FoundVolume, VolumesByNode } from '../../../core/actions/actionTools.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
@@ -12,10 +12,13 @@ import { boundFolderOf } from '../../../../shared/storage/hostPaths.ts'
 import { inspectImage } from '../../../core/docker/api/images.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { inspectHostPaths } from '../../../core/hosts/inspectHostPaths.ts'
+import { listRawNetworks } from '../../../core/docker/api/networks.ts'
+import { parseLiveNetwork, type LiveNetwork } from './readLiveSwarm.ts'
+import { isReplaced, type ReplacedProject } from './replacedProject.ts'
 
 /** Total timeout for inspecting all nodes. */
 const TIMEOUT_MS = 4000
-/** A shorter timeout applies if only ports are checked, because a port conflict is just a warning. */
+/** A shorter timeout applies if only ports and networks are checked, because no data depends on them. */
 const PORTS_ONLY_TIMEOUT_MS = 1000
 /** Longer than the time after which `inspectHostPaths` skips a path that hangs. */
 const PATHS_TIMEOUT_MS = 8000
@@ -26,6 +29,7 @@ export interface PortBinding {
   readonly container: string
   /** Null for a standalone container. */
   readonly service: string | null
+  readonly project?: string | undefined
   /** For example, `80/tcp`. */
   readonly port: string
 }
@@ -34,6 +38,8 @@ export interface NodeInspection {
   readonly volumes: VolumesByNode
   /** The containers that use the requested ports, by node ID. */
   readonly holders: ReadonlyMap<string, readonly PortBinding[]>
+  /** The local networks that have a requested name, by node ID. */
+  readonly localNetworks?: ReadonlyMap<string, readonly LiveNetwork[]> | undefined
   /** By node ID and path. */
   readonly hostPaths?: ReadonlyMap<string, ReadonlyMap<string, HostPathInfo>> | undefined
   /** The requested images that each node has. */
@@ -48,6 +54,9 @@ export interface NodeQuery {
   /** If set, the folders that the volumes bind are inspected too. */
   readonly paths?: readonly string[]
   readonly images?: readonly string[]
+  readonly networks?: readonly string[]
+  /** Its containers hold no ports. */
+  readonly replacedProject?: ReplacedProject | undefined
   /** The nodes to inspect. Defaults to all nodes. */
   readonly nodeIds?: readonly string[] | undefined
 }
@@ -56,7 +65,15 @@ export interface NodeQuery {
 export async function inspectNodes(
   state: ClusterState,
   stack: string,
-  { volumes: names, ports, paths, images: imageNames = [], nodeIds }: NodeQuery,
+  {
+    volumes: names,
+    ports,
+    paths,
+    images: imageNames = [],
+    networks = [],
+    replacedProject,
+    nodeIds,
+  }: NodeQuery,
   nodeHost: ActionTools['nodeHost'],
   signal: AbortSignal,
 ): Promise<NodeInspection> {
@@ -64,7 +81,8 @@ export async function inspectNodes(
   const holders = new Map<string, readonly PortBinding[]>()
   const hostPaths = new Map<string, ReadonlyMap<string, HostPathInfo>>()
   const images = new Map<string, readonly string[]>()
-  if (names.size + ports.size === 0 && !paths?.length) return { volumes, holders }
+  const localNetworks = new Map<string, readonly LiveNetwork[]>()
+  if (names.size + ports.size + networks.length === 0 && !paths?.length) return { volumes, holders }
   const deadline = withTimeout(
     signal,
     paths?.length ? PATHS_TIMEOUT_MS : names.size === 0 ? PORTS_ONLY_TIMEOUT_MS : TIMEOUT_MS,
@@ -91,6 +109,16 @@ export async function inspectNodes(
       imageNames.filter((_, index) => results[index]?.status === 'fulfilled'),
     )
   }
+  const readNetworks = async (id: string, host: Host) => {
+    if (networks.length === 0) return
+    const all = await listRawNetworks(await host.engine(deadline), deadline, {
+      filters: { scope: ['local'] },
+    })
+    localNetworks.set(
+      id,
+      all.map(parseLiveNetwork).filter(({ name }) => networks.includes(name)),
+    )
+  }
   const readVolumesAndPorts = async (id: string, host: Host) => {
     const engine = await host.engine(deadline)
     const containers = listNodeContainers(engine, deadline)
@@ -98,7 +126,8 @@ export async function inspectNodes(
       containers,
       names.size === 0 ? null : listNodeVolumes(engine, false, deadline, containers),
     ])
-    holders.set(id, findPortBindings(nodeContainers, ports))
+    const remaining = nodeContainers.filter(({ project }) => !isReplaced(replacedProject, id, project))
+    holders.set(id, findPortBindings(remaining, ports))
     if (nodeVolumes === null) return
     volumes.set(
       id,
@@ -112,7 +141,7 @@ export async function inspectNodes(
   const inspection = forEachConcurrent(nodes, CONCURRENCY, async ({ id }) => {
     try {
       const host = await nodeHost(id, deadline)
-      await Promise.allSettled([readVolumesAndPorts(id, host), readImages(id, host)])
+      await Promise.allSettled([readVolumesAndPorts(id, host), readImages(id, host), readNetworks(id, host)])
       await readPaths(id, host)
     } catch {
       // Ignore the error. The plan reports this node as not checked, and the Volumes page shows the reason.
@@ -127,6 +156,7 @@ export async function inspectNodes(
   return {
     volumes: new Map(volumes),
     holders: new Map(holders),
+    localNetworks: new Map(localNetworks),
     hostPaths: new Map(hostPaths),
     images: new Map(images),
   }
@@ -138,9 +168,9 @@ const findPortBindings = (
 ): PortBinding[] =>
   containers
     .filter(({ running }) => running)
-    .flatMap(({ name, service, ports: published }) =>
+    .flatMap(({ name, service, project, ports: published }) =>
       // Remove duplicates, because Docker lists a port's IPv4 and IPv6 bindings separately.
       [...new Set(published)]
         .filter((port) => ports.has(port))
-        .map((port) => ({ container: name, service, port })),
+        .map((port) => ({ container: name, service, project, port })),
     )

@@ -45,6 +45,8 @@ import {
 } from './keepRotatedSecrets.ts'
 import { versionConfigsAndSecrets } from './versionConfigsAndSecrets.ts'
 import { lookUpImages, type LookedUpImage } from './lookUpImages.ts'
+import type { NodeQuery } from './inspectNodes.ts'
+import type { ReplacedProject } from './replacedProject.ts'
 import { pinStack } from '../storageNode/pinStack.ts'
 
 export interface PlanRequest {
@@ -74,6 +76,7 @@ export interface PlanRequest {
   /** See the contract of `stacks.plan`. */
   readonly prepareStorage?: boolean | undefined
   readonly storageNodes?: StorageChoices | undefined
+  readonly replacedProject?: ReplacedProject | undefined
 }
 
 export interface PlanContext {
@@ -135,6 +138,8 @@ export async function planSource(
     env: { ...stacks.variables.getKnown(revision.id) },
   }))
   const imageCache = new Map<string, LookedUpImage>()
+  const inspect = (query: NodeQuery) =>
+    stacks.nodes(request.connectionId, stack, { ...query, replacedProject: request.replacedProject }, signal)
   const pinned = request.prepareStorage
     ? await pinStack(
         {
@@ -149,7 +154,7 @@ export async function planSource(
           state,
           prunedStack: request.prune ? stack : undefined,
           readFreeDisk: () => stacks.freeDisk(request.connectionId, signal),
-          inspect: (query) => stacks.nodes(request.connectionId, stack, query, signal),
+          inspect,
           lookUpImages: (images) =>
             lookUpImages(engine, request.resolveImage === 'never' ? [] : images, logins, signal, imageCache),
         },
@@ -193,7 +198,7 @@ export async function planSource(
       scaledByLoad: stacks.scaledByLoad(request.connectionId),
       lastLocation: (serviceId) => stacks.lastLocation(request.connectionId, serviceId),
       nodeHost: (nodeId, each) => stacks.nodeHost(request.connectionId, nodeId, each),
-      nodes: (query) => stacks.nodes(request.connectionId, request.stack, query, signal),
+      nodes: inspect,
     },
     {
       ...request,

@@ -10,8 +10,6 @@ import type { Planned } from './planSecretsAndConfigs.ts'
 const noRestart = { restarts: false, tasks: 0 } as const
 
 interface ClusterInfo {
-  /** The name of the connected manager. Any local networks in the network list belong to this node. */
-  readonly manager: string
   readonly nodes: ReadonlyArray<{ readonly hostname: string; readonly address: string }>
 }
 
@@ -20,7 +18,7 @@ export function planNetworks(
   requests: StackRequests['networks'],
   live: readonly LiveNetwork[],
   stack: string,
-  { manager, nodes }: ClusterInfo,
+  { nodes }: ClusterInfo,
 ): Planned<StackRequests['networks'][number]> {
   const planned = requests.map((request) => {
     const existing = live.find(({ name, stack: owner }) => name === request.name && owner === stack)
@@ -30,7 +28,7 @@ export function planNetworks(
       const added = fields.map(([name, after]) => ({ name, now: null, after, drift: false }))
       return {
         item: { ...base, id: null, verb: 'create' as const, fields: added, note: '' },
-        finding: [...findNameConflict(request, live, manager), ...subnetFindings(request, live, nodes)],
+        finding: [...findNameConflict(request.name, live), ...subnetFindings(request, live, nodes)],
         request,
       }
     }
@@ -138,35 +136,18 @@ function networkDifferences(body: Json, live: LiveNetwork): string[] {
   ]
 }
 
-function findNameConflict(
-  { name, body }: StackRequests['networks'][number],
-  live: readonly LiveNetwork[],
-  manager: string,
-): PlanFinding[] {
-  const sameNameNetworks = live.filter((each) => each.name === name)
-  const baseFinding = {
-    severity: 'error',
-    code: 'plan.nameTaken',
-    item: name,
-    kind: 'network',
-    place: null,
-  } as const
-  if (sameNameNetworks.some(({ scope }) => scope === 'swarm')) {
-    return [
-      {
-        ...baseFinding,
-        message: `A network named ${name} already exists outside this stack.`,
-        hint: 'Rename the network, or mark it as external to use the existing one.',
-      },
-    ]
-  }
-  // Older Docker versions let a swarm network and a local network share a name if CheckDuplicate is false.
-  if (sameNameNetworks.length === 0 || body['CheckDuplicate'] === false) return []
+/** `findNetworkConflicts` checks the local networks. */
+function findNameConflict(name: string, live: readonly LiveNetwork[]): PlanFinding[] {
+  if (!live.some((each) => each.name === name && each.scope === 'swarm')) return []
   return [
     {
-      ...baseFinding,
-      message: `A local network named ${name} already exists on ${manager}, possibly from Docker Compose.`,
-      hint: `Remove the network from that node with “docker compose down” or “docker network rm ${name}”. Or give your stack or network a different name.`,
+      severity: 'error',
+      code: 'plan.nameTaken',
+      message: `A network named ${name} already exists outside this stack.`,
+      hint: 'Rename the network, or mark it as external to use the existing one.',
+      item: name,
+      kind: 'network',
+      place: null,
     },
   ]
 }

@@ -16,6 +16,7 @@ import {
 import { parseLiveObject, type LiveNetwork, type LiveSwarm } from './readLiveSwarm.ts'
 import type { PortBinding } from './inspectNodes.ts'
 import { planNetworks } from './planNetworks.ts'
+import { findNetworkConflicts, type NetworkContext } from './findNetworkConflicts.ts'
 import { planObjects } from './planSecretsAndConfigs.ts'
 import { withCurrentReplicas } from './autoscaledReplicas.ts'
 import { findVirtualIpProblems } from './findVirtualIpProblems.ts'
@@ -210,10 +211,9 @@ describe('ports in use by a container', () => {
 })
 
 describe('external objects', () => {
-  it('are reported if they are used but missing or node-local', () => {
+  it('are reported if they are used but missing', () => {
     const needs = {
       ...requests,
-      externalNetworks: ['edge', 'local', 'gone', 'host'],
       externalSecrets: ['key'],
       externalConfigs: ['motd', 'unused'],
       services: [
@@ -228,13 +228,7 @@ describe('external objects', () => {
         },
       ],
     }
-    const live = {
-      ...swarm,
-      networks: [network('edge'), network('local', { scope: 'local', driver: 'bridge' })],
-    }
-    expect(findMissingExternals(needs, live).map(({ code, item }) => [code, item])).toEqual([
-      ['plan.networkScope', 'local'],
-      ['plan.networkMissing', 'gone'],
+    expect(findMissingExternals(needs, swarm).map(({ code, item }) => [code, item])).toEqual([
       ['plan.secretMissing', 'key'],
       ['plan.configMissing', 'motd'],
     ])
@@ -242,7 +236,7 @@ describe('external objects', () => {
 })
 
 describe('networks', () => {
-  const cluster = { manager: 'node1', nodes: [{ hostname: 'node1', address: '192.168.7.11' }] }
+  const cluster = { nodes: [{ hostname: 'node1', address: '192.168.7.11' }] }
   const requested = [
     { name: 'shop_net', body: { Driver: 'overlay', Attachable: true, Options: { encrypted: '' } } },
   ]
@@ -280,15 +274,58 @@ describe('networks', () => {
     expect(findings.map((each) => each.severity)).toEqual(severity === null ? [] : [severity])
     expect(findings[0]?.message ?? '').toContain(message)
   })
+})
 
-  it('are an error if a local Compose network has the name and Docker checks for duplicates', () => {
-    const left = [network('shop_net', { scope: 'local', driver: 'bridge' })]
-    const { findings } = planNetworks(requested, left, 'shop', cluster)
-    expect(findings).toMatchObject([{ severity: 'error', code: 'plan.nameTaken', kind: 'network' }])
-    expect(findings[0]?.message).toContain('already exists on node1')
-    expect(findings[0]?.hint).toContain('docker network rm shop_net')
-    const older = requested.map(({ name, body }) => ({ name, body: { ...body, CheckDuplicate: false } }))
-    expect(planNetworks(older, left, 'shop', cluster).findings).toEqual([])
+describe('a local network with the same name', () => {
+  const nodes = ['node1', 'node2', 'node3'].map((id) => sampleNode({ id, hostname: id }))
+  const labels = { 'com.docker.compose.project': 'shop' }
+  const bridge = network('net', { id: 'bridge', scope: 'local', driver: 'bridge', labels })
+  const onManager = { live: [bridge] }
+  const onWorker = { localNetworks: new Map([['node2', [bridge]]]) }
+  const replacing = (nodeId: string, name = 'shop') => ({ replacedProject: { nodeId, name } })
+  const check = (context: Partial<NetworkContext>, pin = '', more: Partial<StackRequests> = {}) => {
+    const Placement = { Constraints: pin === '' ? [] : [`node.hostname==${pin}`] }
+    const spec = { TaskTemplate: { Networks: [{ Target: 'net' }], Placement } }
+    return findNetworkConflicts(
+      {
+        ...requests,
+        networks: [{ name: 'net', body: {} }],
+        services: [{ key: 'a', name: 'a', spec }],
+        ...more,
+      },
+      { stack: 'shop', live: [], managerId: 'node1', nodes, ...context },
+    )
+  }
+
+  it.each<[string, Partial<NetworkContext>, string, string?]>([
+    ['on the manager', onManager, 'node3', 'error'],
+    ['on the only eligible node', onWorker, 'node2', 'error'],
+    ['on one of several eligible nodes', onWorker, '', 'warning'],
+    ['as an existing overlay', { ...onWorker, live: [network('net')] }, 'node2', 'warning'],
+    ['on an excluded node', onWorker, 'node3'],
+    ['that the stack created', { live: [{ ...bridge, stack: 'shop' }] }, ''],
+    ['in the replaced project on the manager', { ...onManager, ...replacing('node1') }, ''],
+    ['in the replaced project on a worker', { ...onWorker, ...replacing('node2') }, ''],
+    ['if another node’s project is replaced', { ...onManager, ...replacing('node2') }, '', 'error'],
+    ['if another project is replaced', { ...onManager, ...replacing('node1', 'blog') }, '', 'error'],
+  ])('%s', (_, context, pin, severity) => {
+    const hint = expect.stringContaining('Convert to a stack…')
+    expect(check(context, pin)).toMatchObject(severity ? [{ code: 'plan.nameTaken', severity, hint }] : [])
+  })
+
+  it('is allowed if Docker does not check for duplicates', () => {
+    expect(check(onManager, '', { networks: [{ name: 'net', body: { CheckDuplicate: false } }] })).toEqual([])
+  })
+
+  it('must be removed before an external overlay can take its name', () => {
+    const external = { networks: [], externalNetworks: ['net', 'host'] }
+    const hint = expect.stringContaining('docker network rm net')
+    const live = [network('net')]
+    for (const context of [onManager, onWorker])
+      expect(check(context, '', external)).toMatchObject([{ code: 'plan.networkScope', hint }])
+    expect(check({ ...onWorker, live }, '', external)).toMatchObject([{ code: 'plan.nameTaken', hint }])
+    expect(check({}, '', external)).toMatchObject([{ code: 'plan.networkMissing' }])
+    expect(check({ live }, '', external)).toEqual([])
   })
 })
 

@@ -129,7 +129,7 @@ export function parseLiveService(raw: unknown): LiveService {
   }
 }
 
-function parseLiveNetwork(raw: unknown): LiveNetwork {
+export function parseLiveNetwork(raw: unknown): LiveNetwork {
   const network = parseRecord(networkRecord, raw, 'a network')
   return {
     id: network.Id,
