@@ -210,6 +210,8 @@ export async function createDeployPlan(
     live: stackServices,
     nodeVolumes: inspection.volumes,
     hostPaths: inspection.hostPaths,
+    standaloneVolumes: inspection.standaloneVolumes,
+    allServices: live.services,
     nodes,
   })
   const volumes = planVolumeFiles(

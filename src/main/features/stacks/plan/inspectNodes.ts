@@ -12,6 +12,7 @@ import { boundFolderOf } from '../../../../shared/storage/hostPaths.ts'
 import { inspectImage } from '../../../core/docker/api/images.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { inspectHostPaths } from '../../../core/hosts/inspectHostPaths.ts'
+import { COMPOSE_PROJECT_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import { listRawNetworks } from '../../../core/docker/api/networks.ts'
 import { parseLiveNetwork, type LiveNetwork } from './readLiveSwarm.ts'
 import { isReplaced, type ReplacedProject } from './replacedProject.ts'
@@ -34,8 +35,22 @@ export interface PortBinding {
   readonly port: string
 }
 
+/** A volume that no stack created. */
+export interface StandaloneVolume {
+  readonly name: string
+  /** The volume's key in its Compose file, or else its name. */
+  readonly key: string
+  readonly project: string | undefined
+  readonly isMounted: boolean
+  /** The images of the containers that mount the volume. */
+  readonly userImages: readonly string[]
+  readonly projectImages: readonly string[]
+}
+
 export interface NodeInspection {
   readonly volumes: VolumesByNode
+  /** The volumes whose key matches that of a requested volume, by node ID. */
+  readonly standaloneVolumes?: ReadonlyMap<string, readonly StandaloneVolume[]> | undefined
   /** The containers that use the requested ports, by node ID. */
   readonly holders: ReadonlyMap<string, readonly PortBinding[]>
   /** The local networks that have a requested name, by node ID. */
@@ -81,6 +96,7 @@ export async function inspectNodes(
   const holders = new Map<string, readonly PortBinding[]>()
   const hostPaths = new Map<string, ReadonlyMap<string, HostPathInfo>>()
   const images = new Map<string, readonly string[]>()
+  const standaloneVolumes = new Map<string, readonly StandaloneVolume[]>()
   const localNetworks = new Map<string, readonly LiveNetwork[]>()
   if (names.size + ports.size + networks.length === 0 && !paths?.length) return { volumes, holders }
   const deadline = withTimeout(
@@ -129,6 +145,22 @@ export async function inspectNodes(
     const remaining = nodeContainers.filter(({ project }) => !isReplaced(replacedProject, id, project))
     holders.set(id, findPortBindings(remaining, ports))
     if (nodeVolumes === null) return
+    standaloneVolumes.set(
+      id,
+      nodeVolumes.flatMap(({ name, labels, users }) => {
+        const key = labels['com.docker.compose.volume'] ?? name
+        if (stackOf(labels) !== null || names.has(name) || !names.has(`${stack}_${key}`)) return []
+        const project = labels[COMPOSE_PROJECT_LABEL]
+        return {
+          name,
+          key,
+          project,
+          isMounted: users.length > 0,
+          userImages: listImageNames(nodeContainers.filter((each) => each.volumes.includes(name))),
+          projectImages: listImageNames(nodeContainers.filter((each) => each.project === (project ?? ''))),
+        }
+      }),
+    )
     volumes.set(
       id,
       nodeVolumes.flatMap(({ name, driver, options, passwordMark, labels }) => {
@@ -155,12 +187,17 @@ export async function inspectNodes(
   // Return copies of the maps, because a node that responds after the timeout still writes to the originals.
   return {
     volumes: new Map(volumes),
+    standaloneVolumes: new Map(standaloneVolumes),
     holders: new Map(holders),
     localNetworks: new Map(localNetworks),
     hostPaths: new Map(hostPaths),
     images: new Map(images),
   }
 }
+
+/** Docker lists only an image ID if the container's tag has moved to another image. */
+const listImageNames = (containers: readonly EngineContainer[]): string[] =>
+  containers.flatMap(({ image, imageId }) => (image === imageId ? [] : image))
 
 const findPortBindings = (
   containers: readonly EngineContainer[],

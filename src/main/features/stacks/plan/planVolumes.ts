@@ -17,18 +17,16 @@ import { locationOf, toShareMove } from '../../../../shared/storage/shareLocatio
 import { isHostPath } from '../../../../shared/storage/hostPaths.ts'
 import { findCopy, findLocalMounts, type Copy, type DataMount } from '../storageNode/dataMounts.ts'
 import type { NodeInspection } from './inspectNodes.ts'
+import { findEarlierVolume, type EarlierVolumeContext } from './findEarlierVolume.ts'
 
-export interface VolumePlanContext extends Pick<NodeInspection, 'hostPaths'> {
-  readonly stack: string
+export interface VolumePlanContext extends Pick<NodeInspection, 'hostPaths'>, EarlierVolumeContext {
   /** The findings that the plan already has. */
   readonly findings?: readonly PlanFinding[] | undefined
-  readonly desired: readonly DesiredService[]
   /** The stack's services that are not in the stack files but will not be pruned. */
   readonly orphans: readonly LiveService[]
   /** All current services of the stack. */
   readonly live: readonly LiveService[]
   readonly nodeVolumes: VolumesByNode
-  readonly nodes: readonly SwarmNode[]
 }
 
 type Planned = { readonly items: PlanItem[]; readonly findings: PlanFinding[] }
@@ -131,10 +129,8 @@ interface PlannedVolume {
   readonly findings: readonly PlanFinding[]
 }
 
-function planVolume(
-  volume: DesiredVolume,
-  { desired, nodeVolumes, nodes, findings = [] }: VolumePlanContext,
-): PlannedVolume {
+function planVolume(volume: DesiredVolume, context: VolumePlanContext): PlannedVolume {
+  const { desired, nodeVolumes, nodes, findings = [] } = context
   const { name, asked, services } = volume
   const users = desired.filter((service) => services.includes(service.name))
   const eligible = new Set(
@@ -178,6 +174,7 @@ function planVolume(
     },
     findings: [
       ...findOptionMismatch(volume, locations),
+      ...(isCreated && kind === 'local' ? findEarlierVolume(volume, context) : []),
       ...(kind === 'local' && !isAlreadyMounted && !isReported
         ? checkConstraintsReachData(
             volume,
