@@ -74,6 +74,8 @@ interface Container {
   readonly Id: string
   readonly Names: readonly string[]
   State: string
+  /** Merged into the response to an inspect request. */
+  details?: object
   readonly Labels: Labels
   readonly Mounts: ReadonlyArray<{ Type: string; Name: string; Source: string; RW: boolean }>
 }
@@ -97,9 +99,9 @@ export class MemoryNode {
   }
 
   addContainer(name: string, mounts: readonly object[], State = 'running', Labels: Labels = {}): Container {
-    const Mounts = mountsOf(specOf(name, { mounts })).map(({ Type, Source, ReadOnly }) => {
+    const Mounts = mountsOf(specOf(name, { mounts })).map(({ Type, Source, Target, ReadOnly }) => {
       if (Type === 'volume' && !this.volumes.has(Source)) this.addVolume(Source)
-      return { Type, Name: Type === 'volume' ? Source : '', Source, RW: !ReadOnly }
+      return { Type, Name: Type === 'volume' ? Source : '', Source, Destination: Target, RW: !ReadOnly }
     })
     const container = { Id: name, Names: [`/${name}`], State, Labels, Mounts }
     this.containers.set(name, container)
@@ -416,8 +418,15 @@ export class MemorySwarm {
       )
     }
     if (kind !== 'containers') return undefined
-    const { State } = node.containers.get(name) ?? notFound(name)
-    if (method === 'GET') return { State: { Status: State } }
+    const { State, Labels, Mounts, details } = node.containers.get(name) ?? notFound(name)
+    if (method === 'GET')
+      return {
+        State: { Status: State, Running: State === 'running' },
+        Config: { Labels },
+        HostConfig: {},
+        Mounts,
+        ...details,
+      }
     if (State === 'running' && query['force'] !== true) throw new DockerApiError(409, 'container is running')
     node.containers.delete(name)
     return {}

@@ -19,6 +19,7 @@ import {
   type MountedTask,
 } from '../services/index.ts'
 import { readStoppedLocation } from '../../core/state/read/stoppedSpec.ts'
+import type { LastLocation } from '../storage/index.ts'
 import type { PreflightContext } from './check.ts'
 import {
   canSwitchFolder,
@@ -42,19 +43,6 @@ import {
   type NodeReader,
 } from './inspectLocalData.ts'
 import { findStaleCopyRisk } from './staleCopyRisk.ts'
-
-/**
- * The nodes that a service was running on when Swarmdeck last changed it. Docker records this only in the
- * task history, which gets pruned.
- */
-export interface LastLocation {
-  readonly nodes: readonly string[]
-  /**
-   * The result of `getStorageFingerprint` at the time the service was stopped. If the fingerprint has changed
-   * since, the data may have moved and `nodes` is out of date.
-   */
-  readonly stoppedWith?: string | undefined
-}
 
 /**
  * Serializes the service's volume names and placement constraints. A change in the result indicates that the

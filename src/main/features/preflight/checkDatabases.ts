@@ -84,6 +84,13 @@ export const checkDatabaseMount = forEachService(async (service, facts) => {
   )
 })
 
+export const SECOND_SERVER_EFFECTS = {
+  postgres: 'That corrupts the database.',
+  mysql: 'The second server cannot start.',
+  mongodb: 'The second server cannot start.',
+  redis: 'They overwrite each other’s data.',
+}
+
 /**
  * PostgreSQL's lock file holds a process ID, which means nothing in another container, so two servers write
  * to the folder and corrupt it. MySQL and MongoDB lock their files, and Redis replaces its dump file whole.
@@ -94,11 +101,7 @@ export const checkDatabaseFolder = forEachService(async (service, facts) => {
   if (!storage?.mount) return null
   const { source } = storage.mount
   const isPostgres = storage.kind === 'postgres'
-  const effect = isPostgres
-    ? 'That corrupts the database.'
-    : storage.kind === 'redis'
-      ? 'They overwrite each other’s data.'
-      : 'The second server cannot start.'
+  const effect = SECOND_SERVER_EFFECTS[storage.kind]
   const { update, rollback, ...data } = summarizeSpec(after)
   const isLocal = localData(data).includes(source)
   if ((isLocal && maxTasksPerNode(after) === 1) || /\{\{\s*\.Task\.(?:ID|Name)/.test(source)) return null

@@ -6,6 +6,7 @@ import { checkAnonymousVolumes } from './checkAnonymousVolumes.ts'
 import { checkDatabaseFolder, checkDatabaseMount, checkDatabaseVersion } from './checkDatabases.ts'
 import { checkDataLocation, checkUnmountedData } from './checkData.ts'
 import { checkImage } from './checkImage.ts'
+import { checkOtherServers } from './checkOtherServers.ts'
 import { checkRolledBackPin } from './checkPin.ts'
 import { checkPlacement, checkStartFirst, checkStartInterval } from './checkPlacement.ts'
 import { checkExposure, checkPortConflicts, checkRoutingMesh } from './checkPorts.ts'
@@ -18,6 +19,7 @@ export const CHECKS: readonly Check[] = [
   checkStoppedStack,
   checkDatabaseVersion,
   checkDatabaseFolder,
+  checkOtherServers,
   checkDatabaseMount,
   checkAnonymousVolumes,
   checkDataLocation,

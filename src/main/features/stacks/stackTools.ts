@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
 import type { ImageUses } from '../../core/store/imageUsageStore.ts'
-import type { LastLocation } from '../preflight/index.ts'
+import type { LastLocation } from '../storage/index.ts'
 import type { GitDeps } from '../../core/git/runGit.ts'
 import type { PendingPlans } from './plan/pendingPlans.ts'
 import type { NodeQuery, NodeInspection } from './plan/inspectNodes.ts'

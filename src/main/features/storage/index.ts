@@ -117,7 +117,7 @@ export {
 } from './temporaryConstraints.ts'
 export { listNodeContainers, listNodeVolumes, type EngineContainer } from './volumes/nodeVolumes.ts'
 export { passwordFingerprint } from './shares/passwordFingerprint.ts'
-export { createPinStore, type PinStore } from './serviceLocationStore.ts'
+export { createPinStore, type LastLocation, type PinStore } from './serviceLocationStore.ts'
 export { readVolumes, type ReadVolumesDeps } from './volumes/readVolumes.ts'
 export { describeLeftoverVolume } from './volumes/leftoverVolume.ts'
 export { assertNotMounted } from './volumes/removeVolumes.ts'

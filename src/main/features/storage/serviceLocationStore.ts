@@ -2,10 +2,22 @@
 // temporary constraints that keep a service on those nodes.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import type { LastLocation } from '../preflight/index.ts'
 import type { Pin } from '../../core/actions/actionTools.ts'
 import { withStoreErrors } from '../../core/store/database.ts'
 import { hasInstanceExited, createInstanceId } from '../../core/store/processInstance.ts'
+
+/**
+ * The nodes that a service was running on when Swarmdeck last changed it. Docker records this only in the
+ * task history, which gets pruned.
+ */
+export interface LastLocation {
+  readonly nodes: readonly string[]
+  /**
+   * The result of `getStorageFingerprint` at the time the service was stopped. If the fingerprint has changed
+   * since, the data may have moved and `nodes` is out of date.
+   */
+  readonly stoppedWith?: string | undefined
+}
 
 const strings = z.array(z.string())
 const json = z.string().transform((text): unknown => JSON.parse(text))

@@ -5,6 +5,7 @@ import type { StepStatus, StepTools } from '../../../core/actions/acceptedAction
 import type { ActionTools } from '../../../core/actions/actionTools.ts'
 import { formatList, pluralize } from '../../../core/actions/previewText.ts'
 import { CONNECTION_TIMEOUT_MS } from '../../../core/actions/timeouts.ts'
+import { watchRemoval } from '../../../core/actions/watchRemoval.ts'
 import { watchServiceUpdate, createBatchReader } from '../../../core/actions/watchServiceUpdate.ts'
 import type { ProgressPoller, PollStatus } from '../../../core/actions/progressPoller.ts'
 import {
@@ -19,6 +20,7 @@ import {
 import type { ObjectIds } from '../../../core/compose/convert/secretsAndConfigs.ts'
 import { imageOf } from '../../../core/compose/convert/updateSpec.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
+import { findReplacedServers } from '../../preflight/index.ts'
 import { createVolumeWithFiles } from '../../storage/index.ts'
 import { applyObject, createNetwork, removeObject } from './applyObjects.ts'
 import { applyService } from './applyService.ts'
@@ -190,10 +192,13 @@ export function runDeploySteps(
     },
   })
 
-  const isRemovedFirst = ({ name }: LiveService): boolean => pendingPlan.removedFirst.has(name)
+  const replacedServers = findReplacedServers(removed, services)
+  const isRemovedFirst = (service: LiveService): boolean =>
+    pendingPlan.removedFirst.has(service.name) || replacedServers.includes(service)
   const steps = inPhases([
     ...folders.map((folder) => [createFolderStep(folder)]),
     removed.filter(isRemovedFirst).map(removeServiceStep),
+    replacedServers.map(waitForExitStep),
     networks.map(createNetworkStep),
     pendingPlan.objects.filter(({ verb }) => verb !== 'leave').map(applyObjectStep),
     fills.map(fillVolumeStep),
@@ -227,6 +232,17 @@ export function runDeploySteps(
   }
   return confirmSpecs(runSteps(steps, summary, tools, signal), pendingPlan.services, tools, signal)
 }
+
+const waitForExitStep = ({ id, name }: LiveService): Step => ({
+  title: `Wait for ${name} to stop`,
+  abortsAllOnError: true,
+  async *run(tools, stop) {
+    const result = yield* watch(tools, stop, watchRemoval(id, name))
+    if (result === null) return { state: 'stopped' }
+    if (result.state === 'converged') return { state: 'done', detail: result.detail }
+    throw new AppError('operation.failed', `${name} did not stop. ${result.detail}.`)
+  },
+})
 
 type ServiceResults = Map<string, Pick<PollStatus, 'state' | 'detail' | 'exitCode'>>
 

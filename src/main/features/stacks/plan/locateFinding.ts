@@ -19,6 +19,7 @@ const SETTINGS: Readonly<Record<string, readonly string[]>> = {
   'plan.sshPort': ['ports'],
   'plan.sshPortUnchecked': ['ports'],
   'plan.traefikApi': ['ports'],
+  'plan.databaseInUse': ['volumes'],
   'plan.sharedDatabaseFolder': ['deploy.replicas', 'deploy.mode'],
   'plan.routeInContainerLabels': ['labels'],
   'plan.routeNetwork': ['networks'],

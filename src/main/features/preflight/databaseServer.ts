@@ -1,0 +1,84 @@
+// Describes a database server's data in a form that can be compared between services and containers.
+import { posix } from 'node:path'
+import { runsOnlyClients, runsServer } from '../../../shared/databases/databaseCommand.ts'
+import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
+import type { DatabaseKind } from '../../../shared/model/data/databaseStorage.ts'
+import { classifyMount, hostPathOf, type MountFacts } from '../../../shared/storage/classifyMount.ts'
+import { cleanPath } from '../../../shared/storage/hostPaths.ts'
+import { locationOf } from '../../../shared/storage/shareLocation.ts'
+import { getPath, listOf, recordOf, textOf, type Json } from '../../../shared/util/json.ts'
+import { toMountFacts } from '../../core/state/records/mountsRecord.ts'
+import { mountsOf } from '../services/index.ts'
+import { isDisposable, mountAt } from './dataRisk.ts'
+
+export interface DatabaseServer {
+  readonly kind: DatabaseKind
+  readonly mount: MountFacts
+  /** The path of the engine's marker file within the mount's source. */
+  readonly file: string
+  /** According to the spec alone. */
+  readonly isShared: boolean
+  /** False if the command is an unknown script, or if Redis is a cache or may write other files. */
+  readonly isCertain: boolean
+}
+
+export type NodeVolumes = ReadonlyMap<string, Pick<MountFacts, 'driver' | 'options'>>
+
+/** Returns null for a client, for a read-only mount, and for a folder that a template makes unique. */
+export function findDatabaseServer(spec: Json): DatabaseServer | null {
+  const storage = databaseStorage(spec)
+  const mount = storage?.mount && mountAt(mountsOf(spec), storage.mountAt)
+  if (!storage || !mount || mount.ReadOnly) return null
+  const container = (key: string) => listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', key))
+  const command = [...container('Command'), ...container('Args')].map(textOf)
+  if (runsOnlyClients(command, { mountsData: false, hasRemoteHost: false })) return null
+  if (command.some((word) => /-sentinel\b/.test(word))) return null
+  if (/\{\{\s*\.(?:Service|Task\.(?:ID|Name))/.test(JSON.stringify([mount, storage.folder]))) return null
+  const raw = container('Mounts').find(
+    (each) => cleanPath(textOf(getPath(each, 'Target'))) === storage.mountAt,
+  )
+  const facts = toMountFacts(mount)
+  return {
+    kind: storage.kind,
+    mount: facts,
+    file: posix.join(textOf(getPath(raw, 'VolumeOptions', 'Subpath')), storage.marker),
+    isShared: classifyMount(facts, recordOf(spec['Labels'])) === 'shared',
+    isCertain:
+      runsServer(command) &&
+      (storage.kind !== 'redis' || (storage.dumped && !isDisposable(spec, storage.mountAt))),
+  }
+}
+
+/** A node that has the volume ignores the options in the spec. */
+export const resolveMount = (mount: MountFacts, volumes: NodeVolumes | undefined): MountFacts => ({
+  ...mount,
+  ...volumes?.get(mount.source),
+})
+
+/** The share, host path or volume behind a mount. */
+export const rootOf = (mount: MountFacts): string =>
+  (
+    locationOf(mount.options ?? {}, mount.driver || 'local') ??
+    hostPathOf(mount) ??
+    `/var/lib/docker/volumes/${mount.source}/_data`
+  ).replace(/\/$/, '')
+
+export const locateFile = ({ mount, file }: DatabaseServer, volumes?: NodeVolumes): string =>
+  `${rootOf(resolveMount(mount, volumes))}/${file}`
+
+/**
+ * Returns the removed services whose data a changed service may take over, as after a rename. The preflight
+ * ignores removed services, so they must have stopped before the others start.
+ */
+export function findReplacedServers<T extends { readonly spec: Json }>(
+  removed: readonly T[],
+  desired: ReadonlyArray<{ readonly spec: Json; readonly changes: boolean }>,
+): T[] {
+  return removed.filter((old) => {
+    const kind = findDatabaseServer(old.spec)?.kind
+    return (
+      kind !== undefined &&
+      desired.some(({ spec, changes }) => changes && findDatabaseServer(spec)?.kind === kind)
+    )
+  })
+}
