@@ -1,6 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { checkProposal } from '../../../testing/actions/preflightFixture.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
+import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { sampleNode } from '../../../testing/shared/samples.ts'
 import { sampleService, sampleState } from '../../../testing/state/samples.ts'
 import type { Host } from '../../core/hosts/host.ts'
@@ -38,7 +39,7 @@ it.each<[string, Host, number[], boolean?]>([
   ['an unknown program on port 22', hostWith(null, listener('*:22')), [], true],
   ['no information', hostWith(null), [], true],
 ])('reads the SSH ports from %s', async (_, host, ports, isUncertain = false) => {
-  expect(await readSshPorts(host, signal)).toEqual({ ports, isUncertain })
+  expect(await readSshPorts(host, signal)).toMatchObject({ ports, isUncertain })
 })
 
 const state = sampleState({ nodes: ['node1', 'node2'].map((id) => sampleNode({ id, hostname: id })) })
@@ -91,6 +92,45 @@ it.each<[string, object[], object[]?]>([
 ])('contacts no node for %s', async (_, after, before) => {
   const { problems, nodeHost } = await check({ node1: sshOn(22) }, after, before)
   expect([problems, nodeHost.mock.calls]).toEqual([[], []])
+})
+
+const onHostNetwork = { NetworkSettings: { Networks: { host: {} } } }
+const inProject = (name: string) => ({
+  ...onHostNetwork,
+  Labels: { 'com.docker.compose.project': name, 'com.docker.compose.oneoff': 'False' },
+})
+const inContainer = listener('*:80', `${owner('caddy')} ${unit('docker-c0ffee.scope')}`)
+
+it.each<[string, string, string | null, object?]>([
+  ['a process', listener('0.0.0.0:80', owner('nginx')), 'the program nginx'],
+  ['a unit', listener('127.0.0.1:80', unit('caddy.service')), 'the program caddy', inProject('blog')],
+  ['a process in netstat', 'tcp 0 0 :::80 :::* LISTEN 612/nginx: master', 'the program nginx'],
+  ['an unknown program', listener('*:80'), 'a program on the host'],
+  ['a container on the host network', inContainer, 'the container old', inProject('wiki')],
+  ['the replaced project', inContainer, null, inProject('blog')],
+  ['the replaced project, without cgroups', listener('*:80', owner('caddy')), null, inProject('blog')],
+  ['the service itself', inContainer, null, { Labels: { 'com.docker.swarm.service.name': 'git' } }],
+  ['dockerd', listener('*:80', owner('dockerd')), null],
+  ['Docker’s unit', listener('*:80', unit('docker.service')), null],
+  ['docker-proxy', listener('*:80', owner('docker-proxy')), null],
+  ['an unnamed docker-proxy', listener('*:80'), null, { Ports: [{ PublicPort: 80, Type: 'tcp' }] }],
+  ['an IPv6 address', listener('[::1]:80', owner('nginx')), null],
+  ['another port', listener('*:81', owner('nginx')), null],
+])('checks a mesh port against the listener of %s', async (_, socket, expected, container = {}) => {
+  const fake = await fakeEngine(() => ({
+    body: [{ Id: 'c0ffee', Names: ['/old'], State: 'running', ...container }],
+  }))
+  onTestFinished(() => fake.close())
+  const host = { ...hostWith(22, socket, socket), engine: async () => fake.engine }
+  const problems = await checkSshPorts([{ name: 'git', before: null, after: specWith(port(80)) }], {
+    state,
+    signal,
+    isPreview: true,
+    nodeHost: async (id) => (id === 'node1' ? host : sshOn(22)),
+    replacedProject: { nodeId: 'node1', name: 'blog' },
+  })
+  const message = expect.stringContaining(`Port 80/tcp on node1 is taken by ${expected}:`)
+  expect(problems).toMatchObject(expected === null ? [] : [{ code: 'plan.portHeld', message }])
 })
 
 it('allows a port that moves from one service to another', async () => {

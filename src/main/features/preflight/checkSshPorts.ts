@@ -1,5 +1,5 @@
 // Refuses to publish a node's SSH port through the routing mesh, which redirects the port on every node even if
-// sshd listens on it. In host mode, the task only fails to bind the port.
+// sshd listens on it. Another program's port causes a warning. In host mode, the task only fails to bind the port.
 import type { SwarmNode } from '../../../shared/model/swarm/node.ts'
 import { byName } from '../../../shared/text/naturalSort.ts'
 import { waitAtMost, withTimeout } from '../../../shared/util/withTimeout.ts'
@@ -7,10 +7,11 @@ import { formatList } from '../../core/actions/previewText.ts'
 import type { ProposedService } from '../../core/actions/proposal.ts'
 import { forEachConcurrent } from '../../core/jobs/forEachConcurrent.ts'
 import { listPublishedPorts, publishedPorts, type PublishedPort } from '../services/index.ts'
-import { warning, type PreflightContext, type Problem } from './check.ts'
+import { warning, type Facts, type Problem } from './check.ts'
+import { findHostPrograms, type HostProgramContext } from './findHostPrograms.ts'
 import { DEFAULT_SSH_PORT, readSshPorts, type SshPorts } from './readSshPorts.ts'
 
-type Context = Pick<PreflightContext, 'state' | 'nodeHost' | 'signal'>
+type Context = HostProgramContext & Pick<Facts, 'state' | 'isPreview'> & Partial<Pick<Facts, 'removedIds'>>
 
 const TIMEOUT_MS = 8000
 /** Most ports are harmless, so a node that hangs must not delay their deploy. */
@@ -45,7 +46,7 @@ export async function checkSshPorts(
   while (taken.has(suggested)) suggested += 1
   const hint = `Publish another port, such as ${suggested}, or move SSH to another port first.`
 
-  return added.flatMap(({ name, port }): Problem | [] => {
+  const sshProblems = added.flatMap(({ name, port }): Problem | [] => {
     const lockedOut = listNames((result) => result?.ports.includes(port) === true)
     if (lockedOut.length > 0) {
       const message = `Port ${port} is the SSH port of ${formatList(lockedOut)}. If ${name} publishes it, you can no longer log in through that port.`
@@ -59,6 +60,42 @@ export async function checkSshPorts(
     const message = `Port ${port} may be the SSH port of ${formatList(unchecked)}, which Swarmdeck could not check. Publishing it for ${name} would then lock you out.`
     return warning('plan.sshPortUnchecked', name, message, hint)
   })
+  if (context.isPreview !== true) return sshProblems
+  const replaced = new Set([
+    ...added.map(({ name }) => name),
+    ...[...(context.removedIds ?? [])].flatMap((id) => context.state.services.get(id)?.name ?? []),
+  ])
+  const otherPorts = added.filter(({ port }) => port !== DEFAULT_SSH_PORT && !taken.has(port))
+  const programs = await Promise.all(
+    nodes.map(async ({ id, hostname }) => {
+      const listeners = found
+        .get(id)
+        ?.listeners?.filter((each) => otherPorts.some(({ port }) => port === each.port))
+      return (await findHostPrograms(id, listeners ?? [], replaced, context)).map((each) => ({
+        ...each,
+        hostname,
+      }))
+    }),
+  )
+  return [...sshProblems, ...otherPorts.flatMap((each) => describeTakeover(each, programs.flat()))]
+}
+
+function describeTakeover(
+  { name, port }: { readonly name: string; readonly port: number },
+  programs: ReadonlyArray<{ readonly port: number; readonly owner: string; readonly hostname: string }>,
+): Problem[] {
+  const byOwner = Map.groupBy(
+    programs.filter((each) => each.port === port),
+    ({ owner }) => owner,
+  )
+  return [...byOwner].map(([owner, group]) =>
+    warning(
+      'plan.portHeld',
+      name,
+      `Port ${port}/tcp on ${formatList([...new Set(group.map(({ hostname }) => hostname))])} is taken by ${owner}: the routing mesh will send its traffic to ${name} instead.`,
+      'Publish a different port, or free up this port first.',
+    ),
+  )
 }
 
 /** Leaves out the nodes that fail or time out. */

@@ -12,7 +12,7 @@ let fake: FakeEngine
 afterEach(() => fake.close())
 
 const published = (port: number) => ({ PrivatePort: 80, PublicPort: port, Type: 'tcp' })
-const Labels = { 'com.docker.compose.project': 'shop' }
+const Labels = { 'com.docker.compose.project': 'shop', 'com.docker.compose.oneoff': 'False' }
 const containers = [
   { Id: 'd', Names: ['/replaced'], State: 'running', Ports: [published(80)], Labels },
   { Id: 'a', Names: ['/nginx'], State: 'running', Ports: [published(80), published(80), published(81)] },

@@ -16,6 +16,7 @@ const SETTINGS: Readonly<Record<string, readonly string[]>> = {
   'plan.hostPathMissing': ['volumes'],
   'plan.hostPathOnSomeNodes': ['volumes'],
   'plan.databasePort': ['ports'],
+  'plan.portHeld': ['ports'],
   'plan.sshPort': ['ports'],
   'plan.sshPortUnchecked': ['ports'],
   'plan.traefikApi': ['ports'],

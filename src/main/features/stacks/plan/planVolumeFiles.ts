@@ -52,7 +52,8 @@ export function planVolumeFiles(
     return {
       item:
         fills.length === 0 ? item : { ...item, note: `${item.note}. ${count} will be copied from ${folder}` },
-      findings: reason === null ? [] : [emptyVolumeWarning(item.name, folder, reason)],
+      findings:
+        reason === null ? [] : [emptyVolumeWarning(item.name, folder, reason, folderFiles.length > 0)],
       fills: fills.map((node) => ({ ...fillOptions, files: folderFiles, node })),
     }
   })
@@ -74,11 +75,18 @@ function filesIn(folder: string, { files, compose }: Pick<StackSource, 'files' |
   )
 }
 
-const emptyVolumeWarning = (volume: string, folder: string, reason: string): PlanFinding => ({
+const emptyVolumeWarning = (
+  volume: string,
+  folder: string,
+  reason: string,
+  hasFiles: boolean,
+): PlanFinding => ({
   severity: 'warning',
   code: 'plan.volumeEmpty',
   message: `The volume ${volume} will start empty: ${reason}.`,
-  hint: `If the service needs the files in ${folder}, add them to the stack, or upload them once the service is running.`,
+  hint: hasFiles
+    ? 'Restore the connection to each node, or pin the service to a reachable node.'
+    : `If ${folder} is on a node, mount it by its absolute path instead. Otherwise, add the files that the service needs to the stack.`,
   item: volume,
   kind: 'volume',
   place: null,

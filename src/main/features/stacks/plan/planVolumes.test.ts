@@ -5,6 +5,7 @@ import { maskOptions } from '../../../../shared/storage/volumeOptions.ts'
 import type { DesiredService } from './pendingPlans.ts'
 import type { LiveService } from './readLiveSwarm.ts'
 import type { VolumesByNode } from '../../../core/actions/actionTools.ts'
+import type { StandaloneVolume } from './inspectNodes.ts'
 import { planVolumes, type VolumePlanContext } from './planVolumes.ts'
 
 const node = (hostname: string): SwarmNode => ({
@@ -81,6 +82,54 @@ const plan = (overrides: Partial<VolumePlanContext>) =>
   })
 const local = { driver: 'local' }
 
+describe('a new volume with the key of a standalone volume', () => {
+  const findWarnings = (old: Partial<StandaloneVolume>, more: Partial<VolumePlanContext> = {}) => {
+    const volume = {
+      name: 'old',
+      key: 'data',
+      project: undefined,
+      isMounted: false,
+      userImages: [],
+      projectImages: [],
+      ...old,
+    }
+    const db = spec(`shop_${volume.key}`, { Labels: stackLabels })
+    Object.assign(db.TaskTemplate.ContainerSpec, { Image: 'postgres:15' })
+    const web = { TaskTemplate: { ContainerSpec: { Image: 'ghost:5' } } }
+    return plan({
+      desired: [{ ...service(db), key: 'db', name: 'shop_db' }, service(web)],
+      standaloneVolumes: new Map([['id-node2', [volume]]]),
+      ...more,
+    }).findings.filter(({ code }) => code === 'plan.volumeEmpty')
+  }
+  const running = (image: string) => ({
+    project: 'site',
+    userImages: ['postgres'],
+    projectImages: ['postgres', image],
+  })
+
+  it.each<[string, Partial<StandaloneVolume>, number]>([
+    ['a project with the same images', running('docker.io/library/ghost:4'), 1],
+    ['a project that builds the same service', running('site-web'), 1],
+    ['a removed project with a similar name', { project: 'myshop2' }, 1],
+    ['a removed project that the key names', { project: 'ghost', key: 'ghost_data' }, 1],
+    ['a plain volume with a distinctive name', { key: 'kuma' }, 1],
+    ['another application with the same database', running('gitea/gitea'), 0],
+    ['an unrelated project', { project: 'workshop' }, 0],
+    ['a project with a generic name', { project: 'app', key: 'app_data' }, 0],
+    ['a similar name but another image', { project: 'myshop', userImages: ['redis'] }, 0],
+    ['a plain volume with a generic name', { key: 'pgdata' }, 0],
+  ])('warns only about the same application: %s', (_, old, count) => {
+    expect(findWarnings(old)).toHaveLength(count)
+  })
+
+  it('is quiet if a service uses the old volume, or the new one exists', () => {
+    const old = { project: 'myshop' }
+    expect(findWarnings(old, { allServices: [live('myshop_db', spec('old', {}))] })).toEqual([])
+    expect(findWarnings(old, { nodeVolumes: volumeOn('shop_data', local, 'node1') })).toEqual([])
+  })
+})
+
 describe('a volume declared in the files', () => {
   it('is created separately on each eligible node', () => {
     const { items, findings } = plan({ desired: [service(spec('shop_data', { Labels: stackLabels }))] })
@@ -116,7 +165,13 @@ describe('a volume declared in the files', () => {
     const single = { ...spec('shop_data', { Labels: stackLabels }), Mode: { Replicated: { Replicas: 1 } } }
     const seen = volumeOn('shop_data', local, 'node2')
     const [finding] = plan({ desired: [service(single)], nodeVolumes: seen }).findings
-    expect(finding?.message).toBe(
+    expect(finding?.message).toMatch(/^shop_web may start without its existing data, because only node2 has/)
+    const copies = volumeOn('shop_data', local, 'node1', 'node2')
+    expect(plan({ desired: [service(single)], nodeVolumes: copies }).findings[0]?.message).toContain(
+      'node1 and node2 each have',
+    )
+    const running = service(single, live('shop_web', single))
+    expect(plan({ desired: [running], nodeVolumes: seen }).findings[0]?.message).toBe(
       'If shop_web moves to another node, its data in shop_data will be left behind.',
     )
     expect(finding?.hint).toContain('node.hostname == node2')
@@ -150,8 +205,11 @@ describe('a volume declared in the files', () => {
     expect(findings.filter(({ code }) => code === 'plan.dataStays')).toHaveLength(count)
   })
 
-  it('causes one warning if a new service is pinned away from it', () => {
-    const pinned = spec('shop_data', { Labels: stackLabels }, 'node.hostname == node2')
+  it.each([
+    ['owned', { Labels: stackLabels }],
+    ['external', {}],
+  ])('causes one warning if a new service is pinned away from it: %s', (_, options) => {
+    const pinned = spec('shop_data', options, 'node.hostname == node2')
     const warn = (on: string[], more: Partial<VolumePlanContext> = {}) =>
       plan({ desired: [service(pinned)], nodeVolumes: volumeOn('shop_data', local, ...on), ...more }).findings
     const findings = warn(['node1'])

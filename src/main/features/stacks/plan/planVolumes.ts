@@ -108,14 +108,33 @@ function findUnpinnedData(
     .filter((mount) => !findNode(mount, 'file'))
   if (local.length === 0) return []
   const volumes = formatList([...new Set(local.map(({ source }) => source))])
-  const location = (local.flatMap((mount) => findNode(mount, 'data') ?? [])[0] ?? eligible[0])?.hostname
+  const mounted = findLocalMounts(service.live?.spec ?? {}).map(({ source }) => source)
+  const [existing] = local
+    .filter(({ source }) => !mounted.includes(source))
+    .flatMap((mount) => {
+      // `checkConstraintsReachData` reports a volume that only excluded nodes have.
+      const candidates = isHostPath(mount.location) && !findNode(mount, 'data') ? nodes : eligible
+      const hostnames = candidates
+        .filter(({ id }) => findCopy(mount, id, found) === 'data')
+        .map(({ hostname }) => hostname)
+      return hostnames.length === 0 ? [] : { source: mount.source, hostnames }
+    })
+  const location =
+    existing?.hostnames[0] ??
+    (local.flatMap((mount) => findNode(mount, 'data') ?? [])[0] ?? eligible[0])?.hostname
+  const singleTaskMessage =
+    existing === undefined
+      ? `If ${name} moves to another node, its data in ${volumes} will be left behind.`
+      : existing.hostnames.length === 1
+        ? `${name} may start without its existing data, because only ${location} has the data in ${existing.source}.`
+        : `${name} may start without its current data, because ${formatList(existing.hostnames)} each have their own data in ${existing.source}.`
   return [
     {
       severity: 'warning',
       code: 'plan.dataStays',
       message:
         replicas === 1
-          ? `If ${name} moves to another node, its data in ${volumes} will be left behind.`
+          ? singleTaskMessage
           : `The ${replicas} tasks of ${name} may run on different nodes, and each node will keep separate data in ${volumes}.`,
       hint: `Pin the service to one node with a constraint such as node.hostname == ${location}, or put the data on a network share.`,
       item: name,
@@ -151,6 +170,7 @@ function planVolume(volume: DesiredVolume, context: VolumePlanContext): PlannedV
     (uncheckedNodes.length === 0 || !isAlreadyMounted)
   const kind = asked === null ? null : volumeKind(asked['driver'] ?? 'local', asked)
   const share = asked === null ? existing.find(isShare) : undefined
+  const isLocal = kind === null ? existing.every((each) => kindOf(each) === 'local') : kind === 'local'
   const isReported = findings.some(
     ({ code, item }) => code === 'plan.storageNode' && services.includes(item ?? ''),
   )
@@ -175,7 +195,7 @@ function planVolume(volume: DesiredVolume, context: VolumePlanContext): PlannedV
     findings: [
       ...findOptionMismatch(volume, locations),
       ...(isCreated && kind === 'local' ? findEarlierVolume(volume, context) : []),
-      ...(kind === 'local' && !isAlreadyMounted && !isReported
+      ...(isLocal && !isAlreadyMounted && !isReported
         ? checkConstraintsReachData(
             volume,
             existing,
@@ -212,7 +232,7 @@ function checkConstraintsReachData(
       severity: 'warning',
       code: 'plan.storageNode',
       message: `${formatList(services)} will start on ${formatList(to)} without the existing data in ${name} on ${formatList(from)}.`,
-      hint: `To use that data, choose ${from[0]} as the storage node, or change the constraints.`,
+      hint: `To use that data, change the constraints to node.hostname == ${from[0]}.`,
       item: services[0] ?? null,
       place: null,
     },

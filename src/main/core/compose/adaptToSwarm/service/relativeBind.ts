@@ -229,7 +229,7 @@ function bindHint(option: string | null, objectsLabel: string): string {
       : 'Configs are read-only copies of the current files.'
   if (option === 'bind') return 'Enter an absolute path. The plan checks whether the path exists.'
   if (option === 'local')
-    return 'If you added files from this folder to the stack, they are copied to the volume on the first deploy.'
+    return 'If you added files from this folder to the stack, they are copied to the volume on the first deploy. If the data is already on a node, choose “A folder on the node”.'
   return 'Enter the server and path, then copy the service’s files to the share.'
 }
 

@@ -37,7 +37,7 @@ export function adaptVolume(context: RuleContext, name: string): void {
     },
     reason:
       folder === null
-        ? 'In a swarm, each node creates its own empty volume. To use the same data on all nodes, choose a network share.'
+        ? 'A node uses its existing volume with the stack’s prefix, or else creates an empty one. To use the same data on all nodes, choose a network share.'
         : `${folder} is relative to the Compose file and exists on only one host, but tasks can run on any node.`,
     hint: (choice) => {
       const saved = findSavedShare(context, choice.way)
