@@ -22,6 +22,7 @@ import { updateServiceSpec } from '../../services/index.ts'
 import { readServiceMounts } from '../mounts/serviceMounts.ts'
 import type { VolumeSpec } from '../volumes/volumeApi.ts'
 import { nodeReference } from '../../../../shared/swarm/nodeIdentity.ts'
+import { getPath, recordOf, textOf } from '../../../../shared/util/json.ts'
 import { abortAfter } from '../../../../shared/util/withTimeout.ts'
 
 export interface VolumeMove {
@@ -153,13 +154,17 @@ const mount = z.looseObject({
 })
 const mounts = z.looseObject({ Mounts: z.array(mount).nullish() })
 
+const isPlainDriver = (config: unknown): boolean =>
+  (textOf(getPath(config, 'Name')) || 'local') === 'local' &&
+  Object.keys(recordOf(getPath(config, 'Options'))).length === 0
+
 export function movedSpec(spec: RawSpec, { from, to, noCopy, constraints }: VolumeMove): RawSpec {
   const container = mounts.parse(spec.TaskTemplate.ContainerSpec ?? {})
   const isPlain = to.driver === 'local' && Object.keys(to.options).length === 0
   const moved = (container.Mounts ?? []).map((each) => {
     if (each.Type !== 'volume' || each.Source !== from) return each
     // Keep the mount unchanged if only the node changes.
-    if (to.name === from && isPlain && (each.VolumeOptions?.['DriverConfig'] ?? null) === null) return each
+    if (to.name === from && isPlain && isPlainDriver(each.VolumeOptions?.['DriverConfig'])) return each
     const { DriverConfig: _, Labels: __, ...otherOptions } = each.VolumeOptions ?? {}
     const options = {
       ...otherOptions,
