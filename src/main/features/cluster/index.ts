@@ -10,6 +10,7 @@ import { findManagerWithLeader } from './recovery/diagnoseQuorum.ts'
 import type { ClusterTools } from './clusterTools.ts'
 import { clusterActions } from './actions.ts'
 
+export { listStandaloneContainers, type StandaloneContainer } from './engine/standaloneContainers.ts'
 export { inspectWithRetry, isActiveManager, waitForMembership } from './engine/restartChecks.ts'
 export { startNewCluster, waitForLeadership } from './recovery/forceNewClusterHelpers.ts'
 export { createOverlayRepair } from './restore/overlayRepair.ts'

@@ -14,6 +14,7 @@ import { buildPlacementIndex, planMoves, quorumOf, type ServiceMove } from '../n
 import { mountsOf } from '../services/index.ts'
 import { predictEncryptionConflict } from './encryptionConflict.ts'
 import { selectPackages } from './packageScripts.ts'
+import { describeStandaloneContainers } from './standaloneContainers.ts'
 import {
   assertDrainable,
   assertSameRelease,
@@ -35,10 +36,10 @@ export async function previewUpdate(
 ): Promise<PreviewBody> {
   const all = await listNodes(engine, signal)
   const nodes = selectNodes(all, action, false)
+  const state = await tools.clusterState(signal)
   const checks = await Promise.all(
     nodes.map(async (node) => ({ node, ...(await tools.updates.cache.read(node)) })),
   )
-  const state = await tools.clusterState(signal)
   const cluster = {
     nodes: state.nodes,
     services: state.services,
@@ -86,6 +87,11 @@ export async function previewUpdate(
             ),
           ]),
       ...describeDowntime(moves),
+      ...(await describeStandaloneContainers(
+        checks.flatMap(({ node, pending, error }) => (pending === null && error === null ? [] : node)),
+        tools,
+        signal,
+      )),
       ...(nodes.some(({ manager }) => manager !== null)
         ? describeQuorum(all, isAutolocked(await readSwarm(engine, signal)))
         : []),

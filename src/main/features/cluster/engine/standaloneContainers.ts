@@ -10,14 +10,18 @@ import { consequence, pluralize, formatList } from '../../../core/actions/previe
 import { FILE_HELPER_LABEL } from '../../../core/containers/fileHelpers.ts'
 
 const containerListSchema = list(z.object({ Id: text, Names: list(z.string()), Labels: labelMap }))
-const containerDetailsSchema = z.object({ HostConfig: z.object({ AutoRemove: flag }).nullish() })
+const containerDetailsSchema = z.object({
+  HostConfig: z.object({ AutoRemove: flag, RestartPolicy: z.object({ Name: text }).nullish() }).nullish(),
+})
 /** Keeps an unresponsive node from blocking the preview. */
 const REQUEST_TIMEOUT_MS = 8000
 
-interface StandaloneContainer {
+export interface StandaloneContainer {
   readonly name: string
   /** Started with --rm, so it is deleted when it stops. */
   readonly autoRemove: boolean
+  /** False for the policy `on-failure`, which does not restart a container that shuts down cleanly. */
+  readonly startsWithDocker: boolean
 }
 
 /**
@@ -44,7 +48,10 @@ export async function previewStandaloneContainers(
   }
 }
 
-async function listStandaloneContainers(engine: Engine, signal: AbortSignal): Promise<StandaloneContainer[]> {
+export async function listStandaloneContainers(
+  engine: Engine,
+  signal: AbortSignal,
+): Promise<StandaloneContainer[]> {
   const about = 'its containers'
   const all = parseRecord(containerListSchema, await listContainers(engine, signal, { about }), about)
   const standalone = all.filter(
@@ -54,7 +61,11 @@ async function listStandaloneContainers(engine: Engine, signal: AbortSignal): Pr
     standalone.map(async ({ Id, Names }) => {
       const raw = await inspectContainer(engine, Id, signal, { about })
       const { HostConfig } = parseRecord(containerDetailsSchema, raw, about)
-      return { name: (Names[0] ?? Id).replace(/^\//, ''), autoRemove: HostConfig?.AutoRemove ?? false }
+      return {
+        name: (Names[0] ?? Id).replace(/^\//, ''),
+        autoRemove: HostConfig?.AutoRemove ?? false,
+        startsWithDocker: ['always', 'unless-stopped'].includes(HostConfig?.RestartPolicy?.Name ?? ''),
+      }
     }),
   )
 }
