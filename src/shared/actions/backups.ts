@@ -34,6 +34,11 @@ export const backUpData = describeAction(
      * earlier release saved.
      */
     hostFolders: z.boolean().optional(),
+    /**
+     * Whether a backup of all data includes the folders of standalone containers. By default, it skips them with a
+     * warning. If false, they count as excluded.
+     */
+    containerFolders: z.boolean().optional(),
     /** Volume names and host paths to leave out. A path can be a whole mount, or a folder inside one. */
     exclude: z.array(z.string().trim().min(1).max(1024)).max(MAX_EXCLUDED_PATHS).optional(),
     destination: reference,

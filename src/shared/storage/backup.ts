@@ -1,7 +1,7 @@
 // Backups of volumes and databases, stored off the node.
 import { z } from 'zod'
 import { reference } from '../model/reference.ts'
-import { isWithin } from './hostPaths.ts'
+import { isHostPath, isWithin } from './hostPaths.ts'
 
 /** Databases are dumped with their own tools, and volumes are copied as files. `mysql` includes MariaDB. */
 export const dataKind = z.enum(['volume', 'postgres', 'mysql', 'mongodb', 'redis'])
@@ -29,7 +29,7 @@ export const clusterData = z.object({
   stack: z.string().nullable(),
   /** The hostname of the node with the data. Null for a database that is not running. */
   node: z.string().nullable(),
-  /** The image of the first service in `services`. Null if only standalone containers use the data. */
+  /** The image of the first service in `services`. Null for a volume that only standalone containers use. */
   image: z.string().nullable(),
   /** The database version from the image tag. Null for volumes and untagged images. */
   version: z.string().nullable(),
@@ -49,6 +49,10 @@ export const clusterData = z.object({
   hostPath: z.string().optional(),
   /** True if `hostPath` is a single file. */
   isFile: z.boolean().optional(),
+  /** Set for a host path that only standalone containers write to. Lists their names. */
+  containers: z.array(z.string()).optional(),
+  /** The running standalone containers whose database is in this data. It is copied as files, not dumped. */
+  databaseContainers: z.array(z.string()).optional(),
   /** Set if the share or disk with the data is not mounted, so that the data cannot be backed up. */
   missingMount: z.object({ message: z.string(), hint: z.string() }).optional(),
 })
@@ -68,6 +72,12 @@ export const isLeftOut = (
   exclude: readonly string[],
 ): boolean =>
   excluded || (kind === 'volume' && exclude.some((each) => each === name || isWithin(hostPath ?? name, each)))
+
+/** Whether a backup without a list of sources includes this type of data. */
+export const includesType = (
+  { hostFolders, containerFolders }: Partial<Record<'hostFolders' | 'containerFolders', boolean | undefined>>,
+  { name, containers }: ClusterData,
+): boolean => !isHostPath(name) || (containers === undefined ? hostFolders : containerFolders) === true
 
 /** A service mount whose data Swarmdeck cannot back up. */
 export const unsupportedMount = z.object({

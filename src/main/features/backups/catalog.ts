@@ -101,11 +101,12 @@ export function openCatalog(
     log: deps.log,
     rules: (connectionId) =>
       rules(connectionId).flatMap((rule) =>
-        backupActionsOf(rule).map(({ sources, stack, hostFolders, exclude }) => ({
+        backupActionsOf(rule).map(({ sources, stack, hostFolders, containerFolders, exclude }) => ({
           ...rule,
           sources,
           stack,
           hostFolders,
+          containerFolders,
           exclude,
         })),
       ),

@@ -115,6 +115,7 @@ export {
   removePinCommand,
   withConstraints,
 } from './temporaryConstraints.ts'
+export { isStandalone } from './volumes/isStandalone.ts'
 export { listNodeContainers, listNodeVolumes, type EngineContainer } from './volumes/nodeVolumes.ts'
 export { passwordFingerprint } from './shares/passwordFingerprint.ts'
 export { createPinStore, type LastLocation, type PinStore } from './serviceLocationStore.ts'

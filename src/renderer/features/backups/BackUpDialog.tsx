@@ -26,6 +26,7 @@ import {
   type BackupOptions,
 } from './backupOptions.ts'
 import { DestinationForm } from './DestinationForm.tsx'
+import { ContainerFoldersField } from './ContainerFoldersField.tsx'
 import { HostFolderList } from './HostFolderList.tsx'
 import { addFolders, findIncludedFolders, findSkippedFolders } from './hostFolders.ts'
 import { HostFolderOffer } from './SkippedHostFolders.tsx'
@@ -104,7 +105,8 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
       secretValues: isAdmin ? options.secretValues : initial?.secretValues === true,
     },
   })
-  const { chosen, sources, stack, exclude, meanwhile, deletesOlder, copies, days } = form.values
+  const { chosen, sources, stack, containerFolders, exclude, meanwhile, deletesOlder, copies, days } =
+    form.values
   const [isRule, setRule] = useState(editing !== undefined)
   const destinations = reading?.destinations ?? []
   const selectedSources = useMemo(() => {
@@ -168,6 +170,7 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
         ? { sources: [], stack: selection.name }
         : { sources: [...(isAllLeftOut ? selectedSources : includedSources)] }),
       hostFolders,
+      containerFolders,
       exclude: exclude.length === 0 ? undefined : [...exclude],
       ...(reportedServices.length === 0 ? {} : { reportedServices }),
       destination,
@@ -181,6 +184,7 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
       includedSources,
       isAllLeftOut,
       hostFolders,
+      containerFolders,
       exclude,
       reportedServices,
       destination,
@@ -290,6 +294,7 @@ export function BackUpDialog({ connectionId, selection, control, editing }: Back
           </Button>
         </DisabledReason>
       </div>
+      <ContainerFoldersField scope={scope} data={reading?.data ?? []} onChange={form.set} />
       <HostFolderList
         connectionId={connectionId}
         folders={findIncludedFolders(scope, reading?.data ?? [])}

@@ -108,6 +108,9 @@ export function RestoreDialog({ connectionId, data, control }: RestoreDialogProp
   }
   const { errors } = validateAction(action)
   const isUsed = serviceNames !== ''
+  // A deleted folder lists no containers, so the preview checks that one mounts it.
+  const isContainerFolder = isHostPath(name) && data.services.length === 0
+  const hasTarget = isUsed || isContainerFolder
   const isShare = typeof data.share === 'string'
   const isUnreached = state === 'unreached'
   const { isBindMount } = defaults
@@ -128,7 +131,7 @@ export function RestoreDialog({ connectionId, data, control }: RestoreDialogProp
             : 'Restore in place'
       }
       provisional={`Restore ${name}`}
-      isReady={errors?.['into'] === undefined && (!isInPlace || (isUsed && !isUnreached))}
+      isReady={errors?.['into'] === undefined && (!isInPlace || (hasTarget && !isUnreached))}
     >
       <MissingHostNote connectionId={connectionId} />
       <div className={classes.columns}>
@@ -203,7 +206,7 @@ export function RestoreDialog({ connectionId, data, control }: RestoreDialogProp
                   <small>
                     {isShare
                       ? 'On one node’s disk, not on the network share.'
-                      : 'Services will keep using the host folder.'}
+                      : `${isContainerFolder ? 'Containers' : 'Services'} will keep using the host folder.`}
                   </small>
                 )}
               </div>
@@ -239,7 +242,7 @@ export function RestoreDialog({ connectionId, data, control }: RestoreDialogProp
               type="radio"
               name="into"
               checked={isInPlace}
-              disabled={!isUsed || isUnreached}
+              disabled={!hasTarget || isUnreached}
               onChange={() => form.set({ isInPlace: true })}
             />
             <div>
@@ -249,7 +252,9 @@ export function RestoreDialog({ connectionId, data, control }: RestoreDialogProp
                   ? `${data.node ?? backup.node} cannot be reached.${isBindMount ? ' To restore this data on another node, open the page of the lost node.' : ''}`
                   : isUsed
                     ? `Replaces the current data of ${serviceNames}.`
-                    : 'No service in this cluster currently uses this data.'}
+                    : isContainerFolder
+                      ? `Replaces the current data of ${data.containers?.join(', ') ?? name}.`
+                      : 'No service in this cluster currently uses this data.'}
               </small>
             </div>
           </label>

@@ -6,6 +6,7 @@ import { useState } from 'react'
 import type { AutomationRule } from '../../../shared/state/automation.ts'
 import { isAvailable, type DestinationState } from '../../../shared/storage/backupOverview.ts'
 import { capitalize } from '../../../shared/text/strings.ts'
+import { includesType } from '../../../shared/storage/backup.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useChannelOffer } from '../../api/channelOffer.ts'
 import { useLiveCluster } from '../../api/clusterHooks.ts'
@@ -42,8 +43,9 @@ import {
   validateValues,
   type Draft,
 } from './destinationValues.ts'
+import { ContainerFoldersField } from './ContainerFoldersField.tsx'
 import { HostFolderList } from './HostFolderList.tsx'
-import { findIncludedFolders } from './hostFolders.ts'
+import { findContainerFolders, findIncludedFolders } from './hostFolders.ts'
 import { destinationsQuery, useBackups, useDemoDisabledReason, useIsAdmin, useRules } from './useBackups.ts'
 import { useBackupSize } from './useBackupSize.ts'
 import { findMachine, SameNodeWarning } from './SameNodeWarning.tsx'
@@ -148,13 +150,14 @@ function SetUpBackupsForm({ connectionId, destinations, rules, onClose }: FormPr
   const options = useFormState({ initial: { ...initialOptions(undefined), secretValues: isAdmin } })
   const optionProps = { values: options.values, onChange: options.set }
   const trigger = useTrigger()
-  const { exclude, meanwhile, secretValues, images } = options.values
+  const { containerFolders, exclude, meanwhile, secretValues, images } = options.values
   const keep = toRetention(options.values)
   const testEveryDays = toTestInterval(options.values)
   const buildAction = (name: string, encrypted: boolean): BackupAction => ({
     kind: 'backup.create',
     sources: [],
     hostFolders: true,
+    ...(containerFolders === true && { containerFolders }),
     ...(exclude.length > 0 && { exclude: [...exclude] }),
     destination: name,
     meanwhile,
@@ -170,7 +173,7 @@ function SetUpBackupsForm({ connectionId, destinations, rules, onClose }: FormPr
   const knownRules = [...rules, ...createdRules]
   const existingRule = findRule(knownRules, chosen)
   const runsOn = existingRule === undefined ? targetHost : existingRule.host
-  const bytes = useBackupSize(connectionId, exclude)
+  const bytes = useBackupSize(connectionId, action)
   const storage = useQuery(appInfoQuery(client)).data?.secrets
   const forgetsSecrets =
     isNew &&
@@ -178,7 +181,10 @@ function SetUpBackupsForm({ connectionId, destinations, rules, onClose }: FormPr
     storage?.persistent === false &&
     (isEncrypted || form.values.kind !== 'folder')
   const warnings = [
-    ...useDataWarnings(connectionId, action),
+    ...useDataWarnings(
+      connectionId,
+      existingRule?.actions.find((each) => each.kind === 'backup.create') ?? action,
+    ),
     ...(isEncrypted
       ? []
       : [toWarning('Services, stack files and secrets are saved only with a passphrase.')]),
@@ -194,7 +200,9 @@ function SetUpBackupsForm({ connectionId, destinations, rules, onClose }: FormPr
   const hasServices = useLiveCluster(connectionId)?.get().services.length !== 0
   const isEmpty =
     reading?.ended === true &&
-    reading.data.every(({ state }) => state === 'unused') &&
+    reading.data.every(
+      (each) => each.state === 'unused' || (existingRule === undefined && !includesType(action, each)),
+    ) &&
     !(isEncrypted && hasServices)
   const blocked =
     useDialogBlock(connectionId, [action]) ??
@@ -236,9 +244,10 @@ function SetUpBackupsForm({ connectionId, destinations, rules, onClose }: FormPr
     if (addBlock === null) channelOffer.make()
     onClose()
   }
-  const contents = isEncrypted
-    ? ['all data', 'stack files', ...(secretValues ? ['secrets'] : [])]
-    : ['all data']
+  const skipsFolders =
+    containerFolders !== true && findContainerFolders(action, reading?.data ?? []).length > 0
+  const subject = skipsFolders ? 'all data (except container folders)' : 'all data'
+  const contents = isEncrypted ? [subject, 'stack files', ...(secretValues ? ['secrets'] : [])] : [subject]
   return (
     <form className={classes.form} onSubmit={form.onSubmit(start)} noValidate>
       <MissingHostNote connectionId={connectionId} />
@@ -272,6 +281,9 @@ function SetUpBackupsForm({ connectionId, destinations, rules, onClose }: FormPr
       )}
       {destination && (
         <SameNodeWarning connectionId={connectionId} machine={findMachine(destination, ownName)} />
+      )}
+      {existingRule === undefined && (
+        <ContainerFoldersField scope={action} data={reading?.data ?? []} onChange={options.set} />
       )}
       <ConsequenceList label="Warnings" items={warnings} />
       {existingRule === undefined ? (
@@ -330,12 +342,13 @@ function SetUpBackupsForm({ connectionId, destinations, rules, onClose }: FormPr
 const toWarning = (text: string, detail = '') => ({ tone: 'warn', text, detail }) as const
 
 /** Lists the data that the backup cannot read, and the services that it interrupts. */
-function useDataWarnings(connectionId: string, { exclude, meanwhile }: BackupAction) {
+function useDataWarnings(connectionId: string, { containerFolders, exclude, meanwhile }: BackupAction) {
   const client = useClient()
   const action: BackupAction = {
     kind: 'backup.create',
     sources: [],
     hostFolders: true,
+    containerFolders,
     destination: NEW_DESTINATION,
     exclude,
     meanwhile,

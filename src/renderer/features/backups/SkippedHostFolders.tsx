@@ -9,7 +9,13 @@ import { formatBytes, formatList, formatPlural } from '../../ui/format.ts'
 import { StatusGlyph } from '../../ui/status/StatusGlyph.tsx'
 import { notifyError } from '../../ui/notice/notifyError.ts'
 import notice from '../nodeConnections/UnreachableNodesNotice.module.css'
-import { addFolders, findIncludedFolders, findSkippedFolders } from './hostFolders.ts'
+import {
+  addFolders,
+  findContainerFolders,
+  type BackupScope,
+  findIncludedFolders,
+  findSkippedFolders,
+} from './hostFolders.ts'
 import { useRules } from './useBackups.ts'
 import { toPathsOnNodes, useHostPathSize } from './useHostPathSize.ts'
 
@@ -66,16 +72,21 @@ interface SkippedHostFoldersProps {
 export function SkippedHostFolders({ connectionId, data, onChanged }: SkippedHostFoldersProps) {
   const client = useClient()
   const rules = useRules(connectionId)?.filter(({ on }) => on) ?? []
+  const findUndecided = (action: BackupScope) => ({
+    ofServices: action.hostFolders === undefined ? findSkippedFolders(action, data) : [],
+    ofContainers: action.containerFolders === undefined ? findContainerFolders(action, data) : [],
+  })
   const decide = useMutation({
     mutationFn: ({ rule, adds }: { readonly rule: AutomationRule; readonly adds: boolean }) => {
-      const actions = rule.actions.map((action) =>
-        action.kind === 'backup.create' && action.hostFolders === undefined
-          ? {
-              ...action,
-              ...(adds ? addFolders(action, findSkippedFolders(action, data)) : { hostFolders: false }),
-            }
-          : action,
-      )
+      const actions = rule.actions.map((action) => {
+        if (action.kind !== 'backup.create') return action
+        const { ofServices, ofContainers } = findUndecided(action)
+        return {
+          ...action,
+          ...(ofServices.length > 0 && (adds ? addFolders(action, ofServices) : { hostFolders: false })),
+          ...(ofContainers.length > 0 && { containerFolders: adds }),
+        }
+      })
       return client.automation.change({ id: rule.id, to: { actions } })
     },
     onSuccess: onChanged,
@@ -83,9 +94,7 @@ export function SkippedHostFolders({ connectionId, data, onChanged }: SkippedHos
   })
   const covered = new Set(rules.flatMap(backupsOf).flatMap((action) => findIncludedFolders(action, data)))
   return rules.map((rule) => {
-    const skipped = backupsOf(rule).flatMap((action) =>
-      action.hostFolders === undefined ? findSkippedFolders(action, data) : [],
-    )
+    const skipped = backupsOf(rule).flatMap((action) => Object.values(findUndecided(action)).flat())
     return (
       skipped.some((each) => !covered.has(each)) && (
         <HostFolderOffer

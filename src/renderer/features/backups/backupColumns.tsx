@@ -61,7 +61,7 @@ export const backupColumns = ({
     characters: ({ name }) => name.length,
     hideable: false,
     sortBy: ({ name }) => name,
-    text: ({ services }) => services.join(' '),
+    text: ({ services, containers = [] }) => [...services, ...containers].join(' '),
     cell: ({ name, stack, cluster, otherSwarmId }) => (
       <span title={otherSwarmId === undefined ? name : `${name} from swarm ${otherSwarmId}`}>
         <ObjectName name={name} stack={stack} />

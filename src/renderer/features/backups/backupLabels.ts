@@ -60,6 +60,7 @@ const kinds: Readonly<Record<DataKind, string>> = {
 /** Describes the type of the backed-up data, such as `Volume on node4` or `PostgreSQL 17`. */
 export function formatDataKind(data: DataWithBackups): string {
   const { kind, node, image, version, share } = data
+  if (data.databaseContainers !== undefined) return `Database files on ${node}`
   if (isHostPath(data.name)) {
     const type = data.isFile === true ? 'file' : 'folder'
     return typeof share === 'string'

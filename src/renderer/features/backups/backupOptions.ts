@@ -6,6 +6,7 @@ export type BackupAction = ActionOf<'backup.create'>
 
 export interface BackupOptions {
   readonly exclude: readonly string[]
+  readonly containerFolders: boolean | undefined
   readonly meanwhile: BackupAction['meanwhile']
   readonly secretValues: boolean
   readonly images: boolean
@@ -22,6 +23,7 @@ export function initialOptions(action: BackupAction | undefined): BackupOptions 
   const isNew = !action?.destination
   return {
     exclude: action?.exclude?.map(cleanSource) ?? [],
+    containerFolders: action?.containerFolders,
     meanwhile: action?.meanwhile ?? 'run',
     secretValues: action?.secretValues ?? isNew,
     images: action?.images ?? isNew,

@@ -161,7 +161,7 @@ describe('the backup dialog', () => {
 
 describe('the offer on the Backups page', () => {
   const when = { kind: 'schedule', cron: '0 3 * * *', words: 'daily at 03:00', timeZone: 'UTC' }
-  function openOffers(...actions: readonly object[]) {
+  function openOffers(actions: readonly object[], rows = data) {
     const rules = actions.map((fields, index) =>
       automationState.parse({
         id: `r${index}`,
@@ -175,7 +175,7 @@ describe('the offer on the Backups page', () => {
         last: null,
       }),
     )
-    return renderCluster(<SkippedHostFolders connectionId="c1" data={data} onChanged={() => {}} />, {
+    return renderCluster(<SkippedHostFolders connectionId="c1" data={rows} onChanged={() => {}} />, {
       answers: { ...answers, 'automation.watch': () => [{ rules, runs: [], followsLabels: false }] },
     })
   }
@@ -189,19 +189,34 @@ describe('the offer on the Backups page', () => {
       { sources: [uploads.source, shop.source], hostFolders: true },
     ],
   ])('“%s” changes %j to %j', async (button, before, after) => {
-    const { inputsOf } = openOffers(before)
+    const { inputsOf } = openOffers([before])
     await screen.findByText('The rule “Rule 0” skips 1 host folder (5 GiB):')
     await press(button)
     expect(inputsOf('automation.change')).toEqual([{ id: 'r0', to: { actions: [backup(after)] } }])
   })
 
+  it.each([
+    ['Add host folders', true],
+    ['Keep skipping', false],
+  ])('“%s” sets containerFolders to %s in a rule for all data', async (button, containerFolders) => {
+    const blog = dataAt('/opt/blog', { stack: null, services: [], containers: ['blog-web-1'] })
+    const { inputsOf } = openOffers(
+      [{ hostFolders: true }, { hostFolders: true, stack: 'shop' }],
+      [...data, blog],
+    )
+    await press(button)
+    expect(inputsOf('automation.change')).toEqual([
+      { id: 'r0', to: { actions: [backup({ hostFolders: true, containerFolders })] } },
+    ])
+  })
+
   it('omits a rule if the user has decided, or if another rule backs up its folders', async () => {
-    openOffers(
+    openOffers([
       { hostFolders: false },
       { stack: 'shop' },
       { stack: 'shop', hostFolders: true },
       { stack: 'wiki' },
-    )
+    ])
     expect(await screen.findByRole('region')).toHaveTextContent('Rule 3')
   })
 })

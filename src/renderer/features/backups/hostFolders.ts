@@ -1,12 +1,12 @@
 // Finds the host folders that a backup includes or skips.
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import { isLeftOut, matchesSource } from '../../../shared/storage/backup.ts'
+import { includesType, isLeftOut, matchesSource } from '../../../shared/storage/backup.ts'
 import type { DataWithBackups } from '../../../shared/storage/backupOverview.ts'
 import { cleanSource, isHostPath } from '../../../shared/storage/hostPaths.ts'
 
 export type BackupScope = Pick<
   ActionOf<'backup.create'>,
-  'sources' | 'stack' | 'hostFolders' | 'exclude' | 'reportedServices'
+  'sources' | 'stack' | 'hostFolders' | 'containerFolders' | 'exclude' | 'reportedServices'
 >
 
 const isPresent = ({ state }: DataWithBackups): boolean => state !== 'unused' && state !== 'unreached'
@@ -25,9 +25,7 @@ export const findIncludedFolders = (
       isPresent(each) &&
       (scope.sources.length > 0
         ? isNamed(scope, each)
-        : !each.excluded &&
-          (scope.stack ?? each.stack) === each.stack &&
-          (scope.hostFolders === true || !isHostPath(each.name))),
+        : !each.excluded && (scope.stack ?? each.stack) === each.stack && includesType(scope, each)),
   )
 
 /** Returns the bind mounts of a rule's services that the rule does not back up, unless it has `hostFolders`. */
@@ -41,6 +39,7 @@ export function findSkippedFolders(scope: BackupScope, data: readonly DataWithBa
   return data.filter(
     (each) =>
       isHostPath(each.name) &&
+      each.containers === undefined &&
       isPresent(each) &&
       !isLeftOut(each, exclude) &&
       (scope.sources.length === 0
@@ -48,6 +47,15 @@ export function findSkippedFolders(scope: BackupScope, data: readonly DataWithBa
         : !isNamed(scope, each) && each.services.some((name) => services.has(name))),
   )
 }
+
+/** Returns the folders that `containerFolders` adds to a backup. */
+export const findContainerFolders = (
+  { sources, stack, exclude = [] }: BackupScope,
+  data: readonly DataWithBackups[],
+): DataWithBackups[] =>
+  sources.length > 0 || stack !== undefined
+    ? []
+    : data.filter((each) => each.containers !== undefined && !isLeftOut(each, exclude.map(cleanSource)))
 
 /** Returns the fields that add the skipped folders to a rule's backup. */
 export const addFolders = ({ sources }: BackupScope, skipped: readonly DataWithBackups[]) => ({

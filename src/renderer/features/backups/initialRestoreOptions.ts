@@ -20,7 +20,7 @@ interface RestoreDefaults {
 export function initialRestoreOptions(
   data: Pick<
     DataWithBackups,
-    'name' | 'kind' | 'hostPath' | 'isFile' | 'copies' | 'node' | 'state' | 'share' | 'cluster'
+    'name' | 'kind' | 'hostPath' | 'isFile' | 'copies' | 'node' | 'state' | 'share' | 'cluster' | 'containers'
   >,
   dependentServices: readonly Service[],
   nodes: readonly SwarmNode[],
@@ -56,7 +56,8 @@ export function initialRestoreOptions(
     (data.kind !== 'volume' &&
       dependentServices.some(({ database }) => isHostPath(database?.dumpedVolume ?? '')))
   const isOnHost = isBindMount || data.hostPath !== undefined
-  const isInPlace = data.isFile === true || (isOnHost && isUsedHere && state !== 'unreached')
+  const isInPlace =
+    data.isFile === true || data.containers !== undefined || (isOnHost && isUsedHere && state !== 'unreached')
   const move = isUsedHere && (data.share ?? null) === null && !isBindMount && isDown
   return { backup, node: best?.node.hostname, move, isInPlace, isBindMount }
 }

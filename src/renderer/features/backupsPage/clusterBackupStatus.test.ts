@@ -65,6 +65,14 @@ test('reports the age of the least recent backup, the passed tests and the next 
   })
 })
 
+test('reports the unsaved folder of a container, but not before other problems', () => {
+  const folder = dataWithBackups({ name: '/opt/blog', containers: ['blog'] })
+  expect(statusOf([folder, backedUp(day(1))])).toMatchObject({ text: 'No backup: /opt/blog' })
+  expect(statusOf([folder, { ...backedUp(day(1)), state: 'damaged' }])).toMatchObject({
+    text: 'Damaged: uploads',
+  })
+})
+
 test('reports damaged older backups', () => {
   const copies = [...backedUp(day(2)).copies, ...backedUp(day(1), { fileProblem: 'missing' }).copies]
   expect(statusOf([{ ...backedUp(day(2)), copies }])).toMatchObject({

@@ -64,6 +64,8 @@ export function getClusterBackupStatus(input: BackupStatusInput): ClusterBackupS
   ]
   const destinations = [...new Set(newest.map(({ destination }) => destination))].sort()
   const isStarted = newest.length > 0
+  // A container's folder can stay without a backup for long, and must not hide other problems.
+  const covered = data.filter(({ containers, state }) => containers === undefined || state !== 'none')
   const problem =
     findDestinationProblem(input.overview.destinations, [
       ...destinations,
@@ -71,7 +73,10 @@ export function getClusterBackupStatus(input: BackupStatusInput): ClusterBackupS
     ]) ??
     findRuleProblem(rules) ??
     (isStarted
-      ? (findDataProblem(data) ?? findDefinitionProblem(definition) ?? findOlderDamage(data))
+      ? (findDataProblem(covered) ??
+        findDefinitionProblem(definition) ??
+        findOlderDamage(data) ??
+        findDataProblem(data))
       : undefined)
   if (problem !== undefined) return { ...problem, nextRule }
   if (isPartial) return { kind: 'unknown', nextRule }

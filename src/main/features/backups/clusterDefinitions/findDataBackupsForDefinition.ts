@@ -67,6 +67,8 @@ export function findDataBackupsForDefinition({
     }
     // The service needs the copy of its files. See `addFileCopies`.
     if (item.kind === 'database' && item.service.database?.dumped === false) continue
+    // A rebuild does not create standalone containers, so it must not write to their folders.
+    if (item.data.containers !== undefined) continue
     const { kind, name } = item.data
     const dataId = dataIdOf(item.data)
     const series = byDataId.get(dataId) ?? []

@@ -2,6 +2,7 @@
 import type { ActionOf } from '../../../../shared/actions/index.ts'
 import { AppError, type AppErrorData } from '../../../../shared/errors.ts'
 import {
+  includesType,
   isLeftOut,
   type ClusterData,
   type DataSource,
@@ -42,6 +43,8 @@ export interface Inventory {
   readonly nodes: readonly NodeReadStatus[]
   /** Includes bind mounts. */
   readonly volumes: readonly DataVolume[]
+  /** The host paths that only standalone containers write to. */
+  readonly containerMounts?: readonly DataVolume[]
   readonly mounts: readonly OtherMount[]
 }
 
@@ -80,6 +83,8 @@ export interface BackupPlan {
   readonly excluded: readonly string[]
   /** The bind mounts of the services that the action does not ask for. */
   readonly skippedPaths: readonly string[]
+  /** The folders of standalone containers that a backup of all data does not ask for. */
+  readonly skippedContainerPaths?: readonly string[]
   readonly unsupported: readonly UnsupportedMount[]
   /** Hostnames of down nodes that were skipped because they hold no service data. */
   readonly skippedNodes: readonly string[]
@@ -103,12 +108,20 @@ export function planBackup(
     meanwhile,
     reportedServices = [],
     hostFolders = true,
+    containerFolders,
     exclude: requested = [],
-  }: Pick<BackupAction, 'sources' | 'stack' | 'meanwhile' | 'reportedServices' | 'hostFolders' | 'exclude'>,
+  }: Pick<
+    BackupAction,
+    'sources' | 'stack' | 'meanwhile' | 'reportedServices' | 'hostFolders' | 'containerFolders' | 'exclude'
+  >,
   earlierBackups: readonly EarlierBackup[] = [],
 ): BackupPlan {
-  const { state, volumes, mounts } = inventory
-  const context = { ...inventory, all: findData(state, volumes), isQuiesced: meanwhile !== 'run' }
+  const { state, volumes, containerMounts = [], mounts } = inventory
+  const context = {
+    ...inventory,
+    all: findData(state, [...volumes, ...containerMounts]),
+    isQuiesced: meanwhile !== 'run',
+  }
   const unsupported = findUnsupported(state, volumes, mounts)
   const exclude = requested.map(cleanSource)
   const withOmitted = (item: BackupItem): BackupItem => {
@@ -152,16 +165,20 @@ export function planBackup(
   const { failed, skippedNodes } = checkUnreadNodes(services, stack === undefined, context)
   const items = withoutDuplicates([
     ...data.flatMap((each) =>
-      isLeftOut(each, exclude) || (isHostPath(each.name) && !hostFolders)
+      isLeftOut(each, exclude) || !includesType({ hostFolders, containerFolders }, each)
         ? []
         : itemsOf(each.source, context),
     ),
     ...(failed.length > 0 ? failed : findUnmountedShares(services, context)),
   ]).map(withOmitted)
+  const containerPaths = listPaths(data.filter(({ containers }) => containers !== undefined))
   return {
     items,
-    skippedPaths: hostFolders ? [] : listPaths(data),
+    skippedPaths: hostFolders ? [] : listPaths(data.filter(({ containers }) => containers === undefined)),
+    ...(containerFolders === undefined &&
+      containerPaths.length > 0 && { skippedContainerPaths: containerPaths }),
     excluded: [
+      ...(containerFolders === false ? containerPaths : []),
       ...new Set(data.flatMap((each) => (isLeftOut(each, exclude) ? each.name : []))),
       ...listWritersOfDumped(services, items, context),
       ...unsupportedInScope.flatMap(({ service, target, excluded }) =>
@@ -318,12 +335,15 @@ function volumeItem(volume: DataVolume, on: DataInstance, state: SwarmObjects): 
 
 function planVolume(
   { volume: source, node: reference }: Extract<DataSource, { kind: 'volume' }>,
-  { state, nodes, volumes, all, isQuiesced }: Context,
+  { state, nodes, volumes, containerMounts = [], all, isQuiesced }: Context,
 ): BackupItem {
   const name = cleanSource(source)
   const id = resolveNode(reference, state.nodes)?.id
   const node = nodes.find(({ nodeId }) => nodeId === id)
-  const volume = volumes.find((each) => each.name === name)
+  const folder = containerMounts.find((each) => each.name === name)
+  const volume = folder?.on.some(({ nodeId }) => nodeId === id)
+    ? folder
+    : (volumes.find((each) => each.name === name) ?? folder)
   const on = volume?.on.find(({ nodeId }) => nodeId === node?.nodeId) ?? anyReaderOfShare(volume)
   if (volume === undefined || on === undefined) {
     if (node === undefined)
@@ -439,7 +459,7 @@ const findUnmountedShares = (services: readonly Service[], { state, volumes }: C
 const volumeNotFoundError = (volume: string, node: string, why = ''): AppError =>
   isHostPath(volume)
     ? new AppError('engine.notFound', `No service keeps data in ${volume} on ${node}.${why && ` ${why}`}`, {
-        hint: 'Choose a path that a service mounts, and the node that runs the service.',
+        hint: 'Choose a path that a service or standalone container mounts, and the node that runs it.',
       })
     : new AppError(
         'engine.notFound',

@@ -162,6 +162,7 @@ export function describeOmissions({
   unsupported,
   skippedNodes,
   skippedPaths,
+  skippedContainerPaths = [],
 }: BackupPlan): Omission[] {
   const all: Omission[] = [
     {
@@ -175,6 +176,12 @@ export function describeOmissions({
       summary: `${pluralize(skippedPaths.length, 'host folder is', 'host folders are')} not included`,
       names: skippedPaths,
       advice: 'To back them up, add the host folders to this backup.',
+    },
+    {
+      tone: 'warn',
+      summary: `${pluralize(skippedContainerPaths.length, 'folder of a standalone container is', 'folders of standalone containers are')} not included`,
+      names: skippedContainerPaths,
+      advice: '',
     },
     {
       tone: 'idle',

@@ -24,6 +24,7 @@ describe('measuring a host path', { tags: 'linux' }, () => {
       ['data/docs/note', 1],
       ['private/keys/key', 8],
       ['external/file', 2],
+      ['blog/file', 1],
     ] as const) {
       mkdirSync(join(root, path, '..'), { recursive: true })
       writeFileSync(join(root, path), randomBytes(mib * MIB))
@@ -37,7 +38,20 @@ describe('measuring a host path', { tags: 'linux' }, () => {
       Driver: 'local',
       Options: { type: 'none', o: 'bind', device: join(root, Name) },
     })
-    docker = await fakeEngine(bodiesByPath({ '/volumes': { Volumes: [bind('external'), bind('private')] } }))
+    docker = await fakeEngine(
+      bodiesByPath({
+        '/containers/json': [
+          {
+            Id: 'blog',
+            Mounts: [
+              { Type: 'bind', Source: join(root, 'blog'), RW: true },
+              { Type: 'bind', Source: join(root, 'private'), RW: false },
+            ],
+          },
+        ],
+        '/volumes': { Volumes: [bind('external'), bind('private')] },
+      }),
+    )
     host = Object.assign(local, { engine: async () => docker.engine })
   })
   afterAll(async () => {
@@ -59,6 +73,7 @@ describe('measuring a host path', { tags: 'linux' }, () => {
     ["data/team's media", [3]],
     ['data/docs/note', [1]],
     ['external', [2]],
+    ['blog', [1]],
     ['missing', [null]],
   ])('measures %s as %j MiB', async (path, expected) => expect(await measure(path)).toEqual(expected))
 

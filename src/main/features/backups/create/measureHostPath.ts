@@ -9,7 +9,8 @@ import type { Host } from '../../../core/hosts/host.ts'
 import { inspectHostPaths } from '../../../core/hosts/inspectHostPaths.ts'
 import { runAsRootIfPossible } from '../../../core/hosts/runAsRootIfPossible.ts'
 import { Semaphore } from '../../../core/jobs/semaphore.ts'
-import { listBoundVolumes } from '../../storage/index.ts'
+import { listBoundVolumes, listNodeContainers } from '../../storage/index.ts'
+import { listWrittenPaths } from '../inventory/containerData.ts'
 import { runWithTimeout } from '../../../../shared/util/withTimeout.ts'
 
 const DU_TIMEOUT_SECONDS = 20
@@ -24,7 +25,7 @@ const slotsByHost = new WeakMap<Host, Semaphore>()
 
 /**
  * The size is unknown if the node has no shell, the path cannot be read, or `du` takes too long.
- * @throws AppError `input.invalid` if no service keeps data at the path. Errors of the connection are passed on.
+ * @throws AppError `input.invalid` if no service or container keeps data at the path. Errors of the connection are passed on.
  */
 export async function measureHostPath(
   host: Host,
@@ -87,8 +88,11 @@ async function findMount(
       [...data.written, ...data.localVolumes].flatMap((name) => bound.get(name) ?? []),
     ),
   )
-  if (external === undefined) throw notMountedError()
-  return external
+  const mount =
+    external ??
+    findIn((await listNodeContainers(await host.engine(signal), signal)).flatMap(listWrittenPaths))
+  if (mount === undefined) throw notMountedError()
+  return mount
 }
 
 const notMountedError = (): AppError =>

@@ -109,10 +109,29 @@ export function describePlan(
           ),
         ]),
     ...describeInterruptions(volumes, meanwhile),
+    ...describeContainerDatabases(volumes, meanwhile),
     ...items.flatMap(describeProblem),
     ...describeOmissions(plan).map(({ tone, summary: text, names, advice }) =>
       consequence(tone, `${text}: ${formatList(names, MAX_LISTED_NAMES)}.`, advice),
     ),
+  ]
+}
+
+function describeContainerDatabases(
+  volumes: readonly VolumeItem[],
+  meanwhile: BackupAction['meanwhile'],
+): Consequence[] {
+  const names = [...new Set(volumes.flatMap(({ data }) => data.databaseContainers ?? []))]
+  if (names.length === 0) return []
+  const text = `The ${names.length === 1 ? 'database' : 'databases'} of ${formatList(names, MAX_LISTED_NAMES)} will be copied as files, not dumped.`
+  return [
+    meanwhile === 'run'
+      ? consequence(
+          'warn',
+          text,
+          'A copy of a running database may not start. Pause it with “During the backup”, or run it as a service.',
+        )
+      : consequence('idle', text),
   ]
 }
 
@@ -137,7 +156,12 @@ function describeInterruptions(
     const running = new Set(
       uses
         .flatMap(({ on }) => on.users.flatMap((user) => (user.running ? (user.service ?? user.name) : [])))
-        .filter((user) => !isHostPath(data.name) || services.some(({ name }) => name === user)),
+        .filter(
+          (user) =>
+            !isHostPath(data.name) ||
+            data.containers !== undefined ||
+            services.some(({ name }) => name === user),
+        ),
     )
     const stopped = meanwhile === 'stop' ? services.filter(stopsForBackup).map(({ name }) => name) : []
     const others = meanwhile === 'run' && databases.length === 0 ? groups.run : groups.pause

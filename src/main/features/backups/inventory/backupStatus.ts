@@ -1,6 +1,7 @@
 // Computes the backup status of each volume and database. The status shows whether a backup exists, whether
 // it is recent, and whether it is known to be restorable.
 import {
+  includesType,
   isDamaged,
   isLeftOut,
   matchesSource,
@@ -15,7 +16,7 @@ import {
 } from '../../../../shared/storage/backupOverview.ts'
 import { volumeNames } from '../../../../shared/model/swarm/service.ts'
 import { formatPreciseBytes } from '../../../../shared/text/units.ts'
-import { pluralize } from '../../../core/actions/previewText.ts'
+import { formatList, pluralize } from '../../../core/actions/previewText.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { StoredBackup } from '../backupTypes.ts'
 import type { DataSnapshot, SwarmObjects } from './findClusterData.ts'
@@ -35,7 +36,7 @@ import {
   findSizeDrops,
 } from '../maintenance/retention.ts'
 import { findCurrentTest } from '../maintenance/testSchedule.ts'
-import { cleanSource, isHostPath } from '../../../../shared/storage/hostPaths.ts'
+import { cleanSource } from '../../../../shared/storage/hostPaths.ts'
 import { matchLeftData } from './leftData.ts'
 
 export interface BackupRule {
@@ -46,6 +47,7 @@ export interface BackupRule {
   readonly stack?: string | undefined
   /** If `sources` is empty, the rule covers bind mounts only if this is true. */
   readonly hostFolders?: boolean | undefined
+  readonly containerFolders?: boolean | undefined
   readonly exclude?: readonly string[] | undefined
   /** The last two scheduled times, most recent first. Empty if the rule has no schedule. */
   readonly due: readonly Date[]
@@ -94,16 +96,18 @@ export function getBackupStatuses(
   const present = data.map((each): DataWithBackups => {
     const dataId = dataIdOf(each)
     const series = backupsByDataId.get(dataId) ?? []
-    const inScope = rules.filter(({ sources, stack = each.stack, hostFolders = false }) =>
+    const inScope = rules.filter(({ sources, stack = each.stack, ...rule }) =>
       sources.length === 0
-        ? stack === each.stack && (hostFolders || !isHostPath(each.name))
+        ? stack === each.stack && includesType(rule, each)
         : sources.some((source) => matchesSource(source, each)),
     )
     const matchingRules = inScope.filter(
       ({ sources, exclude = [] }) =>
         sources.length > 0 || !isLeftOut({ ...each, excluded: false }, exclude.map(cleanSource)),
     )
-    const excluded = each.excluded || (inScope.length > 0 && matchingRules.length === 0)
+    const isDeclined =
+      each.containers !== undefined && rules.some(({ containerFolders }) => containerFolders === false)
+    const excluded = each.excluded || ((inScope.length > 0 || isDeclined) && matchingRules.length === 0)
     const ownStatus =
       getLostDatabaseStatus(each, series, isLost) ??
       computeStatus({ ...each, excluded }, series, matchingRules, findFileBackup(each, ownBackups))
@@ -297,7 +301,7 @@ const findFileBackup = ({ kind, name, node }: ClusterData, backups: readonly Sto
   kind === 'volume' || node !== null ? undefined : backups.find(({ service }) => service === name)
 
 function computeStatus(
-  { excluded, node, share, missingMount }: ClusterData,
+  { excluded, node, share, missingMount, containers }: ClusterData,
   backups: readonly StoredBackup[],
   rules: readonly BackupRule[],
   fileBackup: StoredBackup | undefined,
@@ -315,6 +319,11 @@ function computeStatus(
     const [rule] = rules
     if (rule !== undefined)
       return { state: 'none', why: `The rule “${rule.name}” will back up this data on its next run.` }
+    if (containers !== undefined)
+      return {
+        state: 'none',
+        why: `No rule covers this data of the standalone ${containers.length === 1 ? 'container' : 'containers'} ${formatList(containers)}.`,
+      }
     if (typeof share === 'string')
       return {
         state: 'none',

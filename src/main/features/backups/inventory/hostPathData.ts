@@ -11,7 +11,7 @@ import type { SwarmNode } from '../../../../shared/model/swarm/node.ts'
 import type { Service } from '../../../../shared/model/swarm/service.ts'
 import { meetsConstraints } from '../../../../shared/swarm/constraintMatch.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
-import type { ServiceMounts } from '../../storage/index.ts'
+import type { EngineContainer, ServiceMounts } from '../../storage/index.ts'
 import { STOPPED_CONSTRAINT } from '../../../../shared/model/swarm/stoppedService.ts'
 import { mergeNestedPaths } from './nestedPaths.ts'
 import { findMissingMount } from '../../../core/state/health/missingMounts.ts'
@@ -26,6 +26,9 @@ export interface DataInstance extends NodeVolume {
   /** `hostPath` without symbolic links. Null if it is unknown. */
   readonly realPath?: string | null
   readonly isFile?: boolean
+  /** Set for a host path that only standalone containers write to. */
+  readonly containers?: readonly EngineContainer[]
+  readonly databaseContainers?: string[]
   readonly missingMount?: ClusterData['missingMount']
   /** True if this path needs no backup of its own, because the backup of another mount includes it. */
   readonly isCovered?: boolean

@@ -9,9 +9,12 @@ import {
   volumeMounts,
   type ReadVolumesDeps,
   hostMounts,
+  isStandalone,
+  type EngineContainer,
 } from '../../storage/index.ts'
 import { planBackup, type BackupAction, type BackupPlan, type Inventory } from '../create/backupPlan.ts'
 import { addFileCopies } from './addFileCopies.ts'
+import { classifyContainerMounts, listContainerMounts, markContainerDatabases } from './containerData.ts'
 import { findData, findUnsupported, type DataSnapshot, type OtherMount } from './findClusterData.ts'
 import type { BackupTools } from '../backupTools.ts'
 import { Semaphore } from '../../../core/jobs/semaphore.ts'
@@ -51,7 +54,14 @@ export async function* readInventory(
   const mounts = groupByVolume(services.flatMap(({ named }) => named))
   const other = services.flatMap((service) => service.other)
   const { state } = deps
-  for await (const { nodes, volumes, ended } of readVolumes({ ...deps, mounts }, includeSizes, signal)) {
+  const containers = new Map<string, readonly EngineContainer[]>()
+  const onContainers: ReadVolumesDeps['onContainers'] = (nodeId, all) =>
+    containers.set(nodeId, all.filter(isStandalone))
+  for await (const { nodes, volumes, ended } of readVolumes(
+    { ...deps, mounts, onContainers },
+    includeSizes,
+    signal,
+  )) {
     const inventory = { state, nodes, mounts: other, ended }
     if (!ended) {
       yield { ...inventory, volumes: classifyVolumes(volumes, state, new Map()) }
@@ -62,7 +72,19 @@ export async function* readInventory(
       ...volumes,
       ...listBindMounts(groupByVolume(services.flatMap(({ binds }) => binds)), state, nodeIds),
     ]
-    yield { ...inventory, volumes: classifyVolumes(all, state, await inspectNodes(all, deps, signal)) }
+    const containerMounts = listContainerMounts(containers, state)
+    // These are inspected separately, so that a container's hung share cannot affect the paths of services.
+    const [found, foundForContainers] = await Promise.all([
+      inspectNodes(all, deps, signal),
+      inspectNodes(containerMounts, deps, signal),
+    ])
+    const classified = classifyVolumes(all, state, found)
+    const folders = classifyContainerMounts(containerMounts, classified, state, foundForContainers)
+    yield {
+      ...inventory,
+      volumes: markContainerDatabases(classified, containers),
+      containerMounts: markContainerDatabases(folders, containers),
+    }
   }
 }
 
@@ -109,10 +131,14 @@ export async function* readData(
   includeSizes: boolean,
   signal: AbortSignal,
 ): AsyncGenerator<DataSnapshot> {
-  for await (const { state, nodes, volumes, mounts, ended } of readInventory(deps, includeSizes, signal))
+  for await (const { state, nodes, volumes, containerMounts = [], mounts, ended } of readInventory(
+    deps,
+    includeSizes,
+    signal,
+  ))
     yield {
       nodes,
-      data: findData(state, volumes),
+      data: findData(state, [...volumes, ...containerMounts]),
       unsupported: findUnsupported(state, volumes, mounts),
       ended,
     }

@@ -12,12 +12,15 @@ import {
   groupByVolume,
   isScratch,
   listBoundVolumes,
+  listNodeContainers,
+  type VolumeInstance,
   listVolumeContainers,
   type PathToKeep,
   type ServiceMounts,
   type VolumeUsage,
 } from '../../storage/index.ts'
 import type { StoredBackup } from '../backupTypes.ts'
+import { listWrittenPaths } from '../inventory/containerData.ts'
 import { assertMounted } from '../../../core/state/health/missingMounts.ts'
 
 type Context = Pick<ActionContext, 'tools' | 'signal'> & {
@@ -36,7 +39,7 @@ export function listHostPathInstances(
   if (!mounts.has(path))
     throw new AppError('input.invalid', `No service mounts ${path}.`, {
       field: 'into',
-      hint: 'Deploy the service first, or restore into a new volume.',
+      hint: 'Deploy the service or create the container first, or restore into a new volume.',
     })
   const { ready = [], other = [] } = Object.groupBy(state.nodes.values(), (node) =>
     node.state === 'ready' ? 'ready' : 'other',
@@ -48,6 +51,29 @@ export function listHostPathInstances(
       error: new AppError('engine.conflict', `${node.hostname} is down.`),
     })),
   }
+}
+
+/**
+ * Finds the folder that a backup of a standalone container came from, if such a container still mounts it. A service
+ * on another node can have different data at the same path.
+ */
+export async function findContainerFolder(
+  path: string,
+  backup: Pick<StoredBackup, 'node' | 'service'>,
+  { state, tools, signal }: Omit<Context, 'mounts'>,
+): Promise<VolumeInstance | null> {
+  if (!isHostPath(path) || backup.service !== null) return null
+  const [node, namesake] = [...state.nodes.values()].filter(
+    (each) => each.hostname === backup.node && each.state === 'ready',
+  )
+  if (node === undefined || namesake !== undefined) return null
+  const containers = await listNodeContainers(
+    await (await tools.nodeHost(node.id, signal)).engine(signal),
+    signal,
+  )
+  return containers.flatMap(listWrittenPaths).includes(path)
+    ? { node, ...bindOptions(path), holders: [] }
+    : null
 }
 
 interface HostPathRestore {

@@ -41,7 +41,7 @@ import type { BackupTools } from '../backupTools.ts'
 import type { Proposal } from '../../../core/actions/proposal.ts'
 import { proposeStops, toSpecChange } from '../../services/index.ts'
 import { boundFolderOf, isHostPath } from '../../../../shared/storage/hostPaths.ts'
-import { findHostPathUsers, listHostPathInstances } from './restoreHostPath.ts'
+import { findContainerFolder, findHostPathUsers, listHostPathInstances } from './restoreHostPath.ts'
 import { constraintFor, replaces } from '../../../../shared/swarm/nodeIdentity.ts'
 
 export type RestoreAction = ActionOf<'backup.restore'>
@@ -246,18 +246,20 @@ async function planInPlace(backup: StoredBackup, from: string | AppError, contex
   const { engine, state, tools, signal } = context
   const all = findUsers([from], context)
   const tasks = runningTasks(state, all.users)
-  const current = findVolumeInUse(
-    isHostPath(from)
-      ? listHostPathInstances(from, context)
-      : await readVolumeUsage(engine, state, from, tools, signal),
-    {
-      volume: from,
-      origin: backup.node,
-      users: all.users,
-      taskNodeIds: new Set(tasks.flatMap(({ nodeId }) => nodeId ?? [])),
-      isShared: backup.dataId?.startsWith('share:') === true,
-    },
-  )
+  const current =
+    (await findContainerFolder(from, backup, context)) ??
+    findVolumeInUse(
+      isHostPath(from)
+        ? listHostPathInstances(from, context)
+        : await readVolumeUsage(engine, state, from, tools, signal),
+      {
+        volume: from,
+        origin: backup.node,
+        users: all.users,
+        taskNodeIds: new Set(tasks.flatMap(({ nodeId }) => nodeId ?? [])),
+        isShared: backup.dataId?.startsWith('share:') === true,
+      },
+    )
   const { node } = current
   const common = { node, volume: from, from, isInPlace: true, leftShare: null }
   if (isShare(current)) return { ...common, ...(await planShare(from, current, context)) }

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import type { NodeVolume } from '../../../../shared/model/data/volume.ts'
 import { volumeKind } from '../../../../shared/storage/shareOptions.ts'
 import { maskOptions } from '../../../../shared/storage/volumeOptions.ts'
-import { SERVICE_NAME_LABEL } from '../../../../shared/util/dockerLabels.ts'
+import { COMPOSE_PROJECT_LABEL, SERVICE_NAME_LABEL } from '../../../../shared/util/dockerLabels.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { readDiskUsage } from '../../../core/docker/diskUsage.ts'
 import { list, parseRecord, text, numberOrZero } from '../../../core/docker/fieldSchemas.ts'
@@ -61,6 +61,8 @@ export interface EngineContainer {
   readonly service: string | null
   /** The container's Compose project, if it has one. */
   readonly project?: string
+  /** Omitted for a task. */
+  readonly labels?: Readonly<Record<string, string>>
   readonly running: boolean
   /** True if the container's state is `exited` or `dead`. */
   readonly ended: boolean
@@ -102,9 +104,11 @@ export async function listNodeContainers(
       target: Destination,
       readOnly: RW === false,
     }))
-    const project = Labels['com.docker.compose.project']
+    // An image that Compose built passes the project label on to any container, but not `oneoff`.
+    const project = 'com.docker.compose.oneoff' in Labels ? Labels[COMPOSE_PROJECT_LABEL] : undefined
     return {
       ...(project !== undefined && { project }),
+      ...(!(SERVICE_NAME_LABEL in Labels) && { labels: Labels }),
       ...(binds.length > 0 && { binds }),
       ...(anonymous.length === 0
         ? {}

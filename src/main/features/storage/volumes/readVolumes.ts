@@ -5,7 +5,7 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import { queryNodes } from '../../nodes/index.ts'
 import { groupVolumes } from './groupVolumes.ts'
-import { listNodeVolumes } from './nodeVolumes.ts'
+import { listNodeContainers, listNodeVolumes, type EngineContainer } from './nodeVolumes.ts'
 import { readServiceMounts, type ServiceMounts } from '../mounts/serviceMounts.ts'
 
 // Measuring volume sizes may scan a whole disk, so it uses the longer `SIZED_TIMEOUT_MS`.
@@ -18,6 +18,8 @@ export interface ReadVolumesDeps {
   readonly tools: Pick<ActionTools, 'nodeHost'>
   /** If the caller has already read the services' mounts, passing them here saves a request. */
   readonly mounts?: ServiceMounts
+  /** Receives the containers of each node whose volumes were read. */
+  readonly onContainers?: (nodeId: string, containers: readonly EngineContainer[]) => void
 }
 
 /**
@@ -25,7 +27,7 @@ export interface ReadVolumesDeps {
  * request to the manager fails.
  */
 export async function* readVolumes(
-  { engine, state, tools, mounts: providedMounts }: ReadVolumesDeps,
+  { engine, state, tools, mounts: providedMounts, onContainers }: ReadVolumesDeps,
   sized: boolean,
   signal: AbortSignal,
 ): AsyncGenerator<VolumeInventory> {
@@ -35,8 +37,12 @@ export async function* readVolumes(
     tools,
     subject: 'the volumes',
     timeoutMs: sized ? SIZED_TIMEOUT_MS : TIMEOUT_MS,
-    query: (nodeEngine: Engine, _node: object, deadline: AbortSignal) =>
-      listNodeVolumes(nodeEngine, sized, deadline),
+    query: async (nodeEngine: Engine, { id }: { readonly id: string }, deadline: AbortSignal) => {
+      const containers = listNodeContainers(nodeEngine, deadline)
+      const volumes = await listNodeVolumes(nodeEngine, sized, deadline, containers)
+      onContainers?.(id, await containers)
+      return volumes
+    },
   }
   for await (const { readings, found, ended } of queryNodes(query, signal)) {
     const volumes = found.flatMap(({ node, answer }) =>
