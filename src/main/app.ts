@@ -8,7 +8,7 @@ import { localClient } from '../shared/rpc/localClient.ts'
 import type { RunAction } from './core/actions/acceptedAction.ts'
 import type { ActionTable } from './core/actions/defineAction.ts'
 import type { GetTools } from './core/actions/actionTools.ts'
-import { openCore } from './core/core.ts'
+import { openCore, type Core } from './core/core.ts'
 import { SHUTDOWN_TIMEOUT_MS, type AppDeps } from './core/deps.ts'
 import { socketOf } from './core/dockerEndpoints/endpoint.ts'
 import { combineFeatures } from './core/feature.ts'
@@ -71,6 +71,8 @@ export interface App {
   countUnsavedDrafts(): Promise<number>
   /** Gives an uninstall access to the rules and secrets, when this app has opened an always-on host's data. */
   transferSource(): TransferSource
+  /** Lets tests inspect a node through the app's own connection. */
+  readonly nodeHost: Core['nodeConnections']['host']
   status(): AppStatus
   /**
    * Subscribes to status changes and returns an unsubscribe function. A change to `runningWork` is reported
@@ -379,6 +381,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     receiveWebhook: apps.receiveWebhook,
     countUnsavedDrafts: drafts.countUnsaved,
     transferSource: alwaysOn.transferSource,
+    nodeHost: (...args) => nodeConnections.host(...args),
     status,
     onStatusChange,
     resume: () => core.wake.resume(),

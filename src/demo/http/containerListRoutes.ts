@@ -25,7 +25,7 @@ export const hostRoutes: readonly Route[] = [
       const volumeNames = filters.values('volume')
       const all = isTrue(query.get('all'))
       // Helpers have only the fields that a search for leftovers reads.
-      const helpers = all && filters.values('label') !== null ? listHelperContainers(localNode) : []
+      const helpers = all ? listHelperContainers(localNode) : []
       return {
         json: [...listContainers(simulation.cluster, localNode, all), ...helpers].filter(
           ({ Mounts, Labels }) =>
