@@ -32,6 +32,7 @@ import {
   formatVolumeSize,
   getVolumeSource,
   formatVolumeUsers,
+  listStandaloneUsers,
   volumeStatus,
   describeVolumeProblem,
 } from './volumeLabels.ts'
@@ -295,12 +296,13 @@ function volumeColumns(
         const services = [...new Set(volume.services.map(({ name }) => name))]
         const users = formatVolumeUsers(volume)
         if (users === '') return <Dash label="unused" />
-        if (services.length === 0) return <span title={users}>{users}</span>
+        const containers = listStandaloneUsers(volume)
         return (
           <span title={users}>
+            {containers.join(', ')}
             {services.map((name, index) => (
               <span key={name}>
-                {index > 0 && ', '}
+                {containers.length + index > 0 && ', '}
                 <RowLink to={address.service(connectionId, name)} className="quiet">
                   {name}
                 </RowLink>

@@ -94,10 +94,12 @@ export const sizeBytes = ({ on }: Volume): number | null => {
   return sizes.length === 0 ? null : sizes.reduce((sum, each) => sum + each, 0)
 }
 
-/** Lists services first, then standalone containers. */
-export const formatVolumeUsers = ({ services, on }: Volume): string => {
-  const standaloneContainers = new Set(
+export const listStandaloneUsers = ({ on }: Volume): string[] => [
+  ...new Set(
     on.flatMap(({ users }) => users.flatMap(({ service, name }) => (service === null ? [name] : []))),
-  )
-  return [...new Set(services.map(({ name }) => name)), ...standaloneContainers].join(', ')
-}
+  ),
+]
+
+/** Lists standalone containers first, so that a narrow column does not hide them. */
+export const formatVolumeUsers = (volume: Volume): string =>
+  [...listStandaloneUsers(volume), ...new Set(volume.services.map(({ name }) => name))].join(', ')
