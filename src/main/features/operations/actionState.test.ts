@@ -10,6 +10,7 @@ import { WorkTracker } from '../../core/jobs/runningWork.ts'
 import { ClusterFeed } from '../../core/state/clusterFeed.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { actionRegistry } from '../../../testing/actions/runAction.ts'
+import { hasOutdatedPlacement } from '../services/index.ts'
 import { Operations } from './operations.ts'
 
 const { signal } = new AbortController()
@@ -151,6 +152,20 @@ describe('the cluster state of an action', () => {
     for (const service of swarm.services.values()) service.Version = { Index: 6 }
     swarm.tasks = []
     expect((await stateIn(removeWeb)).tasks.size).toBe(0)
+  })
+
+  it('shows a task’s outdated placement in a large swarm, also after later reads', async () => {
+    const { swarm, stateIn } = await setUp(['db', 'web'], 600)
+    const ContainerSpec = { Image: 'db', Mounts: [{ Type: 'volume', Source: 'data', Target: '/data' }] }
+    const db = rawService('db', 600)
+    swarm.services.set(
+      db.ID,
+      Object.assign(db, { Version: { Index: 9 }, Spec: { ...db.Spec, TaskTemplate: { ContainerSpec } } }),
+    )
+    const Spec = { ContainerSpec, Placement: { Constraints: ['node.id==id-node1'] } }
+    swarm.tasks = swarm.tasks.with(0, Object.assign(rawTask('db', 1, 'node1'), { ID: 'pinned', Spec }))
+    for (const { services, tasks } of [await stateIn(removeWeb), await stateIn(removeWeb)])
+      expect(hasOutdatedPlacement(services.get(db.ID), tasks.values())).toBe(true)
   })
 
   it.each([removeWeb, { kind: 'service.restart', service: 'web' } as const])(
