@@ -117,7 +117,7 @@ export function volumesOf(cluster: Cluster, localNode: DemoNode | undefined): De
       const options = stored.get(Source)?.Options ?? VolumeOptions?.DriverConfig?.Options ?? null
       const stack = cluster.services.get(task.serviceId)?.Spec.Labels?.[STACK_LABEL]
       const labels = stack === undefined ? null : { [STACK_LABEL]: stack }
-      const volume = volumeOf(Source, options, labels, cluster.swarm.createdAt)
+      const volume = volumeOf(Source, options, labels, stored.get(Source)?.CreatedAt ?? task.createdAt)
       found.set(Source, volume)
       // Store the volume, so that it is still listed after its task is removed.
       if (!stored.has(Source)) stored.set(Source, volume)

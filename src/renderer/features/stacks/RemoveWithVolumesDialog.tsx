@@ -6,11 +6,13 @@ import type { Client } from '../../../shared/contract/index.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { isPreviewVolume, readPreviewMark } from '../../../shared/apps/appPreviews.ts'
 import type { Volume, VolumeInventory } from '../../../shared/model/data/volume.ts'
+import { STACK_LABEL } from '../../../shared/util/dockerLabels.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useLiveCluster } from '../../api/clusterHooks.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { formatList } from '../../ui/format.ts'
 import typography from '../../ui/typography.module.css'
+import { isOlderVolume } from './olderVolumes.ts'
 import classes from './StackPage.module.css'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import type { ActionDialogProps } from '../actions/useActionDialog.tsx'
@@ -18,6 +20,7 @@ import type { ActionDialogProps } from '../actions/useActionDialog.tsx'
 type RemoveAction = Extract<ActionInput, { readonly kind: 'stack.remove' | 'app.remove' }>
 
 export interface RemoveWithVolumesDialogProps extends Omit<ActionDialogProps, 'actions'> {
+  /** An undo sets `volumes` to an empty list. The dialog then offers only the volumes that the deploy created. */
   readonly action: RemoveAction
 }
 
@@ -26,6 +29,7 @@ interface VolumeOption {
   readonly node: string
   readonly hostname: string
   readonly name: string
+  readonly isOlder: boolean
 }
 
 export function RemoveWithVolumesDialog({ action: removal, ...common }: RemoveWithVolumesDialogProps) {
@@ -33,18 +37,20 @@ export function RemoveWithVolumesDialog({ action: removal, ...common }: RemoveWi
   const inventory = useVolumes(connectionId)
   const form = useFormState<{ selectedKeys: readonly string[] }>({ initial: { selectedKeys: [] } })
   const { selectedKeys } = form.values
-  const service = useLiveCluster(connectionId)
-    ?.get()
-    .services.find(({ name }) => name === nameOf(removal))
+  const cluster = useLiveCluster(connectionId)
+  const service = cluster?.get().services.find(({ name }) => name === nameOf(removal))
   const isPreview = removal.kind === 'app.remove' && readPreviewMark(service?.labels ?? {}) !== null
   // Volumes that belong to a preview environment are always removed, so they are not offered as options.
-  const volumeOptions = useMemo(
-    () =>
-      volumesOf(inventory, removal).filter(
-        ({ name }) => !isPreview || !isPreviewVolume(nameOf(removal), name),
-      ),
-    [inventory, removal, isPreview],
-  )
+  const volumeOptions = useMemo(() => {
+    const { services = [], networks = [] } = cluster?.get() ?? {}
+    const members =
+      removal.kind === 'app.remove'
+        ? services.filter(({ name }) => name === removal.app)
+        : [...services, ...networks].filter(({ stack }) => stack === removal.stack)
+    return volumesOf(inventory, removal, members).filter(
+      ({ name }) => !isPreview || !isPreviewVolume(nameOf(removal), name),
+    )
+  }, [cluster, inventory, removal, isPreview])
   const actions = useMemo<readonly [RemoveAction]>(
     () => [
       {
@@ -62,10 +68,11 @@ export function RemoveWithVolumesDialog({ action: removal, ...common }: RemoveWi
       {volumeOptions.length > 0 && (
         <fieldset className={classes.volumes}>
           <legend>Also remove these volumes and their data</legend>
-          {volumeOptions.map(({ key, hostname, name }) => (
+          {volumeOptions.map(({ key, hostname, name, isOlder }) => (
             <Checkbox
               key={key}
               label={`${name} on ${hostname}`}
+              description={isOlder ? `Existed before ${nameOf(removal)} was deployed` : undefined}
               checked={selectedKeys.includes(key)}
               onChange={(event) => {
                 const { checked } = event.currentTarget
@@ -101,10 +108,22 @@ function belongsToTarget({ stack, services }: Volume, action: RemoveAction): boo
   return services.length > 0 && services.every(({ name }) => name === app || name === `${app}-next`)
 }
 
-function volumesOf(inventory: VolumeInventory | null, action: RemoveAction): readonly VolumeOption[] {
+function volumesOf(
+  inventory: VolumeInventory | null,
+  action: RemoveAction,
+  members: ReadonlyArray<{ readonly createdAt: string }>,
+): readonly VolumeOption[] {
   const targetVolumes = inventory?.volumes.filter((volume) => belongsToTarget(volume, action)) ?? []
   return targetVolumes.flatMap(({ name, on }) =>
-    on.map(({ nodeId, hostname }) => ({ key: `${nodeId} ${name}`, node: nodeId, hostname, name })),
+    on.flatMap((volume) => {
+      const { nodeId, hostname, labels } = volume
+      const isOlder = isOlderVolume(volume, members)
+      // Docker labels a volume only when it creates it.
+      const isNew =
+        isOlder === false && (action.kind === 'app.remove' || labels[STACK_LABEL] === action.stack)
+      if (action.volumes?.length === 0 && !isNew) return []
+      return { key: `${nodeId} ${name}`, node: nodeId, hostname, name, isOlder: isOlder === true }
+    }),
   )
 }
 

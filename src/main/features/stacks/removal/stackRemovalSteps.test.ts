@@ -72,6 +72,21 @@ it('continues after a volume fails, and reports the removed volumes', async () =
   expect(log.join('\n')).toMatch(/Remove volume stuck on node1 failed: .*device or resource busy/)
 })
 
+it.each([
+  ['fails at once for a standalone container', {}, 'the container blog-db-1 uses it'],
+  ['waits for the container of a task', { 'com.docker.swarm.task.id': 't1' }, 'was removed'],
+])('%s', async (_, Labels, expected) => {
+  const responses = [{ status: 409, body: { message: 'remove data: volume is in use - [c1]' } }]
+  await fake.close()
+  fake = await fakeEngine(({ method, path, query }) => {
+    if (method === 'DELETE') return responses.shift() ?? { status: 204, body: null }
+    const isListed = path === '/containers/json' && query.get('filters') === '{"volume":["data"]}'
+    return { body: isListed ? [{ Id: 'c1', Names: ['/blog-db-1'], State: 'exited', Labels }] : [] }
+  })
+  const { error } = await remove([['data', 'node1']])
+  expect(error instanceof Error ? error.message : 'was removed').toContain(expected)
+})
+
 it('counts missing volumes as removed', async () => {
   const { error, last } = await remove([
     ['gone', 'node1'],

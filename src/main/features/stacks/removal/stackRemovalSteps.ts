@@ -19,7 +19,7 @@ import {
   type Outcome,
   type Step,
 } from '../../../core/actions/steps.ts'
-import { assertNotMounted } from '../../storage/index.ts'
+import { assertNotMounted, isScratch, listVolumeContainers } from '../../storage/index.ts'
 import { runBatch } from '../../../core/actions/runBatch.ts'
 import { removeObject } from '../deploy/applyObjects.ts'
 import type { ObjectInUse } from './planStackRemoval.ts'
@@ -285,7 +285,9 @@ async function removeVolume(
     const requestSignal = withTimeout(signal, VOLUME_TIMEOUT_MS)
     const engine = await (await deps.nodeHost(node, requestSignal)).engine(requestSignal)
     await removeDockerVolume(engine, name, requestSignal).catch(async (error: unknown) => {
-      if (isInUse(error)) await removePassiveFileHelpers(engine, { volume: [name] }, requestSignal)
+      if (!isInUse(error)) throw error
+      await assertNoStandaloneUser(engine, name, requestSignal)
+      await removePassiveFileHelpers(engine, { volume: [name] }, requestSignal)
       throw error
     })
   }
@@ -303,4 +305,15 @@ async function removeVolume(
   }
   report.removed.push(`volume ${name} on ${hostname}`)
   return { state: 'done', detail: 'The volume and its data were removed' }
+}
+
+/** Unlike the containers of removed tasks, a standalone container does not go away, so a retry cannot succeed. */
+async function assertNoStandaloneUser(engine: Engine, name: string, signal: AbortSignal): Promise<void> {
+  const user = (await listVolumeContainers(engine, name, signal)).find(
+    (each) => !each.task && each.isRemoving !== true && !isScratch(each),
+  )
+  if (user !== undefined)
+    throw new AppError('volume.inUse', `${name} cannot be removed: the container ${user.name} uses it.`, {
+      hint: 'If you no longer need the data, remove that container and then the volume.',
+    })
 }
